@@ -22,13 +22,13 @@ class LongestFirst extends BaseSequencer {
 const filesOf = (...suffixes: readonly string[]) =>
   suffixes.map((suffix) => `{test,chaos}/**/*${suffix}.test.ts`);
 
+/** Node itself loads the modules, as it does for users. That is faster than Vite, which only `vi.mock` needs. */
+const ordinary = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: ['test/harness/quick-guess-costs.ts'],
+};
+
 export default defineConfig({
-  resolve: {
-    // A login takes a tenth of a second by design. Hundreds of tests log in, and few are about that.
-    alias: [
-      { find: /^\.\/guess-costs\.ts$/, replacement: resolve('test/harness/quick-guess-costs.ts') },
-    ],
-  },
   test: {
     env: {
       // Child processes run the build, which starts five times as fast as the sources.
@@ -49,14 +49,13 @@ export default defineConfig({
     restoreMocks: true,
     unstubEnvs: true,
     sequence: { sequencer: LongestFirst },
-    // The generated code is JavaScript, so Node loads its megabytes directly.
-    server: { deps: { external: [/\/src\/wire\/generated\//] } },
-    // Compiled files are reused by the next run if their contents are the same.
-    experimental: { fsModuleCache: true },
+    // Old test files leave their vaults on the heap, and V8 would mark all of it for every 64 MB of new buffers.
+    execArgv: ['--heap-growing-percent=200', '--external-memory-accounted-in-global-limit'],
     projects: [
       {
         extends: true,
         test: {
+          ...ordinary,
           name: 'short',
           include: filesOf(''),
           exclude: [
@@ -74,11 +73,18 @@ export default defineConfig({
       },
       {
         extends: true,
-        test: { name: 'alone', include: filesOf('.alone'), testTimeout: 3 * MINUTE_MS },
+        test: {
+          name: 'alone',
+          include: filesOf('.alone'),
+          testTimeout: 3 * MINUTE_MS,
+          // The generated code is JavaScript, so Node loads its megabytes directly.
+          server: { deps: { external: [/\/src\/wire\/generated\//] } },
+        },
       },
       {
         extends: true,
         test: {
+          ...ordinary,
           name: 'long',
           include: [...longFiles],
           env: { STRONGROOM_TEST_CASES: 'all' },

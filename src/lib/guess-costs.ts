@@ -3,7 +3,7 @@
  * N, with r = 8 and p = 1 (RFC 7914). After a change of these numbers, stored hashes of passwords and PINs no longer
  * match.
  *
- * Most tests that log in are about something else, so `vitest.config.ts` sets lower costs.
+ * Most tests that log in are about something else, so they set lower costs.
  */
 export const guessCosts = {
   /** Takes a tenth of a second. */

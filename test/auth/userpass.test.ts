@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { userpass } from '../../src/auth/index.ts';
 import { Passwords } from '../../src/auth/userpass/password.ts';
-import { guessCosts } from '../../src/lib/guess-costs.ts';
 import { type HttpVault, startHttpVault, warningOf } from '../api/http/http-vault.ts';
 
 let http: HttpVault;
@@ -177,7 +176,7 @@ describe('names and passwords', () => {
     const stored = 'BwcHBwcHBwcHBwcHBwcHBw.C-NMmUCJ4mgEFvYgj6GeLSz-OfPZz0B_MjGUYRxI2U0';
     const { signal } = new AbortController();
     const requester = { remoteAddress: '192.0.2.1:1', user: 'a', signal };
-    const passwords = new Passwords(1, guessCosts.password);
+    const passwords = new Passwords(1, 15);
     expect(await passwords.isRight('cafe\u0301 au lait', stored, requester)).toBe(true);
     expect(await passwords.isRight('cafe au lait', stored, requester)).toBe(false);
   });
