@@ -18,6 +18,7 @@ class LongestFirst extends BaseSequencer {
 //   *.test.ts         with others in one process, because loading what they import takes longer than most of them
 //   *.alone.test.ts   in a process of its own, because it replaces modules or looks at what a process has loaded
 //   *.cases.test.ts   like *.test.ts with some of its cases, and with all of them in the long project
+//   *.slow.test.ts    like *.test.ts, but takes more than about seven seconds, so `npm test` leaves it to CI
 //   *.long.test.ts    takes minutes: clusters that are hurt, restarted and restored
 const filesOf = (...suffixes: readonly string[]) =>
   suffixes.map((suffix) => `{test,chaos}/**/*${suffix}.test.ts`);
@@ -26,6 +27,15 @@ const filesOf = (...suffixes: readonly string[]) =>
 const ordinary = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   setupFiles: ['test/harness/quick-guess-costs.ts'],
+};
+
+const sharingProcess = {
+  ...ordinary,
+  isolate: false,
+  // Limits only end tests that hang: a second of work takes a minute on a machine that is busy with others.
+  testTimeout: 3 * MINUTE_MS,
+  hookTimeout: 5 * MINUTE_MS,
+  expect: { poll: { timeout: 2 * MINUTE_MS } },
 };
 
 export default defineConfig({
@@ -55,22 +65,18 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          ...ordinary,
+          ...sharingProcess,
           name: 'short',
           include: filesOf(''),
           exclude: [
             '**/node_modules/**',
-            ...filesOf('.alone', '.long'),
+            ...filesOf('.alone', '.slow', '.long'),
             // The long tests run all cases of a `.cases` file, so the short ones leave it out of the same run.
             ...(hasLongTests ? longFiles : []),
           ],
-          isolate: false,
-          // Limits only end tests that hang: a second of work takes a minute on a machine that is busy with others.
-          testTimeout: 3 * MINUTE_MS,
-          hookTimeout: 5 * MINUTE_MS,
-          expect: { poll: { timeout: 2 * MINUTE_MS } },
         },
       },
+      { extends: true, test: { ...sharingProcess, name: 'slow', include: filesOf('.slow') } },
       {
         extends: true,
         test: {
