@@ -4,7 +4,7 @@
 //   node scripts/build.mjs --chaos         dist-chaos/, the command line with `strongroom chaos`
 //   node scripts/build.mjs --root FOLDER   the same for a copy of the project
 import { spawnSync } from 'node:child_process';
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -43,15 +43,13 @@ const quickToLoad = {
     );
     // An `import` of one of Node's own modules reads all its members, and so loads twice as much of Node: with "node:http",
     // for example, a client for WebSockets. `require` doesn't.
-    onLoad({ filter: /\/src\/.*\.ts$/ }, ({ path }) => ({
-      loader: 'ts',
-      contents: readFileSync(path, 'utf8').replace(
-        /^import \{([^}]*)\} from '(node:[\w/]+)';/gm,
-        (_, names, from) => {
-          const values = names.replace(/\btype [^,]*,?/g, '').replaceAll(' as ', ': ');
-          return `const {${values}} = $require('${from}');`;
-        },
-      ),
+    onResolve({ filter: /^node:/ }, ({ path }) => ({
+      path,
+      namespace: 'required',
+      sideEffects: false,
+    }));
+    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+      contents: `module.exports = $require(${JSON.stringify(path)});`,
     }));
   },
 };
