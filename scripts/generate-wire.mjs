@@ -1,15 +1,15 @@
-// Generates src/wire/generated from proto/: static protobufjs modules, the descriptor set for server
-// reflection, and the table of all methods with their types. There is one module for the public API, one for
-// the protocol between nodes, and one for the gRPC standards.
+// Generates src/wire/generated from proto/: static protobufjs modules, and the table of all methods with their
+// types. There is one module for the public API, one for the protocol between nodes, and one for the gRPC standards.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { transform } from 'esbuild';
 import { writeMethodTable } from './method-table.mjs';
 
 const out = 'src/wire/generated';
+const descriptors = 'proto/descriptors.binpb';
 const protosIn = (folder) =>
   readdirSync(folder)
     .filter((name) => name.endsWith('.proto'))
@@ -29,7 +29,7 @@ const bundles = {
 const fingerprint = createHash('sha256');
 for (const file of Object.values(bundles).flat())
   fingerprint.update(file).update(readFileSync(file));
-fingerprint.update(readFileSync('proto/repeats.json'));
+fingerprint.update(readFileSync(descriptors)).update(readFileSync('proto/repeats.json'));
 fingerprint.update(readFileSync(new URL(import.meta.url)));
 fingerprint.update(readFileSync(new URL('method-table.mjs', import.meta.url)));
 const stamp = fingerprint.digest('hex');
@@ -42,10 +42,8 @@ try {
 }
 
 const run = (name, ...args) => promisify(execFile)(join('node_modules', '.bin', name), args);
-await Promise.all([
-  ...Object.entries(bundles).map(([name, files]) => generate(name, files)),
-  run('buf', 'build', '-o', join(out, 'descriptors.binpb')),
-]);
+await Promise.all(Object.entries(bundles).map(([name, files]) => generate(name, files)));
+copyFileSync(descriptors, join(out, 'descriptors.binpb'));
 writeMethodTable(out);
 writeFileSync(stampFile, stamp);
 

@@ -2,7 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { dashboardFiles } from './dashboards.ts';
+import { compileDescriptors, DESCRIPTORS } from './protocol/descriptors.ts';
 import { staleFiles } from './protocol/stale-files.ts';
 
 for (const [file, text] of [...staleFiles(), ...dashboardFiles()]) writeFileSync(file, text);
+writeFileSync(DESCRIPTORS, compileDescriptors());
 spawnSync('biome', ['format', '--write', 'deploy/grafana'], { stdio: 'inherit' });

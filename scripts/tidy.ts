@@ -5,6 +5,7 @@ import { errorTable } from '../src/lib/index.ts';
 import { allPlugins } from '../src/server/plugins.ts';
 import { deadLinks, missingHeadings, unlistedPages } from './dead-links.ts';
 import { unclearFolders } from './plain-comments.ts';
+import { compileDescriptors, DESCRIPTORS } from './protocol/descriptors.ts';
 import { staleFiles } from './protocol/stale-files.ts';
 import { wrongFigures } from './readme-figures.ts';
 
@@ -125,6 +126,8 @@ function secretsComparedInConstantTime(): void {
 function protocolInStep(): void {
   for (const file of staleFiles().keys())
     problems.push(`${file}: not what the operations declare, run "npm run generate"`);
+  if (!compileDescriptors().equals(readFileSync(DESCRIPTORS)))
+    problems.push(`${DESCRIPTORS}: not what proto/ compiles to, run "npm run generate"`);
 }
 
 errorDocsInStep();

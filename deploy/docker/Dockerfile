@@ -2,7 +2,7 @@
 FROM node:24-bookworm AS build
 WORKDIR /opt/strongroom
 # What the native modules need to compile is in this image.
-COPY package.json package-lock.json tsconfig.json tsconfig.build.json buf.yaml ./
+COPY package.json package-lock.json tsconfig.json tsconfig.build.json ./
 COPY runtime runtime
 COPY scripts scripts
 COPY proto proto
