@@ -23,6 +23,7 @@ const about = {
   idle: 'a node without requests',
   import: 'an import from another vault',
   inventory: 'lists of owners, ages and problems',
+  large: 'one voter with ten million secrets beside one with a thousand',
   leader: 'a profile of the leader under load',
   leases: 'voters with many live tokens and leases',
   logins: 'logins of a PostgreSQL beside the same statements',

@@ -96,7 +96,7 @@ async function load(client: StrongroomClient): Promise<void> {
  * From its launch until its first answer. It uses a new client, because an existing one would wait before it
  * retries.
  */
-async function startOf(node: NodeProcess, cluster: LocalCluster): Promise<number> {
+export async function startOf(node: NodeProcess, cluster: LocalCluster): Promise<number> {
   const startedAt = performance.now();
   const { apiAddress } = await node.start();
   await using client = await cluster.client({ addresses: [apiAddress] });
@@ -114,7 +114,7 @@ async function leaderOf(cluster: LocalCluster, client: StrongroomClient): Promis
 }
 
 /** After its start, a node reads all its data in the background. */
-async function untilQuiet(nodes: readonly NodeProcess[]): Promise<void> {
+export async function untilQuiet(nodes: readonly NodeProcess[]): Promise<void> {
   const untilMs = performance.now() + QUIET_AFTER_MS;
   for (let busy = true; busy && performance.now() < untilMs; ) {
     const before = nodes.map(({ pid }) => cpuMicroseconds(pid));
@@ -126,7 +126,7 @@ async function untilQuiet(nodes: readonly NodeProcess[]): Promise<void> {
 }
 
 /** Without mapped files, whose memory the system can reclaim. */
-function ownMegabytes({ pid }: NodeProcess): number {
+export function ownMegabytes({ pid }: NodeProcess): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]) / 1024;
 }
