@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { PortIdentity } from '../../api/index.ts';
 import { hasCode } from '../../lib/index.ts';
 import { pinoLogger, promMetrics } from '../../telemetry/index.ts';
+import { letHeapGrow } from '../heap-growth.ts';
 import {
   type FromWorker,
   type ToWorker,
@@ -62,6 +63,7 @@ async function run(): Promise<void> {
     const parts = { log, metrics: promMetrics(), tell: report, end };
     const started = await Worker.start(start, { facts, identity }, parts);
     worker = started;
+    letHeapGrow();
     for (const [message, socket] of early.splice(0)) started.receive(message, socket);
     report({ kind: 'ready' });
   } catch (error) {
