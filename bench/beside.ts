@@ -1,4 +1,5 @@
-import type { HttpCall } from './load/http1-load.ts';
+import type { HttpCall } from './load/http1-requests.ts';
+import { runWrk } from './load/wrk.ts';
 import { median } from './measure.ts';
 import { type Cell, medianSample, type Sample } from './report.ts';
 import { KEYS, runLoad } from './run-load.ts';
@@ -29,6 +30,8 @@ export interface Measuring {
   readonly seconds: number;
   readonly warmSeconds: number;
   readonly inFlight: number;
+  /** Whether `wrk` sends the requests. It leaves the servers more processor time, but only loads one URL. */
+  readonly withWrk?: boolean;
 }
 
 /** Loads both in turn, so that other work on the machine doesn't affect the ratio. */
@@ -58,10 +61,10 @@ export async function measureBeside(
 
 export function load(
   { pids, ...plan }: Load,
-  { inFlight, seconds }: Pick<Measuring, 'inFlight' | 'seconds'>,
+  { inFlight, seconds, withWrk }: Pick<Measuring, 'inFlight' | 'seconds' | 'withWrk'>,
   forSeconds = seconds,
 ): Promise<Sample> {
   const counts = { inFlight, connections: inFlight, keys: KEYS, valueBytes: VALUE_BYTES };
   const whole = { headers: {}, ...plan, ...counts, seconds: forSeconds, warmupSeconds: 1 };
-  return runLoad('http1', whole, pids);
+  return withWrk === true ? runWrk(whole, pids) : runLoad('http1', whole, pids);
 }

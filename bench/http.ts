@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { Acl } from '../src/vault/policy/acl.ts';
 import { parsePolicy } from '../src/vault/policy/index.ts';
 import { type Case, type Load, load, measureBeside } from './beside.ts';
-import type { HttpCall } from './load/http1-load.ts';
+import type { HttpCall } from './load/http1-requests.ts';
 import { startEcho } from './peers/echo.ts';
 import { type BenchNode, startStrongroom } from './peers/strongroom.ts';
 import { type Cell, renderCells } from './report.ts';

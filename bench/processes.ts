@@ -1,5 +1,5 @@
 // Measures one node with as many processes as the machine has cores, in turn with a node of one process: reads,
-// logins, encryption and writes over HTTP, all at one port. The load generator needs processor time, too, so two
+// logins, encryption and writes over HTTP, all at one port. The load generator, `wrk`, needs processor time, too, so two
 // cores can't reach twice the rate.
 //
 //   npm run bench -- processes
@@ -32,6 +32,7 @@ const how = {
   seconds: Number(flags.seconds),
   warmSeconds: Number(flags.warm),
   inFlight: Number(flags['in-flight']),
+  withWrk: true,
 };
 const GOAL = 1.5;
 const program = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
@@ -96,7 +97,9 @@ async function startNode(port: number, processes: number): Promise<Node> {
     seal: { slots: [{ name: 'dev', kind: 'dev' }] },
   };
   await writeFile(join(folder, 'node.json'), JSON.stringify(config));
-  const server = spawn(process.execPath, [program, 'server', '-c', join(folder, 'node.json')], {
+  // The same flag as in the systemd unit.
+  const args = ['--max-semi-space-size=64', program, 'server', '-c', join(folder, 'node.json')];
+  const server = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const isShared = processes > 1;

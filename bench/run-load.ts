@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { CallName } from './load/calls.ts';
-import type { HttpCall } from './load/http1-load.ts';
+import type { HttpCall } from './load/http1-requests.ts';
 import type { LoadPlan, LoadResult } from './load/measured-load.ts';
 import { cpuMicrosecondsOfTree } from './measure.ts';
 import type { StrongroomCluster } from './peers/strongroom.ts';

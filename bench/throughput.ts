@@ -13,7 +13,7 @@ interface Case {
   readonly at: 'leader' | 'replica';
   readonly consistency: string | undefined;
   /** Goal: the minimum ratio of rates with 64 calls in flight. */
-  readonly goal: number | undefined;
+  readonly goal: number;
   /** Goal: the maximum processor time, as a part of the peer's. */
   readonly timeGoal: number | undefined;
 }
@@ -36,7 +36,7 @@ const cases: readonly Case[] = [
     peer: 'etcd.put',
     at: 'leader',
     consistency: undefined,
-    goal: 1,
+    goal: 1.3,
     timeGoal: 1,
   },
   {
@@ -46,7 +46,7 @@ const cases: readonly Case[] = [
     peer: 'etcd.get',
     at: 'leader',
     consistency: undefined,
-    goal: 0.5,
+    goal: 1.2,
     timeGoal: 1,
   },
   {
@@ -56,7 +56,7 @@ const cases: readonly Case[] = [
     peer: 'etcd.get',
     at: 'leader',
     consistency: undefined,
-    goal: undefined,
+    goal: 2.2,
     timeGoal: 0.6,
   },
   {
@@ -66,7 +66,7 @@ const cases: readonly Case[] = [
     peer: 'etcd.get-serializable',
     at: 'replica',
     consistency: 'eventual',
-    goal: undefined,
+    goal: 1.2,
     timeGoal: 1.2,
   },
 ];

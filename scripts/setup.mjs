@@ -4,7 +4,7 @@
 //
 //   --system        installs packages of the system, where this user may
 //   --test          also what tests and checks need
-//   --bench         also the etcd that benchmarks compare with
+//   --bench         also etcd and wrk, which benchmarks need
 //   --no-packages   builds alone, where npm has installed the packages
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -27,7 +27,7 @@ const [isSystem, isTest, isBench] = ['--system', '--test', '--bench'].map((flag)
   process.argv.includes(flag),
 );
 // A compiler may be among the system's packages, so they come first.
-if (isSystem) installSystemPackages(isTest, say);
+if (isSystem) installSystemPackages({ withTests: isTest, withBenchmarks: isBench }, say);
 if (!process.argv.includes('--no-packages')) {
   installPackages();
   compileBinding(say);

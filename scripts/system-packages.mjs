@@ -93,10 +93,11 @@ const isUbuntu = () =>
   existsSync('/etc/os-release') && /^ID=ubuntu$/m.test(readFileSync('/etc/os-release', 'utf8'));
 
 /** SoftHSM holds the root key of the local cluster. The binding for HSMs is compiled. */
-function wanted(withTests) {
+function wanted(withTests, withBenchmarks) {
   return [
     { package: 'softhsm2', has: () => softHsmModules.some(existsSync) },
     ...(withTests ? forTests : []),
+    ...(withBenchmarks ? [{ package: 'wrk', has: () => existsSync('/usr/bin/wrk') }] : []),
   ]
     .filter((one) => !one.has())
     .map((one) => one.package)
@@ -107,13 +108,13 @@ function wanted(withTests) {
  * Installs missing packages, or reports which are missing and what won't work. Never fails, because all of
  * them are optional.
  */
-export function installSystemPackages(withTests, say) {
+export function installSystemPackages({ withTests, withBenchmarks }, say) {
   if (withTests && isUbuntu() && !hasBrowser()) {
     say(
       'Ubuntu has no package of Chromium: the test that looks at reports in a browser is skipped',
     );
   }
-  const missing = wanted(withTests);
+  const missing = wanted(withTests, withBenchmarks);
   if (missing.length === 0) return;
   const hasApt = spawnSync('apt-get', ['--version']).status === 0;
   if (!hasApt || process.getuid?.() !== 0) {

@@ -1,0 +1,37 @@
+import { jsonValue } from './calls.ts';
+import type { LoadPlan } from './measured-load.ts';
+
+export type HttpCall = 'http.echo' | 'http.get' | 'http.put' | 'http.post';
+
+export interface HttpPlan extends LoadPlan<HttpCall> {
+  /** Path below "/v1/" and body that `http.post` sends. */
+  readonly post?: { readonly path: string; readonly body: string };
+}
+
+export const HEAD_END = '\r\n\r\n';
+
+/** Creates the request for a key. The parts that all requests share are joined only once. */
+export function requestsOf(plan: HttpPlan): (key: number) => string {
+  const path = (key: number) => `/v1/secret/data/bench/${key % 997}/k${key}`;
+  const head = headOf(plan);
+  if (plan.call === 'http.get') return (key) => `GET ${path(key)}${head}${HEAD_END}`;
+  if (plan.call === 'http.post') {
+    const { path: fixed = '', body = '{}' } = plan.post ?? {};
+    const request = `POST /v1/${fixed}${withBody(head, body)}`;
+    return () => request;
+  }
+  const value = new TextDecoder().decode(jsonValue(plan.valueBytes));
+  const rest = withBody(head, `{"data":${value}}`);
+  return (key) => `POST ${path(key)}${rest}`;
+}
+
+function headOf({ headers }: HttpPlan): string {
+  const lines = Object.entries(headers).map(([name, value]) => `\r\n${name}: ${value}`);
+  return ` HTTP/1.1\r\nhost: bench${lines.join('')}`;
+}
+
+/** Only for ASCII, so that each character is one byte. */
+function withBody(head: string, body: string): string {
+  const type = 'content-type: application/json';
+  return `${head}\r\n${type}\r\ncontent-length: ${body.length}${HEAD_END}${body}`;
+}
