@@ -137,7 +137,7 @@ async function applyAll(store: Store, frames: readonly Frame[]): Promise<void> {
     const results = store.apply(entriesIn(frame), members);
     const conflict = results.find((result) => (result as TransactionResult).kind !== 'committed');
     invariant(conflict === undefined, 'A put of the benchmark was refused', { first: frame.first });
-    await store.room();
+    await store.whenWritable();
     await new Promise((resolve) => setImmediate(resolve));
   }
   await store.persist(store.applied().index);

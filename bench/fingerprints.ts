@@ -46,7 +46,7 @@ for (let from = 0; from < secrets; from += BATCH) {
   const index = (v.store.revision + 1) as LogIndex;
   const entry = { index, term: 1 as Term, kind: 'command' as const, data };
   v.store.apply([entry], { voters: [1 as NodeId], learners: [], removed: [] });
-  await v.store.room();
+  await v.store.whenWritable();
 }
 await v.store.prepareRestart();
 v.vault.forget();

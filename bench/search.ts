@@ -49,7 +49,7 @@ for (let from = 0; from < secrets; from += BATCH) {
     data: encodeTransaction(transaction.toTransaction()),
   };
   v.store.apply([entry], { voters: [1 as NodeId], learners: [], removed: [] });
-  await v.store.room();
+  await v.store.whenWritable();
 }
 
 await v.store.prepareRestart();

@@ -54,7 +54,7 @@ export class StoreBackend implements VaultBackend {
   }
 
   async #apply(): Promise<void> {
-    await this.store.room();
+    await this.store.whenWritable();
     const proposed = this.#proposed;
     this.#proposed = [];
     const first = this.store.revision + 1;

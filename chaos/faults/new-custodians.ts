@@ -47,7 +47,7 @@ export async function newCustodians(
     const { records } = await beginCeremony(
       {
         folder,
-        ground: groundOf(client, slot),
+        environment: groundOf(client, slot),
         table: answeringTable(players, 'a game day', () => {}),
         clock: systemClock,
         random,

@@ -68,7 +68,7 @@ export class SimulatedConnections {
         clock: caller.time.clock,
         random: this.#world.random,
         log: quietLogger,
-        knocks: { silent: (_, onBack) => this.#knock(caller, to, onBack) },
+        probes: { silent: (_, onBack) => this.#knock(caller, to, onBack) },
         queueBytesMax: QUEUE_BYTES_MAX,
         onLoss: () => caller.time.after(0, () => caller.unreachable(to)),
       });

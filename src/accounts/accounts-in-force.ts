@@ -20,7 +20,7 @@ export function accountsInForce(parts: {
     const { account, trial } = found;
     return {
       current: named(account.login),
-      former: [account.former, account.other, trial?.former].flatMap(named),
+      previous: [account.former, account.other, trial?.former].flatMap(named),
       version: account.rotatedAtMs,
       sinceMs: account.rotatedAtMs,
     };

@@ -1,6 +1,6 @@
 import type { SecretBytes } from '../lib/index.ts';
 import type { Keyring } from './keyring.ts';
-import type { Place } from './place.ts';
+import type { Location } from './location.ts';
 
 /** A store key, seen from a folder above it. */
 export interface Child {
@@ -24,52 +24,56 @@ export interface Barrier extends Disposable {
    * The store key of a place: deterministic, so that lookup works on ciphertext. Shared with the
    * barrier's cache: never change its bytes.
    */
-  sealPlace(place: Place): Uint8Array;
+  sealLocation(location: Location): Uint8Array;
   /**
    * The same for a name that is not needed again soon, such as that of a record which is only written. It is not
    * cached, so that it displaces no name that is read.
    */
-  sealPlaceOnce(place: Place): Uint8Array;
+  sealLocationOnce(location: Location): Uint8Array;
   /**
    * The same barrier with its own small cache of names, for scans that see most names once, so that they do not
    * displace the names that requests use. It is sealed together with this one, and never disposed itself.
    */
   aside(): Barrier;
   /** @throws StrongroomError `barrier.tampered` */
-  openPlace(key: Uint8Array): Place;
+  openLocation(key: Uint8Array): Location;
   /** The store keys of everything strictly below a folder. */
-  rangeBelow(folder: Place): { readonly start: Uint8Array; readonly end: Uint8Array };
+  rangeBelow(folder: Location): { readonly start: Uint8Array; readonly end: Uint8Array };
   /**
    * Opens only the one name of `key` that lies directly below `folder`.
    * @throws StrongroomError `barrier.tampered`
    */
-  childOf(folder: Place, key: Uint8Array): Child;
+  childOf(folder: Location, key: Uint8Array): Child;
 
-  sealValue(place: Place, plaintext: Uint8Array): Uint8Array;
+  sealValue(location: Location, plaintext: Uint8Array): Uint8Array;
   /** @throws StrongroomError `barrier.tampered` when it was changed, moved or swapped. */
-  openValue(place: Place, ciphertext: Uint8Array): Uint8Array;
+  openValue(location: Location, ciphertext: Uint8Array): Uint8Array;
   /**
    * The same without a copy, for a value that is decoded at once. `read` receives plaintext that is overwritten as soon
    * as `read` returns, so it must not keep a view of it, and must not call the barrier.
    * @throws StrongroomError `barrier.tampered`, and any error of `read`.
    */
-  readValue<T>(place: Place, ciphertext: Uint8Array, read: (plaintext: Uint8Array) => T): T;
+  readValue<T>(location: Location, ciphertext: Uint8Array, read: (plaintext: Uint8Array) => T): T;
   /**
    * The same for values that requests read repeatedly and that are not secret themselves. `decode` runs once, and its
    * result is cached with the place's name until the value changes or the node is sealed. So nobody may modify the
    * result, and all values of one kind need the same `decode` function.
    * @throws as `readValue`
    */
-  recallValue<T>(place: Place, ciphertext: Uint8Array, decode: (plaintext: Uint8Array) => T): T;
+  recallValue<T>(
+    location: Location,
+    ciphertext: Uint8Array,
+    decode: (plaintext: Uint8Array) => T,
+  ): T;
   /** The cached result of `recallValue`; undefined if there is none. Never opens anything. */
   recalledValue<T>(
-    place: Place,
+    location: Location,
     ciphertext: Uint8Array,
     decode: (plaintext: Uint8Array) => T,
   ): T | undefined;
   /** Caches a value that was just sealed for `recallValue`. It does not matter whether the value is ever stored. */
   rememberValue<T>(
-    place: Place,
+    location: Location,
     sealed: { readonly ciphertext: Uint8Array; readonly plaintext: Uint8Array },
     decode: (plaintext: Uint8Array) => T,
   ): void;

@@ -20,16 +20,16 @@ import {
 import { HedgedNonces } from './hedged-nonce.ts';
 import { KeyCache } from './key-cache.ts';
 import { type Keyring, UUID_BYTES } from './keyring.ts';
-import { isSameUuid, type Place, type Uuid } from './place.ts';
-import { PlaceCache, type PlaceSealer } from './place-cache.ts';
+import { isSameUuid, type Location, type Uuid } from './location.ts';
+import { LocationCache, type LocationSealer } from './location-cache.ts';
 import {
-  checkPlace,
-  checkPlaceKey,
-  PLACE_HEAD_BYTES,
-  placeHead,
+  checkLocation,
+  checkLocationKey,
+  LOCATION_HEAD_BYTES,
+  locationHead,
   SEALED_SPACE,
   SEGMENTS_MAX,
-} from './place-key.ts';
+} from './location-key.ts';
 import { isSealWrapped, noSealWrapKey, type SealWrapKey, wrappedValueKey } from './seal-wrapped.ts';
 import { openSegment, sealSegment, segmentLengthAt } from './sealed-segment.ts';
 import { NONCE_BYTES } from './sodium.ts';
@@ -88,16 +88,16 @@ class KeyringBarrier implements Barrier {
   /** Separate, because store keys stay in the cache and ciphertext does not. */
   readonly #slabs = { places: new ByteSlab(), values: new ByteSlab() };
   #latestContext = valueContext(0, new Uint8Array(0), new Uint8Array(0));
-  readonly #sealedPlaces: PlaceCache;
+  readonly #sealedLocations: LocationCache;
   /** The last place that passed the check. */
-  #checked: Place | undefined;
+  #checked: Location | undefined;
   /** Maps the store key of a name, as one string, to the name. */
   readonly #openedNames: RecentCache<string, string>;
 
   constructor(held: SharedParts, namesMax: { readonly sealed: number; readonly opened: number }) {
     this.#held = held;
     this.#keysOfNames = held.keys;
-    this.#sealedPlaces = new PlaceCache(this.#placeSealer(), namesMax.sealed);
+    this.#sealedLocations = new LocationCache(this.#locationSealer(), namesMax.sealed);
     this.#openedNames = new RecentCache({ sizeMax: namesMax.opened });
   }
 
@@ -125,29 +125,29 @@ class KeyringBarrier implements Barrier {
     present[Symbol.dispose]();
   }
 
-  sealPlace(place: Place): Uint8Array {
-    return this.#placeKey(place);
+  sealLocation(location: Location): Uint8Array {
+    return this.#locationKey(location);
   }
 
-  sealPlaceOnce(place: Place): Uint8Array {
+  sealLocationOnce(location: Location): Uint8Array {
     this.#unsealed();
-    return this.#sealedPlaces.keyOnce(place);
+    return this.#sealedLocations.keyOnce(location);
   }
 
-  rangeBelow(folder: Place): { readonly start: Uint8Array; readonly end: Uint8Array } {
-    const key = this.#placeKey(folder);
+  rangeBelow(folder: Location): { readonly start: Uint8Array; readonly end: Uint8Array } {
+    const key = this.#locationKey(folder);
     return {
       start: concatBytes(key, Uint8Array.of(0)),
       end: concatBytes(key, Uint8Array.of(0xff)),
     };
   }
 
-  openPlace(key: Uint8Array): Place {
-    if (key.length < PLACE_HEAD_BYTES || key[0] !== SEALED_SPACE) throw tamperedName();
+  openLocation(key: Uint8Array): Location {
+    if (key.length < LOCATION_HEAD_BYTES || key[0] !== SEALED_SPACE) throw tamperedName();
     const namespace = key.slice(1, 1 + UUID_BYTES);
     const mount = key.slice(1 + UUID_BYTES, 1 + 2 * UUID_BYTES);
     const path: string[] = [];
-    let at = PLACE_HEAD_BYTES;
+    let at = LOCATION_HEAD_BYTES;
     while (at < key.length) {
       const length = segmentLengthAt(key, at);
       if (length === undefined || path.length >= SEGMENTS_MAX) throw tamperedName();
@@ -156,11 +156,11 @@ class KeyringBarrier implements Barrier {
     }
     // In a key without names, only this check can detect a changed uuid.
     if (!this.#unsealed().hasNamespace(namespace)) throw tamperedName();
-    return { namespace, mount, kind: key[PLACE_HEAD_BYTES - 1] ?? 0, path };
+    return { namespace, mount, kind: key[LOCATION_HEAD_BYTES - 1] ?? 0, path };
   }
 
-  childOf(folder: Place, key: Uint8Array): Child {
-    const parent = this.#placeKey(folder);
+  childOf(folder: Location, key: Uint8Array): Child {
+    const parent = this.#locationKey(folder);
     const length = segmentLengthAt(key, parent.length);
     if (length === undefined || Buffer.compare(parent, key.subarray(0, parent.length)) !== 0) {
       throw tamperedName();
@@ -173,17 +173,17 @@ class KeyringBarrier implements Barrier {
     };
   }
 
-  sealValue(place: Place, plaintext: Uint8Array): Uint8Array {
-    this.#check(place);
+  sealValue(location: Location, plaintext: Uint8Array): Uint8Array {
+    this.#check(location);
     const { epoch } = this.#unsealed();
-    const context = this.#contextOf(epoch, place);
+    const context = this.#contextOf(epoch, location);
     const key = this.#valueKey(context);
     try {
       return sealCommitted({
         head: context.head,
         key,
         nonce: this.#held.nonces.next(plaintext),
-        aad: valueAad(place, context),
+        aad: valueAad(location, context),
         plaintext,
         slab: this.#slabs.values,
       });
@@ -192,18 +192,18 @@ class KeyringBarrier implements Barrier {
     }
   }
 
-  openValue(place: Place, ciphertext: Uint8Array): Uint8Array {
+  openValue(location: Location, ciphertext: Uint8Array): Uint8Array {
     // Plaintext gets its own memory, never a part of a shared block.
-    return this.readValue(place, ciphertext, (plaintext) => plaintext.slice());
+    return this.readValue(location, ciphertext, (plaintext) => plaintext.slice());
   }
 
-  readValue<T>(place: Place, ciphertext: Uint8Array, read: (plaintext: Uint8Array) => T): T {
+  readValue<T>(location: Location, ciphertext: Uint8Array, read: (plaintext: Uint8Array) => T): T {
     this.#unsealed();
-    if (!this.#sealedPlaces.isLatest(place)) this.#check(place);
+    if (!this.#sealedLocations.isLatest(location)) this.#check(location);
     const epoch = this.epochOf(ciphertext);
-    const context = this.#contextOf(epoch, place);
+    const context = this.#contextOf(epoch, location);
     const key = this.#valueKey(context);
-    const aad = valueAad(place, context);
+    const aad = valueAad(location, context);
     const opening = { sealed: ciphertext, headBytes: VALUE_HEAD_BYTES, key, aad };
     let opened: ReturnType<typeof readCommitted<T>>;
     try {
@@ -221,14 +221,18 @@ class KeyringBarrier implements Barrier {
     );
   }
 
-  recallValue<T>(place: Place, ciphertext: Uint8Array, decode: (plaintext: Uint8Array) => T): T {
+  recallValue<T>(
+    location: Location,
+    ciphertext: Uint8Array,
+    decode: (plaintext: Uint8Array) => T,
+  ): T {
     this.#unsealed();
     // Not cached, because a cached value would outlast the key that the seal can withdraw.
-    if (isSealWrapped(place.mount)) return this.readValue(place, ciphertext, decode);
-    const name = this.#sealedPlaces.name(place);
+    if (isSealWrapped(location.mount)) return this.readValue(location, ciphertext, decode);
+    const name = this.#sealedLocations.name(location);
     const known = name.opened;
     if (known?.decode === decode && hasNonce(ciphertext, known.nonce)) return known.value as T;
-    const value = this.readValue(place, ciphertext, decode);
+    const value = this.readValue(location, ciphertext, decode);
     name.opened =
       ciphertext.length > RECALLED_BYTES_MAX
         ? undefined
@@ -237,24 +241,24 @@ class KeyringBarrier implements Barrier {
   }
 
   recalledValue<T>(
-    place: Place,
+    location: Location,
     ciphertext: Uint8Array,
     decode: (plaintext: Uint8Array) => T,
   ): T | undefined {
     this.#unsealed();
-    const known = this.#sealedPlaces.name(place).opened;
+    const known = this.#sealedLocations.name(location).opened;
     const isSame = known?.decode === decode && hasNonce(ciphertext, known.nonce);
     return isSame ? (known.value as T) : undefined;
   }
 
   rememberValue<T>(
-    place: Place,
+    location: Location,
     { ciphertext, plaintext }: { readonly ciphertext: Uint8Array; readonly plaintext: Uint8Array },
     decode: (plaintext: Uint8Array) => T,
   ): void {
     this.#unsealed();
-    if (isSealWrapped(place.mount) || ciphertext.length > RECALLED_BYTES_MAX) return;
-    this.#sealedPlaces.name(place).opened = {
+    if (isSealWrapped(location.mount) || ciphertext.length > RECALLED_BYTES_MAX) return;
+    this.#sealedLocations.name(location).opened = {
       nonce: nonceOf(ciphertext),
       decode,
       value: decode(plaintext),
@@ -286,13 +290,13 @@ class KeyringBarrier implements Barrier {
 
   #forgetNames(): void {
     this.#keysOfNames = this.#held.keys;
-    this.#sealedPlaces.clear();
+    this.#sealedLocations.clear();
     this.#checked = undefined;
     this.#openedNames.clear();
   }
 
   /** Consecutive requests are often for the same mount. */
-  #contextOf(epoch: number, { namespace, mount }: Place): ValueContext {
+  #contextOf(epoch: number, { namespace, mount }: Location): ValueContext {
     const latest = this.#latestContext;
     const isSame =
       latest.epoch === epoch &&
@@ -310,10 +314,10 @@ class KeyringBarrier implements Barrier {
   }
 
   /** A writer requests the record's key and then seals its value, with the same place object both times. */
-  #check(place: Place): void {
-    if (place === this.#checked) return;
-    checkPlace(place);
-    this.#checked = place;
+  #check(location: Location): void {
+    if (location === this.#checked) return;
+    checkLocation(location);
+    this.#checked = location;
   }
 
   /** Call this before reading any cached name. */
@@ -327,16 +331,17 @@ class KeyringBarrier implements Barrier {
     return keys;
   }
 
-  #placeSealer(): PlaceSealer {
+  #locationSealer(): LocationSealer {
     return {
-      check: (place) => {
-        this.#check(place);
+      check: (location) => {
+        this.#check(location);
         // Throws for a namespace without a key, before any of its names can be cached.
-        this.#unsealed().nameKeys(place.namespace);
+        this.#unsealed().nameKeys(location.namespace);
       },
-      head: placeHead,
-      name: (place, folder, name) => this.#sealName(place, folder, name, this.#slabs.places),
-      nameOnce: (place, folder, name) => this.#sealName(place, folder, name, this.#slabs.values),
+      head: locationHead,
+      name: (location, folder, name) => this.#sealName(location, folder, name, this.#slabs.places),
+      nameOnce: (location, folder, name) =>
+        this.#sealName(location, folder, name, this.#slabs.values),
       copy: (key) => {
         const copy = this.#slabs.places.take(key.length);
         copy.set(key);
@@ -345,15 +350,15 @@ class KeyringBarrier implements Barrier {
     };
   }
 
-  #sealName(place: Place, folder: Uint8Array, name: string, slab: ByteSlab): Uint8Array {
-    const key = sealSegment(this.#unsealed().nameKeys(place.namespace), folder, name, slab);
-    checkPlaceKey(key);
+  #sealName(location: Location, folder: Uint8Array, name: string, slab: ByteSlab): Uint8Array {
+    const key = sealSegment(this.#unsealed().nameKeys(location.namespace), folder, name, slab);
+    checkLocationKey(key);
     return key;
   }
 
-  #placeKey(place: Place): Uint8Array {
+  #locationKey(location: Location): Uint8Array {
     this.#unsealed();
-    return this.#sealedPlaces.key(place);
+    return this.#sealedLocations.key(location);
   }
 
   /** Opens the segment that fills `[at, at + length)` of a store key. */
@@ -412,11 +417,11 @@ function valueContext(epoch: number, namespace: Uuid, mount: Uuid): ValueContext
 /**
  * Everything that a value is bound to. Never the Raft index, because a rewrapped value or a restored backup must open.
  */
-function valueAad(place: Place, context: ValueContext): WriteAad {
+function valueAad(location: Location, context: ValueContext): WriteAad {
   return (draft) => {
     draft.bytes(context.aad);
-    draft.bytePart(place.kind);
-    for (const segment of place.path) draft.textPart(segment);
+    draft.bytePart(location.kind);
+    for (const segment of location.path) draft.textPart(segment);
   };
 }
 

@@ -12,7 +12,7 @@ export {
   removeNamespaceKey,
 } from './keyring.ts';
 export { openKeyring, sealKeyring } from './keyring-blob.ts';
-export type { Place, Uuid } from './place.ts';
+export type { Location, Uuid } from './location.ts';
 export {
   areaOfKey,
   firstFolderOf,
@@ -21,7 +21,7 @@ export {
   kindOfKey,
   SEALED_SPACE,
   sealedRange,
-} from './place-key.ts';
+} from './location-key.ts';
 export { isSealWrapped, newMountId, type SealWrapKey } from './seal-wrapped.ts';
 export { loadSodium } from './sodium.ts';
 export { systemKey } from './system-key.ts';

@@ -1,5 +1,5 @@
 import { hex, invalidRequest, type Random, StrongroomError } from '../lib/index.ts';
-import type { Uuid } from './place.ts';
+import type { Uuid } from './location.ts';
 import { KEY_BYTES } from './sodium.ts';
 
 /** The limit includes older epochs that are not swept yet. Drop some before adding more. */

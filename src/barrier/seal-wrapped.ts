@@ -7,7 +7,7 @@ import {
 } from '../lib/index.ts';
 import { keyedHash } from './draft.ts';
 import { UUID_BYTES } from './keyring.ts';
-import type { Uuid } from './place.ts';
+import type { Uuid } from './location.ts';
 import { KEY_BYTES } from './sodium.ts';
 
 /**

@@ -103,7 +103,7 @@ export async function resumeCeremony(parts: CeremonyParts): Promise<TranscriptWr
 }
 
 async function lead(parts: CeremonyParts, book: TranscriptWriter, script: Script): Promise<void> {
-  const { table, ground, folder } = parts;
+  const { table, environment: ground, folder } = parts;
   await seatPeople(book, script, table, parts.clock);
   const { firstToken } = await runSteps(parts, book, script);
   if (headOf(book.records) === undefined) book.write({ kind: 'closed' });

@@ -20,7 +20,7 @@ export { answerQuestion } from './remote/answer.ts';
 export { CodeReader, codeLines, type Taken, takeWhole } from './remote/code-text.ts';
 export { explainQuestion } from './remote/explain.ts';
 export { type ReadQuestion, readQuestion } from './remote/question.ts';
-export { type Errand, remoteAttendee } from './remote/remote-attendee.ts';
+export { type RemoteRequest, remoteAttendee } from './remote/remote-attendee.ts';
 export { shippedScript } from './shipped-scripts.ts';
 export type { Scene, Seat, Table } from './table.ts';
 export {

@@ -18,7 +18,7 @@ let guard: PinGuard | undefined;
 
 /** Returns the HSM slots of a step: the one that it names, or all. */
 export function tokenSlots({
-  ground,
+  environment: ground,
   step,
 }: Pick<Work, 'ground' | 'step'>): readonly Pkcs11SlotConfig[] {
   const slots = slotsWithToken(ground);
@@ -79,9 +79,9 @@ export async function serialsNow(
   work: Work,
   slots: readonly string[],
 ): Promise<Readonly<Record<string, string>>> {
-  const facts = await work.ground.sealFacts();
+  const facts = await work.environment.sealFacts();
   const serials: Record<string, string> = {};
-  for (const slot of slotsWithToken(work.ground).filter(({ name }) => slots.includes(name))) {
+  for (const slot of slotsWithToken(work.environment).filter(({ name }) => slots.includes(name))) {
     const kek = facts?.slots.find(({ name }) => name === slot.name)?.kek;
     serials[slot.name] = await withToken(work, slot, async (token) => {
       if (kek !== undefined) await proveKey(token, slot.name, kek);
@@ -91,5 +91,7 @@ export async function serialsNow(
   return serials;
 }
 
-const slotsWithToken = ({ slots }: Pick<Work['ground'], 'slots'>): readonly Pkcs11SlotConfig[] =>
+const slotsWithToken = ({
+  slots,
+}: Pick<Work['environment'], 'slots'>): readonly Pkcs11SlotConfig[] =>
   slots.filter((slot): slot is Pkcs11SlotConfig => slot.kind === 'pkcs11');

@@ -14,7 +14,10 @@ const WITHDRAWN = 'slot withdrawn';
  * @returns the message for the participants.
  */
 export async function withdrawExchanged(
-  { ground, firstToken }: { readonly ground: CeremonyEnvironment } & Pick<Work, 'firstToken'>,
+  {
+    environment: ground,
+    firstToken,
+  }: { readonly environment: CeremonyEnvironment } & Pick<Work, 'firstToken'>,
   book: TranscriptWriter,
   script: Script,
   step: string,

@@ -34,7 +34,7 @@ export interface CeremonyEnvironment extends NodeActions {
 /** Everything that a ceremony needs. */
 export interface CeremonyParts {
   readonly folder: CeremonyFolder;
-  readonly ground: CeremonyEnvironment;
+  readonly environment: CeremonyEnvironment;
   readonly table: Table;
   readonly clock: Clock;
   readonly random: Random;
@@ -48,7 +48,7 @@ export interface Work {
   readonly step: Step;
   readonly people: readonly Person[];
   readonly records: readonly CeremonyRecord[];
-  readonly ground: CeremonyEnvironment;
+  readonly environment: CeremonyEnvironment;
   readonly table: Table;
   readonly folder: CeremonyFolder;
   readonly clock: Clock;

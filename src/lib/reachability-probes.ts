@@ -12,7 +12,7 @@ const PROBE_FOR_MS = 10_000;
 /** @param knockedAtMs monotonic: when the successful probe was sent */
 export type OnBack = (knockedAtMs: number) => void;
 
-export interface KnocksOptions {
+export interface ProbeOptions {
   readonly clock?: Clock;
   /** How host names are looked up; the system's way when absent. */
   readonly lookup?: LookupFunction;
@@ -28,7 +28,7 @@ export class ReachabilityProbes implements Disposable {
   readonly #lookup: LookupFunction | undefined;
   readonly #rounds = new Map<string, Round>();
 
-  constructor({ clock = systemClock, lookup }: KnocksOptions = {}) {
+  constructor({ clock = systemClock, lookup }: ProbeOptions = {}) {
     this.#clock = clock;
     this.#lookup = lookup;
   }

@@ -157,9 +157,9 @@ class NodeSeal implements Seal {
     });
   }
 
-  async giveShare(
+  async submitShare(
     share: string,
-    options: { readonly anew?: boolean } = {},
+    options: { readonly restart?: boolean } = {},
   ): Promise<UnsealOutcome> {
     // Does not wait for the attempts of the other slots, because people enter shares when a device fails.
     return this.#mutex.run('shares', async () => {
@@ -303,8 +303,8 @@ class NodeSeal implements Seal {
     return this.#held.onSealed(callback);
   }
 
-  keepRoot(): void {
-    if (this.#held.root !== undefined) this.#options.kept?.keep(this.#held.root);
+  retainRoot(): void {
+    if (this.#held.root !== undefined) this.#options.retainedRoot?.keep(this.#held.root);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -338,7 +338,7 @@ class NodeSeal implements Seal {
   async #unsealAlone(): Promise<UnsealOutcome> {
     const { records } = this.#options;
     if (records.read(LAYOUT_RECORD) === undefined) return { kind: 'uninitialized' };
-    const { kept } = this.#options;
+    const { retainedRoot: kept } = this.#options;
     if (records.read(MANUAL_RECORD) !== undefined) {
       kept?.[Symbol.dispose]();
       return { kind: 'sealed-by-hand' };

@@ -49,7 +49,7 @@ export interface SealOptions {
   /** Called when an HSM reports that this node was permanently removed from the cluster. */
   readonly onWrittenOff?: () => void;
   /** Passes the root key from the previous seal of this process to this one, and from this one to the next. */
-  readonly kept?: RetainedRoot;
+  readonly retainedRoot?: RetainedRoot;
 }
 
 /** Records that must be written atomically with the root, such as the keyring sealed under it. */
@@ -145,7 +145,7 @@ export interface Seal extends AsyncDisposable {
    * @throws StrongroomError `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`,
    *   `seal.slot-unknown` without a shamir slot.
    */
-  giveShare(share: string, options?: { readonly anew?: boolean }): Promise<UnsealOutcome>;
+  submitShare(share: string, options?: { readonly restart?: boolean }): Promise<UnsealOutcome>;
   resetShares(): void;
   /** Seals every node. They stay sealed after a restart, until `lift` or enough shares. */
   sealByHand(): Promise<void>;
@@ -234,5 +234,5 @@ export interface Seal extends AsyncDisposable {
   /** Called before the root is overwritten. */
   onSealed(callback: (reason: string) => void): () => void;
   /** Passes the root, if it is held, to the seal that follows this one in the same process. */
-  keepRoot(): void;
+  retainRoot(): void;
 }

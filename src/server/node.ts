@@ -193,7 +193,7 @@ async function start(
     stopped: foundation.stopped.then(({ because }) => endOf(because, foundation, service)),
     async stop(next) {
       state.ready = false;
-      if (next === 'begin-again') service.seal.keepRoot();
+      if (next === 'begin-again') service.seal.retainRoot();
       await rm(readyFile, { force: true });
       if (!state.failed) await handOver(foundation.participation.raft, service, named.log);
       await closers.closeAll();

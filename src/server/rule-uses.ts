@@ -22,7 +22,7 @@ export async function reportRuleUses(
     try {
       await tell(seen.slice(at, at + RULES_AT_ONCE) as Uses);
     } catch (error) {
-      ruleUses.giveBack(seen.slice(at));
+      ruleUses.restore(seen.slice(at));
       throw error;
     }
   }

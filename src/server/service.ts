@@ -380,7 +380,7 @@ function openSeal(
     metrics,
     pinGuard,
     nodeSecret: utf8Bytes(foundation.peers.tls().privateKeyPem),
-    kept: foundation.kept,
+    retainedRoot: foundation.kept,
     agentsAhead: foundation.agentsAhead,
     onWrittenOff() {
       void runGuarded(foundation, 'retirement', () =>

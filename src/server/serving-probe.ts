@@ -25,7 +25,7 @@ export function probeServing(
       serving.set(0);
     }
   };
-  const stop = metrics.beforeTold(probe);
+  const stop = metrics.beforeCollect(probe);
   return {
     [Symbol.dispose]() {
       stop();

@@ -51,7 +51,7 @@ export class Tracing implements Disposable {
     const keep = exporter.add.bind(exporter);
     const stored = new TraceNotifier(others.clock);
     const tellNodes = stored.add.bind(stored);
-    const tracer = new Tracer({ ...others, share, slowMs, keep, tellNodes });
+    const tracer = new Tracer({ ...others, share, slowMs, keep, notifyNodes: tellNodes });
     const tracing: Tracing = new Tracing(tracer, exporter, stored);
     return tracing;
   }

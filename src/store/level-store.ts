@@ -118,10 +118,10 @@ export class LevelStore implements Store {
     return results;
   }
 
-  room(): Promise<void> | undefined {
+  whenWritable(): Promise<void> | undefined {
     const { tables, rangeDeletes } = this.#state;
     if (rangeDeletes.backlog > RANGE_DELETES_MAX) return rangeDeletes.settled();
-    return tables.room();
+    return tables.whenWritable();
   }
 
   async persist(index: LogIndex): Promise<void> {

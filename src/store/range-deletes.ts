@@ -120,7 +120,7 @@ export class RangeDeletes {
         }
         this.#removeRecord(key, name, tombstone);
       }
-      await tables.room();
+      await tables.whenWritable();
     }
     pending.onListed?.(listed);
     const place = tombstoneKey(tombstone.revision, tombstone.ordinal);

@@ -24,7 +24,7 @@ export interface Store extends StateMachine, AsyncDisposable {
    * Undefined if more entries may be applied now; otherwise a promise to await before the next `apply`, which limits
    * the data that waits for the disk.
    */
-  room(): Promise<void> | undefined;
+  whenWritable(): Promise<void> | undefined;
   /** Resolves when everything up to `revision` is applied here. */
   whenApplied(revision: Revision, signal: Cancellation): Promise<void>;
   /**

@@ -60,7 +60,7 @@ export class LogTail {
   }
 
   /** Resolves with the next line, after `ms`, or with the signal. */
-  async news(clock: Clock, ms: number, signal: Cancellation): Promise<void> {
+  async nextLine(clock: Clock, ms: number, signal: Cancellation): Promise<void> {
     const heard = new CancelSource();
     const stop = () => heard.abort(undefined);
     signal.addEventListener('abort', stop, { once: true });

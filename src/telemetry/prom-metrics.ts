@@ -22,7 +22,7 @@ export interface PromMetrics extends Metrics {
    * Runs `look` before each scrape, for values that have to be measured.
    * @returns a function that unregisters it.
    */
-  beforeTold(look: () => Promise<void>): () => void;
+  beforeCollect(look: () => Promise<void>): () => void;
 }
 
 /** So long that Node's monitor of the event loop is practically off: see `tellLoopDelay`. */
@@ -68,7 +68,7 @@ export function promMetrics(registry: Registry = new Registry()): PromMetrics {
       sources.add(collect);
       return () => sources.delete(collect);
     },
-    beforeTold(look) {
+    beforeCollect(look) {
       looks.add(look);
       return () => looks.delete(look);
     },

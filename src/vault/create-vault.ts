@@ -148,9 +148,9 @@ export interface RunningVault extends Vault {
     /** Returns what this node has recorded since the last call. */
     take(): readonly UsedRule[];
     /** Returns uses that couldn't be stored, so that the next `take` includes them. */
-    giveBack(uses: readonly UsedRule[]): void;
+    restore(uses: readonly UsedRule[]): void;
     /** Stores the uses that a node has recorded. Call it on the leader. @throws StrongroomError */
-    keep(uses: readonly UsedRule[], signal: Cancellation): Promise<void>;
+    store(uses: readonly UsedRule[], signal: Cancellation): Promise<void>;
   };
 }
 
@@ -391,8 +391,8 @@ export function createVault<Features extends VaultFeatures>(
     untilChanged: (answer) => untilChanged(parts, plugins, answer),
     ruleUses: {
       take: () => acls.uses.take(),
-      giveBack: (uses) => acls.uses.giveBack(uses),
-      async keep(uses, signal) {
+      restore: (uses) => acls.uses.restore(uses),
+      async store(uses, signal) {
         const policies = byPolicy(uses);
         for (let at = 0; at === 0 || at < policies.length; at += POLICIES_AT_ONCE) {
           const some = policies.slice(at, at + POLICIES_AT_ONCE);

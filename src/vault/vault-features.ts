@@ -57,12 +57,12 @@ export interface VaultFeatures {
 /** For a vault that consists of its core alone. */
 export function noFeatures(): VaultFeatures {
   const same = (error: unknown) => error;
-  const toldLogin: Refusals['toldLogin'] = (error, _, check) =>
+  const ofLogin: Refusals['ofLogin'] = (error, _, check) =>
     error instanceof StrongroomError ? withCheck(error, check) : error;
   const nothing = () => undefined;
   return {
     plugins: [],
-    refusals: { told: same, toldStranger: same, toldLogin },
+    refusals: { ofCaller: same, ofUnauthenticated: same, ofLogin },
     browsers: { cors: nothing, pageHeaders: nothing },
     start: nothing,
     forget: nothing,

@@ -4,9 +4,9 @@ import {
   addEpoch,
   createBarrier,
   dropEpoch,
+  type Location,
   loadSodium,
   newKeyring,
-  type Place,
   removeNamespaceKey,
   sealedRange,
 } from '../../src/barrier/index.ts';
@@ -34,7 +34,7 @@ beforeAll(loadSodium);
 
 const within = (key: Uint8Array, range: { start: Uint8Array; end: Uint8Array }) =>
   compareBytes(range.start, key) <= 0 && compareBytes(key, range.end) < 0;
-const placeText = (place: Place) =>
+const placeText = (place: Location) =>
   JSON.stringify([hex(place.namespace), hex(place.mount), place.kind, place.path]);
 
 describe('recalled values', () => {
@@ -156,7 +156,7 @@ describe('sealed values', () => {
     using barrier = barrierOf(5);
     const home = placeOf('app', 'db');
     const sealed = barrier.sealValue(home, utf8Bytes('v'));
-    const others: readonly Place[] = [
+    const others: readonly Location[] = [
       placeOf('app', 'dc'),
       placeOf('appdb'),
       placeOf('app', 'db', 'x'),
@@ -218,14 +218,14 @@ describe('epochs', () => {
     using keyring = keyringOf(10);
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
     const old = barrier.sealValue(placeOf('a'), utf8Bytes('old'));
-    const place = barrier.sealPlace(placeOf('a'));
+    const place = barrier.sealLocation(placeOf('a'));
     using next = addEpoch(keyring, new SeededRandom(2));
     barrier.useKeyring(next);
     const fresh = barrier.sealValue(placeOf('a'), utf8Bytes('new'));
     expect([barrier.epochOf(old), barrier.epochOf(fresh), barrier.epoch]).toEqual([1, 2, 2]);
     expect(barrier.openValue(placeOf('a'), old)).toEqual(utf8Bytes('old'));
     expect(barrier.openValue(placeOf('a'), fresh)).toEqual(utf8Bytes('new'));
-    expect(hex(barrier.sealPlace(placeOf('a'))), 'places stay where they were').toBe(hex(place));
+    expect(hex(barrier.sealLocation(placeOf('a'))), 'places stay where they were').toBe(hex(place));
   });
 
   test('a value relabelled with another epoch does not open, nor one of a dropped epoch', () => {
@@ -255,44 +255,44 @@ describe('sealed places', () => {
   test('a key that was handed out keeps its bytes, whatever is sealed and opened after', () => {
     using barrier = barrierOf(19, 8);
     const names = Array.from({ length: 40 }, (_, i) => placeOf('folder', `name-${i}`));
-    const keys = names.map((place) => barrier.sealPlace(place));
+    const keys = names.map((place) => barrier.sealLocation(place));
     const before = keys.map(hex);
     for (const [i, place] of names.entries()) {
       const sealed = barrier.sealValue(place, utf8Bytes(`value ${i}`));
       expect(barrier.openValue(place, sealed)).toEqual(utf8Bytes(`value ${i}`));
-      expect(barrier.openPlace(keys[i] ?? sealed).path).toEqual(place.path);
+      expect(barrier.openLocation(keys[i] ?? sealed).path).toEqual(place.path);
     }
     expect(keys.map(hex)).toEqual(before);
-    expect(names.map((place) => hex(barrier.sealPlace(place)))).toEqual(before);
+    expect(names.map((place) => hex(barrier.sealLocation(place)))).toEqual(before);
   });
 
   test('names that stay in use do not keep memory of the names that were sealed between them', () => {
     using barrier = barrierOf(19, 1000);
-    const used: Place[] = [];
+    const used: Location[] = [];
     for (let i = 0; i < 40; i++) {
       used.push(placeOf(`used-${i}`));
-      for (let once = 0; once < 250; once++) barrier.sealPlace(placeOf(`once-${i}-${once}`));
-      for (const place of used) barrier.sealPlace(place);
+      for (let once = 0; once < 250; once++) barrier.sealLocation(placeOf(`once-${i}-${once}`));
+      for (const place of used) barrier.sealLocation(place);
     }
-    const blocks = new Set(used.map((place) => barrier.sealPlace(place).buffer));
+    const blocks = new Set(used.map((place) => barrier.sealLocation(place).buffer));
     expect(blocks.size).toBeLessThan(10);
   });
 
   test('a name that is sealed once has the same key, and takes no room of those that are remembered', () => {
     using barrier = barrierOf(19, 1000);
     const used = Array.from({ length: 400 }, (_, i) => placeOf('used', `name-${i}`));
-    const keys = used.map((place) => barrier.sealPlace(place));
+    const keys = used.map((place) => barrier.sealLocation(place));
     for (let i = 0; i < 4000; i++) {
       const place = placeOf('used', `once-${i}`);
-      const key = barrier.sealPlaceOnce(place);
-      expect(barrier.openPlace(key).path).toEqual(place.path);
+      const key = barrier.sealLocationOnce(place);
+      expect(barrier.openLocation(key).path).toEqual(place.path);
     }
-    expect(used.map((place) => hex(barrier.sealPlaceOnce(place)))).toEqual(keys.map(hex));
+    expect(used.map((place) => hex(barrier.sealLocationOnce(place)))).toEqual(keys.map(hex));
     for (const [i, place] of used.entries()) {
-      expect(barrier.sealPlace(place), 'still the same bytes in the same memory').toBe(keys[i]);
+      expect(barrier.sealLocation(place), 'still the same bytes in the same memory').toBe(keys[i]);
     }
     for (const place of [placeOf(), placeOf('used', 'once-1')]) {
-      expect(hex(barrier.sealPlaceOnce(place))).toBe(hex(barrier.sealPlace(place)));
+      expect(hex(barrier.sealLocationOnce(place))).toBe(hex(barrier.sealLocation(place)));
     }
   });
 
@@ -301,22 +301,22 @@ describe('sealed places', () => {
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
     const aside = barrier.aside();
     const theirs = { ...placeOf('a', 'b'), namespace: tenant };
-    const key = barrier.sealPlace(theirs);
-    expect(hex(aside.sealPlace(theirs))).toBe(hex(key));
-    expect(aside.openPlace(key).path).toEqual(theirs.path);
+    const key = barrier.sealLocation(theirs);
+    expect(hex(aside.sealLocation(theirs))).toBe(hex(key));
+    expect(aside.openLocation(key).path).toEqual(theirs.path);
     expect(barrier.openValue(theirs, aside.sealValue(theirs, key))).toEqual(key);
     using without = removeNamespaceKey(keyring, tenant);
     barrier.useKeyring(without);
-    expect(codeOf(() => aside.sealPlace(theirs))).toBe('barrier.no-namespace-key');
-    expect(codeOf(() => aside.openPlace(key))).toBe('barrier.tampered');
+    expect(codeOf(() => aside.sealLocation(theirs))).toBe('barrier.no-namespace-key');
+    expect(codeOf(() => aside.openLocation(key))).toBe('barrier.tampered');
     barrier[Symbol.dispose]();
-    expect(codeOf(() => aside.sealPlace(placeOf('a')))).toBe('barrier.sealed');
+    expect(codeOf(() => aside.sealLocation(placeOf('a')))).toBe('barrier.sealed');
   });
 
   test('a bad place is refused also where a good one like it is known', () => {
     using barrier = barrierOf(18);
-    barrier.sealPlace(placeOf('a', 'b'));
-    const bad: readonly Place[] = [
+    barrier.sealLocation(placeOf('a', 'b'));
+    const bad: readonly Location[] = [
       { ...placeOf('a', 'b'), kind: 3.5 },
       { ...placeOf('a', 'b'), namespace: rootNamespace.subarray(1) },
       { ...placeOf('a', 'b'), mount: new Uint8Array(17).fill(7) },
@@ -324,8 +324,8 @@ describe('sealed places', () => {
       placeOf('a', '', 'b'),
     ];
     for (const place of bad) {
-      expect(codeOf(() => barrier.sealPlace(place))).toBe('request.invalid');
-      expect(codeOf(() => barrier.sealPlaceOnce(place))).toBe('request.invalid');
+      expect(codeOf(() => barrier.sealLocation(place))).toBe('request.invalid');
+      expect(codeOf(() => barrier.sealLocationOnce(place))).toBe('request.invalid');
     }
   });
 
@@ -334,18 +334,18 @@ describe('sealed places', () => {
     using forgetful = barrierOf(20, 1);
     fc.assert(
       fc.property(anyPlace, (place) => {
-        const key = barrier.sealPlace(place);
-        expect(hex(forgetful.sealPlace(place))).toBe(hex(key));
-        expect(hex(forgetful.sealPlaceOnce(place))).toBe(hex(key));
-        expect(placeText(barrier.openPlace(key))).toBe(placeText(place));
-        expect(placeText(forgetful.openPlace(key))).toBe(placeText(place));
+        const key = barrier.sealLocation(place);
+        expect(hex(forgetful.sealLocation(place))).toBe(hex(key));
+        expect(hex(forgetful.sealLocationOnce(place))).toBe(hex(key));
+        expect(placeText(barrier.openLocation(key))).toBe(placeText(place));
+        expect(placeText(forgetful.openLocation(key))).toBe(placeText(place));
       }),
     );
   });
 
   test('a name in a store key is nowhere to be read', () => {
     using barrier = barrierOf(21);
-    const key = Buffer.from(barrier.sealPlace(placeOf('payments', 'database-password')));
+    const key = Buffer.from(barrier.sealLocation(placeOf('payments', 'database-password')));
     for (const name of ['payments', 'pay', 'database', 'password']) {
       expect(key.includes(name)).toBe(false);
     }
@@ -353,7 +353,7 @@ describe('sealed places', () => {
 
   test('one name in two folders looks unrelated', () => {
     using barrier = barrierOf(22);
-    const tail = (...path: string[]) => hex(barrier.sealPlace(placeOf(...path)).slice(-40));
+    const tail = (...path: string[]) => hex(barrier.sealLocation(placeOf(...path)).slice(-40));
     expect(tail('a', 'same')).not.toBe(tail('b', 'same'));
     expect(tail('a', 'same')).toBe(tail('a', 'same'));
   });
@@ -366,7 +366,7 @@ describe('sealed places', () => {
         const isBelow =
           other.length > folder.length && folder.every((segment, i) => segment === other[i]);
         const range = barrier.rangeBelow(placeOf(...folder));
-        expect(within(barrier.sealPlace(placeOf(...other)), range)).toBe(isBelow);
+        expect(within(barrier.sealLocation(placeOf(...other)), range)).toBe(isBelow);
       }),
     );
   });
@@ -376,8 +376,8 @@ describe('sealed places', () => {
     const range = barrier.rangeBelow(placeOf('f'));
     for (const name of ['x', 'x'.repeat(512), 'é'.repeat(256), '\u{10ffff}'.repeat(128)]) {
       const place = placeOf('f', name);
-      expect(within(barrier.sealPlace(place), range)).toBe(true);
-      expect(barrier.openPlace(barrier.sealPlace(place)).path).toEqual(['f', name]);
+      expect(within(barrier.sealLocation(place), range)).toBe(true);
+      expect(barrier.openLocation(barrier.sealLocation(place)).path).toEqual(['f', name]);
     }
   });
 
@@ -386,41 +386,43 @@ describe('sealed places', () => {
     const folder = placeOf('top');
     fc.assert(
       fc.property(fc.array(anySegment, { minLength: 1, maxLength: 4 }), (below) => {
-        const child = barrier.childOf(folder, barrier.sealPlace(placeOf('top', ...below)));
+        const child = barrier.childOf(folder, barrier.sealLocation(placeOf('top', ...below)));
         expect(child.name).toBe(below[0]);
         expect(child.isDeeper).toBe(below.length > 1);
-        expect(hex(child.key)).toBe(hex(barrier.sealPlace(placeOf('top', below[0] ?? ''))));
+        expect(hex(child.key)).toBe(hex(barrier.sealLocation(placeOf('top', below[0] ?? ''))));
       }),
     );
-    const elsewhere = barrier.sealPlace(placeOf('other', 'x'));
+    const elsewhere = barrier.sealLocation(placeOf('other', 'x'));
     expect(codeOf(() => barrier.childOf(folder, elsewhere))).toBe('barrier.tampered');
   });
 
   test('any changed bit of a sealed name or its head is found', () => {
     using barrier = barrierOf(26);
-    const key = barrier.sealPlace(placeOf('alpha', 'beta'));
-    barrier.openPlace(key);
+    const key = barrier.sealLocation(placeOf('alpha', 'beta'));
+    barrier.openLocation(key);
     for (let bit = 0; bit < key.length * 8; bit++) {
-      expect(codeOf(() => barrier.openPlace(flipBit(key, bit)))).toBe('barrier.tampered');
+      expect(codeOf(() => barrier.openLocation(flipBit(key, bit)))).toBe('barrier.tampered');
     }
     for (let length = 0; length < key.length; length++) {
       const cut = key.subarray(0, length);
       const isAncestor = [34, key.length - 42].includes(length);
-      expect(codeOf(() => barrier.openPlace(cut))).toBe(isAncestor ? 'none' : 'barrier.tampered');
+      expect(codeOf(() => barrier.openLocation(cut))).toBe(
+        isAncestor ? 'none' : 'barrier.tampered',
+      );
     }
   });
 
   test('a sealed name moved into another folder does not open', () => {
     using barrier = barrierOf(27);
-    const a = barrier.sealPlace(placeOf('a', 'x'));
-    const b = barrier.sealPlace(placeOf('b'));
+    const a = barrier.sealLocation(placeOf('a', 'x'));
+    const b = barrier.sealLocation(placeOf('b'));
     const moved = new Uint8Array([...b, ...a.slice(b.length)]);
-    expect(codeOf(() => barrier.openPlace(moved))).toBe('barrier.tampered');
+    expect(codeOf(() => barrier.openLocation(moved))).toBe('barrier.tampered');
   });
 
   test('bad places are refused by name of the rule, and names that would share a place too', () => {
     using barrier = barrierOf(28);
-    const bad: readonly Place[] = [
+    const bad: readonly Location[] = [
       placeOf('a', ''),
       placeOf('x'.repeat(513)),
       placeOf('é'.repeat(257)),
@@ -431,7 +433,7 @@ describe('sealed places', () => {
       { ...placeOf('a'), mount: new Uint8Array(15) },
     ];
     for (const place of bad) {
-      expect(codeOf(() => barrier.sealPlace(place))).toBe('request.invalid');
+      expect(codeOf(() => barrier.sealLocation(place))).toBe('request.invalid');
       expect(codeOf(() => barrier.sealValue(place, new Uint8Array(1)))).toBe('request.invalid');
     }
   });
@@ -439,15 +441,15 @@ describe('sealed places', () => {
   test('a path whose store key would be too long for the store is refused', () => {
     using barrier = barrierOf(28);
     const names = (count: number) => Array.from({ length: count }, () => 'x'.repeat(500));
-    expect(barrier.sealPlace(placeOf(...names(15))).length).toBeLessThan(8 * 1024);
-    expect(codeOf(() => barrier.sealPlace(placeOf(...names(16))))).toBe('request.invalid');
+    expect(barrier.sealLocation(placeOf(...names(15))).length).toBeLessThan(8 * 1024);
+    expect(codeOf(() => barrier.sealLocation(placeOf(...names(16))))).toBe('request.invalid');
   });
 
   test('the range of a namespace, mount or kind holds its own and no other', () => {
     using barrier = barrierOf(29);
     const full = new Uint8Array(16).fill(255);
-    const place: Place = { ...placeOf('a'), mount: full, kind: 255 };
-    const key = barrier.sealPlace(place);
+    const place: Location = { ...placeOf('a'), mount: full, kind: 255 };
+    const key = barrier.sealLocation(place);
     expect(within(key, sealedRange(rootNamespace))).toBe(true);
     expect(within(key, sealedRange(rootNamespace, full))).toBe(true);
     expect(within(key, sealedRange(rootNamespace, full, 255))).toBe(true);
@@ -461,28 +463,28 @@ describe('keys in memory', () => {
   test('a namespace whose key was removed is closed, and others are not', () => {
     using keyring = keyringOf(30);
     using barrier = createBarrier({ keyring, random: new SeededRandom(1) });
-    const theirs: Place = { ...placeOf('a'), namespace: tenant };
+    const theirs: Location = { ...placeOf('a'), namespace: tenant };
     const sealed = barrier.sealValue(theirs, utf8Bytes('v'));
-    const key = barrier.sealPlace(theirs);
+    const key = barrier.sealLocation(theirs);
     using without = removeNamespaceKey(keyring, tenant);
     barrier.useKeyring(without);
     expect(codeOf(() => barrier.openValue(theirs, sealed))).toBe('barrier.no-namespace-key');
-    expect(codeOf(() => barrier.sealPlace(theirs))).toBe('barrier.no-namespace-key');
-    expect(codeOf(() => barrier.sealPlaceOnce(theirs))).toBe('barrier.no-namespace-key');
-    expect(codeOf(() => barrier.openPlace(key))).toBe('barrier.tampered');
-    expect(codeOf(() => barrier.sealPlace(placeOf('a')))).toBe('none');
+    expect(codeOf(() => barrier.sealLocation(theirs))).toBe('barrier.no-namespace-key');
+    expect(codeOf(() => barrier.sealLocationOnce(theirs))).toBe('barrier.no-namespace-key');
+    expect(codeOf(() => barrier.openLocation(key))).toBe('barrier.tampered');
+    expect(codeOf(() => barrier.sealLocation(placeOf('a')))).toBe('none');
   });
 
   test('nothing works after disposal', () => {
     const barrier = barrierOf(31);
-    const key = barrier.sealPlace(placeOf('a'));
+    const key = barrier.sealLocation(placeOf('a'));
     const sealed = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
-    barrier.openPlace(key);
+    barrier.openLocation(key);
     barrier[Symbol.dispose]();
     const acts = [
-      () => barrier.sealPlace(placeOf('a')),
-      () => barrier.sealPlaceOnce(placeOf('a')),
-      () => barrier.openPlace(key),
+      () => barrier.sealLocation(placeOf('a')),
+      () => barrier.sealLocationOnce(placeOf('a')),
+      () => barrier.openLocation(key),
       () => barrier.rangeBelow(placeOf('a')),
       () => barrier.sealValue(placeOf('a'), utf8Bytes('v')),
       () => barrier.openValue(placeOf('a'), sealed),

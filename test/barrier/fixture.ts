@@ -4,8 +4,8 @@ import {
   type Barrier,
   createBarrier,
   type Keyring,
+  type Location,
   newKeyring,
-  type Place,
 } from '../../src/barrier/index.ts';
 import { SeededRandom } from '../../src/lib/index.ts';
 
@@ -14,7 +14,7 @@ export const rootNamespace = uuid(1);
 export const tenant = uuid(2);
 export const mount = uuid(7);
 
-export const placeOf = (...path: readonly string[]): Place => ({
+export const placeOf = (...path: readonly string[]): Location => ({
   namespace: rootNamespace,
   mount,
   kind: 3,
@@ -43,7 +43,7 @@ export const anySegment = fc
   .oneof(fc.string({ unit: 'grapheme', minLength: 1 }), fc.constantFrom('a', 'b', 'a/', '/', '.'))
   .filter((text) => text.length <= 100);
 
-export const anyPlace: fc.Arbitrary<Place> = fc.record({
+export const anyPlace: fc.Arbitrary<Location> = fc.record({
   namespace: fc.constantFrom(rootNamespace, tenant),
   mount: fc.uint8Array({ minLength: 16, maxLength: 16 }),
   kind: fc.integer({ min: 0, max: 255 }),

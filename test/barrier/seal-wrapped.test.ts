@@ -4,9 +4,9 @@ import {
   type Barrier,
   createBarrier,
   isSealWrapped,
+  type Location,
   loadSodium,
   newMountId,
-  type Place,
 } from '../../src/barrier/index.ts';
 import {
   equalBytes,
@@ -21,7 +21,7 @@ import { anyPlace, codeOf, flipBit, keyringOf, rootNamespace } from './fixture.t
 beforeAll(loadSodium);
 
 const wrapped = newMountId(new SeededRandom(1), true);
-const placeIn = (mount: Uint8Array): Place => ({
+const placeIn = (mount: Uint8Array): Location => ({
   namespace: rootNamespace,
   mount,
   kind: 3,

@@ -4,9 +4,9 @@ import { z } from 'zod';
 import { keyedHash } from '../../src/barrier/draft.ts';
 import {
   createBarrier,
+  type Location,
   loadSodium,
   openKeyring,
-  type Place,
   sealKeyring,
 } from '../../src/barrier/index.ts';
 import { fromHex, hex, SecretBytes, SeededRandom, utf8Bytes } from '../../src/lib/index.ts';
@@ -54,14 +54,14 @@ describe('stored formats', () => {
     using keyring = keyringOf(vectors.keyringSeed);
     using barrier = createBarrier({ keyring, random: new SeededRandom(6) });
     for (const vector of vectors.places) {
-      const place: Place = {
+      const place: Location = {
         namespace: fromHex(vector.namespace),
         mount: fromHex(vector.mount),
         kind: vector.kind,
         path: vector.path,
       };
-      expect(hex(barrier.sealPlace(place))).toBe(vector.key);
-      expect(barrier.openPlace(fromHex(vector.key))).toEqual(place);
+      expect(hex(barrier.sealLocation(place))).toBe(vector.key);
+      expect(barrier.openLocation(fromHex(vector.key))).toEqual(place);
       expect(hex(barrier.openValue(place, fromHex(vector.sealed)))).toBe(vector.plaintext);
       expect(hex(barrier.sealValue(place, fromHex(vector.plaintext)))).toBe(vector.sealed);
     }

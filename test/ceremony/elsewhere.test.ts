@@ -6,10 +6,10 @@ import {
   answerQuestion,
   CodeReader,
   codeLines,
-  type Errand,
   explainQuestion,
   type Identity,
   type Player,
+  type RemoteRequest,
   readQuestion,
   remoteAttendee,
   takeWhole,
@@ -64,7 +64,7 @@ describe('somebody who signs on their own machine', () => {
     return unlockIdentity(player.locked, await player.passphrase());
   };
   /** Answers like the machine of `name`. */
-  const answerOf = async (name: string, { document }: Pick<Errand, 'document'>) => {
+  const answerOf = async (name: string, { document }: Pick<RemoteRequest, 'document'>) => {
     using identity = await identityOf(name);
     return answerQuestion(identity, readQuestion(document, 'of a test'));
   };
@@ -80,12 +80,12 @@ describe('somebody who signs on their own machine', () => {
     const bob = players[1]?.locked;
     if (bob === undefined) throw new Error('There is no Bob');
     const faults: (string | undefined)[] = [];
-    let earlier: Errand | undefined;
+    let earlier: RemoteRequest | undefined;
     await remoteAttendee(bob, async (errand) => {
       earlier = errand;
       return answerOf('Bob', errand);
     }).sign({ ...matter, purpose: 'seated' });
-    const tries: ((errand: Errand) => Promise<Uint8Array>)[] = [
+    const tries: ((errand: RemoteRequest) => Promise<Uint8Array>)[] = [
       async ({ document }) => readQuestion(document, '').bytes,
       async () => answerOf('Bob', earlier ?? { document: '' }),
       (errand) => answerOf('Ana', errand),

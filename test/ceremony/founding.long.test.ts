@@ -120,7 +120,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     const seats = players.map((one) => (apart.includes(one.locked.name) ? elsewhere(one) : one));
     const parts = cluster.parts(tableOf(seats, { confirm }), '', {
       folder: stored,
-      ground: { ...cluster.ground, call },
+      environment: { ...cluster.ground, call },
     });
     await expect(beginCeremony(parts, { ...wanted, rehearsed: rehearsal })).rejects.toBe(stopped);
     expect(await cluster.ground.call('seal.status', {})).toMatchObject({ initialized: false });
@@ -273,7 +273,9 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     const call: CeremonyEnvironment['call'] = (operation, payload) =>
       cluster.ground.call(operation, payload, token);
     const ground = { ...cluster.ground, call };
-    const parts = cluster.parts(tableOf(players, { show }, 'a test'), 'replaced', { ground });
+    const parts = cluster.parts(tableOf(players, { show }, 'a test'), 'replaced', {
+      environment: ground,
+    });
     const other = { script: text, source: 'replace-custodian', rehearsal: false };
     await expect(beginCeremony(parts, other)).rejects.toBe(own);
 
@@ -356,7 +358,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
       const asked = isInit ? { ...payload, tokenSerials: { hsm: 'another' } } : payload;
       return fresh.ground.call(operation, asked, token);
     };
-    const parts = fresh.parts(tableOf(players), 'here', { ground: { ...fresh.ground, call } });
+    const parts = fresh.parts(tableOf(players), 'here', { environment: { ...fresh.ground, call } });
     await expect(beginCeremony(parts, { ...wanted, rehearsed: rehearsal })).rejects.toMatchObject({
       code: 'hsm.token-exchanged',
     });

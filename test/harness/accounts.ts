@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { StrongroomError } from '../../src/lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   type MessageSpec,
@@ -102,7 +102,7 @@ export function accounts(folder: AccountFolder, ttlMs = 3_600_000): Plugin {
             const password = Buffer.from(c.random.bytes(16)).toString('hex');
             const path = `creds/${asked.role}`;
             const grant = { kind: 'account', path, data: { username }, ttlMs, maxTtlMs: 4 * ttlMs };
-            return giveLease(c, grant, async () => {
+            return issueLease(c, grant, async () => {
               await folder.make(username, password);
               return { username, password };
             });

@@ -157,7 +157,7 @@ export class CeremonyGround implements AsyncDisposable {
 
   parts(table: Table, name: string, more: Partial<CeremonyParts> = {}): CeremonyParts {
     const folder = new CeremonyFolder(join(this.#folder, name));
-    return { folder, ground: this.ground, table, clock: systemClock, random, ...more };
+    return { folder, environment: this.ground, table, clock: systemClock, random, ...more };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

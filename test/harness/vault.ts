@@ -442,7 +442,7 @@ const sealPort: SealControls = {
 };
 
 const clusterPort = {
-  otherNodes: { ask: () => Promise.resolve(new Map()) },
+  otherNodes: { query: () => Promise.resolve(new Map()) },
   nodeItself: {
     logLevels: new LogLevels('info'),
     metrics: () => Promise.resolve({ contentType: 'text/plain', text: '# TYPE up gauge\nup 1\n' }),

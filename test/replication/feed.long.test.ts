@@ -345,7 +345,7 @@ describe('a read replica', () => {
     const knocks = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
     await using replica = await startReplica(9, () => [sourceAt(1, front.port)], 60_000, {
       clock,
-      knocks,
+      probes: knocks,
       idleMs: 1_000,
     });
     await expect.poll(() => front.sockets.length, poll).toBe(1);

@@ -25,7 +25,7 @@ describe('freshness', () => {
     await using freshness = new Freshness({
       store,
       clock: time.clock,
-      askReadIndex() {
+      requestReadIndex() {
         asked.resolve();
         return answer.promise;
       },
@@ -52,7 +52,7 @@ describe('freshness', () => {
     await using freshness = new Freshness({
       store,
       clock: time.clock,
-      askReadIndex: async () => {
+      requestReadIndex: async () => {
         rounds++;
         return 0;
       },
@@ -76,7 +76,7 @@ describe('freshness', () => {
     await using freshness = new Freshness({
       store,
       clock: systemClock,
-      askReadIndex: () => {
+      requestReadIndex: () => {
         const answer = deferred<number>();
         asked.push(answer);
         return answer.promise;
@@ -101,7 +101,7 @@ describe('freshness', () => {
     await using freshness = new Freshness({
       store,
       clock: time.clock,
-      askReadIndex: () =>
+      requestReadIndex: () =>
         isCutOff
           ? Promise.reject(new StrongroomError('raft.no-leader', 'Nobody leads'))
           : Promise.resolve(0),
@@ -131,7 +131,7 @@ describe('freshness', () => {
     await using freshness = new Freshness({
       store,
       clock: systemClock,
-      askReadIndex: () =>
+      requestReadIndex: () =>
         Promise.reject(new StrongroomError('replication.unreachable', 'It follows no source')),
     });
     const gate = new ConsistencyGate({ store, freshness, clock: systemClock });

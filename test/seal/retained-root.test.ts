@@ -16,11 +16,11 @@ async function beginningAgain() {
   const kept = new RetainedRoot(clock);
   const other = nodeSeal(records, PEOPLE);
   const { root, shares } = await other.initialize({ shares: 3, threshold: 2 });
-  const before = nodeSeal(records, PEOPLE, { kept });
-  for (const share of shares.slice(0, 2)) await before.giveShare(share);
-  before.keepRoot();
+  const before = nodeSeal(records, PEOPLE, { retainedRoot: kept });
+  for (const share of shares.slice(0, 2)) await before.submitShare(share);
+  before.retainRoot();
   await before[Symbol.asyncDispose]();
-  const after = nodeSeal(records, PEOPLE, { kept });
+  const after = nodeSeal(records, PEOPLE, { retainedRoot: kept });
   return { records, clock, kept, other, after, rootText: hex(root.reveal()) };
 }
 
@@ -37,7 +37,7 @@ it('opens a node that begins again in the same process without shares, once', as
   expect(await after.unseal()).toMatchObject({ kind: 'unsealed' });
   expect(heldRoot(after)).toBe(rootText);
   expect(kept.isEmpty).toBe(true);
-  const next = nodeSeal(records, PEOPLE, { kept });
+  const next = nodeSeal(records, PEOPLE, { retainedRoot: kept });
   expect(await next.unseal()).toMatchObject({ kind: 'shares-needed' });
 });
 
@@ -79,6 +79,6 @@ it('is kept for a bounded time', async () => {
 it('is not left by a node that is sealed', async () => {
   const { kept, after } = await beginningAgain();
   kept[Symbol.dispose]();
-  after.keepRoot();
+  after.retainRoot();
   expect(kept.isEmpty).toBe(true);
 });

@@ -117,8 +117,8 @@ describe('rotating the root', () => {
     // are deleted.
     expect(seal.status().slots[2]).toMatchObject({ name: 'people', health: 'stale' });
     const third = node([people]);
-    await third.giveShare(shares[0] ?? '');
-    await third.giveShare(shares[1] ?? '');
+    await third.submitShare(shares[0] ?? '');
+    await third.submitShare(shares[1] ?? '');
     expect(heldRoot(third)).toBe(heldRoot(seal));
     await seal.prove();
     expect(seal.status().slots[2]).toMatchObject({ name: 'people', health: 'ok' });
@@ -131,7 +131,7 @@ describe('rotating the root', () => {
     const { dropped } = await seal.rotateRoot({ reseal, compromise: true });
     expect(dropped).toEqual(['people']);
     expect(records.contents.has('seal/catch-up/2')).toBe(false);
-    await expect(node([people]).giveShare(shares[0] ?? '')).rejects.toMatchObject({
+    await expect(node([people]).submitShare(shares[0] ?? '')).rejects.toMatchObject({
       code: 'seal.slot-unknown',
     });
   });

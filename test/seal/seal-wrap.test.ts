@@ -139,7 +139,7 @@ describe('the key of seal-wrapped mounts', () => {
     const people: SlotConfig = { kind: 'shamir', name: 'people' };
     const { shares } = await seal.addSlot(people, { shares: 3, threshold: 2 });
     const other = node([]);
-    for (const share of shares.slice(0, 2)) await other.giveShare(share);
+    for (const share of shares.slice(0, 2)) await other.submitShare(share);
     expect(other.state()).toBe('unsealed');
     await other.prove();
     expect(keyOf(other)).toBe('seal.wrap-unavailable');

@@ -164,9 +164,9 @@ describe('a seal', () => {
       records.write = write;
       await node([dev('a')]).sealByHand();
     };
-    await seal.giveShare(shares[0] ?? '');
-    await seal.giveShare(shares[1] ?? '');
-    expect(await seal.giveShare(shares[2] ?? '')).toEqual({ kind: 'sealed-by-hand' });
+    await seal.submitShare(shares[0] ?? '');
+    await seal.submitShare(shares[1] ?? '');
+    expect(await seal.submitShare(shares[2] ?? '')).toEqual({ kind: 'sealed-by-hand' });
     expect(seal.state()).toBe('sealed');
   });
 
@@ -211,7 +211,7 @@ describe('shares', () => {
     await seal.sealByHand();
     const other = node([people]);
     for (const at of [4, 0]) {
-      expect(await other.giveShare(shares[at] ?? '')).toMatchObject({ kind: 'shares-needed' });
+      expect(await other.submitShare(shares[at] ?? '')).toMatchObject({ kind: 'shares-needed' });
     }
     expect(other.status()).toMatchObject({
       state: 'sealed',
@@ -219,7 +219,7 @@ describe('shares', () => {
       sharesMade: 5,
       sharesGiven: 2,
     });
-    expect(await other.giveShare(shares[2] ?? '')).toMatchObject({ kind: 'unsealed' });
+    expect(await other.submitShare(shares[2] ?? '')).toMatchObject({ kind: 'unsealed' });
     expect(heldRoot(other)).toBe(rootText);
     expect(other.status()).toMatchObject({ manuallySealed: false, sharesGiven: 0 });
   });
@@ -227,14 +227,14 @@ describe('shares', () => {
   it('count once each, and are forgotten on request', async () => {
     const { shares } = await initialized([people], SHARES);
     const seal = node([people]);
-    for (let times = 0; times < 4; times++) await seal.giveShare(shares[0] ?? '');
+    for (let times = 0; times < 4; times++) await seal.submitShare(shares[0] ?? '');
     expect(seal.status().sharesGiven).toBe(1);
-    await seal.giveShare(shares[1] ?? '');
-    await expect(seal.giveShare('no share', { anew: true })).rejects.toMatchObject({
+    await seal.submitShare(shares[1] ?? '');
+    await expect(seal.submitShare('no share', { restart: true })).rejects.toMatchObject({
       code: 'seal.share-invalid',
     });
     expect(seal.status().sharesGiven).toBe(2);
-    await seal.giveShare(shares[2] ?? '', { anew: true });
+    await seal.submitShare(shares[2] ?? '', { restart: true });
     expect(seal.status().sharesGiven).toBe(1);
     seal.resetShares();
     expect(seal.status().sharesGiven).toBe(0);
@@ -247,26 +247,26 @@ describe('shares', () => {
     open.push(stranger);
     const others = (await stranger.initialize(SHARES)).shares;
     const seal = node([people]);
-    await seal.giveShare(shares[0] ?? '');
-    await expect(seal.giveShare(others[1] ?? '')).rejects.toMatchObject({
+    await seal.submitShare(shares[0] ?? '');
+    await expect(seal.submitShare(others[1] ?? '')).rejects.toMatchObject({
       code: 'seal.share-foreign',
       details: { index: 2 },
     });
     const typo = (shares[1] ?? '').replace(/.$/, (last) => (last === '0' ? '1' : '0'));
-    await expect(seal.giveShare(typo)).rejects.toMatchObject({ code: 'seal.share-invalid' });
-    await seal.giveShare(shares[3] ?? '');
-    expect(await seal.giveShare(shares[1] ?? '')).toMatchObject({ kind: 'unsealed' });
+    await expect(seal.submitShare(typo)).rejects.toMatchObject({ code: 'seal.share-invalid' });
+    await seal.submitShare(shares[3] ?? '');
+    expect(await seal.submitShare(shares[1] ?? '')).toMatchObject({ kind: 'unsealed' });
   });
 
   it('of a set that was replaced are refused', async () => {
     const { seal, shares } = await initialized([people, dev('a')], SHARES);
     const { shares: fresh } = await seal.rotateKek('people', { shares: 3, threshold: 2 });
     const other = node([people]);
-    await expect(other.giveShare(shares[0] ?? '')).rejects.toMatchObject({
+    await expect(other.submitShare(shares[0] ?? '')).rejects.toMatchObject({
       code: 'seal.share-foreign',
     });
-    await other.giveShare(fresh[0] ?? '');
-    expect(await other.giveShare(fresh[2] ?? '')).toMatchObject({ kind: 'unsealed' });
+    await other.submitShare(fresh[0] ?? '');
+    expect(await other.submitShare(fresh[2] ?? '')).toMatchObject({ kind: 'unsealed' });
   });
 });
 
@@ -278,7 +278,7 @@ describe('slots', () => {
     expect(await other.unseal()).toMatchObject({ kind: 'unsealed' });
     await seal.removeSlot('people');
     expect(heldRoot(other)).toBe(rootText);
-    await expect(node([dev('b')]).giveShare(shares[0] ?? '')).rejects.toMatchObject({
+    await expect(node([dev('b')]).submitShare(shares[0] ?? '')).rejects.toMatchObject({
       code: 'seal.slot-unknown',
     });
     expect(await node([dev('b')]).unseal()).toMatchObject({ kind: 'unsealed' });

@@ -103,11 +103,11 @@ function steps(): readonly Operation[] {
         request,
         state: stateNow(c, request),
         endsAtMs: endOf(request),
-        keep(step, next, endsAtMs) {
+        save(step, next, endsAtMs) {
           writeRequest(storage, mount, requestId, next, endsAtMs);
           noteStep({ storage, mount }, step, requestId, next, nowMs);
         },
-        told: (next) => told(c, requestId, next),
+        response: (next) => told(c, requestId, next),
         objection(step) {
           const hasEnded = nowMs >= (request.usedAtMs ?? 0) + request.role.ttlMs;
           return step === 'approve' || hasEnded ? undefined : 'its token still lives';

@@ -38,7 +38,7 @@ export const attestKey: Action<'attest-key'> = async (work) => {
 
 type Named = Omit<AttestedKey, 'attestation'>;
 
-async function kekOf({ ground, step }: Work): Promise<Named> {
+async function kekOf({ environment: ground, step }: Work): Promise<Named> {
   const facts = await ground.sealFacts();
   const kek = facts === undefined ? undefined : slotIn(facts, step.slot).kek;
   if (kek === undefined) {

@@ -22,7 +22,7 @@ import type { Action, Work } from '../work.ts';
  * ceremony finds the existing key and does not create a second one.
  */
 export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
-  const { step, table, ground, firstToken } = work;
+  const { step, table, environment: ground, firstToken } = work;
   const hsm = hsmOf(work);
   requireUnused(work);
   const registered = await registeredKey(work);
@@ -118,7 +118,11 @@ function requireUnused({ records, step }: Work): void {
 }
 
 /** Returns the fingerprint of the vault's key of this name. Undefined if there is none. */
-async function registeredKey({ ground, step, firstToken }: Work): Promise<string | undefined> {
+async function registeredKey({
+  environment: ground,
+  step,
+  firstToken,
+}: Work): Promise<string | undefined> {
   try {
     const { publicKey } = await ground.call('hsm.getKey', { name: step.key }, await firstToken());
     const spki = createPublicKey(publicKey).export({ type: 'spki', format: 'der' });

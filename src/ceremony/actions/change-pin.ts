@@ -38,7 +38,7 @@ export const changePin: Action<'change-pin'> = async (work) => {
   const isSet = before !== undefined && (await opens(work, next));
   if (!isSet) await withToken(work, slot, (token) => token.changePin(pin));
   const serial = await withToken(work, slot, async (token) => token.info.serial, next);
-  const file = await work.ground.putPin(slot.name, pin);
+  const file = await work.environment.putPin(slot.name, pin);
   work.table.tell([
     [`Token of slot ${slot.name}`, 'has a new PIN, and has taken it'],
     ['On this machine', file === undefined ? 'no file holds the PIN' : `it is in ${file}`],

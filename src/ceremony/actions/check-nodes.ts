@@ -13,7 +13,7 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
     const nodes = await nodesOf(work);
     const isReady = nodes.length > 0 && nodes.every(isWell);
     if (isReady || look === LOOKS_MAX) {
-      const facts = await work.ground.sealFacts();
+      const facts = await work.environment.sealFacts();
       work.table.tell(
         nodes.map(({ node, restartReady, closed, reason }) => [
           `Node ${node}`,
@@ -28,7 +28,10 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
   }
 };
 
-async function nodesOf({ ground, firstToken }: Work): Promise<readonly NodeEvidence[]> {
+async function nodesOf({
+  environment: ground,
+  firstToken,
+}: Work): Promise<readonly NodeEvidence[]> {
   const { nodes } = await ground.call('seal.status', {}, await firstToken());
   if (nodes.length === 0) {
     throw new StrongroomError(

@@ -8,7 +8,7 @@ import type { Action } from '../work.ts';
  */
 export const destroyKeys: Action<'destroy-keys'> = async (work) => {
   const [slot] = tokenSlots(work);
-  const facts = await work.ground.sealFacts();
+  const facts = await work.environment.sealFacts();
   if (slot === undefined || facts === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no keys yet');
   }

@@ -6,7 +6,7 @@ const TRIES_MAX = 60;
 const TRY_MS = 500;
 
 /** Seals the cluster manually, and lets the HSM unseal it. */
-export const drill: Action<'drill'> = async ({ ground, firstToken, table }) => {
+export const drill: Action<'drill'> = async ({ environment: ground, firstToken, table }) => {
   const token = await firstToken();
   const before = await ground.call('seal.status', {}, token);
   // An interrupted drill may have sealed it already.

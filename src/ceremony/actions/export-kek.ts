@@ -12,9 +12,9 @@ import { slotIn } from './inspect-key.ts';
  * with the person who has the user PIN. The cluster then switches to that key.
  */
 export const exportKek: Action<'export-kek'> = async (work) => {
-  const { ground, step, table } = work;
+  const { environment: ground, step, table } = work;
   const [from] = tokenSlots(work);
-  const [to] = tokenSlots({ ground, step: { ...step, slot: step.to } });
+  const [to] = tokenSlots({ environment: ground, step: { ...step, slot: step.to } });
   const facts = await ground.sealFacts();
   if (from === undefined || to === undefined || facts === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no keys yet');

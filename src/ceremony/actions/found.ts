@@ -12,7 +12,7 @@ import type { Action, Work } from '../work.ts';
  * anything else happens.
  */
 export const found: Action<'found'> = async (work) => {
-  const { ground, folder, people } = work;
+  const { environment: ground, folder, people } = work;
   const slot = ground.slots.find(({ kind }) => kind === 'shamir');
   const custodians = custodiansOf(people);
   requireFit(slot?.name, custodians);
@@ -46,10 +46,10 @@ async function foundNow(
   const counts = slot === undefined ? {} : { shares: custodians.length, threshold };
   const tokenSerials = await serialsNow(
     work,
-    work.ground.slots.map(({ name }) => name),
+    work.environment.slots.map(({ name }) => name),
   );
   const asked = { ...counts, tokenSerials };
-  const { rootToken: token, shares } = await work.ground.call('seal.init', asked);
+  const { rootToken: token, shares } = await work.environment.call('seal.init', asked);
   const boxes = [
     await tokenBox(holder, token),
     ...(slot === undefined ? [] : await sealShares(slot, shares, custodians)),

@@ -6,7 +6,7 @@ import type { Action } from '../work.ts';
 
 /** Finds the key that the cluster uses in its token, reads its permitted uses, and tries the forbidden ones. */
 export const inspectKey: Action<'inspect-key'> = async (work) => {
-  const { ground, step } = work;
+  const { environment: ground, step } = work;
   const facts = await ground.sealFacts();
   if (facts === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no root key yet');

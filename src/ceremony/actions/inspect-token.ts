@@ -4,7 +4,7 @@ import type { Action, Work } from '../work.ts';
 
 /** Records the token's details, and the objects in it that do not belong to this cluster. */
 export const inspectToken: Action<'inspect-token'> = async (work) => {
-  const facts = await work.ground.sealFacts();
+  const facts = await work.environment.sealFacts();
   const tokens: TokenEvidence[] = [];
   for (const slot of tokenSlots(work)) {
     const known = await managedLabels(work, slot.name);
@@ -29,7 +29,7 @@ export const inspectToken: Action<'inspect-token'> = async (work) => {
 /** Returns the labels of the HSM's keys that the vault already manages. */
 async function managedLabels(work: Work, slot: string): Promise<readonly string[]> {
   if (!slot.startsWith(ENGINE_HSM)) return [];
-  const { ground, firstToken } = work;
+  const { environment: ground, firstToken } = work;
   const token = await firstToken();
   const { keys } = await ground.call('hsm.listKeys', {}, token);
   const labels: string[] = [];

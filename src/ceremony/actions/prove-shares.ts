@@ -12,7 +12,7 @@ import type { Action, Work } from '../work.ts';
  * wrong one is found now and not in an emergency.
  */
 export const proveShares: Action<'prove-shares'> = async (work) => {
-  const facts = await work.ground.sealFacts();
+  const facts = await work.environment.sealFacts();
   const slot = facts?.slots.find(
     ({ name, shares }) =>
       shares !== undefined && (work.step.slot === '' || work.step.slot === name),

@@ -2,7 +2,7 @@ import { grouped } from '../transcript/index.ts';
 import type { Action } from '../work.ts';
 
 /** Proves a backup by restoring it into an empty cluster that has only the HSM. */
-export const restoreBackup: Action<'restore-backup'> = async ({ ground, table }) => {
+export const restoreBackup: Action<'restore-backup'> = async ({ environment: ground, table }) => {
   const { sha256, bytes } = await ground.tryBackup();
   table.tell([
     ['The backup', `of ${bytes} bytes was restored in another cluster, and opened by the HSM`],

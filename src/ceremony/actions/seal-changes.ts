@@ -10,7 +10,7 @@ import { slotIn } from './inspect-key.ts';
 // was made, so that nothing is done twice.
 
 export const addSlot: Action<'add-slot'> = async (work) => {
-  const { ground, step, table } = work;
+  const { environment: ground, step, table } = work;
   const { slot } = step;
   const before = await factsNow(ground);
   const isThere = before.slots.some(({ name }) => name === slot);
@@ -21,7 +21,7 @@ export const addSlot: Action<'add-slot'> = async (work) => {
   return { slot, kind, ...(serial === undefined ? {} : { serial }) };
 };
 
-export const removeSlot: Action<'remove-slot'> = async ({ ground, step, table }) => {
+export const removeSlot: Action<'remove-slot'> = async ({ environment: ground, step, table }) => {
   const { slot } = step;
   const before = await factsNow(ground);
   const isThere = before.slots.some(({ name }) => name === slot);
@@ -31,7 +31,7 @@ export const removeSlot: Action<'remove-slot'> = async ({ ground, step, table })
 };
 
 export const rotateKek: Action<'rotate-kek'> = async (work) => {
-  const { ground, step, table } = work;
+  const { environment: ground, step, table } = work;
   const now = slotIn(await factsNow(ground), step.slot);
   const before =
     lastSeen(work)?.keys.find(({ slot }) => slot === step.slot)?.clusterFingerprint ??
@@ -46,7 +46,7 @@ export const rotateKek: Action<'rotate-kek'> = async (work) => {
 };
 
 export const rotateRoot: Action<'rotate-root'> = async (work) => {
-  const { ground, table, script, records } = work;
+  const { environment: ground, table, script, records } = work;
   // An HSM that nobody inspected may be offline. It gets the new root key when it is back.
   await serialsNow(work, [...serialsSeen(script, records).keys()]);
   const { rootId } = await factsNow(ground);
@@ -59,7 +59,7 @@ export const rotateRoot: Action<'rotate-root'> = async (work) => {
 
 /** Creates new shares for the custodians who are present. The previous shares become invalid. */
 export const newShares: Action<'new-shares'> = async (work) => {
-  const { ground, step, people, script, records, folder, table } = work;
+  const { environment: ground, step, people, script, records, folder, table } = work;
   const { slot } = step;
   const { shares: former } = slotIn(await factsNow(ground), slot);
   if (former === undefined) {

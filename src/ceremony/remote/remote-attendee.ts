@@ -8,7 +8,7 @@ import { codeLines } from './code-text.ts';
 import { encodeQuestion, type Question, questionDocument } from './question.ts';
 
 /** A question that a participant takes to their own machine. */
-export interface Errand {
+export interface RemoteRequest {
   readonly who: Card;
   readonly question: Question;
   /** The lines to type. */
@@ -21,7 +21,10 @@ export interface Errand {
  * Passes a question to a person's own machine and returns the answer. Undefined if they have left.
  * @param fault why the last answer was rejected.
  */
-export type Send = (errand: Errand, fault: string | undefined) => Promise<Uint8Array | undefined>;
+export type Send = (
+  errand: RemoteRequest,
+  fault: string | undefined,
+) => Promise<Uint8Array | undefined>;
 
 interface Pair {
   readonly publicKey: Uint8Array;

@@ -2,7 +2,7 @@ import { nameTaken, serverRefused } from '../../accounts/index.ts';
 import { invalidRequest, type Random } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   lifeTimes,
@@ -152,7 +152,7 @@ async function issue(
         book.write(at, [username], { lease: id });
       },
     };
-    return await giveLease(c, grant, async (_, signal) => {
+    return await issueLease(c, grant, async (_, signal) => {
       const { id, secret: secretKey } = await makeUser(
         account,
         username,
@@ -173,7 +173,7 @@ async function issue(
   const longestMs = Math.min(ttlMs, maxTtlMs || ttlMs, lifeTimes(mount.tuning ?? {}).maxMs);
   if (longestMs < SESSION_MS_MIN) throw tooShort();
   const grant = { kind: 'session', path, data: {}, ttlMs, maxTtlMs, renewable: false };
-  return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
+  return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
     const leftMs = endsAtMs - c.nowMs;
     if (leftMs < SESSION_MS_MIN) throw tooShort();
     const { roleArn, mfaCode } = asked;

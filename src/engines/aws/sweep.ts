@@ -1,9 +1,9 @@
 import { formOfNames } from '../../accounts/index.ts';
 import type { Random } from '../../lib/index.ts';
 import {
-  type BookedAccount,
   decodeRecord,
   type Operation,
+  type RegisteredAccount,
   sweepOperation,
 } from '../../vault/index.ts';
 import { accountOf, knownRoot } from './accounts.ts';
@@ -31,8 +31,8 @@ export function sweepUsers(parts: AwsParts, random: Random): Operation {
           const names = await account.list('ListUsers', {}, 'Users/member/UserName', signal);
           return names.filter((name) => name.startsWith(start) && name.length >= lengthMin);
         },
-        async booked(storage) {
-          const booked: BookedAccount[] = [];
+        async registered(storage) {
+          const booked: RegisteredAccount[] = [];
           for await (const { path, value } of storage.walk(mount.area(kinds.user), [])) {
             const { lease } = decodeRecord<{ readonly lease: string }>(value);
             booked.push({ account: path[0] ?? '', lease, isHere: true });

@@ -2,7 +2,7 @@ import { onceKnown, serverRefused, serverUnreachable, waitForKey } from '../../a
 import { invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   lifeTimes,
@@ -138,7 +138,7 @@ async function issueForExisting(parts: AzureParts, c: ProcedureContext, wanted: 
   const { clientId } = await wanted.directory.describe(application, AbortSignal.timeout(LIMIT_MS));
   const name = `strongroom-${randomLetters(c.random, NAME_LETTERS)}`;
   const data: SecretLease = { application, name };
-  return await giveLease(c, grantOf(c, 'secret', wanted, data), async (_, signal) =>
+  return await issueLease(c, grantOf(c, 'secret', wanted, data), async (_, signal) =>
     workingSecret(parts, c, wanted, { application, clientId, name }, signal),
   );
 }
@@ -148,7 +148,7 @@ async function issueApplication(parts: AzureParts, c: ProcedureContext, wanted: 
   const { role, directory } = wanted;
   const name = `${PREFIX}${randomLetters(c.random, NAME_LETTERS)}`;
   const data: PrincipalLease = { ...newPrincipal(role, name, c.random), madeAtMs: c.nowMs };
-  return await giveLease(
+  return await issueLease(
     c,
     grantOf(c, 'application', wanted, data),
     async ({ id: lease }, signal) => {

@@ -1,7 +1,7 @@
 import {
-  type BookedAccount,
   decodeRecord,
   type Operation,
+  type RegisteredAccount,
   sweepOperation,
 } from '../../vault/index.ts';
 import { AzureDirectory, type AzureParts } from './azure-account.ts';
@@ -38,8 +38,8 @@ export function sweepApplications(parts: AzureParts): Operation {
           }
           return found;
         },
-        async booked(storage) {
-          const booked: BookedAccount[] = [];
+        async registered(storage) {
+          const booked: RegisteredAccount[] = [];
           for await (const { path, value } of storage.walk(mount.area(kinds.secret), [])) {
             const { lease } = decodeRecord<{ readonly lease?: string }>(value);
             if (lease !== undefined) booked.push({ account: path[0] ?? '', lease, isHere: true });

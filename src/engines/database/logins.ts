@@ -8,7 +8,7 @@ import {
 } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   newPassword,
   type Operation,
   type ProcedureContext,
@@ -78,7 +78,7 @@ export function issueLogin(databases: Databases, random: Random): Operation {
           // Default names are unique. Any other may belong to an existing account, which the vault must not remove
           // with the lease.
           if (isOwnName && (await isThere(database, username))) throw nameTaken(username);
-          return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
+          return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
             const login = { username, password, expiresAtMs: endsAtMs + GRACE_MS };
             const creation = statementsIn(role.creationStatements);
             const rollback = statementsIn(role.rollbackStatements);

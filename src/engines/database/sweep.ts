@@ -1,10 +1,10 @@
 import { formOfNames } from '../../accounts/index.ts';
 import { SystemRandom } from '../../lib/index.ts';
 import {
-  type BookedAccount,
   decodeRecord,
   type Operation,
   type ProcedureContext,
+  type RegisteredAccount,
   type StorageTransaction,
   type SweptServer,
   sweepOperation,
@@ -58,7 +58,7 @@ function swept(
       const found = await use((database) => database.loginsWith(start, signal));
       return found.filter((one) => one.length >= lengthMin && !others.has(one));
     },
-    booked: (storage) => leasedAccountsOf(storage, c, connection.id),
+    registered: (storage) => leasedAccountsOf(storage, c, connection.id),
     remove: (username, signal) => use((database) => database.dropLogin(username, [], signal)),
   };
 }
@@ -82,8 +82,8 @@ async function leasedAccountsOf(
   storage: StorageTransaction,
   { mount }: ProcedureContext,
   connectionId: string,
-): Promise<readonly BookedAccount[]> {
-  const booked: BookedAccount[] = [];
+): Promise<readonly RegisteredAccount[]> {
+  const booked: RegisteredAccount[] = [];
   for await (const { path, value } of storage.walk(mount.area(kinds.login), [])) {
     const [connection, account = ''] = path;
     const { lease } = decodeRecord<{ readonly lease: string }>(value);

@@ -8,7 +8,7 @@ import {
 } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   MountRecords,
@@ -117,7 +117,7 @@ export function issueToken(parts: GithubParts): Operation {
             ...(Object.keys(permissions).length === 0 ? {} : { permissions }),
           },
         } as const;
-        return await giveLease(c, grant, async (_, signal) => {
+        return await issueLease(c, grant, async (_, signal) => {
           const what = 'Cannot issue a token';
           const { answer } = await apiOf(parts, config).ask(what, request, signal);
           const { token, expires_at: end } = answer;

@@ -4,7 +4,7 @@ import { newKeyPair, softwareKey } from '../../key-pairs/index.ts';
 import { hex, invalidRequest, type Random } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   lifeTimes,
@@ -176,7 +176,7 @@ async function issueKey(
     ttlMs: asked.ttlMs || known.config.ttlMs,
     maxTtlMs: known.config.maxTtlMs,
   };
-  return await giveLease(c, grant, async (_, signal) => {
+  return await issueLease(c, grant, async (_, signal) => {
     const file = await key.add(signal, (id) =>
       c.transact((storage) => ids.write({ storage, mount }, [key.fingerprint], { id })),
     );

@@ -1,7 +1,7 @@
 import {
-  type BookedAccount,
   decodeRecord,
   type Operation,
+  type RegisteredAccount,
   sweepOperation,
 } from '../../vault/index.ts';
 import { kinds, knownGoogle } from './config.ts';
@@ -25,7 +25,7 @@ export function sweepAccounts(parts: GoogleParts): Operation {
       accounts: async (signal) =>
         (await accounts.list(project, signal)).filter((email) => email.startsWith(PREFIX)),
       async booked(storage) {
-        const booked: BookedAccount[] = [];
+        const booked: RegisteredAccount[] = [];
         for await (const { path, value } of storage.walk(mount.area(kinds.account), [])) {
           const [account = ''] = path;
           const { lease } = decodeRecord<{ readonly lease: string }>(value);

@@ -2,7 +2,7 @@ import { googleKeyIn, newGoogleToken } from '../../google/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   type Operation,
@@ -91,7 +91,7 @@ export function issuingTokens(
             maxTtlMs: lastsMs,
             renewable: false,
           };
-          return await giveLease(c, grant, async ({ endsAtMs }) => {
+          return await issueLease(c, grant, async ({ endsAtMs }) => {
             const seconds = Math.floor((endsAtMs - c.nowMs) / 1000);
             const accounts = new GoogleAccounts(parts, found.known);
             const scopes = scopesOf(account);

@@ -37,7 +37,7 @@ export const secretsInForce: InForce = ({ storage, mount }, path) => {
   );
   return {
     current: data === undefined ? [] : [...valuesIn(data)],
-    former: replaced,
+    previous: replaced,
     version: record?.currentVersion ?? 0,
     sinceMs: newest?.createdAtMs ?? 0,
   };

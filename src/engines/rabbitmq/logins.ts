@@ -2,7 +2,7 @@ import { givesAccount, nameTaken } from '../../accounts/index.ts';
 import type { Random } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   newPassword,
   type Operation,
@@ -93,7 +93,7 @@ export function issueLogin(brokers: Brokers, random: Random): Operation {
         // A broker that is known to be unreachable fails here, before a lease is stored that would have to be
         // revoked.
         return await brokers.use(mount, known, (one) =>
-          giveLease(c, grant, async (_, until) => {
+          issueLease(c, grant, async (_, until) => {
             await one.makeUser({ username, password }, rights, until);
             return { username, password };
           }),

@@ -2,7 +2,7 @@ import type { Payload, Random, Reach } from '../../lib/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   lifeTimes,
@@ -114,7 +114,7 @@ export function makeToken(random: Random, outside: Reach): Operation {
         await requireNew(api, role, made);
         // Tests the address before a lease is stored. With a wrong one, the lease could never be revoked.
         await api.has('Cannot ask the cluster', '/version', AbortSignal.timeout(LIMIT_MS));
-        return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
+        return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
           for (const kind of made.kinds) {
             const object = objectOf(kind, made, role, rules);
             await api.make(`Cannot make the ${kind}`, folderOf(kind, namespace), object, signal);

@@ -5,7 +5,7 @@ import {
   decodeRecord,
   defineOperation,
   encodeRecord,
-  giveLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   type MessageSpec,
@@ -95,7 +95,7 @@ function create(): Operation {
           data: { hash: hashOf(key) },
           renewable: false,
         };
-        return giveLease(c, grant, async ({ endsAtMs }) => {
+        return issueLease(c, grant, async ({ endsAtMs }) => {
           const password: Password = { username: user, ip: asked.ip, role: asked.role, endsAtMs };
           await c.transact((storage) =>
             storage.put(c.mount.area(kinds.password), [hashOf(key)], encodeRecord(password)),

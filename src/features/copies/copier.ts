@@ -184,7 +184,7 @@ export class Copier implements Disposable {
     const { storage } = this.#core;
     using view = storage.view();
     for (const key of keys) {
-      const found = opened(() => storage.placeOf(key));
+      const found = opened(() => storage.locationOf(key));
       if (found === undefined) continue;
       const { namespace, mount, path } = found;
       const place = { namespace, mountId: hex(mount), path: path.join('/') };

@@ -27,7 +27,7 @@ export class RememberedRefusals implements Refusals {
   }
 
   /** Returns the error for the caller. If permission was denied, it contains the id of the stored refusal. */
-  told(error: unknown, refused: RefusedRequest & { readonly caller: Caller }): unknown {
+  ofCaller(error: unknown, refused: RefusedRequest & { readonly caller: Caller }): unknown {
     const { caller, request, nowMs } = refused;
     const keep = (of: Against) =>
       this.#memory.add(sourceOf(caller), { ...this.#about(refused, caller), ...of }, nowMs);
@@ -43,7 +43,7 @@ export class RememberedRefusals implements Refusals {
   }
 
   /** The same for a client without a valid token. The error contains an id whatever is wrong with the token. */
-  toldStranger(
+  ofUnauthenticated(
     error: unknown,
     refused: RefusedRequest,
     authenticator: Pick<Authenticator, 'explain'>,
@@ -67,7 +67,7 @@ export class RememberedRefusals implements Refusals {
    * The same for a login. The error contains an id whatever was wrong, and no more.
    * @param check which one failed, if known.
    */
-  toldLogin(error: unknown, refused: RefusedRequest, check: string): unknown {
+  ofLogin(error: unknown, refused: RefusedRequest, check: string): unknown {
     if (!(error instanceof StrongroomError) || error.details['refusal'] !== undefined) return error;
     if (check === '' && error.code !== 'auth.wrong-credentials') return error;
     const { request, nowMs } = refused;

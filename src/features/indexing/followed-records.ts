@@ -3,7 +3,7 @@ import {
   type Barrier,
   isInMount,
   kindOfKey,
-  type Place,
+  type Location,
   SEALED_SPACE,
   sealedRange,
 } from '../../barrier/index.ts';
@@ -33,7 +33,7 @@ export interface Follower<Area> {
   /** A kind of the vault's own records that is followed, too, in all namespaces. */
   readonly own?: { readonly kind: number; readonly area: Area };
   /** Called once for each kind and mount, with the type of the engine. Returns undefined to ignore these records. */
-  areaOf(type: string, place: Place): Area | undefined;
+  areaOf(type: string, place: Location): Area | undefined;
   /** Whether only the names are needed, which costs less to read. */
   isNameEnough(area: Area): boolean;
   /** Called for a new or changed record. */
@@ -51,7 +51,7 @@ export interface Follower<Area> {
 export interface FollowedRecord {
   /** The key in the store, with one character for each byte. */
   readonly key: string;
-  readonly place: Place;
+  readonly place: Location;
   readonly value: Uint8Array;
 }
 
@@ -219,7 +219,7 @@ export class FollowedRecords<Area> implements Disposable {
     for (const text of keys) {
       if (turns.isOver) await turns.next();
       const key = new Uint8Array(Buffer.from(text, 'latin1'));
-      const place = opened(() => barrier.openPlace(key));
+      const place = opened(() => barrier.openLocation(key));
       const area = place === undefined ? undefined : await this.#areaOf(place);
       if (place === undefined || area === undefined) continue;
       const value = view.get(key)?.value;
@@ -243,7 +243,7 @@ export class FollowedRecords<Area> implements Disposable {
     const head = first === undefined ? undefined : areaOfKey(first.key);
     if (first === undefined || head === undefined) return goOn(undefined);
     const { end } = areaRange(latin1Text(head));
-    const place = opened(() => barrier.openPlace(first.key));
+    const place = opened(() => barrier.openLocation(first.key));
     const area = place === undefined ? undefined : await this.#areaOf(place);
     if (area === undefined) return goOn(end);
     const entries = await view.range({
@@ -256,14 +256,14 @@ export class FollowedRecords<Area> implements Disposable {
     const turns = new SearchPauses();
     for (const [at, { key, value }] of entries.entries()) {
       if (at % STEP_RECORDS === STEP_RECORDS - 1 || turns.isOver) await turns.next();
-      const found = opened(() => barrier.openPlace(key));
+      const found = opened(() => barrier.openLocation(key));
       if (found !== undefined)
         this.#follower.take(area, { key: latin1Text(key), place: found, value }, barrier);
     }
     goOn(concatBytes(entries.at(-1)?.key ?? first.key, Uint8Array.of(0)));
   }
 
-  async #areaOf(place: Place): Promise<Area | undefined> {
+  async #areaOf(place: Location): Promise<Area | undefined> {
     const { own } = this.#follower;
     if (isSystem(place)) return place.kind === own?.kind ? own.area : undefined;
     const head = latin1Text(sealedRange(place.namespace, place.mount, place.kind).start);
@@ -275,7 +275,7 @@ export class FollowedRecords<Area> implements Disposable {
   }
 
   /** Returns the engine type of a mount, or undefined if the mount was removed. */
-  async #typeOf({ namespace, mount }: Place): Promise<string | undefined> {
+  async #typeOf({ namespace, mount }: Location): Promise<string | undefined> {
     using storage = this.#storage.view();
     for await (const { value } of storage.walk(systemArea(namespace, systemKind.mount), [])) {
       const { uuid, type } = decodeRecord<MountRecord>(value);
@@ -294,7 +294,7 @@ function beginsWith(key: Uint8Array, head: Uint8Array): boolean {
   return true;
 }
 
-function isSystem({ mount }: Place): boolean {
+function isSystem({ mount }: Location): boolean {
   return equalBytes(mount, SYSTEM_MOUNT);
 }
 

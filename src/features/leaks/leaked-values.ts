@@ -79,7 +79,7 @@ export class LeakedValues {
         : { kind: 'gone', atMs: 0 };
     const found = this.#inForce(storage, at);
     if (found === undefined) return { kind: 'unknown' };
-    const { current, former = [], version, sinceMs } = found;
+    const { current, previous: former = [], version, sinceMs } = found;
     if (current.length + former.length === 0) return { kind: 'gone', atMs: 0 };
     const leaked = stored ?? this.#digested(this.#leakedOf(storage, at, leak) ?? []);
     // If the leaked version isn't stored any more, a newer version is the only sign that the value was replaced.

@@ -16,7 +16,7 @@ import {
   type StorageTransaction,
   unlessDamaged,
 } from '../../vault/storage/index.ts';
-import { putToken, readToken, type TokenPlace } from '../../vault/tokens/index.ts';
+import { putToken, readToken, type TokenLocation } from '../../vault/tokens/index.ts';
 import { findPerson, namesakesWithin } from './find-person.ts';
 import { LEAVERS, refuseForbidden } from './forbidden-person.ts';
 import { accessOf, type PersonalAccess, type PersonalRecord } from './personal-access.ts';
@@ -165,7 +165,7 @@ async function disable(c: ProcedureContext, name: string): Promise<void> {
   });
 }
 
-async function endTokens(c: ProcedureContext, tokens: readonly TokenPlace[]): Promise<void> {
+async function endTokens(c: ProcedureContext, tokens: readonly TokenLocation[]): Promise<void> {
   await inParts(c, tokens, (storage, place) => {
     const record = readToken(storage, place);
     if (record !== undefined && record.revoked === undefined)
@@ -194,7 +194,7 @@ async function endLeases(c: ProcedureContext, leases: readonly PersonalRecord[])
   });
 }
 
-async function inParts<Item extends TokenPlace | PersonalRecord>(
+async function inParts<Item extends TokenLocation | PersonalRecord>(
   c: ProcedureContext,
   items: readonly Item[],
   work: (storage: StorageTransaction, item: Item) => void,

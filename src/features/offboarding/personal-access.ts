@@ -18,7 +18,7 @@ import {
   unlessDamaged,
 } from '../../vault/storage/index.ts';
 import type { ApprovalRequest } from '../../vault/system/index.ts';
-import { childrenOf, type TokenPlace } from '../../vault/tokens/index.ts';
+import { childrenOf, type TokenLocation } from '../../vault/tokens/index.ts';
 
 /** A record that ends when a person leaves. */
 export interface PersonalRecord {
@@ -29,9 +29,9 @@ export interface PersonalRecord {
 /** Everything that a person holds, in their namespace and those below it. */
 export interface PersonalAccess {
   /** The person's tokens, and those from credentials that they created. */
-  readonly tokens: readonly TokenPlace[];
+  readonly tokens: readonly TokenLocation[];
   /** Also includes all tokens that were created with them. */
-  readonly allTokens: readonly TokenPlace[];
+  readonly allTokens: readonly TokenLocation[];
   /** The leases of these tokens. */
   readonly leases: readonly PersonalRecord[];
   /** Their open requests that need approval. Approvals by the person don't count any more once they are disabled. */
@@ -61,7 +61,7 @@ export async function accessOf(
   { id, mergedIds }: EntityRecord,
 ): Promise<PersonalAccess> {
   const ids = new Set([id, ...mergedIds]);
-  const tokens: TokenPlace[] = [];
+  const tokens: TokenLocation[] = [];
   const [requests, secretIds, leases]: [PersonalRecord[], PersonalRecord[], PersonalRecord[]] = [
     [],
     [],
@@ -108,8 +108,8 @@ function isRequestOf(
 
 async function withChildren(
   storage: StorageView,
-  tokens: readonly TokenPlace[],
-): Promise<readonly TokenPlace[]> {
+  tokens: readonly TokenLocation[],
+): Promise<readonly TokenLocation[]> {
   const known = new Map(tokens.map((one) => [hex(one.namespace) + one.hash, one]));
   // The map grows during the loop, so this also finds the children of children.
   for (const one of known.values())
@@ -120,7 +120,7 @@ async function withChildren(
 
 async function leasesOf(
   storage: StorageView,
-  tokens: readonly TokenPlace[],
+  tokens: readonly TokenLocation[],
 ): Promise<readonly PersonalRecord[]> {
   const found: PersonalRecord[] = [];
   for (const { namespace, hash } of tokens) {

@@ -1,4 +1,4 @@
-import { type Barrier, isSealWrapped, type Place } from '../../barrier/index.ts';
+import { type Barrier, isSealWrapped, type Location } from '../../barrier/index.ts';
 import { hex } from '../../lib/index.ts';
 import type { MountRef, Plugin, VaultBackend } from '../../vault/index.ts';
 import type { Searching } from '../../vault/plugin/index.ts';
@@ -145,13 +145,13 @@ export class SearchedNames implements Disposable {
     if (tags !== undefined) names.put(path, tags, entry);
   }
 
-  #takeRead(barrier: Barrier, place: Place, value: Uint8Array): void {
+  #takeRead(barrier: Barrier, place: Location, value: Uint8Array): void {
     const [mount = '', ...path] = place.path;
     const atMs = opened(() => barrier.readValue(place, value, lastReadMs));
     if (atMs !== undefined) this.facts.putRead(this.facts.mountKey(mount), path.join('/'), atMs);
   }
 
-  #drop(area: Area, place: Place): void {
+  #drop(area: Area, place: Location): void {
     if (area === 'deliveries') return;
     const path = place.path.join('/');
     area.names.delete(path);

@@ -77,7 +77,7 @@ function topOperation(others: () => OtherNodes): Operation {
         const ask = { by: request.by, here: true, limit: ROWS_RETURNED_MAX };
         const answers = request.here
           ? new Map()
-          : await others().ask(forOthers(context, 'cluster.top', ask));
+          : await others().query(forOthers(context, 'cluster.top', ask));
         const theirs = [...answers.values()].flatMap((answer) =>
           ((answer?.payload['rows'] ?? []) as readonly ShownRow[]).map(fromShown),
         );

@@ -88,7 +88,7 @@ export class Applier {
 
   /** Waits until the state machine has written enough to its disk, which limits the data that it holds unwritten. */
   #waitForCapacity(): void {
-    const room = this.#stateMachine.room?.();
+    const room = this.#stateMachine.whenWritable?.();
     if (room === undefined) return;
     this.#waitsForRoom = true;
     const proceed = (): void => {

@@ -25,7 +25,7 @@ export interface StateMachine {
    * Undefined if more entries may be applied now; otherwise a promise to await before the next `apply`, which limits
    * the data that waits for the disk.
    */
-  room?(): Promise<void> | undefined;
+  whenWritable?(): Promise<void> | undefined;
 
   /** Resolves when everything up to `index` would survive a power cut, so that the log up to there can be deleted. */
   persist(index: LogIndex): Promise<void>;

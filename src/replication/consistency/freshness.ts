@@ -13,7 +13,7 @@ export interface FreshnessOptions {
   readonly store: Pick<Store, 'revision' | 'whenApplied'>;
   readonly clock: Clock;
   /** Returns an index that was committed after the call, confirmed by a quorum. */
-  readonly askReadIndex: (signal: Cancellation) => Promise<number>;
+  readonly requestReadIndex: (signal: Cancellation) => Promise<number>;
   /** How often to request an index regularly, so that bounded reads find a fresh state. */
   readonly probeIntervalMs?: number;
 }
@@ -106,7 +106,7 @@ export class Freshness implements AsyncDisposable {
   }
 
   async #ask(): Promise<number> {
-    const { askReadIndex, clock } = this.#options;
+    const { requestReadIndex, clock } = this.#options;
     const startMs = clock.monotonicMs();
     using timeout = new LinkedCancel(this.#stop);
     const timer = clock.after(ROUND_TIMEOUT_MS, () =>
@@ -118,7 +118,7 @@ export class Freshness implements AsyncDisposable {
       ),
     );
     try {
-      const index = await askReadIndex(timeout);
+      const index = await requestReadIndex(timeout);
       this.confirm(index, startMs);
       return index;
     } finally {

@@ -210,7 +210,7 @@ export class FollowedSource {
 
   async #apply(message: FollowResponseMessage): Promise<void> {
     const { store, recent } = this.#options;
-    await store.room();
+    await store.whenWritable();
     const entries = (message.entries ?? [])
       .map(decodeEntry)
       .filter((entry) => entry.index > store.revision);

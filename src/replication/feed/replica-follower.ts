@@ -43,7 +43,7 @@ export interface ReplicaFollowerOptions {
   readonly log: Logger;
   readonly metrics: Metrics;
   /** Reports when a silent source responds again. */
-  readonly knocks?: Pick<ReachabilityProbes, 'silent'>;
+  readonly probes?: Pick<ReachabilityProbes, 'silent'>;
   /** The limit for `lag().fresh`, above which a gate should serve nothing. */
   readonly stalenessMaxMs: number;
   readonly probeIntervalMs?: number;
@@ -114,7 +114,7 @@ export class ReplicaFollower implements AsyncDisposable {
     this.freshness = new Freshness({
       store,
       clock,
-      askReadIndex: (signal) => this.readIndex(signal),
+      requestReadIndex: (signal) => this.readIndex(signal),
       probeIntervalMs: options.probeIntervalMs ?? PROBE_INTERVAL_MS,
     });
     this.#lag = replicaLagMetrics(metrics);
@@ -296,7 +296,7 @@ export class ReplicaFollower implements AsyncDisposable {
 
   /** Call this repeatedly, because the probes continue only for some seconds after the last call. */
   #silent({ node, address }: Source): void {
-    this.#options.knocks?.silent(address, this.#onBackOf(node));
+    this.#options.probes?.silent(address, this.#onBackOf(node));
   }
 
   #onBackOf(node: NodeId): OnBack {

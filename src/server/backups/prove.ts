@@ -135,7 +135,7 @@ async function openAll(
     const page = await view.range({ start, end: Uint8Array.of(SEALED_SPACE + 1), limit: PAGE });
     for (const { key, value } of page) {
       if (!keyring.hasNamespace(key.subarray(...NAMESPACE))) continue;
-      const place = barrier.openPlace(key);
+      const place = barrier.openLocation(key);
       if (isSealWrapped(place.mount)) continue;
       barrier.readValue(place, value, () => undefined);
       opened++;

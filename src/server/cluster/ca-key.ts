@@ -1,4 +1,4 @@
-import type { Barrier, Place } from '../../barrier/index.ts';
+import type { Barrier, Location } from '../../barrier/index.ts';
 import { hasCode } from '../../lib/index.ts';
 import { ROOT_NAMESPACE, SYSTEM_MOUNT, systemKind } from '../../vault/index.ts';
 import { readAuthority, signerOf } from './authority.ts';
@@ -8,10 +8,10 @@ import type { SystemRecords } from './system-records.ts';
 export interface CaKeyRecord {
   readonly name: string;
   /** Bound into the ciphertext. */
-  readonly place: Place;
+  readonly place: Location;
 }
 
-const placeOf = (name: string): Place => ({
+const placeOf = (name: string): Location => ({
   namespace: ROOT_NAMESPACE,
   mount: SYSTEM_MOUNT,
   kind: systemKind.clusterAuthority,
@@ -43,7 +43,7 @@ export function canSign(records: Pick<SystemRecords, 'get'>, barrier: Barrier): 
 }
 
 /** Whether a sealed record is intact, and the keyring has its keys. */
-export function opens(barrier: Barrier, place: Place, sealed: Uint8Array): boolean {
+export function opens(barrier: Barrier, place: Location, sealed: Uint8Array): boolean {
   try {
     barrier.readValue(place, sealed, () => undefined);
     return true;

@@ -91,7 +91,7 @@ export function createSealControls(parts: SealControlsParts): SealControls {
         await seal.lift(requireLifter(records, context.token));
         await seal.unseal();
       }
-      if (request.share !== '') await seal.giveShare(request.share, { anew: request.reset });
+      if (request.share !== '') await seal.submitShare(request.share, { restart: request.reset });
       else if (request.reset) seal.resetShares();
       return status();
     },

@@ -81,7 +81,7 @@ async function startFollower(
     credentials: options.credentials,
     clock,
     random,
-    knocks: options.knocks,
+    probes: options.knocks,
     log: log.child({ part: 'rebuild' }),
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,

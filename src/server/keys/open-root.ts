@@ -42,7 +42,7 @@ export async function openRoot(options: {
   let outcome = await seal.unseal();
   if (found.root !== undefined) return found.root;
   for await (const share of shares) {
-    outcome = await seal.giveShare(share);
+    outcome = await seal.submitShare(share);
     if (found.root !== undefined) return found.root;
   }
   switch (outcome.kind) {

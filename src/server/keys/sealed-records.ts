@@ -1,11 +1,11 @@
-import type { Place } from '../../barrier/index.ts';
+import type { Location } from '../../barrier/index.ts';
 import { caKey, nextCaKey } from '../cluster/ca-key.ts';
 
 /**
  * The cluster's own records that are sealed under the keyring. Add each new one here, because a rotation drops the keys
  * of all records that the sweeper does not know.
  */
-export const sealedRecords: readonly { readonly name: string; readonly place: Place }[] = [
+export const sealedRecords: readonly { readonly name: string; readonly place: Location }[] = [
   caKey,
   nextCaKey,
 ];

@@ -37,7 +37,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     credentials: options.credentials,
     clock,
     random,
-    knocks: options.knocks,
+    probes: options.knocks,
     log: log.child({ part: 'replica' }),
     metrics,
     stalenessMaxMs: config.replica.stalenessMaxMs,

@@ -64,7 +64,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     takesPart: (node, role) => takesPart(options.members.get(node), role),
     clock,
     random,
-    knocks: options.knocks,
+    probes: options.knocks,
     log: log.child({ part: 'transport' }),
     metrics,
   });
@@ -97,7 +97,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
   const freshness = new Freshness({
     store,
     clock,
-    askReadIndex: readIndex,
+    requestReadIndex: readIndex,
   });
   raft.onConfirmed((index, asOfMs) => freshness.confirm(index, asOfMs));
   // For a voter that is cut off, the same limit applies as for a replica.

@@ -123,7 +123,7 @@ function handlersOf(foundation: Foundation, parts: ExchangeParts): PeerHandlers 
     async ruleUses({ uses }) {
       const vault = parts.vault();
       if (vault === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      await vault.ruleUses.keep(uses, AbortSignal.timeout(WRITE_MS));
+      await vault.ruleUses.store(uses, AbortSignal.timeout(WRITE_MS));
     },
     async deliveries({ deliveries }) {
       const stored = parts.deliveries();

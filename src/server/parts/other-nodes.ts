@@ -11,7 +11,7 @@ export function otherNodes(
   { calls }: Pick<Exchange, 'calls'>,
 ): ClusterControls['otherNodes'] {
   return {
-    async ask(request, withinMs = ANSWER_MS) {
+    async query(request, withinMs = ANSWER_MS) {
       using limit = withTimeout(request.signal, withinMs);
       const others = members.all().filter(({ node }) => node !== identity.node);
       const asked = others.map(async ({ node }): Promise<[number, VaultAnswer | undefined]> => {

@@ -119,7 +119,7 @@ function lookAt(states: States, request: RestoreRequest): Answer {
     wanted.push(
       one.kept === undefined
         ? nothing
-        : only(backup.barrier.sealPlaceOnce(backup.dataPlace(mount, one.path, one.kept.place))),
+        : only(backup.barrier.sealLocationOnce(backup.dataPlace(mount, one.path, one.kept.place))),
     );
   }
   return { next: 'data', secrets, wanted };
@@ -212,7 +212,7 @@ function* candidates(states: States, request: RestoreRequest): Generator<Candida
   const { backup, mount } = states;
   const { segments, isFolder } = wantedSegments(request.path);
   for (const { key } of request.records) {
-    const place = backup.barrier.openPlace(key);
+    const place = backup.barrier.openLocation(key);
     const isHistory = place.kind === kvKinds.metadata && equalBytes(place.mount, mount.mount);
     if (!isHistory || !equalBytes(place.namespace, mount.namespace)) continue;
     const isWanted =
@@ -269,7 +269,7 @@ function resultOf({ path, version, kept, state }: Candidate): RestoredSecret {
 function rangeOf(backup: SecretPlaces, mount: SecretMount, path: string) {
   const { segments, isFolder } = wantedSegments(path);
   const place = { ...mount, kind: kvKinds.metadata, path: segments };
-  return isFolder ? backup.barrier.rangeBelow(place) : only(backup.barrier.sealPlace(place));
+  return isFolder ? backup.barrier.rangeBelow(place) : only(backup.barrier.sealLocation(place));
 }
 
 /** The range that holds one key. */

@@ -1,4 +1,4 @@
-import type { Barrier, Place, Uuid } from '../../barrier/index.ts';
+import type { Barrier, Location, Uuid } from '../../barrier/index.ts';
 import { decodeSecret, kvKinds, type SecretRecord } from '../../engines/index.ts';
 import { fromHex } from '../../lib/index.ts';
 import {
@@ -39,7 +39,7 @@ export class SecretPlaces {
   /** The key of a namespace's record; undefined for the root, which has none. */
   namespaceKey(path: string): Uint8Array | undefined {
     const place = namespacePlace(path);
-    return place === undefined ? undefined : this.barrier.sealPlace(place);
+    return place === undefined ? undefined : this.barrier.sealLocation(place);
   }
 
   namespace(path: string): Uuid | undefined {
@@ -50,7 +50,7 @@ export class SecretPlaces {
   }
 
   mountKey(namespace: Uuid, path: string): Uint8Array {
-    return this.barrier.sealPlace(mountPlace(namespace, path));
+    return this.barrier.sealLocation(mountPlace(namespace, path));
   }
 
   mount(namespace: Uuid, path: string): SecretMount | undefined {
@@ -60,21 +60,21 @@ export class SecretPlaces {
 
   history(at: SecretMount, path: readonly string[]): SecretRecord | undefined {
     const place = { ...at, kind: kvKinds.metadata, path };
-    const stored = this.#read(this.barrier.sealPlace(place));
+    const stored = this.#read(this.barrier.sealLocation(place));
     return stored === undefined ? undefined : this.barrier.readValue(place, stored, decodeSecret);
   }
 
-  dataPlace(at: SecretMount, path: readonly string[], place: number): Place {
+  dataPlace(at: SecretMount, path: readonly string[], place: number): Location {
     return { ...at, kind: kvKinds.data, path: [...path, `v${place}`] };
   }
 
-  data(place: Place): Uint8Array | undefined {
-    const stored = this.#read(this.barrier.sealPlace(place));
+  data(place: Location): Uint8Array | undefined {
+    const stored = this.#read(this.barrier.sealLocation(place));
     return stored === undefined ? undefined : this.barrier.openValue(place, stored);
   }
 
-  #open<T>(place: Place): T | undefined {
-    const stored = this.#read(this.barrier.sealPlace(place));
+  #open<T>(place: Location): T | undefined {
+    const stored = this.#read(this.barrier.sealLocation(place));
     return stored === undefined
       ? undefined
       : this.barrier.readValue(place, stored, decodeRecord<T>);
@@ -93,14 +93,14 @@ export function wantedSegments(path: string): {
   };
 }
 
-function namespacePlace(path: string): Place | undefined {
+function namespacePlace(path: string): Location | undefined {
   const segments = folderSegments(path, 'namespace');
   if (segments.length === 0) return undefined;
   const kind = systemKind.namespace;
   return { namespace: ROOT_NAMESPACE, mount: SYSTEM_MOUNT, kind, path: segments };
 }
 
-function mountPlace(namespace: Uuid, path: string): Place {
+function mountPlace(namespace: Uuid, path: string): Location {
   const segments = pathSegments(path, 'mount');
   return { namespace, mount: SYSTEM_MOUNT, kind: systemKind.mount, path: segments };
 }

@@ -137,8 +137,8 @@ async function answerWorker(
       vault.traffic.join(JSON.parse(text) as Parameters<RunningVault['traffic']['join']>[0]);
       return NOTHING;
     case 'worker.rule-uses':
-      vault.ruleUses.giveBack(
-        JSON.parse(text) as Parameters<RunningVault['ruleUses']['giveBack']>[0],
+      vault.ruleUses.restore(
+        JSON.parse(text) as Parameters<RunningVault['ruleUses']['restore']>[0],
       );
       return NOTHING;
     default:

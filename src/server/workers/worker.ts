@@ -113,7 +113,7 @@ export class Worker {
     const freshness = new Freshness({
       store,
       clock,
-      askReadIndex: () => reads.readIndex(),
+      requestReadIndex: () => reads.readIndex(),
       probeIntervalMs: PROBE_MS,
     });
     const { stalenessMaxMs } = config.replica;

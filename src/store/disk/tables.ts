@@ -127,7 +127,7 @@ export class Tables implements AsyncDisposable {
   }
 
   /** Undefined if more may be applied now; otherwise resolves when it may. */
-  room(): Promise<void> | undefined {
+  whenWritable(): Promise<void> | undefined {
     if (this.unflushedBytes < this.#options.limits.unflushedBytesMax) return undefined;
     this.#startFlush();
     return this.#flushing;

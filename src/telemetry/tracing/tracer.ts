@@ -22,7 +22,7 @@ export interface TracerOptions {
   readonly random: Random;
   readonly keep: (spans: readonly Span[]) => void;
   /** Called when a trace is exported of which these nodes have parts. They must then call `keepParts`. */
-  readonly tellNodes?: (nodes: Iterable<number>, traceId: string) => void;
+  readonly notifyNodes?: (nodes: Iterable<number>, traceId: string) => void;
 }
 
 /**
@@ -163,7 +163,7 @@ export class Tracer {
 
   #keep(trace: Trace): void {
     const { id, root, steps, parent, nodes } = trace;
-    if (nodes !== undefined) this.#options.tellNodes?.(nodes, id);
+    if (nodes !== undefined) this.#options.notifyNodes?.(nodes, id);
     const rootId = root.id(this.#options.random);
     const spans = [this.#spanOf(trace, root, parent?.spanId ?? '')];
     for (const step of steps) {

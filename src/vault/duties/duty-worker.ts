@@ -253,7 +253,7 @@ export class DutyWorker {
       fairTurns: atOnce && {
         ...atOnce,
         folderOf(one) {
-          const place = unlessDamaged(() => storage.placeOf(one));
+          const place = unlessDamaged(() => storage.locationOf(one));
           return place === DAMAGED ? '' : place.path.slice(0, -1).join('/');
         },
       },
@@ -266,7 +266,7 @@ export class DutyWorker {
   async #kindOf(key: Uint8Array): Promise<FoundKind | undefined> {
     const { backend, storage, plugins } = this.#parts;
     try {
-      const place = backend.barrier()?.openPlace(key);
+      const place = backend.barrier()?.openLocation(key);
       if (place === undefined) return undefined;
       using view = storage.view();
       return await findKind(view, plugins, place);

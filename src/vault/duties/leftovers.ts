@@ -183,7 +183,7 @@ export class Leftovers {
 
   #removeOne(storage: StorageTransaction, one: ExpiredKey): boolean {
     try {
-      const { namespace, path } = this.#storage.placeOf(one.key);
+      const { namespace, path } = this.#storage.locationOf(one.key);
       const nowMs = this.#parts.clock.wallMs();
       return this.#own.kinds.of(one)?.remove(storage, namespace, path, nowMs) ?? true;
     } catch (error) {
@@ -215,7 +215,7 @@ export class Leftovers {
 
   #isAlone(one: ExpiredKey): boolean {
     try {
-      const { namespace, path } = this.#storage.placeOf(one.key);
+      const { namespace, path } = this.#storage.locationOf(one.key);
       using view = this.#storage.view();
       return this.#own.kinds.of(one)?.isAlone(view, namespace, path) ?? true;
     } catch (error) {

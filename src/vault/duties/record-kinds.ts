@@ -1,4 +1,4 @@
-import type { Place } from '../../barrier/index.ts';
+import type { Location } from '../../barrier/index.ts';
 import { equalBytes } from '../../lib/index.ts';
 import { findLeftMount } from '../mounts/left-mounts.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
@@ -21,7 +21,7 @@ export interface FoundKind {
 export async function findKind(
   storage: StorageView,
   plugins: readonly Plugin[],
-  { namespace, mount, kind }: Place,
+  { namespace, mount, kind }: Location,
 ): Promise<FoundKind | undefined> {
   const system = plugins.filter((one) => one.kind === 'system');
   if (equalBytes(mount, SYSTEM_MOUNT)) return kindOf(system, kind, systemMount(namespace));

@@ -113,7 +113,7 @@ export class Survival {
   survives(key: Uint8Array, type: string | undefined, nowMs: number): boolean {
     if (type === undefined) return this.#tokens.survives(key, nowMs);
     try {
-      const { path, ...area } = this.#storage.placeOf(key);
+      const { path, ...area } = this.#storage.locationOf(key);
       using view = this.#storage.view();
       const value = view.get(area, path);
       const mount = { area: (kind: number) => ({ ...area, kind }) };

@@ -44,7 +44,7 @@ export async function workOff(
   );
   try {
     if (!backend.isLeader() || stopping.aborted) return 'done';
-    const { namespace, path } = storage.placeOf(key);
+    const { namespace, path } = storage.locationOf(key);
     const area = mount.area(kind.number);
     const value = unlessDamaged(() => stored(storage, area, path));
     if (value === undefined) return 'done';

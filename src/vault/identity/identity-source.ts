@@ -60,13 +60,13 @@ export class IdentitySource {
       kinds = {
         entity: {
           prefix: `entity:${namespace.path}:`,
-          place: (id) => ({ ...identityArea(namespace.uuid, identityKind.entity), path: [id] }),
+          location: (id) => ({ ...identityArea(namespace.uuid, identityKind.entity), path: [id] }),
           decode: (bytes) => decodeRecord(bytes),
         },
         group: {
           prefix: `group:${namespace.path}:`,
           startsGeneration: 'groups',
-          place: (id) => ({ ...identityArea(namespace.uuid, identityKind.group), path: [id] }),
+          location: (id) => ({ ...identityArea(namespace.uuid, identityKind.group), path: [id] }),
           decode: (bytes) => decodeRecord(bytes),
         },
       };

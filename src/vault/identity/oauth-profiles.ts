@@ -66,7 +66,7 @@ export class OAuthProfiles {
       const { path, uuid } = namespace;
       const kind = <T>(prefix: string, area: RecordArea): RecordKind<T> => ({
         prefix: `${prefix}:${path}:`,
-        place: (id) => ({ ...area, path: id.split(' ') }),
+        location: (id) => ({ ...area, path: id.split(' ') }),
         decode: (bytes) => decodeRecord<T>(bytes),
       });
       kinds = {

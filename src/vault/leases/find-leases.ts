@@ -8,7 +8,7 @@ import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts
 import { DAMAGED } from '../storage/damaged.ts';
 import { folderSegments, pathSegments } from '../storage/paths.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
-import type { TokenPlace } from '../tokens/token-store.ts';
+import type { TokenLocation } from '../tokens/token-store.ts';
 import { type LeasePlace, readSoundLease } from './lease-store.ts';
 
 const AUTH = authMountPath('');
@@ -18,7 +18,7 @@ export type FoundLease =
   | { readonly kind: 'given'; readonly at: MountedLease; readonly record: LeaseRecord }
   /** Its record can't be read. */
   | { readonly kind: 'lost'; readonly at: MountedLease }
-  | { readonly kind: 'token'; readonly place: TokenPlace };
+  | { readonly kind: 'token'; readonly place: TokenLocation };
 
 export interface MountedLease extends LeasePlace {
   readonly mount: MountRef;

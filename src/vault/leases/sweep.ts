@@ -14,7 +14,7 @@ const REMOVED_AT_ONCE = 8;
 const SWEEP_MS = 45_000;
 
 /** An account in the engine's own records. */
-export interface BookedAccount {
+export interface RegisteredAccount {
   readonly account: string;
   /** The id of its lease. */
   readonly lease: string;
@@ -29,7 +29,7 @@ export interface SweptServer {
   /** Accounts with names like those that the engine creates for leases, unless they are known to be something else. */
   accounts(signal: AbortSignal): Promise<readonly string[]>;
   /** All accounts that the mount has leased. The engine records each one before it creates it. */
-  booked(storage: StorageTransaction): Promise<readonly BookedAccount[]>;
+  registered(storage: StorageTransaction): Promise<readonly RegisteredAccount[]>;
   remove(account: string, signal: AbortSignal): Promise<void>;
 }
 
@@ -137,7 +137,7 @@ async function leasesOf(
 ): Promise<ReadonlyMap<string, LeaseOfAccount>> {
   const { result } = await c.transact(async (storage) => {
     const found = new Map<string, LeaseOfAccount>();
-    for (const { account, lease, isHere } of await server.booked(storage)) {
+    for (const { account, lease, isHere } of await server.registered(storage)) {
       const known = leaseWithin(storage, c.mount, lease);
       if (known === undefined) continue;
       const isLive = isHere && known.record !== DAMAGED && known.record.state === 'live';

@@ -94,7 +94,7 @@ export class MountTable {
 function kindOf(namespace: NamespaceRef): RecordKind<MountRef> {
   return {
     prefix: `mount:${namespace.path}:`,
-    place: (path) => ({
+    location: (path) => ({
       namespace: namespace.uuid,
       mount: SYSTEM_MOUNT,
       kind: systemKind.mount,

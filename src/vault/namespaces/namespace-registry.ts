@@ -12,7 +12,7 @@ export { relativePath } from '../records/namespace-record.ts';
 const byPath: RecordKind<{ readonly ref: NamespaceRef; readonly record: NamespaceRecord }> = {
   prefix: 'namespace:',
   dropsAll: true,
-  place: (path) => ({
+  location: (path) => ({
     namespace: ROOT_NAMESPACE,
     mount: SYSTEM_MOUNT,
     kind: systemKind.namespace,
@@ -26,7 +26,7 @@ const byPath: RecordKind<{ readonly ref: NamespaceRef; readonly record: Namespac
 
 const byId: RecordKind<string> = {
   prefix: 'namespace-id:',
-  place: (id) => ({
+  location: (id) => ({
     namespace: ROOT_NAMESPACE,
     mount: SYSTEM_MOUNT,
     kind: systemKind.namespaceId,

@@ -8,7 +8,7 @@ export interface ValuesInForce {
   /** The current values; none if the secret is gone. */
   readonly current: readonly NamedValue[];
   /** Old values that still work for a while. */
-  readonly former?: readonly NamedValue[];
+  readonly previous?: readonly NamedValue[];
   /** Grows with each change; 0 if changes aren't counted. */
   readonly version: number;
   /** When the current values were written; 0: unknown. */

@@ -107,7 +107,7 @@ interface OtherOptions<Stored extends object> {
   /** The fields that are shown, if they differ from what is stored. */
   readonly shown?: (record: Stored, c: ReadContext, name: string) => object | Promise<object>;
   /** The reason why a record can't be deleted, if there is one. */
-  readonly isKept?: (name: string) => StrongroomError | undefined;
+  readonly deleteRefusal?: (name: string) => StrongroomError | undefined;
   /** Deletes what belongs to a record. @throws StrongroomError to refuse the deletion */
   readonly dropped?: (c: WriteContext, name: string, record: Stored) => unknown;
   /** Returns warnings about what depended on a record that is being deleted. */
@@ -251,7 +251,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     delete: summary,
     dropped,
     deleteWarnings: missedBy,
-    isKept = () => undefined,
+    deleteRefusal = () => undefined,
   }: OtherOptions<Stored>): Operation {
     const { path, request, answers } = this.#options;
     const more = path.startsWith('auth/{mount}/')
@@ -271,7 +271,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
           const name = this.#folded(this.#nameIn(payload));
           const record = this.read(this.#in(c), name);
           if (record === undefined) return {};
-          const refused = isKept(name) ?? this.#refusalToDelete(name);
+          const refused = deleteRefusal(name) ?? this.#refusalToDelete(name);
           if (refused !== undefined) throw refused;
           const missed = await missedBy?.(c, name, record);
           await dropped?.(c, name, record);

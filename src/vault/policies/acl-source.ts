@@ -218,7 +218,7 @@ function policyKind(namespace: NamespaceRef): RecordKind<readonly PolicyRule[]> 
     // tokens can invent names.
     rememberAbsent: true,
     startsGeneration: 'policies',
-    place: (name) => ({
+    location: (name) => ({
       namespace: namespace.uuid,
       mount: SYSTEM_MOUNT,
       kind: systemKind.policy,

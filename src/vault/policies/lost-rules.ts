@@ -4,7 +4,7 @@ import { isReserved } from '../storage/paths.ts';
 import { type PolicyRoute, RouteTree } from './route-tree.ts';
 
 /** Everything in a namespace that requests can reach. */
-export interface PolicyGround {
+export interface PolicyScope {
   readonly routes: readonly PolicyRoute[];
   /** By engine type: the routes below each of its mounts. */
   readonly engines: ReadonlyMap<string, readonly PolicyRoute[]>;
@@ -18,8 +18,8 @@ const AUTH = 'auth';
 export const NOTHING_MOUNTED = 'nothing is mounted there';
 
 /** Warnings about rules that won't have the effect that their author expects: one sentence for each. */
-export function lostRules(rules: readonly PolicyRule[], ground: PolicyGround): readonly string[] {
-  const known = new KnownGround(ground);
+export function lostRules(rules: readonly PolicyRule[], scope: PolicyScope): readonly string[] {
+  const known = new KnownScope(scope);
   const sorted = rules.toSorted((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
   return rules.flatMap((rule) => {
     const why = warningOf(rule) ?? lostBecause(rule, known) ?? hiddenBecause(rule, sorted);
@@ -28,7 +28,7 @@ export function lostRules(rules: readonly PolicyRule[], ground: PolicyGround): r
 }
 
 /** Indexes the routes, so that a thousand rules can be checked against a thousand mounts. */
-class KnownGround {
+class KnownScope {
   readonly routes: RouteTree;
   readonly namespaces: ReadonlySet<string>;
   /** The paths of auth methods, including the built-in one for tokens. */
@@ -39,7 +39,7 @@ class KnownGround {
   /** Length of the longest of their paths. */
   readonly #charsMax: number;
 
-  constructor({ routes, engines, mounts, namespaces }: PolicyGround) {
+  constructor({ routes, engines, mounts, namespaces }: PolicyScope) {
     const paths = mounts.map(({ path }) => path);
     const methods = [`${AUTH}/token`, ...paths.filter((path) => path.startsWith(`${AUTH}/`))];
     this.methods = new RouteTree(
@@ -88,19 +88,19 @@ function beginnings(path: string, charsMax: number): readonly string[] {
   return parts.map((_, at) => parts.slice(0, at + 1).join('/'));
 }
 
-function lostBecause(rule: PolicyRule, ground: KnownGround): string | undefined {
+function lostBecause(rule: PolicyRule, scope: KnownScope): string | undefined {
   const { path } = rule;
   const [first = '', ...rest] = path.split('/');
   if (first === '*' || first === '+' || first.includes('{{')) return undefined;
-  if (first === AUTH && ground.methods.meeting(path)?.length === 0)
+  if (first === AUTH && scope.methods.meeting(path)?.length === 0)
     return `matches nothing: ${NOTHING_MOUNTED}`;
   // The vault has more paths than its operations declare, because some depend on a request's fields.
-  if (ground.namespaces.has(first) || isReserved(first)) return undefined;
-  if (first === 'v1' && rest.length > 0 && ground.mountOf(path) === undefined)
+  if (scope.namespaces.has(first) || isReserved(first)) return undefined;
+  if (first === 'v1' && rest.length > 0 && scope.mountOf(path) === undefined)
     return `matches nothing: "v1/" belongs to the address, write "${rest.join('/')}"`;
-  const met = ground.routes.meeting(path);
+  const met = scope.routes.meeting(path);
   if (met === undefined) return undefined;
-  if (met.length === 0) return unmetBecause(path, ground);
+  if (met.length === 0) return unmetBecause(path, scope);
   const asked = new Set(met.flatMap(({ capabilities }) => capabilities));
   const allowed = everyCapability(rule);
   // Credentials that can be read can also be used by a broker.
@@ -111,24 +111,24 @@ function lostBecause(rule: PolicyRule, ground: KnownGround): string | undefined 
     : `allows nothing: no operation asks for ${idle.join(' or ')} there, only for ${[...asked].sort().join(', ')}`;
 }
 
-function unmetBecause(path: string, ground: KnownGround): string {
-  const folded = foldedPath(path, ground);
+function unmetBecause(path: string, scope: KnownScope): string {
+  const folded = foldedPath(path, scope);
   if (folded !== undefined) return `matches nothing: letter case counts, write "${folded}"`;
-  const mount = ground.mountOf(path);
+  const mount = scope.mountOf(path);
   if (mount === undefined) return `matches nothing: ${NOTHING_MOUNTED}`;
   const inside = path.slice(mount.length + 1);
-  if (!ground.isMet(`${mount}/data/x`)) return 'matches nothing that can be asked for';
+  if (!scope.isMet(`${mount}/data/x`)) return 'matches nothing that can be asked for';
   return `matches nothing: secrets of "${mount}" are at "${mount}/data/${inside}", and their lists and metadata at "${mount}/metadata/${inside}"`;
 }
 
 /** The correct spelling of a path, if only the letter case of a mount or of the engine's own part is wrong. */
-function foldedPath(path: string, ground: KnownGround): string | undefined {
-  const mount = ground.mountLike(path);
+function foldedPath(path: string, scope: KnownScope): string | undefined {
+  const mount = scope.mountLike(path);
   if (mount === undefined) return undefined;
   const [, first = '', ...rest] = path.slice(mount.length).split('/');
   const written = [mount, first.toLowerCase(), ...rest].join('/');
   const asked = [mount, first, ...rest].join('/');
-  return [asked, written].find((one) => one !== path && ground.isMet(one));
+  return [asked, written].find((one) => one !== path && scope.isMet(one));
 }
 
 /**

@@ -88,7 +88,7 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
         if (own === ROOT_POLICY_NAME) throw isProtected('read: it allows everything');
         return { name: own, policy: text };
       },
-      isKept: (own) =>
+      deleteRefusal: (own) =>
         own === ROOT_POLICY_NAME || own === DEFAULT_POLICY_NAME
           ? isProtected('deleted')
           : undefined,

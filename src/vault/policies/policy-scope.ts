@@ -4,7 +4,7 @@ import type { MountRecord } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records/record-areas.ts';
 import type { StorageView } from '../storage/storage.ts';
-import type { PolicyGround } from './lost-rules.ts';
+import type { PolicyScope } from './lost-rules.ts';
 import type { PolicyRoute } from './route-tree.ts';
 
 /** Limit on the namespaces that are read. Rules for others may cause a false warning. */
@@ -17,7 +17,7 @@ export async function policyScope(
   operations: readonly Operation[],
   storage: StorageView,
   namespace: NamespaceRef,
-): Promise<PolicyGround> {
+): Promise<PolicyScope> {
   const mounts: { readonly path: string; readonly type: string }[] = [];
   for await (const { path, value } of storage.walk(
     systemArea(namespace.uuid, systemKind.mount),
@@ -37,8 +37,8 @@ export async function policyScope(
 /** The same for a given list of mounts, without a cluster. */
 export function scopeOfMounts(
   operations: readonly Operation[],
-  mounts: PolicyGround['mounts'],
-): PolicyGround {
+  mounts: PolicyScope['mounts'],
+): PolicyScope {
   const routes: PolicyRoute[] = [];
   const engines = new Map<string, PolicyRoute[]>();
   for (const operation of operations) {

@@ -59,7 +59,7 @@ export class RuleUses {
   }
 
   /** Adds uses that couldn't be stored, so that the next `take` returns them again. */
-  giveBack(uses: readonly UsedRule[]): void {
+  restore(uses: readonly UsedRule[]): void {
     for (const one of uses) this.#add(one);
   }
 

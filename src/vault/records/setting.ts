@@ -22,7 +22,7 @@ export class Setting<T extends object> {
     this.kind = {
       prefix: `${name}:`,
       rememberAbsent: true,
-      place: () => ({ ...area, path: this.#path }),
+      location: () => ({ ...area, path: this.#path }),
       decode: (bytes) => decodeRecord<T>(bytes),
     };
   }

@@ -63,12 +63,12 @@ export async function authoriseStream(
     if (caller === undefined) {
       const about = { operation: name, namespace: namespace.path, request, nowMs };
       const refused = { operation, namespace, policyPath, request, nowMs };
-      const shown = parts.refusals.toldStranger(error, refused, parts.authenticator);
+      const shown = parts.refusals.ofUnauthenticated(error, refused, parts.authenticator);
       await parts.auditor.refused(about, shown);
       throw shown;
     }
     const refused = { operation, namespace, policyPath, caller, request, nowMs };
-    const failure = parts.refusals.told(error, refused);
+    const failure = parts.refusals.ofCaller(error, refused);
     await audit(caller).refused(failure);
     throw failure;
   }

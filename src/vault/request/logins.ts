@@ -94,7 +94,7 @@ export class Logins {
       const proven = await provenRefusal(refusal, backend, request.signal);
       const at = this.#refusedLoginOf(resolved);
       const refused = { ...resolved, policyPath: at?.path ?? '' };
-      const failure = this.#parts.refusals.toldLogin(proven, refused, failedCheck(error));
+      const failure = this.#parts.refusals.ofLogin(proven, refused, failedCheck(error));
       this.#count(resolved, 'refused');
       await this.#auditRefusal(resolved, { audit: isTold ? audit : undefined, at }, failure);
       if (mayMove(failure, operation, undefined)) return await this.#moved.move(request, failure);

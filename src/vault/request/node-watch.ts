@@ -48,7 +48,7 @@ export async function* watchForNode(
   const prefix =
     folder.length === 0
       ? sealedRange(uuid, mount.uuid, watching.kind).start
-      : openBarrier(backend).sealPlace({ ...area, path: folder });
+      : openBarrier(backend).sealLocation({ ...area, path: folder });
   const from = (afterRevision === 0 ? store.revision : afterRevision) + 1;
   yield { events: [], revision: from - 1 };
   for await (const { changes, revision } of inParts(
@@ -59,7 +59,7 @@ export async function* watchForNode(
     for (const change of changes) {
       if (change.kind === 'progress') continue;
       requireEpoch(barrier, change);
-      const place = barrier.openPlace(change.key);
+      const place = barrier.openLocation(change.key);
       const value = change.kind === 'put' ? barrier.openValue(place, change.value) : undefined;
       events.push(...watching.events({ path: place.path, value, revision: change.revision }));
     }

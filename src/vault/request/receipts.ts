@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type Barrier, isSealWrapped, type Place } from '../../barrier/index.ts';
+import { type Barrier, isSealWrapped, type Location } from '../../barrier/index.ts';
 import { hex, invalidRequest, lengthPrefixed, type Payload, utf8Bytes } from '../../lib/index.ts';
 import { absent } from '../plugin/message.ts';
 import type { FieldSpec, MessageSpec, OperationFace } from '../plugin/operation.ts';
@@ -122,7 +122,7 @@ function withoutLongFields(answer: Payload): Payload {
 }
 
 /** Answers of a seal-wrapped mount need the same protection as its data. */
-function receiptPlace({ namespace, mount }: ReceiptOwner, requestId: Uint8Array): Place {
+function receiptPlace({ namespace, mount }: ReceiptOwner, requestId: Uint8Array): Location {
   const path = [hex(requestId)];
   return mount !== undefined && isSealWrapped(mount.uuid)
     ? { namespace: namespace.uuid, mount: mount.uuid, kind: mountedKind.receipt, path }

@@ -33,7 +33,7 @@ export function refusalAt(
     return error;
   } catch (refusal) {
     return caller === undefined
-      ? refusals.toldStranger(refusal, refused, authenticator)
-      : refusals.told(refusal, { ...refused, caller });
+      ? refusals.ofUnauthenticated(refusal, refused, authenticator)
+      : refusals.ofCaller(refusal, { ...refused, caller });
   }
 }

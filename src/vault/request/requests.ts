@@ -240,11 +240,11 @@ export class Requests {
         ? await provenRefusal(error, backend, request.signal)
         : error;
       if (caller === undefined) {
-        const shown = this.#parts.refusals.toldStranger(failure, resolved, authenticator);
+        const shown = this.#parts.refusals.ofUnauthenticated(failure, resolved, authenticator);
         await this.refused(request, shown);
         throw shown;
       }
-      const shown = this.#parts.refusals.told(failure, { ...resolved, caller });
+      const shown = this.#parts.refusals.ofCaller(failure, { ...resolved, caller });
       await auditor.of({ ...resolved, caller }).refused(shown);
       throw shown;
     }
@@ -302,7 +302,7 @@ export class Requests {
 
   /** The error that the caller gets. */
   #errorForCaller(error: unknown, resolved: AuthorisedRequest | AnonymousRequest): unknown {
-    return resolved.caller === undefined ? error : this.#parts.refusals.told(error, resolved);
+    return resolved.caller === undefined ? error : this.#parts.refusals.ofCaller(error, resolved);
   }
 
   #portContext(resolved: ResolvedRequest): TrafficContext {

@@ -79,7 +79,7 @@ async function* changesOf(
   const prefix =
     folder.length === 0
       ? sealedRange(namespace.uuid, mount.uuid, watching.kind).start
-      : records.barrier().sealPlace({ ...area, path: folder });
+      : records.barrier().sealLocation({ ...area, path: folder });
   const needs = { quietMs: QUIET_MS, isMeant: named && meantIn(area, named, records.barrier()) };
   const from = (
     request.afterRevision === 0 ? backend.store.revision + 1 : request.afterRevision + 1
@@ -101,7 +101,7 @@ async function* changesOf(
     for (const event of part.changes) {
       if (event.kind === 'progress') continue;
       requireEpoch(barrier, event);
-      const place = barrier.openPlace(event.key);
+      const place = barrier.openLocation(event.key);
       const change: RecordChange = {
         path: place.path,
         value: event.kind === 'put' ? barrier.openValue(place, event.value) : undefined,
@@ -122,7 +122,7 @@ function meantIn(
   paths: readonly (readonly string[])[],
   barrier: Barrier,
 ): (key: Uint8Array) => boolean {
-  const keys = new Set(paths.map((path) => latin1Text(barrier.sealPlace({ ...area, path }))));
+  const keys = new Set(paths.map((path) => latin1Text(barrier.sealLocation({ ...area, path }))));
   return (key) => keys.has(latin1Text(key));
 }
 
@@ -231,7 +231,7 @@ async function openWatch(
     if (caller === undefined) {
       const about = { operation: watchOperation.name, namespace: namespace.path, request, nowMs };
       const refused = { ...about, operation: watchOperation, namespace, policyPath: asked };
-      const shown = parts.refusals.toldStranger(error, refused, parts.authenticator);
+      const shown = parts.refusals.ofUnauthenticated(error, refused, parts.authenticator);
       await parts.auditor.refused(about, shown);
       throw shown;
     }
@@ -243,7 +243,7 @@ async function openWatch(
       request,
       nowMs,
     };
-    const failure = parts.refusals.told(error, refused);
+    const failure = parts.refusals.ofCaller(error, refused);
     await audit().refused(failure);
     throw failure;
   }

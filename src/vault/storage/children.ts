@@ -1,4 +1,4 @@
-import type { Barrier, Place } from '../../barrier/index.ts';
+import type { Barrier, Location } from '../../barrier/index.ts';
 import { concatBytes } from '../../lib/index.ts';
 import type { View } from '../../store/index.ts';
 import type { Listing, RecordArea } from './storage.ts';
@@ -28,9 +28,9 @@ export async function* storedChildren(
   isHidden: (key: Uint8Array) => boolean,
   after?: string,
 ): AsyncIterable<FolderChild> {
-  const place = { ...area, path: folder };
-  const { start, end } = barrier.rangeBelow(place);
-  let from = after === undefined ? start : startAfter(barrier, place, after);
+  const location = { ...area, path: folder };
+  const { start, end } = barrier.rangeBelow(location);
+  let from = after === undefined ? start : startAfter(barrier, location, after);
   let limit: number = CHUNK_KEYS.min;
   for (;;) {
     const entries = await view.range({ start: from, end, limit, keysOnly: true });
@@ -41,7 +41,7 @@ export async function* storedChildren(
       used += 1;
       skipTo = undefined;
       if (isHidden(key)) continue;
-      const child = barrier.childOf(place, key);
+      const child = barrier.childOf(location, key);
       yield { name: child.name, isFolder: child.isDeeper };
       // One key proves that the folder exists, so the rest of its range can be skipped.
       if (child.isDeeper) skipTo = concatBytes(child.key, Uint8Array.of(0xff));
@@ -55,10 +55,10 @@ export async function* storedChildren(
 }
 
 /** The position after a child. If the child is shown as a folder, everything below it is skipped, too. */
-function startAfter(barrier: Barrier, folder: Place, shown: string): Uint8Array {
+function startAfter(barrier: Barrier, folder: Location, shown: string): Uint8Array {
   const isFolder = shown.endsWith('/');
   const name = isFolder ? shown.slice(0, -1) : shown;
-  const key = barrier.sealPlaceOnce({ ...folder, path: [...folder.path, name] });
+  const key = barrier.sealLocationOnce({ ...folder, path: [...folder.path, name] });
   return concatBytes(key, Uint8Array.of(isFolder ? 0xff : 0));
 }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Barrier } from '../../barrier/index.ts';
 import { hasCode } from '../../lib/index.ts';
 import type { Logger, Metrics } from '../../telemetry/index.ts';
-import { placeIn, type RecordArea } from './storage.ts';
+import { locationIn, type RecordArea } from './storage.ts';
 
 /** Limit on the names that are remembered, so that each is reported only once. */
 const KNOWN_MAX = 10_000;
@@ -32,7 +32,7 @@ export function unlessDamagedName<T>(
     if (!hasCode(error, 'barrier.tampered')) throw error;
     // Names of a deleted namespace can't be decrypted either. In that case, this call throws, because nothing can be
     // encrypted there.
-    barrier.sealValue(placeIn(area, ['any']), new Uint8Array());
+    barrier.sealValue(locationIn(area, ['any']), new Uint8Array());
     onDamagedName(key);
     return undefined;
   }
@@ -52,8 +52,8 @@ export async function listedPastDamage<T>(
     return await list(() => false);
   } catch (error) {
     if (!hasCode(error, 'barrier.tampered')) throw error;
-    const place = { ...names.area, path: folder };
-    const childOf = (key: Uint8Array) => names.barrier.childOf(place, key);
+    const location = { ...names.area, path: folder };
+    const childOf = (key: Uint8Array) => names.barrier.childOf(location, key);
     return await list((key) => unlessDamagedName(names, key, () => childOf(key)) === undefined);
   }
 }

@@ -1,4 +1,4 @@
-import type { Place } from '../../barrier/index.ts';
+import type { Location } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { Write } from '../../store/index.ts';
 import { type Keyed, KeyMap } from './key-map.ts';
@@ -8,14 +8,14 @@ const WRITES_MAX = 16_384;
 
 /** An encrypted record that will be written. */
 export interface PendingPut extends Keyed {
-  readonly place: Place;
+  readonly location: Location;
 }
 
 /** Values are already encrypted, so no plaintext stays in memory. */
 interface Pending extends Keyed {
   readonly write: Extract<Write, { kind: 'put' | 'delete' }>;
   /** Absent for deletions and for records that aren't encrypted. */
-  readonly place: Place | undefined;
+  readonly location: Location | undefined;
 }
 
 /** The writes of a transaction, and how they change its own reads. */
@@ -27,8 +27,8 @@ export class PendingWrites {
     return this.#byKey.size + this.#ranges.length;
   }
 
-  add(write: Pending['write'], place?: Place): void {
-    this.#byKey.set({ key: write.key, write, place });
+  add(write: Pending['write'], location?: Location): void {
+    this.#byKey.set({ key: write.key, write, location });
     this.#checkSize();
   }
 
@@ -58,8 +58,8 @@ export class PendingWrites {
   /** Encrypted records that will be written within a range of store keys. */
   putsWithin(start: Uint8Array, end: Uint8Array): readonly PendingPut[] {
     const puts: PendingPut[] = [];
-    for (const { key, place } of this.#byKey.values()) {
-      if (place !== undefined && isWithin(key, start, end)) puts.push({ key, place });
+    for (const { key, location } of this.#byKey.values()) {
+      if (location !== undefined && isWithin(key, start, end)) puts.push({ key, location });
     }
     return puts;
   }

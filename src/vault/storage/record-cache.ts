@@ -1,4 +1,4 @@
-import { type Barrier, isInMount, type Place } from '../../barrier/index.ts';
+import { type Barrier, isInMount, type Location } from '../../barrier/index.ts';
 import { invariant, latin1Text, StrongroomError } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
@@ -19,7 +19,7 @@ export interface RecordKind<T> {
   /** Distinguishes the ids of this kind from those of others. */
   readonly prefix: string;
   /** Must be in the vault's own mount, like everything in this cache. */
-  place(id: string): Place;
+  location(id: string): Location;
   decode(bytes: Uint8Array, id: string): T;
   /** Also caches that a record doesn't exist. Use it only if callers can't invent ids. */
   readonly rememberAbsent?: boolean;
@@ -82,18 +82,18 @@ export class RecordCache implements Disposable {
   }
 
   #load<T>(barrier: Barrier, kind: RecordKind<T>, id: string): T | undefined {
-    const place = kind.place(id);
+    const location = kind.location(id);
     invariant(
-      place.mount === SYSTEM_MOUNT,
+      location.mount === SYSTEM_MOUNT,
       'Only records whose changes are reported may be cached',
       {},
     );
-    const key = barrier.sealPlace(place);
+    const key = barrier.sealLocation(location);
     using view = this.#store.view();
     const stored = view.get(key);
     if (stored === undefined && kind.rememberAbsent !== true) return undefined;
     const value =
-      stored === undefined ? undefined : kind.decode(barrier.openValue(place, stored.value), id);
+      stored === undefined ? undefined : kind.decode(barrier.openValue(location, stored.value), id);
     this.#remember({
       prefix: kind.prefix,
       id,

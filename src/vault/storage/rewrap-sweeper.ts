@@ -1,4 +1,4 @@
-import { type Barrier, type Place, SEALED_SPACE } from '../../barrier/index.ts';
+import { type Barrier, type Location, SEALED_SPACE } from '../../barrier/index.ts';
 import {
   type Cancellation,
   type Clock,
@@ -21,7 +21,7 @@ const UNREADABLE = 0;
 /** A record that is encrypted with the keyring, but stored outside the encrypted range. */
 export interface OutsideRecord {
   readonly key: Uint8Array;
-  readonly place: Place;
+  readonly location: Location;
 }
 
 export interface UnderEpoch {
@@ -198,9 +198,9 @@ class BackgroundSweeper implements RewrapSweeper {
     }
   }
 
-  #placeOf(key: Uint8Array): Place {
+  #locationOf(key: Uint8Array): Location {
     const { barrier, elsewhere = [] } = this.#options;
-    return elsewhere.find((one) => equalBytes(one.key, key))?.place ?? barrier.openPlace(key);
+    return elsewhere.find((one) => equalBytes(one.key, key))?.location ?? barrier.openLocation(key);
   }
 
   #reseal(entries: readonly StoredEntry[]): readonly Resealed[] {
@@ -208,9 +208,9 @@ class BackgroundSweeper implements RewrapSweeper {
     const resealed: Resealed[] = [];
     for (const entry of entries) {
       try {
-        const place = this.#placeOf(entry.key);
-        const plaintext = barrier.openValue(place, entry.value);
-        resealed.push({ ...entry, sealed: barrier.sealValue(place, plaintext) });
+        const location = this.#locationOf(entry.key);
+        const plaintext = barrier.openValue(location, entry.value);
+        resealed.push({ ...entry, sealed: barrier.sealValue(location, plaintext) });
         plaintext.fill(0);
       } catch (error) {
         // Without an HSM, records of seal-wrapped mounts can't be rewrapped yet, so their epoch stays.

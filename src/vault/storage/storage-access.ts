@@ -1,4 +1,4 @@
-import type { Barrier, Place } from '../../barrier/index.ts';
+import type { Barrier, Location } from '../../barrier/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { OnDamagedName } from './damaged-names.ts';
 import type { RecordCache } from './record-cache.ts';
@@ -10,7 +10,7 @@ export interface StorageAccess {
   view(): SoundView;
   transaction(): OpenTransaction;
   /** The decrypted place of a key in the store. @throws StrongroomError `barrier.tampered` */
-  placeOf(key: Uint8Array): Place;
+  locationOf(key: Uint8Array): Location;
   /**
    * Number of records in the folders that the store counts; undefined in the first minutes after a node has started.
    */
@@ -34,7 +34,7 @@ export function storageAccess(
       const barrier = records.barrier();
       return openStorageTransaction({ view: store.view(), barrier, onDamagedName });
     },
-    placeOf: (key) => records.barrier().openPlace(key),
+    locationOf: (key) => records.barrier().openLocation(key),
     countedFolders: () => store.countedFolders(),
     aside: () => storageAccess(store, { barrier: barrierAside(records) }, onDamagedName),
   };

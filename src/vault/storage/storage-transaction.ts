@@ -1,4 +1,4 @@
-import { type Barrier, type Place, sealedRange } from '../../barrier/index.ts';
+import { type Barrier, type Location, sealedRange } from '../../barrier/index.ts';
 import { latin1Text, StrongroomError } from '../../lib/index.ts';
 import type {
   KeyRange,
@@ -13,7 +13,7 @@ import { ListingPage, storedChildren } from './children.ts';
 import { listedPastDamage, type OnDamagedName, unlessDamagedName } from './damaged-names.ts';
 import { KeyMap } from './key-map.ts';
 import { PendingWrites } from './pending-writes.ts';
-import { type Listing, placeIn, type RecordArea, type StorageTransaction } from './storage.ts';
+import { type Listing, locationIn, type RecordArea, type StorageTransaction } from './storage.ts';
 import { type StorageOptions, storedBelow } from './storage-view.ts';
 import { KEYRING_RECORD, systemKey } from './system-record.ts';
 
@@ -22,7 +22,7 @@ const RANGE_READS_MAX = 1024;
 const KEYRING_KEY = systemKey(KEYRING_RECORD);
 const OBJECT = Object.prototype;
 /** Limit on remembered store keys. They are needed again when a record is written back after it was read. */
-const PLACES_MAX = 4;
+const LOCATIONS_MAX = 4;
 
 /** A storage transaction with the function that only the vault uses. Handlers see a `StorageTransaction`. */
 export interface OpenTransaction extends StorageTransaction {
@@ -36,8 +36,8 @@ export function openStorageTransaction(options: StorageOptions): OpenTransaction
 }
 
 /** A location that was read, with its store key. */
-interface KnownPlace {
-  readonly place: Place;
+interface KnownLocation {
+  readonly location: Location;
   readonly key: Uint8Array;
   /** Decodes the record. A new value is cached in this form, so that the next reader finds it. */
   decode: ((bytes: Uint8Array) => unknown) | undefined;
@@ -50,7 +50,7 @@ class SealedTransaction implements OpenTransaction {
   readonly #reads = new KeyMap<Read>();
   /** By their start keys. */
   #rangeReads: Map<string, RangeRead> | undefined;
-  readonly #places: KnownPlace[] = [];
+  readonly #places: KnownLocation[] = [];
   readonly #onDamagedName: OnDamagedName;
   #hasKeyring = false;
 
@@ -65,9 +65,9 @@ class SealedTransaction implements OpenTransaction {
   }
 
   get(area: RecordArea, path: readonly string[]): Uint8Array | undefined {
-    const place = placeIn(area, path);
-    const sealed = this.#read(this.#sealPlace(place));
-    return sealed === undefined ? undefined : this.#barrier.openValue(place, sealed);
+    const location = locationIn(area, path);
+    const sealed = this.#read(this.#sealLocation(location));
+    return sealed === undefined ? undefined : this.#barrier.openValue(location, sealed);
   }
 
   read<T>(
@@ -75,23 +75,23 @@ class SealedTransaction implements OpenTransaction {
     path: readonly string[],
     decode: (bytes: Uint8Array) => T,
   ): T | undefined {
-    const place = placeIn(area, path);
-    const sealed = this.#read(this.#sealPlace(place));
+    const location = locationIn(area, path);
+    const sealed = this.#read(this.#sealLocation(location));
     if (sealed === undefined) return undefined;
     const found =
-      plainOf(this.#barrier.recalledValue(place, sealed, decode)) ??
-      this.#barrier.readValue(place, sealed, decode);
-    const known = plainOf(found) === undefined ? undefined : this.#known(place);
+      plainOf(this.#barrier.recalledValue(location, sealed, decode)) ??
+      this.#barrier.readValue(location, sealed, decode);
+    const known = plainOf(found) === undefined ? undefined : this.#known(location);
     if (known !== undefined) known.decode = decode;
     return found;
   }
 
   has(area: RecordArea, path: readonly string[]): boolean {
-    return this.#read(this.#barrier.sealPlace(placeIn(area, path))) !== undefined;
+    return this.#read(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
   }
 
   isKnownEmpty(area: RecordArea, folder: readonly string[]): boolean {
-    const range = this.#barrier.rangeBelow(placeIn(area, folder));
+    const range = this.#barrier.rangeBelow(locationIn(area, folder));
     if (!this.#view.isKnownEmpty(range)) return false;
     this.#rememberRange(range);
     return this.#pending.putsWithin(range.start, range.end).length === 0;
@@ -109,8 +109,8 @@ class SealedTransaction implements OpenTransaction {
       const isHidden = (key: Uint8Array) => this.#pending.isDeleted(key) || isDamaged(key);
       const children = storedChildren(this.#view, this.#barrier, area, folder, isHidden);
       for await (const child of children) wanted.add(child);
-      for (const { place } of this.#pending.putsWithin(start, end)) {
-        const { path } = place;
+      for (const { location } of this.#pending.putsWithin(start, end)) {
+        const { path } = location;
         const name = path[folder.length] ?? '';
         wanted.add({ name, isFolder: path.length > folder.length + 1 });
       }
@@ -132,14 +132,16 @@ class SealedTransaction implements OpenTransaction {
       const value = pending === undefined ? entry.value : pending.value;
       if (pending !== undefined) seen.add(latin1Text(entry.key));
       if (value === undefined) continue;
-      const place = unlessDamagedName(names, entry.key, () => this.#barrier.openPlace(entry.key));
-      if (place === undefined) continue;
-      yield { path: place.path, value: this.#barrier.openValue(place, value) };
+      const location = unlessDamagedName(names, entry.key, () =>
+        this.#barrier.openLocation(entry.key),
+      );
+      if (location === undefined) continue;
+      yield { path: location.path, value: this.#barrier.openValue(location, value) };
     }
-    for (const { place, key } of this.#pending.putsWithin(start, end)) {
+    for (const { location, key } of this.#pending.putsWithin(start, end)) {
       const value = this.#pending.look(key)?.value;
       if (seen.has(latin1Text(key)) || value === undefined) continue;
-      yield { path: place.path, value: this.#barrier.openValue(place, value) };
+      yield { path: location.path, value: this.#barrier.openValue(location, value) };
     }
   }
 
@@ -155,27 +157,27 @@ class SealedTransaction implements OpenTransaction {
     value: Uint8Array,
     options?: { readonly expiresAtMs?: number },
   ): void {
-    const asked = placeIn(area, path);
+    const asked = locationIn(area, path);
     const known = this.#known(asked);
-    const place = known?.place ?? asked;
-    const key = known?.key ?? this.#barrier.sealPlaceOnce(place);
+    const location = known?.location ?? asked;
+    const key = known?.key ?? this.#barrier.sealLocationOnce(location);
     this.#rememberKeyring();
-    const sealed = this.#barrier.sealValue(place, value);
+    const sealed = this.#barrier.sealValue(location, value);
     if (known?.decode !== undefined) {
       const both = { ciphertext: sealed, plaintext: value };
-      this.#barrier.rememberValue(place, both, known.decode);
+      this.#barrier.rememberValue(location, both, known.decode);
     }
     const expiresAtMs = options?.expiresAtMs;
     const write = { kind: 'put', key, value: sealed } as const;
-    this.#pending.add(expiresAtMs === undefined ? write : { ...write, expiresAtMs }, place);
+    this.#pending.add(expiresAtMs === undefined ? write : { ...write, expiresAtMs }, location);
   }
 
   delete(area: RecordArea, path: readonly string[]): void {
-    this.#pending.add({ kind: 'delete', key: this.#keyOf(placeIn(area, path)) });
+    this.#pending.add({ kind: 'delete', key: this.#keyOf(locationIn(area, path)) });
   }
 
   deleteBelow(area: RecordArea, folder: readonly string[]): void {
-    const { start, end } = this.#barrier.rangeBelow(placeIn(area, folder));
+    const { start, end } = this.#barrier.rangeBelow(locationIn(area, folder));
     this.#pending.addRange(start, end);
   }
 
@@ -198,22 +200,23 @@ class SealedTransaction implements OpenTransaction {
     this.#view[Symbol.dispose]();
   }
 
-  #sealPlace(place: Place): Uint8Array {
-    const known = this.#known(place);
+  #sealLocation(location: Location): Uint8Array {
+    const known = this.#known(location);
     if (known !== undefined) return known.key;
-    const key = this.#barrier.sealPlace(place);
-    if (this.#places.length < PLACES_MAX) this.#places.push({ place, key, decode: undefined });
+    const key = this.#barrier.sealLocation(location);
+    if (this.#places.length < LOCATIONS_MAX)
+      this.#places.push({ location, key, decode: undefined });
     return key;
   }
 
   /** The key for a write. If the location wasn't read before, it will hardly be needed again. */
-  #keyOf(place: Place): Uint8Array {
-    return this.#known(place)?.key ?? this.#barrier.sealPlaceOnce(place);
+  #keyOf(location: Location): Uint8Array {
+    return this.#known(location)?.key ?? this.#barrier.sealLocationOnce(location);
   }
 
   /** Compares the path by identity, which costs nothing. */
-  #known(place: Place): KnownPlace | undefined {
-    for (const known of this.#places) if (isSamePlace(known.place, place)) return known;
+  #known(location: Location): KnownLocation | undefined {
+    for (const known of this.#places) if (isSameLocation(known.location, location)) return known;
     return undefined;
   }
 
@@ -242,7 +245,7 @@ class SealedTransaction implements OpenTransaction {
   }
 
   #rememberBelow(area: RecordArea, folder: readonly string[]): KeyRange {
-    const range = this.#barrier.rangeBelow(placeIn(area, folder));
+    const range = this.#barrier.rangeBelow(locationIn(area, folder));
     this.#rememberRange(range);
     return range;
   }
@@ -266,7 +269,7 @@ function plainOf<T>(value: T | undefined): T | undefined {
   return isPlain ? value : undefined;
 }
 
-function isSamePlace(a: Place, b: Place): boolean {
+function isSameLocation(a: Location, b: Location): boolean {
   return (
     a.path === b.path && a.kind === b.kind && a.mount === b.mount && a.namespace === b.namespace
   );

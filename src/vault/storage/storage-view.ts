@@ -1,4 +1,4 @@
-import type { Barrier, Place } from '../../barrier/index.ts';
+import type { Barrier, Location } from '../../barrier/index.ts';
 import { concatBytes } from '../../lib/index.ts';
 import type { Revision, StoredEntry, View } from '../../store/index.ts';
 import { ListingPage, storedChildren, storedPage } from './children.ts';
@@ -12,7 +12,7 @@ import {
 import {
   type ListedPage,
   type Listing,
-  placeIn,
+  locationIn,
   type RecordArea,
   type StorageView,
 } from './storage.ts';
@@ -64,9 +64,9 @@ class SealedView implements SoundView {
   }
 
   get(area: RecordArea, path: readonly string[]): Uint8Array | undefined {
-    const place = placeIn(area, path);
-    const stored = this.#view.get(this.#barrier.sealPlace(place));
-    return stored === undefined ? undefined : this.#barrier.openValue(place, stored.value);
+    const location = locationIn(area, path);
+    const stored = this.#view.get(this.#barrier.sealLocation(location));
+    return stored === undefined ? undefined : this.#barrier.openValue(location, stored.value);
   }
 
   read<T>(
@@ -74,19 +74,19 @@ class SealedView implements SoundView {
     path: readonly string[],
     decode: (bytes: Uint8Array) => T,
   ): T | undefined {
-    const place = placeIn(area, path);
-    const stored = this.#view.get(this.#barrier.sealPlace(place));
+    const location = locationIn(area, path);
+    const stored = this.#view.get(this.#barrier.sealLocation(location));
     return stored === undefined
       ? undefined
-      : this.#barrier.recallValue(place, stored.value, decode);
+      : this.#barrier.recallValue(location, stored.value, decode);
   }
 
   has(area: RecordArea, path: readonly string[]): boolean {
-    return this.#view.get(this.#barrier.sealPlace(placeIn(area, path))) !== undefined;
+    return this.#view.get(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
   }
 
   isKnownEmpty(area: RecordArea, folder: readonly string[]): boolean {
-    return this.#view.isKnownEmpty(this.#barrier.rangeBelow(placeIn(area, folder)));
+    return this.#view.isKnownEmpty(this.#barrier.rangeBelow(locationIn(area, folder)));
   }
 
   list(area: RecordArea, folder: readonly string[], page: ListedPage): Promise<Listing> {
@@ -106,9 +106,9 @@ class SealedView implements SoundView {
     after?: readonly string[],
   ): AsyncIterable<{ readonly path: readonly string[]; readonly value: Uint8Array }> {
     for await (const entry of storedBelow(this.#view, this.#barrier, area, folder, after)) {
-      const place = this.#placeOf(area, entry.key);
-      if (place === undefined) continue;
-      yield { path: place.path, value: this.#barrier.openValue(place, entry.value) };
+      const location = this.#locationOf(area, entry.key);
+      if (location === undefined) continue;
+      yield { path: location.path, value: this.#barrier.openValue(location, entry.value) };
     }
   }
 
@@ -118,15 +118,15 @@ class SealedView implements SoundView {
     after?: readonly string[],
   ): AsyncIterable<{ readonly path: readonly string[]; readonly value: Uint8Array | undefined }> {
     for await (const entry of storedBelow(this.#view, this.#barrier, area, folder, after)) {
-      const place = this.#placeOf(area, entry.key);
-      if (place === undefined) continue;
-      const value = unlessDamaged(() => this.#barrier.openValue(place, entry.value));
-      yield { path: place.path, value: value === DAMAGED ? undefined : value };
+      const location = this.#locationOf(area, entry.key);
+      if (location === undefined) continue;
+      const value = unlessDamaged(() => this.#barrier.openValue(location, entry.value));
+      yield { path: location.path, value: value === DAMAGED ? undefined : value };
     }
   }
 
-  #placeOf(area: RecordArea, key: Uint8Array): Place | undefined {
-    return unlessDamagedName(this.#namesOf(area), key, () => this.#barrier.openPlace(key));
+  #locationOf(area: RecordArea, key: Uint8Array): Location | undefined {
+    return unlessDamagedName(this.#namesOf(area), key, () => this.#barrier.openLocation(key));
   }
 
   #namesOf(area: RecordArea): ReadNames {
@@ -134,7 +134,7 @@ class SealedView implements SoundView {
   }
 
   async count(area: RecordArea, folder: readonly string[]): Promise<number> {
-    const { start, end } = this.#barrier.rangeBelow(placeIn(area, folder));
+    const { start, end } = this.#barrier.rangeBelow(locationIn(area, folder));
     let found = 0;
     for (let from = start; ; ) {
       const entries = await this.#view.range({
@@ -163,8 +163,9 @@ export async function* storedBelow(
   folder: readonly string[],
   after?: readonly string[],
 ): AsyncIterable<StoredEntry> {
-  const { start, end } = barrier.rangeBelow(placeIn(area, folder));
-  let from = after === undefined ? start : keyAfter(barrier.sealPlaceOnce(placeIn(area, after)));
+  const { start, end } = barrier.rangeBelow(locationIn(area, folder));
+  let from =
+    after === undefined ? start : keyAfter(barrier.sealLocationOnce(locationIn(area, after)));
   for (;;) {
     const entries = await view.range({ start: from, end, limit: WALK_CHUNK_ENTRIES });
     yield* entries;

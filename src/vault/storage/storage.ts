@@ -1,4 +1,4 @@
-import type { Place } from '../../barrier/index.ts';
+import type { Location } from '../../barrier/index.ts';
 import type { Revision } from '../../store/index.ts';
 
 /** One kind of record in a mount. Its records are named by path segments. */
@@ -9,7 +9,10 @@ export interface RecordArea {
 }
 
 /** The location of a record. The fields are written out for speed, because this runs with every read and write. */
-export function placeIn({ namespace, mount, kind }: RecordArea, path: readonly string[]): Place {
+export function locationIn(
+  { namespace, mount, kind }: RecordArea,
+  path: readonly string[],
+): Location {
   return { namespace, mount, kind, path };
 }
 

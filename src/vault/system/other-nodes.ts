@@ -5,7 +5,7 @@ import type { CallContext } from '../plugin/contexts.ts';
 /** The other nodes, for data that only they have. */
 export interface OtherNodes {
   /** @returns the response of each node, or undefined if it didn't answer in time. */
-  ask(
+  query(
     request: VaultRequest,
     withinMs?: number,
   ): Promise<ReadonlyMap<number, VaultAnswer | undefined>>;

@@ -19,9 +19,9 @@ export interface RefusedRequest {
 
 /** Gets every refusal and returns the error for the caller, for example with an id under which it can be looked up. */
 export interface Refusals {
-  told(error: unknown, refused: RefusedRequest & { readonly caller: Caller }): unknown;
+  ofCaller(error: unknown, refused: RefusedRequest & { readonly caller: Caller }): unknown;
   /** The same for a client without a valid token. */
-  toldStranger(
+  ofUnauthenticated(
     error: unknown,
     refused: RefusedRequest,
     authenticator: Pick<Authenticator, 'explain'>,
@@ -31,5 +31,5 @@ export interface Refusals {
    * @param check which one failed, if known. The returned error passes it on to the audit log (`withCheck`), but not to
    *   the caller.
    */
-  toldLogin(error: unknown, refused: RefusedRequest, check: string): unknown;
+  ofLogin(error: unknown, refused: RefusedRequest, check: string): unknown;
 }

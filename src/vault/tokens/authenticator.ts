@@ -58,7 +58,7 @@ export const TOKEN_KEY_PATH = ['token-key'] as const;
 const tokenKeyKind: RecordKind<Uint8Array> = {
   prefix: 'token-key:',
   dropsAll: true,
-  place: () => ({
+  location: () => ({
     namespace: ROOT_NAMESPACE,
     mount: SYSTEM_MOUNT,
     kind: systemKind.single,

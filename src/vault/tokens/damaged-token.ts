@@ -1,7 +1,7 @@
 import type { TokenRecord } from '../records/token-record.ts';
 import { type DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-import { readToken, type TokenPlace } from './token-store.ts';
+import { readToken, type TokenLocation } from './token-store.ts';
 import { putToken } from './token-uses.ts';
 
 /** Replaces data of the token that is lost. */
@@ -10,7 +10,7 @@ const UNKNOWN = 'unreadable';
 /** For callers that continue with other tokens if this one can't be read. */
 export function readSoundToken(
   storage: StorageView,
-  place: TokenPlace,
+  place: TokenLocation,
 ): TokenRecord | typeof DAMAGED | undefined {
   return unlessDamaged(() => readToken(storage, place));
 }
@@ -19,7 +19,7 @@ export function readSoundToken(
  * Replaces the unreadable record of a token that must end with that of a revoked token, so that its children and leases
  * end as usual.
  */
-export function replaceDamaged(storage: StorageTransaction, place: TokenPlace): void {
+export function replaceDamaged(storage: StorageTransaction, place: TokenLocation): void {
   putToken(storage, place.namespace, place.hash, {
     accessor: UNKNOWN,
     depth: 0,

@@ -7,7 +7,13 @@ import type { TokenRecord } from '../records/token-record.ts';
 import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { replaceDamaged } from './damaged-token.ts';
-import { childrenOf, dropToken, forgetChild, readToken, type TokenPlace } from './token-store.ts';
+import {
+  childrenOf,
+  dropToken,
+  forgetChild,
+  readToken,
+  type TokenLocation,
+} from './token-store.ts';
 import { putToken } from './token-uses.ts';
 
 const CHILDREN_A_STEP = 64;
@@ -15,7 +21,7 @@ const CHILDREN_A_STEP = 64;
 /** Ends up to `limit` leases and cubbyhole entries of a token, and returns how many there were. */
 export type HeldEnd = (
   storage: StorageTransaction,
-  place: TokenPlace,
+  place: TokenLocation,
   limit: number,
 ) => Promise<number>;
 
@@ -49,7 +55,7 @@ export function tokenLeftover(ended: Counter): Leftover {
   };
 }
 
-function isAlone(storage: StorageView, { namespace, hash }: TokenPlace): boolean {
+function isAlone(storage: StorageView, { namespace, hash }: TokenLocation): boolean {
   return (
     storage.isKnownEmpty(systemArea(namespace, systemKind.child), [hash]) &&
     storage.isKnownEmpty(systemArea(namespace, systemKind.ofToken), [hash])
@@ -59,7 +65,7 @@ function isAlone(storage: StorageView, { namespace, hash }: TokenPlace): boolean
 /** @returns whether another step is needed. */
 async function endStep(
   storage: StorageTransaction,
-  place: TokenPlace,
+  place: TokenLocation,
   nowMs: number,
   { ended, endHeld }: { readonly ended: Counter; readonly endHeld: HeldEnd },
 ): Promise<boolean> {
@@ -82,7 +88,7 @@ async function endStep(
 }
 
 /** A child in a deleted namespace is gone with the namespace's key. */
-function readIfKeyed(storage: StorageTransaction, place: TokenPlace): TokenRecord | undefined {
+function readIfKeyed(storage: StorageTransaction, place: TokenLocation): TokenRecord | undefined {
   try {
     return readToken(storage, place);
   } catch (error) {

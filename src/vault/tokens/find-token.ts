@@ -6,7 +6,7 @@ import type { ReadContext } from '../plugin/contexts.ts';
 import type { Caller } from '../records/caller.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { Authenticator } from './authenticator.ts';
-import { badToken, placeOfAccessor, type TokenPlace } from './token-store.ts';
+import { badToken, placeOfAccessor, type TokenLocation } from './token-store.ts';
 
 export interface TokenParts {
   readonly authenticator: Authenticator;
@@ -30,7 +30,7 @@ export function findToken(
   parts: TokenParts,
   context: Pick<ReadContext, 'namespace' | 'nowMs' | 'storage'>,
   request: { readonly token: string; readonly accessor: string },
-): { readonly place: TokenPlace; readonly record: TokenRecord; readonly caller: Caller } {
+): { readonly place: TokenLocation; readonly record: TokenRecord; readonly caller: Caller } {
   const { namespace, nowMs, storage } = context;
   if ((request.token === '') === (request.accessor === '')) {
     throw invalidRequest(
@@ -50,6 +50,6 @@ export function findToken(
   return { place: placeOf(caller), record: caller.record, caller };
 }
 
-export function placeOf(caller: Caller): TokenPlace {
+export function placeOf(caller: Caller): TokenLocation {
   return { namespace: caller.namespace.uuid, hash: caller.hash };
 }

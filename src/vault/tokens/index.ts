@@ -12,5 +12,5 @@ export {
 } from './client-records.ts';
 export { endingTokens } from './ending-tokens.ts';
 export { PolicyRefusal } from './policy-refusal.ts';
-export { childrenOf, readToken, type TokenPlace } from './token-store.ts';
+export { childrenOf, readToken, type TokenLocation } from './token-store.ts';
 export { putToken } from './token-uses.ts';

@@ -130,7 +130,7 @@ export function isOfFormerAgent(
 function tokenKind(namespace: NamespaceRef): RecordKind<TokenRecord> {
   return {
     prefix: `token:${namespace.path}:`,
-    place: (hash) => ({
+    location: (hash) => ({
       namespace: namespace.uuid,
       mount: SYSTEM_MOUNT,
       kind: systemKind.token,

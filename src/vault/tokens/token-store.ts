@@ -11,12 +11,12 @@ interface AccessorRecord {
 }
 
 /** The location of a token's record: its namespace and its keyed hash. */
-export interface TokenPlace {
+export interface TokenLocation {
   readonly namespace: Uuid;
   readonly hash: string;
 }
 
-export function readToken(storage: StorageView, place: TokenPlace): TokenRecord | undefined {
+export function readToken(storage: StorageView, place: TokenLocation): TokenRecord | undefined {
   const bytes = storage.get(systemArea(place.namespace, systemKind.token), [place.hash]);
   return bytes === undefined ? undefined : decodeRecord<TokenRecord>(bytes);
 }
@@ -24,7 +24,7 @@ export function readToken(storage: StorageView, place: TokenPlace): TokenRecord 
 /** Writes a new token with its accessor, and adds it to the lists of its parent and its path. */
 export function addToken(
   storage: StorageTransaction,
-  place: TokenPlace,
+  place: TokenLocation,
   record: TokenRecord,
 ): void {
   putToken(storage, place.namespace, place.hash, record);
@@ -48,7 +48,7 @@ export function addToken(
 /** Deletes a token's record, its accessor and its entries in lists. */
 export function dropToken(
   storage: StorageTransaction,
-  place: TokenPlace,
+  place: TokenLocation,
   record: TokenRecord,
 ): void {
   storage.delete(systemArea(place.namespace, systemKind.token), [place.hash]);
@@ -67,7 +67,7 @@ export function dropToken(
 /** Adds a token to the list of its path, so that all tokens of an auth method can be found. */
 export function enterAtPath(
   storage: StorageTransaction,
-  place: TokenPlace,
+  place: TokenLocation,
   record: Pick<TokenRecord, 'path'>,
 ): void {
   const area = systemArea(place.namespace, systemKind.tokenAtPath);
@@ -75,12 +75,12 @@ export function enterAtPath(
 }
 
 /** As Vault names the lease of a token: the path, "/h" and a hash. */
-function atPath({ hash }: TokenPlace, { path }: Pick<TokenRecord, 'path'>): readonly string[] {
+function atPath({ hash }: TokenLocation, { path }: Pick<TokenRecord, 'path'>): readonly string[] {
   return [...path.split('/'), `h${hash}`];
 }
 
 /** The entry that counts a token by the role of its login; undefined if it isn't counted. */
-function ofCountedRole({ namespace, hash }: TokenPlace, { path, countedRole }: TokenRecord) {
+function ofCountedRole({ namespace, hash }: TokenLocation, { path, countedRole }: TokenRecord) {
   if (countedRole === undefined) return undefined;
   const area = systemArea(namespace, systemKind.tokenOfRole);
   return { area, path: [...path.split('/'), countedRole, `h${hash}`] };
@@ -89,9 +89,9 @@ function ofCountedRole({ namespace, hash }: TokenPlace, { path, countedRole }: T
 /** Up to `limit` children of a token. */
 export async function childrenOf(
   storage: StorageView,
-  place: TokenPlace,
+  place: TokenLocation,
   limit: number,
-): Promise<readonly TokenPlace[]> {
+): Promise<readonly TokenLocation[]> {
   const area = systemArea(place.namespace, systemKind.child);
   const { names } = await storage.list(area, [place.hash], { limit });
   return names.map((name) => {
@@ -103,8 +103,8 @@ export async function childrenOf(
 /** Removes a child from its parent's list, which makes it an orphan. */
 export function forgetChild(
   storage: StorageTransaction,
-  parent: TokenPlace,
-  child: TokenPlace,
+  parent: TokenLocation,
+  child: TokenLocation,
 ): void {
   storage.delete(systemArea(parent.namespace, systemKind.child), [parent.hash, childName(child)]);
 }
@@ -114,7 +114,7 @@ export function placeOfAccessor(
   storage: StorageView,
   namespace: NamespaceRef,
   accessor: string,
-): TokenPlace {
+): TokenLocation {
   const bytes =
     accessor === '' || accessor.includes('/')
       ? undefined
@@ -130,6 +130,6 @@ export function badToken(): StrongroomError {
   );
 }
 
-function childName(place: TokenPlace): string {
+function childName(place: TokenLocation): string {
   return `${hex(place.namespace)}.${place.hash}`;
 }

@@ -27,7 +27,7 @@ export class TokenSurvival {
       kind: systemKind.token,
       path: [caller.hash],
     };
-    return this.#records.barrier().sealPlace(place).slice();
+    return this.#records.barrier().sealLocation(place).slice();
   }
 
   /**
@@ -50,7 +50,7 @@ export class TokenSurvival {
 
   #placeOf(key: Uint8Array) {
     try {
-      return this.#records.barrier().openPlace(key);
+      return this.#records.barrier().openLocation(key);
     } catch (error) {
       // The key of the namespace was destroyed, so none of its records may come back.
       if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key')) return undefined;

@@ -45,7 +45,7 @@ async function unusedOf(policy: string) {
 
 /** Gathers the data, like a node and the leader once an hour. */
 const gather = (of = v.vault) =>
-  reportRuleUses(of.ruleUses, (uses) => v.vault.ruleUses.keep(uses, new AbortController().signal));
+  reportRuleUses(of.ruleUses, (uses) => v.vault.ruleUses.store(uses, new AbortController().signal));
 
 it('tells what everybody can reach, whatever gives it to them', async () => {
   await v.call('policy.put', {

@@ -17,7 +17,7 @@ describe('applying entries', () => {
     const stateMachine: Pick<StateMachine, 'apply' | 'applied' | 'room'> = {
       applied: () => ({ index: 0 as LogIndex, term: 0 as Term, membership }),
       apply: (entries) => entries.map(() => undefined),
-      room: () => (full ? written.promise : undefined),
+      whenWritable: () => (full ? written.promise : undefined),
     };
     const applier = new Applier(
       stateMachine as StateMachine,

@@ -66,7 +66,7 @@ async function startFollower(stateMachine: StateMachine) {
 it('a follower whose state waits for its disk takes no more of the log than it may hold in memory', async () => {
   const room = deferred<void>();
   class Waiting extends DigestMachine {
-    room = () => (this.applied().index > 1 ? room.promise : undefined);
+    whenWritable = () => (this.applied().index > 1 ? room.promise : undefined);
   }
   const { node, append } = await startFollower(new Waiting());
   await using _ = node;

@@ -71,8 +71,8 @@ describe('holders of shares', () => {
   const opensWith = async ([first = '', second = '']: readonly string[]) => {
     const restarted = node();
     try {
-      await restarted.giveShare(first);
-      await restarted.giveShare(second);
+      await restarted.submitShare(first);
+      await restarted.submitShare(second);
     } catch {
       return false;
     }
@@ -196,7 +196,7 @@ describe('holders of shares', () => {
       });
       const share = Buffer.from(String(data), 'hex').toString();
       const restarted = node();
-      await restarted.giveShare(share);
+      await restarted.submitShare(share);
       expect(restarted.state()).toBe('unsealed');
       expect(await rekey.backup()).toEqual({
         nonce,

@@ -44,7 +44,7 @@ export async function backedUpState(records: number) {
   put(systemKey(KEYRING_RECORD), blob);
   for (let at = 0; at < records; at++) {
     const place = { ...placeOf(`secret-${at}`), namespace: ROOT_NAMESPACE };
-    put(barrier.sealPlace(place), barrier.sealValue(place, utf8Bytes(`value ${at}`)));
+    put(barrier.sealLocation(place), barrier.sealValue(place, utf8Bytes(`value ${at}`)));
   }
   const depot = new DirectoryDepot(join(folder, 'depot'));
   return {

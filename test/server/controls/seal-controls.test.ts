@@ -247,7 +247,7 @@ describe('the seal of a cluster', () => {
       const { rootToken, shares } = await port.init(context, counts);
       expect(rootToken).toBe('first');
       const restarted = withShares(2);
-      for (const share of shares?.slice(0, 2) ?? []) await restarted.giveShare(share);
+      for (const share of shares?.slice(0, 2) ?? []) await restarted.submitShare(share);
       expect(restarted.state()).toBe('unsealed');
       await expect(port.init(context, counts)).rejects.toMatchObject(refused);
       expect(restarted.status().slots).toMatchObject([{ name: 'people' }]);
@@ -262,7 +262,7 @@ describe('the seal of a cluster', () => {
       const { shares } = await port.init(context, counts);
       await expect(second).rejects.toMatchObject(refused);
       const restarted = withShares(2);
-      for (const share of shares?.slice(0, 2) ?? []) await restarted.giveShare(share);
+      for (const share of shares?.slice(0, 2) ?? []) await restarted.submitShare(share);
       expect(restarted.state()).toBe('unsealed');
     });
 

@@ -126,7 +126,7 @@ it('the CA signs after any number of rotations, though their epochs are gone', a
 
 it('an epoch stays as long as anything is under it, also what cannot be opened', async () => {
   const value = keyring.barrier()?.sealValue(place, utf8Bytes('kept')) ?? new Uint8Array();
-  const key = keyring.barrier()?.sealPlace(place) ?? new Uint8Array();
+  const key = keyring.barrier()?.sealLocation(place) ?? new Uint8Array();
   const damaged = Uint8Array.from(value);
   damaged[60] = (damaged[60] ?? 0) ^ 1;
   store.apply(

@@ -94,7 +94,7 @@ it('The tables hold what was put last, and views what was there, however often t
       if (oldest !== undefined) await expectAll(oldest.view, oldest.state);
       oldest?.view[Symbol.dispose]();
     }
-    await tables.room();
+    await tables.whenWritable();
   }
   for (const { view } of held) view[Symbol.dispose]();
   await tables.flush(index);

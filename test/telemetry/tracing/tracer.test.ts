@@ -61,7 +61,7 @@ describe('a trace', () => {
   it('is kept with the parts of all nodes, when only the first one saw that it was slow', async () => {
     const shown: [number[], string][] = [];
     const first = tracing({
-      tellNodes: (nodes, id) => void shown.push([[...nodes], id]),
+      notifyNodes: (nodes, id) => void shown.push([[...nodes], id]),
     });
     const leader = tracing();
     /** Sends a request through another node, which takes this long, and the network takes the same time again. */

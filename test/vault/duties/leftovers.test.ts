@@ -134,7 +134,7 @@ describe('what hangs on tokens that wait for their turn', () => {
     const lane = {
       hasRoom: true,
       offer: ({ key }: { readonly key: Uint8Array }) =>
-        handedOver.push(storage.placeOf(key).path.join('/')),
+        handedOver.push(storage.locationOf(key).path.join('/')),
     };
     const leftovers = new Leftovers(parts, {
       kinds: new LeftoverKinds(parts.plugins),

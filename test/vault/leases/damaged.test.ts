@@ -84,7 +84,7 @@ function put({ key, value, expiresAtMs }: StoredEntry): void {
  */
 async function damage(kind: number, name: string): Promise<() => void> {
   const found = (await stored(kind)).find(
-    ({ key }) => v.barrier()?.openPlace(key).path.at(-1) === name,
+    ({ key }) => v.barrier()?.openLocation(key).path.at(-1) === name,
   );
   if (found === undefined) throw new Error(`Nothing is stored as ${name}`);
   const value = Uint8Array.from(found.value);
@@ -102,7 +102,7 @@ async function damageNewest(before: readonly StoredEntry[]): Promise<void> {
     ({ key }) => !known.has(Buffer.from(key).toString('hex')),
   );
   if (made === undefined) throw new Error('No token was made');
-  await damage(systemKind.token, v.barrier()?.openPlace(made.key).path.at(-1) ?? '');
+  await damage(systemKind.token, v.barrier()?.openLocation(made.key).path.at(-1) ?? '');
 }
 
 it('a lease that cannot be read keeps no other, nor its engine, and is told of until somebody forgets it', async () => {

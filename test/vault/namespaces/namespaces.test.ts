@@ -214,7 +214,7 @@ describe('deleting a namespace', () => {
     await v.call('namespace.delete', { path: 'a' });
     expect(await stored()).toBe(0);
     const place = { namespace: uuid, mount: uuid, kind: 1, path: ['x'] };
-    expect(() => v.barrier()?.sealPlace(place)).toThrow(/namespace/);
+    expect(() => v.barrier()?.sealLocation(place)).toThrow(/namespace/);
     expect(await putIn('a')).toBe('namespace.not-found');
   });
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { lostRules, type PolicyGround } from '../../../src/vault/policies/lost-rules.ts';
+import { lostRules, type PolicyScope } from '../../../src/vault/policies/lost-rules.ts';
 import { parsePolicy } from '../../../src/vault/policy/parse-policy.ts';
 
-const ground: PolicyGround = {
+const ground: PolicyScope = {
   routes: [
     { path: 'secret/data/{path}', capabilities: ['create', 'read', 'update', 'patch', 'delete'] },
     { path: 'secret/metadata/{path}', capabilities: ['list', 'read', 'delete'] },

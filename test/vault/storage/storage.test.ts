@@ -166,7 +166,7 @@ describe('a storage view', () => {
   test('a name that is damaged is left out and told of, and the others are listed', async () => {
     using barrier = barrierOf(9);
     const store = storeOf(barrier, ['team/a', 'team/b/c', 'team/d']);
-    const broken = barrier.sealPlace({ ...area, path: ['team', 'd'] });
+    const broken = barrier.sealLocation({ ...area, path: ['team', 'd'] });
     store.rows = store.rows.map((row) => {
       if (compareBytes(row.key, broken) !== 0) return row;
       const key = Uint8Array.from(row.key);

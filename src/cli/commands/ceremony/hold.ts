@@ -81,11 +81,11 @@ async function realGround(cli: Cli) {
 function partsOf(
   cli: Cli,
   folder: CeremonyFolder,
-  ground: CeremonyParts['ground'],
+  ground: CeremonyParts['environment'],
   isRehearsal: boolean,
 ): CeremonyParts {
   const table = tableOf(cli, folder, isRehearsal);
-  return { folder, ground, table, clock: systemClock, random: new SystemRandom() };
+  return { folder, environment: ground, table, clock: systemClock, random: new SystemRandom() };
 }
 
 function tableOf({ io, options }: Cli, folder: CeremonyFolder, isRehearsal: boolean): Table {

@@ -1,6 +1,12 @@
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CodeReader, type Errand, spoken, type Taken, takeWhole } from '../../../ceremony/index.ts';
+import {
+  CodeReader,
+  type RemoteRequest,
+  spoken,
+  type Taken,
+  takeWhole,
+} from '../../../ceremony/index.ts';
 import { hasCode, homePath } from '../../../lib/index.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 import type { CliIo } from '../../io.ts';
@@ -25,7 +31,7 @@ export class RemoteQuestions {
   }
 
   /** @returns undefined if the person has left. */
-  async send(errand: Errand, fault: string | undefined): Promise<Uint8Array | undefined> {
+  async send(errand: RemoteRequest, fault: string | undefined): Promise<Uint8Array | undefined> {
     const isSame = errand.lines.join('') === this.#code;
     if (fault === undefined) this.#show(errand, isSame);
     else this.#screen.line(`${fault}. Nothing is lost, try again.`);
@@ -35,7 +41,7 @@ export class RemoteQuestions {
     return answer;
   }
 
-  #show({ who, question, lines, document }: Errand, isSame = false): void {
+  #show({ who, question, lines, document }: RemoteRequest, isSame = false): void {
     this.#code = lines.join('');
     const carried = this.#carried.get(who.key);
     const isThere = carried !== undefined && this.#put(carried, document);
@@ -57,7 +63,7 @@ export class RemoteQuestions {
     }
   }
 
-  async #answerTo(errand: Errand): Promise<Uint8Array | undefined> {
+  async #answerTo(errand: RemoteRequest): Promise<Uint8Array | undefined> {
     const { who } = errand;
     for (;;) {
       const carried = this.#carried.get(who.key);
@@ -104,7 +110,7 @@ export class RemoteQuestions {
   }
 
   /** Reads the answer from a file or a folder. A folder without an answer gets the question. */
-  #from(path: string, { who, document }: Errand): Uint8Array | undefined {
+  #from(path: string, { who, document }: RemoteRequest): Uint8Array | undefined {
     let file = path;
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) {
       this.#carried.set(who.key, path);

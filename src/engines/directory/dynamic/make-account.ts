@@ -2,8 +2,8 @@ import { givenAccount, givesAccount } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
   type IssuedLease,
+  issueLease,
   type LeaseContext,
   type LeaseKind,
   newPassword,
@@ -131,7 +131,7 @@ export function makeAccount({ directories, random }: Parts): Operation {
           // An existing entry must not be used, because it would be removed with the lease.
           const known = await directory.taken(places, AbortSignal.timeout(LIMIT_MS));
           if (known !== undefined) throw taken(known);
-          return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
+          return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
             const creation = fill('creation_ldif', role.creationLdif, endsAtMs);
             const rollback =
               role.rollbackLdif === '' ? [] : fill('rollback_ldif', role.rollbackLdif, endsAtMs);

@@ -1,8 +1,8 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
   type IssuedLease,
+  issueLease,
   type LeaseKind,
   leaseAnswer,
   type Operation,
@@ -170,7 +170,7 @@ async function lend(
       });
     },
   };
-  return await giveLease(c, grant, async () => {
+  return await issueLease(c, grant, async () => {
     const { result: account } = await c.transact((storage) =>
       accounts.read({ storage, mount }, key),
     );

@@ -3,7 +3,7 @@ import { newKeyPair, publicHalfOf } from '../../../key-pairs/index.ts';
 import { equalBytes, type Payload } from '../../../lib/index.ts';
 import {
   defineOperation,
-  giveLease,
+  issueLease,
   type MessageOf,
   type MountRef,
   type Operation,
@@ -142,7 +142,7 @@ async function issueTo(
   const ttlMs = plan.life.notAfterMs - c.nowMs;
   const serial = newSerial(c.random, plan.life.notAfterMs);
   const grant = { kind: 'certificate', path: `issue/${rules.name}`, data: { serial }, ttlMs };
-  return await giveLease(c, { ...grant, maxTtlMs: ttlMs, renewable: false }, async () =>
+  return await issueLease(c, { ...grant, maxTtlMs: ttlMs, renewable: false }, async () =>
     answer(await signPlanned(context, plan, undefined, serial)),
   );
 }

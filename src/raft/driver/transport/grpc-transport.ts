@@ -57,7 +57,7 @@ export interface GrpcTransportOptions {
   readonly clock?: Clock;
   readonly random?: Random;
   /** Shared with the other connections to peers. */
-  readonly knocks?: ReachabilityProbes;
+  readonly probes?: ReachabilityProbes;
 }
 
 /** Elections and heartbeats are small. If more than this is queued, the messages are out of date anyway. */
@@ -162,7 +162,7 @@ export class GrpcTransport implements Transport {
     const key = keyOf(peer, traffic);
     const known = this.#streams.get(key);
     if (known !== undefined) return known;
-    const { self, addressOf, credentials, requirePeerCertificate, log, knocks } = this.#options;
+    const { self, addressOf, credentials, requirePeerCertificate, log, probes } = this.#options;
     const stream = new PeerStream({
       peer,
       addressOf,
@@ -176,7 +176,7 @@ export class GrpcTransport implements Transport {
       clock: this.#clock,
       random: this.#random,
       log,
-      ...(knocks === undefined ? {} : { knocks }),
+      ...(probes === undefined ? {} : { probes }),
       queueBytesMax: traffic === 'urgent' ? URGENT_QUEUE_BYTES_MAX : APPEND_QUEUE_BYTES_MAX,
       onLoss: () => {
         this.#lost.add(1, { peer: String(peer), class: traffic });

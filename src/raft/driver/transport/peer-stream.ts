@@ -26,7 +26,7 @@ export interface PeerStreamOptions {
   readonly random: Random;
   readonly log: Logger;
   /** Reports when a silent peer responds again. */
-  readonly knocks?: Pick<ReachabilityProbes, 'silent'>;
+  readonly probes?: Pick<ReachabilityProbes, 'silent'>;
   /** The size limit of the queue for the peer; further messages are dropped. */
   readonly queueBytesMax: number;
   /** Messages may have been lost. */
@@ -219,13 +219,13 @@ export class PeerStream {
   }
 
   #silent(address: string): void {
-    const { clock, knocks } = this.#options;
+    const { clock, probes } = this.#options;
     for (const attempt of this.#attempts) {
       if (clock.monotonicMs() - attempt.sinceMs < ATTEMPT_MS_MAX) break;
       attempt.exchange.close();
       this.#attempts.delete(attempt);
     }
-    knocks?.silent(address, this.#onBack);
+    probes?.silent(address, this.#onBack);
     const isWanted = this.#queue.length > 0;
     this.#missed('it does not answer');
     if (isWanted) this.#attempt();

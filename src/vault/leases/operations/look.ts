@@ -197,7 +197,7 @@ function leasesByMount(access: StorageAccess): ReadonlyMap<string, number> | und
 /** Undefined if the namespace has just been deleted. */
 function placeOfFolder(access: StorageAccess, folder: Uint8Array) {
   try {
-    return access.placeOf(folder);
+    return access.locationOf(folder);
   } catch (error) {
     if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key')) return undefined;
     throw error;

@@ -4,7 +4,7 @@ import { asDuty } from '../../plugin/duty-context.ts';
 import { DAMAGED } from '../../storage/damaged.ts';
 import type { StorageTransaction } from '../../storage/storage.ts';
 import { readSoundToken, replaceDamaged } from '../../tokens/damaged-token.ts';
-import type { TokenPlace } from '../../tokens/token-store.ts';
+import type { TokenLocation } from '../../tokens/token-store.ts';
 import { putToken } from '../../tokens/token-uses.ts';
 import { isAnyIn, markAll, notEnded, takeAllBack } from '../end-many.ts';
 import { findLease, stretchesBelow } from '../find-leases.ts';
@@ -110,7 +110,7 @@ async function revokeBelow(
   return { warnings: [warning] };
 }
 
-function revokeToken(storage: StorageTransaction, place: TokenPlace): void {
+function revokeToken(storage: StorageTransaction, place: TokenLocation): void {
   const record = readSoundToken(storage, place);
   if (record === DAMAGED) replaceDamaged(storage, place);
   else if (record !== undefined)

@@ -78,12 +78,12 @@ function steps(parts: ApprovalParts): readonly Operation[] {
         request: asked,
         state: currentState(asked, find, nowMs),
         endsAtMs: asked.endsAtMs,
-        keep(step, next, endsAtMs) {
+        save(step, next, endsAtMs) {
           const stored = step === 'refused' ? withoutPayload(next) : next;
           writeApprovalRequest(storage, home, accessor, stored, endsAtMs);
           noteStep(storage, home, step, accessor, stored, nowMs);
         },
-        told: (request) => shownOf(parts, home, accessor, request, nowMs),
+        response: (request) => shownOf(parts, home, accessor, request, nowMs),
         objection(step, { entityId }) {
           const who = find(entityId);
           const isWanted =

@@ -22,8 +22,8 @@ export interface FoundRequest<Request extends ApprovableRequest> {
   /** Deadline for approval and use. */
   readonly endsAtMs: number;
   /** Stores the changed request until `endsAtMs` and sends notifications about the step. */
-  keep(step: Step, next: Request, endsAtMs: number): void;
-  told(request: Request): object;
+  save(step: Step, next: Request, endsAtMs: number): void;
+  response(request: Request): object;
   /** Returns why this person can't take a step that the state allows. */
   readonly objection: (step: 'approve' | 'review', who: Participant) => string | undefined;
 }
@@ -74,8 +74,8 @@ export function approvalSteps<Request extends ApprovableRequest>(
         handle(c, asked: Payload) {
           const found = find(c, asked);
           const decided = decide(c, found, asked);
-          if (decided !== undefined) found.keep(...decided);
-          return found.told(decided?.[1] ?? found.request);
+          if (decided !== undefined) found.save(...decided);
+          return found.response(decided?.[1] ?? found.request);
         },
       },
     });

@@ -142,7 +142,7 @@ function searchOperation(
         const own = audit.search(context, await withEntities(request, storage), isWanted);
         if (!request.everywhere) return withNames(await own, storage);
         const asked = forOthers(context, 'audit.search', { ...request, everywhere: false });
-        const others = cluster.otherNodes.ask(asked, SEARCHED_MS);
+        const others = cluster.otherNodes.query(asked, SEARCHED_MS);
         const answers = [await own, ...[...(await others).values()].map((one) => one?.payload)];
         const found = answers as readonly (Found | undefined)[];
         return withNames(newestOf(found, request.limit || FOUND_MAX), storage);

@@ -128,7 +128,7 @@ export function logOperations(own: () => LogLevels): readonly Operation[] {
             const leftMs = untilMs - systemClock.monotonicMs();
             if (read.lines.length > 0 || leftMs <= 0 || signal.aborted) return read;
             from = read.next;
-            await tail.news(systemClock, leftMs, signal);
+            await tail.nextLine(systemClock, leftMs, signal);
             await sleep(systemClock, Math.min(GATHER_MS, leftMs), signal);
           }
         },

@@ -134,7 +134,7 @@ export class LeaseLimit {
 
   #open(folder: string) {
     try {
-      return this.#parts.backend.barrier()?.openPlace(Buffer.from(folder, 'latin1'));
+      return this.#parts.backend.barrier()?.openLocation(Buffer.from(folder, 'latin1'));
     } catch (error) {
       // The namespace was just deleted.
       if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key')) return undefined;

@@ -32,7 +32,7 @@ interface Ready {
 const kind: RecordKind<Ready> = {
   prefix: 'quotas:',
   rememberAbsent: true,
-  place: () => ({
+  location: () => ({
     namespace: ROOT_NAMESPACE,
     mount: SYSTEM_MOUNT,
     kind: systemKind.single,

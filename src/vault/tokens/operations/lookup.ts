@@ -10,7 +10,7 @@ import { byTokenOrAccessor, findToken, placeOf, type TokenParts } from '../find-
 import { ownName } from '../known-name.ts';
 import { isLiving, livingPage } from '../living-tokens.ts';
 import * as messages from '../token-messages.ts';
-import { placeOfAccessor, readToken, type TokenPlace } from '../token-store.ts';
+import { placeOfAccessor, readToken, type TokenLocation } from '../token-store.ts';
 import { findWrapped, wrappedArea } from '../wrapped-answer.ts';
 
 export function lookupOperations(parts: TokenParts): readonly Operation[] {
@@ -87,7 +87,7 @@ export function lookupOperations(parts: TokenParts): readonly Operation[] {
   ];
 }
 
-function looked(parts: TokenParts, context: ReadContext, place: TokenPlace, seen: Caller) {
+function looked(parts: TokenParts, context: ReadContext, place: TokenLocation, seen: Caller) {
   // Read from the view, so that uses and renewals match the revision of the answer.
   const record = readToken(context.storage, place) ?? seen.record;
   const expiresAtMs = parts.authenticator.endOf(record);

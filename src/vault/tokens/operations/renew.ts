@@ -12,14 +12,14 @@ import { byTokenOrAccessor, findToken, placeOf, type TokenParts } from '../find-
 import { bothBounds, cutWarning, renewedUntil } from '../new-token.ts';
 import * as messages from '../token-messages.ts';
 import { policiesByRole, tokenRoles } from '../token-role.ts';
-import { badToken, readToken, type TokenPlace } from '../token-store.ts';
+import { badToken, readToken, type TokenLocation } from '../token-store.ts';
 import { putToken } from '../token-uses.ts';
 
 /**
  * Applies the current settings of the role that created a token.
  * @throws StrongroomError `token.not-renewable` if the role would no longer create such a token.
  */
-function byRoleOfNow(storage: StorageView, place: TokenPlace, record: TokenRecord): TokenRecord {
+function byRoleOfNow(storage: StorageView, place: TokenLocation, record: TokenRecord): TokenRecord {
   if (record.role === undefined || record.type === 'batch') return record;
   const namespace = { uuid: place.namespace };
   const role = tokenRoles.read({ storage, namespace }, record.role);

@@ -70,7 +70,7 @@ async function startPeer(
 
 const streamTo = (port: number, clock: Clock, knocks?: Pick<ReachabilityProbes, 'silent'>) =>
   new PeerStream({
-    ...(knocks === undefined ? {} : { knocks }),
+    ...(knocks === undefined ? {} : { probes: knocks }),
     peer: 2 as NodeId,
     addressOf: () => `127.0.0.1:${port}`,
     open: (address, listener) =>

@@ -1,6 +1,6 @@
 import { latin1Text } from '../lib/index.ts';
 import { UUID_BYTES } from './keyring.ts';
-import { isSameUuid, type Place, type Uuid } from './place.ts';
+import { isSameUuid, type Location, type Uuid } from './location.ts';
 
 /** The total size of the store keys of one generation, because long paths must not fill the memory. */
 const GENERATION_BYTES_MAX = 8 * 1024 * 1024;
@@ -27,15 +27,15 @@ interface Mount {
   readonly kinds: Map<number, SealedName>;
 }
 
-export interface PlaceSealer {
+export interface LocationSealer {
   /** Throws for an invalid place. */
-  check(place: Place): void;
+  check(location: Location): void;
   /** The store key of a place without names. */
-  head(place: Place): Uint8Array;
+  head(location: Location): Uint8Array;
   /** The store key of one name in a folder. */
-  name(place: Place, folder: Uint8Array, name: string): Uint8Array;
+  name(location: Location, folder: Uint8Array, name: string): Uint8Array;
   /** The same for a name that is not cached, allocated next to other short-lived data. */
-  nameOnce(place: Place, folder: Uint8Array, name: string): Uint8Array;
+  nameOnce(location: Location, folder: Uint8Array, name: string): Uint8Array;
   /** A copy of the key, allocated next to the keys that are sealed now. */
   copy(key: Uint8Array): Uint8Array;
 }
@@ -46,46 +46,46 @@ export interface PlaceSealer {
  * to the young. So a name survives at least `namesMax` / 2 other names after its last use. It contains only places that
  * `check` accepted.
  */
-export class PlaceCache {
-  readonly #sealer: PlaceSealer;
+export class LocationCache {
+  readonly #sealer: LocationSealer;
   readonly #generationMax: number;
   #young = new Generation();
   #old = new Generation();
   /** A reader requests a record's key and then opens its value, with the same place object both times. */
-  #latest: { readonly place: Place; readonly name: SealedName } | undefined;
+  #latest: { readonly location: Location; readonly name: SealedName } | undefined;
 
-  constructor(sealer: PlaceSealer, namesMax: number) {
+  constructor(sealer: LocationSealer, namesMax: number) {
     this.#sealer = sealer;
     this.#generationMax = Math.ceil(namesMax / 2);
   }
 
   /** The store key of `place`, shared: never change its bytes. */
-  key(place: Place): Uint8Array {
-    return this.name(place).key;
+  key(location: Location): Uint8Array {
+    return this.name(location).key;
   }
 
   /** The cache entry of `place`, valid for as long as its name is in use. */
-  name(place: Place): SealedName {
-    if (this.#latest?.place === place) return this.#latest.name;
-    const name = this.#folder(place, place.path.length);
-    this.#latest = { place, name };
+  name(location: Location): SealedName {
+    if (this.#latest?.location === location) return this.#latest.name;
+    const name = this.#folder(location, location.path.length);
+    this.#latest = { location, name };
     return name;
   }
 
   /** Whether this place was the last one that was looked up, which means that it is valid. */
-  isLatest(place: Place): boolean {
-    return this.#latest?.place === place;
+  isLatest(location: Location): boolean {
+    return this.#latest?.location === location;
   }
 
   /** The same, without caching the last name. It does not search the old generation for that name either. */
-  keyOnce(place: Place): Uint8Array {
-    const depth = place.path.length - 1;
-    const name = place.path[depth];
-    if (name === undefined) return this.key(place);
+  keyOnce(location: Location): Uint8Array {
+    const depth = location.path.length - 1;
+    const name = location.path[depth];
+    if (name === undefined) return this.key(location);
     // Only valid places are cached, but this name may be an invalid one in a valid folder.
-    this.#sealer.check(place);
-    const folder = this.#folder(place, depth);
-    return folder.below?.get(name)?.key ?? this.#sealer.nameOnce(place, folder.key, name);
+    this.#sealer.check(location);
+    const folder = this.#folder(location, depth);
+    return folder.below?.get(name)?.key ?? this.#sealer.nameOnce(location, folder.key, name);
   }
 
   clear(): void {
@@ -95,31 +95,32 @@ export class PlaceCache {
   }
 
   /** The folder of the first `depth` names of `place`. */
-  #folder(place: Place, depth: number): SealedName {
-    const { path } = place;
-    let folder = this.#young.root(place);
+  #folder(location: Location, depth: number): SealedName {
+    const { path } = location;
+    let folder = this.#young.root(location);
     for (let at = 0; folder !== undefined && at < depth; at++) {
       folder = folder.below?.get(path[at] ?? '');
     }
-    return folder ?? this.#add(place, depth);
+    return folder ?? this.#add(location, depth);
   }
 
   /** Adds the missing names to the young tree: from the old one as far as it has them, then by sealing. */
-  #add(place: Place, depth: number): SealedName {
-    this.#sealer.check(place);
+  #add(location: Location, depth: number): SealedName {
+    this.#sealer.check(location);
     const { names, bytes } = this.#young;
     if (names >= this.#generationMax || bytes >= GENERATION_BYTES_MAX) {
       this.#old = this.#young;
       this.#young = new Generation();
     }
-    let old = this.#old.root(place);
-    let folder = this.#young.root(place) ?? this.#young.addRoot(place, this.#sealer.head(place));
+    let old = this.#old.root(location);
+    let folder =
+      this.#young.root(location) ?? this.#young.addRoot(location, this.#sealer.head(location));
     for (let at = 0; at < depth; at++) {
-      const name = place.path[at] ?? '';
+      const name = location.path[at] ?? '';
       old = old?.below?.get(name);
       folder =
         folder.below?.get(name) ??
-        this.#young.add(folder, name, this.#keyOf(place, folder, name, old));
+        this.#young.add(folder, name, this.#keyOf(location, folder, name, old));
     }
     return folder;
   }
@@ -128,9 +129,14 @@ export class PlaceCache {
    * Keys from the old tree are copied, because a name in use would otherwise keep the block with all its old neighbours
    * alive.
    */
-  #keyOf(place: Place, folder: SealedName, name: string, old: SealedName | undefined): Uint8Array {
+  #keyOf(
+    location: Location,
+    folder: SealedName,
+    name: string,
+    old: SealedName | undefined,
+  ): Uint8Array {
     return old === undefined
-      ? this.#sealer.name(place, folder.key, name)
+      ? this.#sealer.name(location, folder.key, name)
       : this.#sealer.copy(old.key);
   }
 }
@@ -142,22 +148,22 @@ class Generation {
   names = 0;
   bytes = 0;
 
-  root(place: Place): SealedName | undefined {
-    return this.#mountOf(place)?.kinds.get(place.kind);
+  root(location: Location): SealedName | undefined {
+    return this.#mountOf(location)?.kinds.get(location.kind);
   }
 
-  addRoot(place: Place, key: Uint8Array): SealedName {
-    let mount = this.#mountOf(place);
+  addRoot(location: Location, key: Uint8Array): SealedName {
+    let mount = this.#mountOf(location);
     if (mount === undefined) {
       mount = {
-        namespace: Uint8Array.from(place.namespace),
-        mount: Uint8Array.from(place.mount),
+        namespace: Uint8Array.from(location.namespace),
+        mount: Uint8Array.from(location.mount),
         kinds: new Map(),
       };
-      this.#mounts.set(mountText(place), mount);
+      this.#mounts.set(mountText(location), mount);
     }
     const root = { key, below: undefined, opened: undefined };
-    mount.kinds.set(place.kind, root);
+    mount.kinds.set(location.kind, root);
     this.names++;
     return root;
   }
@@ -171,22 +177,22 @@ class Generation {
     return added;
   }
 
-  #mountOf(place: Place): Mount | undefined {
+  #mountOf(location: Location): Mount | undefined {
     const latest = this.#latest;
     if (
       latest !== undefined &&
-      isSameUuid(latest.mount, place.mount) &&
-      isSameUuid(latest.namespace, place.namespace)
+      isSameUuid(latest.mount, location.mount) &&
+      isSameUuid(latest.namespace, location.namespace)
     ) {
       return latest;
     }
-    if (place.namespace.length !== UUID_BYTES) return undefined;
-    const found = this.#mounts.get(mountText(place));
+    if (location.namespace.length !== UUID_BYTES) return undefined;
+    const found = this.#mounts.get(mountText(location));
     if (found !== undefined) this.#latest = found;
     return found;
   }
 }
 
-function mountText({ namespace, mount }: Place): string {
+function mountText({ namespace, mount }: Location): string {
   return latin1Text(namespace) + latin1Text(mount);
 }

@@ -9,7 +9,7 @@ export function isSameUuid(a: Uuid, b: Uuid): boolean {
 }
 
 /** The logical place of a value. It is bound into the ciphertext, so a value that was moved does not open. */
-export interface Place {
+export interface Location {
   readonly namespace: Uuid;
   readonly mount: Uuid;
   /** The type of record, in the mount's own numbering (0 to 255). */

@@ -39,7 +39,7 @@ const NEVER_MS = 253_402_300_799_000;
  * @param make creates it outside the vault, and returns the response's fields apart from the lease.
  * @throws StrongroomError `request.invalid` if this is the token's last use, and anything that `make` throws.
  */
-export async function giveLease<Made extends object>(
+export async function issueLease<Made extends object>(
   c: ProcedureContext,
   grant: LeaseGrant,
   make: (lease: IssuedLease, signal: AbortSignal) => Promise<Made>,

@@ -1,6 +1,6 @@
 import { concatBytes, invalidRequest, StrongroomError, utf8Bytes } from '../lib/index.ts';
 import { UUID_BYTES } from './keyring.ts';
-import type { Place, Uuid } from './place.ts';
+import type { Location, Uuid } from './location.ts';
 import { SEGMENT_BYTES_MAX, segmentLengthAt } from './sealed-segment.ts';
 
 /** First byte of every key that the barrier makes. */
@@ -8,9 +8,9 @@ export const SEALED_SPACE = 0x10;
 /** The maximum depth of a path. */
 export const SEGMENTS_MAX = 64;
 /** The longest store key that the store accepts. */
-export const PLACE_KEY_BYTES_MAX = 8 * 1024;
+export const LOCATION_KEY_BYTES_MAX = 8 * 1024;
 /** space (1) | namespace (16) | mount (16) | kind (1), before the sealed names. */
-export const PLACE_HEAD_BYTES = 2 + 2 * UUID_BYTES;
+export const LOCATION_HEAD_BYTES = 2 + 2 * UUID_BYTES;
 const MOUNT_AT = 1 + UUID_BYTES;
 
 // Unpaired surrogates all encode to U+FFFD, so two different names would share a place.
@@ -20,12 +20,12 @@ const UNPAIRED_SURROGATE = /\p{Surrogate}/u;
  * The part of a store key that is not sealed. The uuids are random and reveal nothing by themselves. Because they are
  * in clear, a namespace, a mount and a kind are one range of keys each.
  */
-export function placeHead(place: Omit<Place, 'path'>): Uint8Array {
+export function locationHead(location: Omit<Location, 'path'>): Uint8Array {
   return concatBytes(
     Uint8Array.of(SEALED_SPACE),
-    place.namespace,
-    place.mount,
-    Uint8Array.of(place.kind),
+    location.namespace,
+    location.mount,
+    Uint8Array.of(location.kind),
   );
 }
 
@@ -34,37 +34,37 @@ export function placeHead(place: Omit<Place, 'path'>): Uint8Array {
  * sealed.
  */
 export function areaOfKey(key: Uint8Array): Uint8Array | undefined {
-  if (key[0] !== SEALED_SPACE || key.length < PLACE_HEAD_BYTES) return undefined;
-  return key.subarray(0, PLACE_HEAD_BYTES);
+  if (key[0] !== SEALED_SPACE || key.length < LOCATION_HEAD_BYTES) return undefined;
+  return key.subarray(0, LOCATION_HEAD_BYTES);
 }
 
 /** The store key of the first name, if the key has more names after it; otherwise undefined. */
 export function firstFolderOf(key: Uint8Array): Uint8Array | undefined {
-  const length = segmentLengthAt(key, PLACE_HEAD_BYTES);
-  const end = PLACE_HEAD_BYTES + (length ?? 0);
+  const length = segmentLengthAt(key, LOCATION_HEAD_BYTES);
+  const end = LOCATION_HEAD_BYTES + (length ?? 0);
   return length === undefined || key.length === end ? undefined : key.subarray(0, end);
 }
 
 /** The store key of the folder that directly contains a record, at any depth; undefined if it has none. */
 export function folderOfKey(key: Uint8Array): Uint8Array | undefined {
-  let last = PLACE_HEAD_BYTES;
+  let last = LOCATION_HEAD_BYTES;
   for (let at = last; at < key.length; ) {
     const length = segmentLengthAt(key, at);
     if (length === undefined) return undefined;
     last = at;
     at += length;
   }
-  return last === PLACE_HEAD_BYTES ? undefined : key.subarray(0, last);
+  return last === LOCATION_HEAD_BYTES ? undefined : key.subarray(0, last);
 }
 
 /** The kind of record that a store key belongs to; undefined for a record that is not sealed. */
 export function kindOfKey(key: Uint8Array): number | undefined {
-  return key[0] === SEALED_SPACE ? key[PLACE_HEAD_BYTES - 1] : undefined;
+  return key[0] === SEALED_SPACE ? key[LOCATION_HEAD_BYTES - 1] : undefined;
 }
 
 /** Whether a store key belongs to a record in this mount, in any namespace. Needs no keys. */
 export function isInMount(key: Uint8Array, mount: Uuid): boolean {
-  if (key[0] !== SEALED_SPACE || key.length < PLACE_HEAD_BYTES) return false;
+  if (key[0] !== SEALED_SPACE || key.length < LOCATION_HEAD_BYTES) return false;
   for (let at = 0; at < UUID_BYTES; at++) if (key[MOUNT_AT + at] !== mount[at]) return false;
   return true;
 }
@@ -96,15 +96,15 @@ function successor(prefix: Uint8Array): Uint8Array {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function checkPlace(place: Place): void {
-  if (place.namespace.length !== UUID_BYTES || place.mount.length !== UUID_BYTES) {
+export function checkLocation(location: Location): void {
+  if (location.namespace.length !== UUID_BYTES || location.mount.length !== UUID_BYTES) {
     throw invalid(`the uuids of namespace and mount have ${UUID_BYTES} bytes each`);
   }
-  if (!Number.isInteger(place.kind) || place.kind < 0 || place.kind > 255) {
+  if (!Number.isInteger(location.kind) || location.kind < 0 || location.kind > 255) {
     throw invalid('its kind is from 0 to 255');
   }
-  if (place.path.length > SEGMENTS_MAX) throw invalid(`it has at most ${SEGMENTS_MAX} segments`);
-  for (const segment of place.path) {
+  if (location.path.length > SEGMENTS_MAX) throw invalid(`it has at most ${SEGMENTS_MAX} segments`);
+  for (const segment of location.path) {
     if (segment === '') throw invalid('no segment of it is empty');
     // A UTF-16 unit becomes at most 3 bytes, so most names are known to be short enough without encoding them.
     if (segment.length * 3 > SEGMENT_BYTES_MAX && utf8Bytes(segment).length > SEGMENT_BYTES_MAX) {
@@ -115,9 +115,9 @@ export function checkPlace(place: Place): void {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function checkPlaceKey(key: Uint8Array): void {
-  if (key.length > PLACE_KEY_BYTES_MAX) {
-    throw invalid(`sealed, all of it has at most ${PLACE_KEY_BYTES_MAX} bytes`);
+export function checkLocationKey(key: Uint8Array): void {
+  if (key.length > LOCATION_KEY_BYTES_MAX) {
+    throw invalid(`sealed, all of it has at most ${LOCATION_KEY_BYTES_MAX} bytes`);
   }
 }
 
