@@ -13,26 +13,23 @@ export interface Child {
 }
 
 /**
- * Plaintext above, ciphertext below. Synchronous, because keys are in memory while unsealed; disposal overwrites them,
- * and every later call throws `barrier.sealed`.
+ * The encryption layer between storage (plaintext) and the store (ciphertext). It is synchronous, because the keys are
+ * in memory while unsealed. Disposal overwrites them, and every later call throws `barrier.sealed`.
  *
- * Every call for a namespace without a key throws `barrier.no-namespace-key`, and every call with a place outside its
- * bounds throws `request.invalid`.
+ * A call for a namespace without a key throws `barrier.no-namespace-key`. A call with an invalid location throws
+ * `request.invalid`.
  */
 export interface Barrier extends Disposable {
   /**
-   * The store key of a place: deterministic, so that lookup works on ciphertext. Shared with the
+   * The store key of a location: deterministic, so that lookup works on ciphertext. Shared with the
    * barrier's cache: never change its bytes.
    */
   sealLocation(location: Location): Uint8Array;
-  /**
-   * The same for a name that is not needed again soon, such as that of a record which is only written. It is not
-   * cached, so that it displaces no name that is read.
-   */
+  /** Like `sealLocation`, but without caching, so that a name that is only written displaces none that is read. */
   sealLocationOnce(location: Location): Uint8Array;
   /**
-   * The same barrier with its own small cache of names, for scans that see most names once, so that they do not
-   * displace the names that requests use. It is sealed together with this one, and never disposed itself.
+   * Returns a view of this barrier with its own small cache of names, for scans that see most names once, so that they
+   * do not displace the names that requests use. It is sealed together with this one, and never disposed itself.
    */
   aside(): Barrier;
   /** @throws StrongroomError `barrier.tampered` */
@@ -49,15 +46,15 @@ export interface Barrier extends Disposable {
   /** @throws StrongroomError `barrier.tampered` when it was changed, moved or swapped. */
   openValue(location: Location, ciphertext: Uint8Array): Uint8Array;
   /**
-   * The same without a copy, for a value that is decoded at once. `read` receives plaintext that is overwritten as soon
-   * as `read` returns, so it must not keep a view of it, and must not call the barrier.
+   * Like `openValue`, but without a copy, for a value that is decoded at once. `read` receives plaintext that is
+   * overwritten as soon as `read` returns, so it must not keep a view of it, and must not call the barrier.
    * @throws StrongroomError `barrier.tampered`, and any error of `read`.
    */
   readValue<T>(location: Location, ciphertext: Uint8Array, read: (plaintext: Uint8Array) => T): T;
   /**
-   * The same for values that requests read repeatedly and that are not secret themselves. `decode` runs once, and its
-   * result is cached with the place's name until the value changes or the node is sealed. So nobody may modify the
-   * result, and all values of one kind need the same `decode` function.
+   * Like `readValue`, but cached, for values that requests read repeatedly and that are not secret themselves. `decode`
+   * runs once, and its result is cached with the location's name until the value changes or the node is sealed. So nobody
+   * may modify the result, and all values of one kind need the same `decode` function.
    * @throws as `readValue`
    */
   recallValue<T>(

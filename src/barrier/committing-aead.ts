@@ -1,5 +1,5 @@
 import { type ByteSlab, utf8Bytes } from '../lib/index.ts';
-import { type Draft, openDraft, type Stretch } from './draft.ts';
+import { type ByteRange, type Draft, openDraft } from './draft.ts';
 import { KEY_BYTES, NONCE_BYTES, TAG_BYTES } from './sodium.ts';
 
 const COMMITMENT_BYTES = 32;
@@ -13,13 +13,13 @@ export type WriteAad = (draft: Draft) => void;
 
 export type Opened<T> =
   | { readonly kind: 'opened'; readonly plaintext: T }
-  /** Another key, another context, or a changed header. */
+  /** The commitment does not match: the key, the context or the header is different. */
   | { readonly kind: 'not-committed' }
-  /** The right key and context, but changed bytes. */
+  /** The key and the context are right, but the ciphertext was changed. */
   | { readonly kind: 'changed' };
 
 export interface Sealing {
-  /** Put in front of the sealed message unchanged; authenticated only if the AAD contains it. */
+  /** A header that precedes the sealed message in clear. It is authenticated only if the AAD contains it. */
   readonly head: Uint8Array;
   readonly key: Uint8Array;
   readonly nonce: Uint8Array;
@@ -36,7 +36,7 @@ export interface Sealing {
  * plaintexts (Len, Grubbs, Ristenpart 2021). So each message has a key of its own, and the same BLAKE2b-512 call that
  * derives it yields the commitment: key | commitment = BLAKE2b-512(key, nonce, AAD), the shape of the AWS Encryption
  * SDK's committing suites. Committing per message rather than per key costs 2 microseconds and binds the context as
- * well as the key: not even an attacker who knows the keys can make bytes that open in two places. It also makes the
+ * well as the key: not even an attacker who knows the keys can make bytes that open in two locations. It also makes the
  * nonce bound moot: two messages share a cipher key only when nonce and AAD are both equal.
  */
 export function sealCommitted({ head, key, nonce, aad, plaintext, slab }: Sealing): Uint8Array {
@@ -44,7 +44,7 @@ export function sealCommitted({ head, key, nonce, aad, plaintext, slab }: Sealin
   try {
     const nonceAt = draft.bytes(nonce);
     const derivedAt = draft.reserve(KEY_BYTES + COMMITMENT_BYTES);
-    // Directly behind the commitment, as in the sealed message.
+    // The plaintext goes directly after the commitment, as in the sealed message.
     const body = { at: draft.bytes(plaintext), length: plaintext.length };
     draft.reserve(TAG_BYTES);
     const shown = derive(draft, { derivedAt, key, nonceAt, aad });
@@ -75,8 +75,8 @@ export function openCommitted(opening: Opening): Opened<Uint8Array> {
 }
 
 /**
- * The same without a copy: `read` receives the plaintext where it was opened, in memory that is overwritten as soon as
- * `read` returns. It must not keep the plaintext, and must not seal or open anything meanwhile.
+ * Like `openCommitted`, but without a copy: `read` receives the plaintext where it was opened, in memory that is
+ * overwritten as soon as `read` returns. It must not keep the plaintext, and must not seal or open anything meanwhile.
  */
 export function readCommitted<T>(
   { sealed, headBytes, key, aad }: Opening,
@@ -95,7 +95,7 @@ export function readCommitted<T>(
       return { kind: 'not-committed' };
     }
     if (!draft.decrypt(body, shown, nonceAt, derivedAt)) return { kind: 'changed' };
-    return { kind: 'opened', plaintext: read(draft.look(body.at, length - TAG_BYTES)) };
+    return { kind: 'opened', plaintext: read(draft.view(body.at, length - TAG_BYTES)) };
   } finally {
     draft.wipe();
   }
@@ -113,7 +113,7 @@ interface Derivation {
  * Derives the message's key and the commitment to it from the label, the nonce and the AAD.
  * @returns where the AAD is.
  */
-function derive(draft: Draft, { derivedAt, key, nonceAt, aad }: Derivation): Stretch {
+function derive(draft: Draft, { derivedAt, key, nonceAt, aad }: Derivation): ByteRange {
   const secretAt = draft.bytes(key);
   const inputAt = draft.length;
   draft.part(LABEL);

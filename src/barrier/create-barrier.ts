@@ -35,35 +35,35 @@ import { openSegment, sealSegment, segmentLengthAt } from './sealed-segment.ts';
 import { NONCE_BYTES } from './sodium.ts';
 
 const VALUE_FORMAT = 1;
-/** The same layout, but sealed under a key that also requires the seal's HSMs. */
+/** The format of seal-wrapped values. It has the usual layout, but its key also requires the seal's HSMs. */
 const WRAPPED_VALUE_FORMAT = 2;
 /** format (1) | epoch (4), before the sealed message. */
 const VALUE_HEAD_BYTES = 5;
 const VALUE_LABEL = utf8Bytes('strongroom/barrier/value/v1');
-/** Longer values are decoded each time, because their decoded forms would fill the memory. */
+/** The largest value that is cached in decoded form. Longer ones would fill the memory. */
 const RECALLED_BYTES_MAX = 512;
 /**
  * Cached names, each a few hundred bytes. A secret has two or three sealed names: for its history, and for the versions
  * in use. Opened names are used for lists.
  */
 const NAMES_CACHED_MAX = { sealed: 65_536, opened: 16_384 } as const;
-/** For a barrier from `aside`: enough for the folders that the scanned records share. */
+/** The name cache size of a barrier from `aside`: enough for the folders that the scanned records share. */
 const NAMES_ASIDE_MAX = 512;
 
 /** How many bytes longer a sealed value is than its plaintext. */
 export const VALUE_OVERHEAD_BYTES = VALUE_HEAD_BYTES + SEALED_OVERHEAD_BYTES;
 
 export interface BarrierOptions {
-  /** Copied: the caller disposes its own. */
+  /** The barrier copies the keyring, so the caller still has to dispose it. */
   readonly keyring: Keyring;
   readonly random: Random;
   /** The limit of each cache of names, instead of the default. */
   readonly namesCachedMax?: number;
-  /** Without it, values of seal-wrapped mounts cannot be opened. */
+  /** Supplies the key for values of seal-wrapped mounts, which cannot be opened without it. */
   readonly sealWrapKey?: SealWrapKey | undefined;
 }
 
-/** Call it only after `loadSodium()` has resolved. */
+/** Creates a barrier. `loadSodium()` must have resolved before. */
 export function createBarrier(options: BarrierOptions): Barrier {
   const { keyring, random, namesCachedMax, sealWrapKey = noSealWrapKey } = options;
   const held = { keys: new KeyCache(keyring), nonces: new HedgedNonces(random), sealWrapKey };
@@ -85,11 +85,11 @@ class KeyringBarrier implements Barrier {
   readonly #held: SharedParts;
   /** The keys that the cached names belong to. */
   #keysOfNames: KeyCache | undefined;
-  /** Separate, because store keys stay in the cache and ciphertext does not. */
+  /** Store keys and values have separate slabs, because only store keys stay in the cache. */
   readonly #slabs = { places: new ByteSlab(), values: new ByteSlab() };
   #latestContext = valueContext(0, new Uint8Array(0), new Uint8Array(0));
   readonly #sealedLocations: LocationCache;
-  /** The last place that passed the check. */
+  /** The last location that passed the check. */
   #checked: Location | undefined;
   /** Maps the store key of a name, as one string, to the name. */
   readonly #openedNames: RecentCache<string, string>;
@@ -227,7 +227,7 @@ class KeyringBarrier implements Barrier {
     decode: (plaintext: Uint8Array) => T,
   ): T {
     this.#unsealed();
-    // Not cached, because a cached value would outlast the key that the seal can withdraw.
+    // Seal-wrapped values are not cached, because they would outlast the key, which the seal can withdraw.
     if (isSealWrapped(location.mount)) return this.readValue(location, ciphertext, decode);
     const name = this.#sealedLocations.name(location);
     const known = name.opened;
@@ -295,7 +295,7 @@ class KeyringBarrier implements Barrier {
     this.#openedNames.clear();
   }
 
-  /** Consecutive requests are often for the same mount. */
+  /** Caches the last context, because consecutive requests are often for the same mount. */
   #contextOf(epoch: number, { namespace, mount }: Location): ValueContext {
     const latest = this.#latestContext;
     const isSame =
@@ -306,21 +306,23 @@ class KeyringBarrier implements Barrier {
     return this.#latestContext;
   }
 
-  /** The caller overwrites the key of a wrapped mount. */
+  /** Returns the key of a value. For a seal-wrapped mount, the caller must overwrite it after use. */
   #valueKey({ epoch, namespace, mount, isWrapped }: ValueContext): Uint8Array {
     const key = this.#unsealed().valueKey(namespace, epoch);
     if (key === undefined) throw unknownEpoch(epoch);
     return isWrapped ? wrappedValueKey(this.#held.sealWrapKey(epoch), key, mount) : key;
   }
 
-  /** A writer requests the record's key and then seals its value, with the same place object both times. */
+  /**
+   * Validates a location. The last one is skipped, because a writer passes the same object for the key and the value.
+   */
   #check(location: Location): void {
     if (location === this.#checked) return;
     checkLocation(location);
     this.#checked = location;
   }
 
-  /** Call this before reading any cached name. */
+  /** Returns the keys, and clears the name caches if the keys have changed. Call it before reading a cached name. */
   #unsealed(): KeyCache {
     const { keys } = this.#held;
     // The cache must not return names of a namespace whose key is gone.
@@ -391,8 +393,8 @@ interface ValueContext {
   readonly namespace: Uuid;
   readonly mount: Uuid;
   /**
-   * Derived from the mount's id and not from the value, so an attacker who has only the keyring's keys cannot plant a
-   * value there.
+   * Whether the mount is seal-wrapped. This comes from the mount's id and not from the value, so an attacker who has
+   * only the keyring cannot plant a value there.
    */
   readonly isWrapped: boolean;
   /** The header in front of each value. */

@@ -12,7 +12,7 @@ const FEW_BYTES = 64;
 const ASCII_MAX = 0x7f;
 
 /** A range of a draft: the offset of its first byte, and its length. */
-export interface Stretch {
+export interface ByteRange {
   readonly at: number;
   readonly length: number;
 }
@@ -31,7 +31,7 @@ export class Draft {
   #heap: Uint8Array<ArrayBuffer>;
   #buffer: Buffer;
   #start = 0;
-  #room = 0;
+  #capacity = 0;
   #length = 0;
   #isOpen = false;
 
@@ -46,16 +46,15 @@ export class Draft {
     return this.#length;
   }
 
-  /** All bytes from `at` on. */
-  since(at: number): Stretch {
+  /** Returns the range from `at` to the end of the draft. */
+  since(at: number): ByteRange {
     return { at, length: this.#length - at };
   }
 
-  /** Called by `openDraft`. */
   begin(): this {
     invariant(!this.#isOpen, 'One message is drafted at a time', {});
     this.#isOpen = true;
-    this.#lookAgain();
+    this.#refreshHeap();
     return this;
   }
 
@@ -69,7 +68,7 @@ export class Draft {
   /** Appends zeros, to be filled in place. */
   reserve(count: number): number {
     const at = this.#length;
-    if (at + count > this.#room) this.#grow(at + count);
+    if (at + count > this.#capacity) this.#grow(at + count);
     this.#length = at + count;
     return at;
   }
@@ -87,19 +86,19 @@ export class Draft {
     return this.bytes(bytes);
   }
 
-  /** The same for bytes of this draft. */
+  /** Like `part`, for bytes that are already in this draft. */
   partAgain(from: number, length: number): number {
     this.#writeLength(this.reserve(LENGTH_BYTES), length);
     return this.again(from, length);
   }
 
-  /** The same for one byte. */
+  /** Appends a length-prefixed part of one byte. */
   bytePart(value: number): void {
     this.#writeLength(this.reserve(LENGTH_BYTES), 1);
     this.byte(this.reserve(1), value);
   }
 
-  /** The same for a text as UTF-8. */
+  /** Appends a length-prefixed part with UTF-8 text. */
   textPart(text: string): void {
     const part = this.openPart();
     const at = this.text(text);
@@ -112,7 +111,7 @@ export class Draft {
   }
 
   /** Ends the part after the bytes written since. @returns the range of its bytes. */
-  closePart(lengthAt: number): Stretch {
+  closePart(lengthAt: number): ByteRange {
     const at = lengthAt + LENGTH_BYTES;
     const length = this.#length - at;
     this.#writeLength(lengthAt, length);
@@ -127,7 +126,7 @@ export class Draft {
     return at;
   }
 
-  /** Most names are short ASCII, and for those a call of the platform's encoder takes longer than this loop. */
+  /** Writes short ASCII text, as most names are. For those, this loop is faster than the platform's encoder. */
   #fewAscii(text: string, to: number): number | undefined {
     if (text.length > FEW_BYTES) return undefined;
     for (let i = 0; i < text.length; i++) {
@@ -138,13 +137,12 @@ export class Draft {
     return text.length;
   }
 
-  /** Sets one reserved byte. */
   byte(at: number, value: number): void {
     this.#heap[this.#start + at] = value;
   }
 
   /** Keyed BLAKE2b (RFC 7693): a PRF, a MAC and a KDF. `out` must not overlap `input`. */
-  hash(out: Stretch, input: Stretch, keyAt: number, keyBytes = KEY_BYTES): void {
+  hash(out: ByteRange, input: ByteRange, keyAt: number, keyBytes = KEY_BYTES): void {
     const start = this.#start;
     const failed = this.#raw._crypto_generichash(
       start + out.at,
@@ -159,7 +157,7 @@ export class Draft {
   }
 
   /** XChaCha20-Poly1305-IETF in place; the tag goes into the 16 bytes after the plaintext. */
-  encrypt(plaintext: Stretch, aad: Stretch, nonceAt: number, keyAt: number): void {
+  encrypt(plaintext: ByteRange, aad: ByteRange, nonceAt: number, keyAt: number): void {
     const start = this.#start;
     this.#raw._crypto_aead_xchacha20poly1305_ietf_encrypt(
       start + plaintext.at,
@@ -177,7 +175,7 @@ export class Draft {
   }
 
   /** Decrypts in place. @returns whether the tag is right; if not, there is nothing to read. */
-  decrypt(ciphertext: Stretch, aad: Stretch, nonceAt: number, keyAt: number): boolean {
+  decrypt(ciphertext: ByteRange, aad: ByteRange, nonceAt: number, keyAt: number): boolean {
     if (ciphertext.length < TAG_BYTES) return false;
     const start = this.#start;
     const failed = this.#raw._crypto_aead_xchacha20poly1305_ietf_decrypt(
@@ -197,11 +195,11 @@ export class Draft {
   }
 
   /** A view of the bytes, valid until the next call on this draft. */
-  look(at: number, length: number): Uint8Array {
+  view(at: number, length: number): Uint8Array {
     return this.#heap.subarray(this.#start + at, this.#start + at + length);
   }
 
-  /** Whether two stretches hold the same bytes, in time that does not depend on them. */
+  /** Compares two ranges of the draft in constant time. */
   isEqual(a: number, b: number, length: number): boolean {
     const heap = this.#heap;
     const [atA, atB] = [this.#start + a, this.#start + b];
@@ -214,14 +212,14 @@ export class Draft {
   /** Copies bytes into `target`. For a few bytes, creating a view would cost more than the copy. */
   copyInto(target: Uint8Array, targetAt: number, at: number, length: number): void {
     if (length > FEW_BYTES) {
-      target.set(this.look(at, length), targetAt);
+      target.set(this.view(at, length), targetAt);
       return;
     }
     const from = this.#start + at;
     for (let i = 0; i < length; i++) target[targetAt + i] = this.#heap[from + i] ?? 0;
   }
 
-  /** A copy in its own memory. */
+  /** Copies a range out of the draft into new memory. */
   copy(at: number, length: number): Uint8Array {
     return this.#heap.slice(this.#start + at, this.#start + at + length);
   }
@@ -229,13 +227,13 @@ export class Draft {
   wipe(): void {
     // The library's memory may have grown meanwhile, even in a call that failed. Then the bytes are in the new array,
     // too.
-    this.#lookAgain();
+    this.#refreshHeap();
     this.#heap.fill(0, this.#start, this.#start + this.#length);
     this.#length = 0;
     this.#isOpen = false;
-    if (this.#room <= REUSED_BYTES) return;
+    if (this.#capacity <= REUSED_BYTES) return;
     this.#raw._free(this.#start);
-    this.#room = 0;
+    this.#capacity = 0;
   }
 
   #writeLength(at: number, length: number): void {
@@ -248,22 +246,22 @@ export class Draft {
   }
 
   #grow(needed: number): void {
-    const room = Math.max(REUSED_BYTES, this.#room * 2, needed);
-    const start = this.#raw._malloc(room);
-    invariant(start !== 0, 'The cipher library has memory for the message', { bytes: room });
-    this.#lookAgain();
-    if (this.#room > 0) {
+    const capacity = Math.max(REUSED_BYTES, this.#capacity * 2, needed);
+    const start = this.#raw._malloc(capacity);
+    invariant(start !== 0, 'The cipher library has memory for the message', { bytes: capacity });
+    this.#refreshHeap();
+    if (this.#capacity > 0) {
       this.#heap.copyWithin(start, this.#start, this.#start + this.#length);
       this.#heap.fill(0, this.#start, this.#start + this.#length);
       this.#raw._free(this.#start);
     }
-    this.#heap.fill(0, start + this.#length, start + room);
+    this.#heap.fill(0, start + this.#length, start + capacity);
     this.#start = start;
-    this.#room = room;
+    this.#capacity = capacity;
   }
 
-  /** After growth, the library's memory is another array. */
-  #lookAgain(): void {
+  /** Refreshes the view of the library's memory, which becomes a new array when it grows. */
+  #refreshHeap(): void {
     if (this.#raw.HEAPU8 === this.#heap) return;
     this.#heap = this.#raw.HEAPU8;
     this.#buffer = Buffer.from(this.#heap.buffer);

@@ -17,17 +17,17 @@ const LABELS = {
 interface NamespaceKeys {
   readonly namespace: Uuid;
   readonly names: NameKeys;
-  /** By epoch. */
+  /** The keys of the namespace's values, by epoch. */
   readonly values: Map<number, Uint8Array>;
 }
 
 /** A keyring in use, with the keys that were derived from it. All are overwritten on disposal. */
 export class KeyCache implements Disposable {
   readonly #keyring: Keyring;
-  /** By the namespace's uuid, one character a byte. */
+  /** Derived keys by the namespace's uuid, as Latin-1 text. */
   readonly #derived = new Map<string, NamespaceKeys>();
   #derivedCount = 0;
-  /** Consecutive requests are often for the same namespace. */
+  /** The keys that were used last, because consecutive requests are often for the same namespace. */
   #latest: NamespaceKeys | undefined;
 
   /** Copies the keys of `keyring`. */
@@ -101,15 +101,15 @@ export class KeyCache implements Disposable {
   }
 
   #derive(namespace: Uuid, name: string): NamespaceKeys {
-    const made = {
+    const created = {
       namespace: Uint8Array.from(namespace),
       names: new NameKeys(this.#namespaceKey(namespace), namespace),
       values: new Map<number, Uint8Array>(),
     };
     this.#evict();
-    this.#derived.set(name, made);
+    this.#derived.set(name, created);
     this.#derivedCount++;
-    return made;
+    return created;
   }
 
   #namespaceKey(namespace: Uuid): Uint8Array {

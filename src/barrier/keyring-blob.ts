@@ -86,7 +86,7 @@ function aadOf(context: Uint8Array): WriteAad {
   };
 }
 
-/** format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces. */
+/** Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces. */
 function encode(keyring: Keyring): Uint8Array {
   const { generation, epoch, secretsKey, epochKeys, namespaceKeys } = keyring.reveal();
   const out = new Uint8Array(

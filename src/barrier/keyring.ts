@@ -2,7 +2,7 @@ import { hex, invalidRequest, type Random, StrongroomError } from '../lib/index.
 import type { Uuid } from './location.ts';
 import { KEY_BYTES } from './sodium.ts';
 
-/** The limit includes older epochs that are not swept yet. Drop some before adding more. */
+/** The most epochs in a keyring, including old ones that are not swept yet. */
 export const EPOCHS_MAX = 64;
 /** Limits the size of the sealed keyring, which is one record and one Raft entry, to 300 KiB. */
 export const NAMESPACES_MAX = 4096;
@@ -15,16 +15,16 @@ export interface KeyringContent {
   readonly epoch: number;
   /** The source of secrets that must outlive epochs, such as the audit log's hash key. */
   readonly secretsKey: Uint8Array;
-  /** 32 bytes each, by epoch number, ascending. */
+  /** The 32-byte key of each epoch, in ascending order. */
   readonly epochKeys: ReadonlyMap<number, Uint8Array>;
-  /** 32 bytes each, by the namespace's uuid in hex. */
+  /** The 32-byte key of each namespace, by its uuid in hex. */
   readonly namespaceKeys: ReadonlyMap<string, Uint8Array>;
 }
 
 /**
  * The keys between root and values. A value's key comes from two of them: the epoch's and the namespace's. So a new
  * epoch changes every key at once, and deleting one namespace key makes one tenant's data unreadable for good. Names
- * are sealed under the namespace's key alone, because a look-up must still find a place in a later epoch.
+ * are sealed under the namespace's key alone, because a look-up must still find a location in a later epoch.
  *
  * Immutable: `addEpoch` and similar functions return a new keyring with copies of the keys, so that a change can be
  * sealed and committed before it is used. Dispose each one.
@@ -49,7 +49,7 @@ export class Keyring implements Disposable {
     return [...this.#content.epochKeys.keys()];
   }
 
-  /** Uuids in hex. */
+  /** The uuids of all namespaces that have a key, in hex. */
   get namespaces(): readonly string[] {
     return [...this.#content.namespaceKeys.keys()];
   }
@@ -119,7 +119,7 @@ export function addNamespaceKey(keyring: Keyring, namespace: Uuid, random: Rando
   return addNamespaceKeys(keyring, [namespace], random);
 }
 
-/** The same for several namespaces. If the keyring cannot hold all of them, none gets a key. */
+/** Adds keys for several namespaces. If the keyring cannot hold all of them, none gets a key. */
 export function addNamespaceKeys(
   keyring: Keyring,
   namespaces: readonly Uuid[],

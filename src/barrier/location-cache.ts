@@ -28,22 +28,22 @@ interface Mount {
 }
 
 export interface LocationSealer {
-  /** Throws for an invalid place. */
+  /** Throws for an invalid location. */
   check(location: Location): void;
-  /** The store key of a place without names. */
+  /** The store key of a location without names. */
   head(location: Location): Uint8Array;
   /** The store key of one name in a folder. */
   name(location: Location, folder: Uint8Array, name: string): Uint8Array;
-  /** The same for a name that is not cached, allocated next to other short-lived data. */
+  /** Like `name`, for a key that is not cached. It is allocated next to other short-lived data. */
   nameOnce(location: Location, folder: Uint8Array, name: string): Uint8Array;
   /** A copy of the key, allocated next to the keys that are sealed now. */
   copy(key: Uint8Array): Uint8Array;
 }
 
 /**
- * Sealed places by their names, as a tree, so that siblings share the folder above them and a look-up builds no text.
+ * Sealed locations by their names, as a tree, so that siblings share the folder above them and a look-up builds no text.
  * It has two generations. When the young tree is full, it becomes the old one, and a hit in the old one moves the name
- * to the young. So a name survives at least `namesMax` / 2 other names after its last use. It contains only places that
+ * to the young. So a name survives at least `namesMax` / 2 other names after its last use. It contains only locations that
  * `check` accepted.
  */
 export class LocationCache {
@@ -51,7 +51,7 @@ export class LocationCache {
   readonly #generationMax: number;
   #young = new Generation();
   #old = new Generation();
-  /** A reader requests a record's key and then opens its value, with the same place object both times. */
+  /** The last look-up, because a reader passes the same location object for a record's key and then for its value. */
   #latest: { readonly location: Location; readonly name: SealedName } | undefined;
 
   constructor(sealer: LocationSealer, namesMax: number) {
@@ -59,12 +59,12 @@ export class LocationCache {
     this.#generationMax = Math.ceil(namesMax / 2);
   }
 
-  /** The store key of `place`, shared: never change its bytes. */
+  /** The store key of `location`, shared: never change its bytes. */
   key(location: Location): Uint8Array {
     return this.name(location).key;
   }
 
-  /** The cache entry of `place`, valid for as long as its name is in use. */
+  /** The cache entry of `location`, valid for as long as its name is in use. */
   name(location: Location): SealedName {
     if (this.#latest?.location === location) return this.#latest.name;
     const name = this.#folder(location, location.path.length);
@@ -72,17 +72,17 @@ export class LocationCache {
     return name;
   }
 
-  /** Whether this place was the last one that was looked up, which means that it is valid. */
+  /** Whether this location was the last one that was looked up, which means that it is valid. */
   isLatest(location: Location): boolean {
     return this.#latest?.location === location;
   }
 
-  /** The same, without caching the last name. It does not search the old generation for that name either. */
+  /** Like `key`, but neither caches the last name nor searches the old generation for it. */
   keyOnce(location: Location): Uint8Array {
     const depth = location.path.length - 1;
     const name = location.path[depth];
     if (name === undefined) return this.key(location);
-    // Only valid places are cached, but this name may be an invalid one in a valid folder.
+    // Only valid locations are cached, but this name may be an invalid one in a valid folder.
     this.#sealer.check(location);
     const folder = this.#folder(location, depth);
     return folder.below?.get(name)?.key ?? this.#sealer.nameOnce(location, folder.key, name);
@@ -94,7 +94,7 @@ export class LocationCache {
     this.#latest = undefined;
   }
 
-  /** The folder of the first `depth` names of `place`. */
+  /** The folder of the first `depth` names of `location`. */
   #folder(location: Location, depth: number): SealedName {
     const { path } = location;
     let folder = this.#young.root(location);
@@ -143,7 +143,7 @@ export class LocationCache {
 
 class Generation {
   readonly #mounts = new Map<string, Mount>();
-  /** Consecutive requests are often for the same mount. */
+  /** The mount that was used last, because consecutive requests are often for the same one. */
   #latest: Mount | undefined;
   names = 0;
   bytes = 0;

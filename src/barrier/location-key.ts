@@ -13,7 +13,7 @@ export const LOCATION_KEY_BYTES_MAX = 8 * 1024;
 export const LOCATION_HEAD_BYTES = 2 + 2 * UUID_BYTES;
 const MOUNT_AT = 1 + UUID_BYTES;
 
-// Unpaired surrogates all encode to U+FFFD, so two different names would share a place.
+// Unpaired surrogates all encode to U+FFFD, so two different names would share a location.
 const UNPAIRED_SURROGATE = /\p{Surrogate}/u;
 
 /**

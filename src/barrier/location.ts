@@ -1,14 +1,14 @@
 /** 16 random bytes, never reused. A rename does not change them. */
 export type Uuid = Uint8Array;
 
-/** Stops at the first difference, because uuids are not secret. */
+/** Compares uuids. It need not take constant time, because they are not secret. */
 export function isSameUuid(a: Uuid, b: Uuid): boolean {
   if (a.length !== b.length) return false;
   for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
   return true;
 }
 
-/** The logical place of a value. It is bound into the ciphertext, so a value that was moved does not open. */
+/** The logical location of a value. It is bound into the ciphertext, so a value that was moved does not open. */
 export interface Location {
   readonly namespace: Uuid;
   readonly mount: Uuid;

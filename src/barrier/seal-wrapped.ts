@@ -11,7 +11,7 @@ import type { Uuid } from './location.ts';
 import { KEY_BYTES } from './sodium.ts';
 
 /**
- * The suffix that marks the id of a seal-wrapped mount. Every record's place contains that id, so no node can forget
+ * The suffix that marks the id of a seal-wrapped mount. Every record's location contains that id, so no node can forget
  * that the mount is wrapped, and nobody can undo it, because nothing in the mount opens under another id. A random id
  * ends like this once in 2^64.
  */
@@ -45,7 +45,7 @@ export function wrappedValueKey(sealWrap: Uint8Array, valueKey: Uint8Array, moun
   return key;
 }
 
-/** For a barrier without a seal, such as one over a copy of the data. */
+/** Always throws. It serves a barrier without a seal, such as one over a copy of the data. */
 export const noSealWrapKey: SealWrapKey = () => {
   throw new StrongroomError(
     'seal.wrap-unavailable',

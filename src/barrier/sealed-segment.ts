@@ -1,5 +1,5 @@
 import { type ByteSlab, equalBytes, lengthPrefixed, utf8Bytes } from '../lib/index.ts';
-import { type Draft, keyedHash, openDraft, type Stretch } from './draft.ts';
+import { type ByteRange, type Draft, keyedHash, openDraft } from './draft.ts';
 import { KEY_BYTES, NONCE_BYTES, TAG_BYTES } from './sodium.ts';
 
 /** Longest name, in bytes of UTF-8. */
@@ -8,7 +8,7 @@ export const SEGMENT_BYTES_MAX = 512;
 const PAD_BYTES = 16;
 const LENGTH_BYTES = 2;
 const PAD_MARK = 0x80;
-/** The sealed forms have 40 to 552 bytes. */
+/** The longest sealed name. Sealed names have 40 to 552 bytes. */
 const SEALED_BYTES_MAX = NONCE_BYTES + Math.ceil((SEGMENT_BYTES_MAX + 1) / PAD_BYTES) * PAD_BYTES;
 
 const LABELS = {
@@ -106,8 +106,8 @@ export function openSegment(
     const input = draft.since(inputAt);
     applyStream(draft, padded, nonceAt, streamAt);
     draft.hash(expected, input, macAt);
-    if (!equalBytes(nonce, draft.look(expected.at, NONCE_BYTES))) return undefined;
-    return draft.copy(padded.at, draft.look(padded.at, padded.length).lastIndexOf(PAD_MARK));
+    if (!equalBytes(nonce, draft.view(expected.at, NONCE_BYTES))) return undefined;
+    return draft.copy(padded.at, draft.view(padded.at, padded.length).lastIndexOf(PAD_MARK));
   } finally {
     draft.wipe();
   }
@@ -120,7 +120,7 @@ function beginInput(draft: Draft, parent: Uint8Array): number {
   return draft.openPart();
 }
 
-/** ISO/IEC 7816-4: 0x80, then zeros. */
+/** Pads a name as in ISO/IEC 7816-4: 0x80, then zeros. */
 function pad(draft: Draft, part: number): void {
   draft.byte(draft.reserve(1), PAD_MARK);
   const { length } = draft.closePart(part);
@@ -131,7 +131,7 @@ function pad(draft: Draft, part: number): void {
  * Applies the XChaCha20 stream to `bytes` in place; applying it twice restores them. This build of the library has no
  * bare stream, so the AEAD's is used and its tag ignored, because the synthetic nonce authenticates.
  */
-function applyStream(draft: Draft, bytes: Stretch, nonceAt: number, keyAt: number): void {
+function applyStream(draft: Draft, bytes: ByteRange, nonceAt: number, keyAt: number): void {
   draft.reserve(TAG_BYTES);
   draft.encrypt(bytes, { at: 0, length: 0 }, nonceAt, keyAt);
 }

@@ -11,7 +11,7 @@ export const TAG_BYTES = 16;
  * `draft.ts`). A 64-bit length is two numbers, the low half first.
  */
 export interface RawSodium {
-  /** A new array whenever the memory has grown. */
+  /** The library's memory. It is a new array whenever the memory has grown. */
   readonly HEAPU8: Uint8Array<ArrayBuffer>;
   _malloc(bytes: number): number;
   _free(address: number): void;
@@ -52,7 +52,7 @@ export interface RawSodium {
   ): number;
 }
 
-/** Valid once `loadSodium()` has resolved. The package's types leave this part out. */
+/** Returns the compiled library, which the package's types leave out. `loadSodium()` must have resolved before. */
 export function rawSodium(): RawSodium {
   return (sodium as unknown as { readonly libsodium: RawSodium }).libsodium;
 }

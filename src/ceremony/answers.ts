@@ -30,13 +30,13 @@ export interface RemotePlayer {
 export function answeringTable(
   players: readonly (Player | RemotePlayer)[],
   excuse: string | undefined,
-  say: (text: string) => void,
+  print: (text: string) => void,
 ): Table {
   return {
     isAttended: false,
-    show: ({ place, title }) => say(`${place}: ${title}\n`),
+    show: ({ place, title }) => print(`${place}: ${title}\n`),
     tell: (facts) => {
-      for (const [label, text] of facts) say(`  ${label}: ${text}\n`);
+      for (const [label, text] of facts) print(`  ${label}: ${text}\n`);
     },
     confirm: async () => ({ kind: 'as-expected' }),
     secret: async (_by, what) => {

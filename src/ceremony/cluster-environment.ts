@@ -2,7 +2,7 @@ import { sealFactsOf } from '../seal/index.ts';
 import type { CallOperation } from '../wire/index.ts';
 import type { CeremonyEnvironment, NodeActions } from './work.ts';
 
-/** A slow HSM needs a minute for a key. Nodes allow no longer timeout. */
+/** The timeout for creating keys. A slow HSM needs a minute, and nodes allow no longer timeout. */
 const KEYS_MS = 120_000;
 
 /** A connection to the cluster with one token. */

@@ -25,13 +25,13 @@ import {
 /** A secret that only one person can open. */
 export interface SealedBox {
   readonly name: string;
-  /** `share 2 of slot shares` or `first token`. */
+  /** The box's content in words, such as `share 2 of slot shares` or `first token`. */
   readonly what: string;
   readonly slot: string;
   /** For a share: the id of its set, and its number in the set. */
   readonly set: string;
   readonly index: number;
-  /** Hex. */
+  /** The sealed secret, in hex. */
   readonly sealed: string;
 }
 
@@ -39,7 +39,7 @@ export interface SealedBox {
 export const FIRST_TOKEN = 'the first token';
 
 const OWNER_ONLY = 0o600;
-/** Reserved on the disk for data that must be written after an irreversible change. */
+/** The disk space reserved for data that must be written after an irreversible change. */
 const RESERVED_BYTES = 1024 * 1024;
 
 /** The files of a ceremony. Everything in them is public, or sealed to one person. */
@@ -157,8 +157,8 @@ export class CeremonyFolder {
     return JSON.parse(readFileSync(this.boxesFile, 'utf8')) as readonly SealedBox[];
   }
 
-  /** Writes all boxes or none. */
-  keepBoxes(boxes: readonly SealedBox[]): void {
+  /** Saves the sealed boxes, all or none. */
+  saveBoxes(boxes: readonly SealedBox[]): void {
     this.#attempt(() => {
       const beside = `${this.boxesFile}.new`;
       const text = `${JSON.stringify(boxes, undefined, 2)}\n`;

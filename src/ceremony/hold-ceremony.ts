@@ -48,9 +48,9 @@ export async function beginCeremony(
     expect: '',
   });
   const excuse = await excuseForNone(table, wanted.rehearsal || rehearsed !== null);
-  const book = TranscriptWriter.begin(folder, clock, random, wanted.rehearsal);
+  const writer = TranscriptWriter.begin(folder, clock, random, wanted.rehearsal);
   using _held = folder.hold();
-  book.write({
+  writer.write({
     kind: 'opened',
     script: wanted.script,
     program: programVersion(),
@@ -58,25 +58,25 @@ export async function beginCeremony(
     rehearsed,
   });
   if (excuse !== undefined) {
-    book.write({ kind: 'exception', step: '', what: NO_REHEARSAL, reason: excuse });
+    writer.write({ kind: 'exception', step: '', what: NO_REHEARSAL, reason: excuse });
   }
-  await lead(parts, book, script);
-  return book;
+  await lead(parts, writer, script);
+  return writer;
 }
 
 /** Continues after the last complete record. Everybody present signs that this is where they stopped. */
 export async function resumeCeremony(parts: CeremonyParts): Promise<TranscriptWriter> {
   parts.folder.records();
   using _held = parts.folder.hold();
-  const book = TranscriptWriter.goOn(parts.folder, parts.clock);
-  const [opened] = recordsOf(book.records, 'opened');
+  const writer = TranscriptWriter.goOn(parts.folder, parts.clock);
+  const [opened] = recordsOf(writer.records, 'opened');
   if (opened === undefined) {
     throw new StrongroomError(
       'ceremony.transcript-invalid',
       `Cannot go on with the ceremony in ${parts.folder.path}: its beginning was not written; start over in another folder`,
     );
   }
-  const ended = endOf(book.records);
+  const ended = endOf(writer.records);
   if (ended !== undefined) {
     throw new StrongroomError(
       'ceremony.stopped',
@@ -85,29 +85,29 @@ export async function resumeCeremony(parts: CeremonyParts): Promise<TranscriptWr
   }
   const script = parseScript(opened.script, 'of this ceremony');
   parts.table.show({
-    place: book.rehearsal ? 'Rehearsal, again' : 'Ceremony, again',
+    place: writer.rehearsal ? 'Rehearsal, again' : 'Ceremony, again',
     title: script.title,
     by: 'everybody',
-    say: `The witness compares these words with those of when you stopped: ${book.headAloud}.`,
+    say: `The witness compares these words with those of when you stopped: ${writer.headAloud}.`,
     expect: '',
   });
-  const isSeated = book.records.some((one) => one.kind === 'signed' && one.purpose === 'seated');
-  if (isSeated && headOf(book.records) === undefined) {
+  const isSeated = writer.records.some((one) => one.kind === 'signed' && one.purpose === 'seated');
+  if (isSeated && headOf(writer.records) === undefined) {
     // The ceremony was interrupted during these signatures. Those that were made on other machines meanwhile are still
     // valid.
-    if (book.records.at(-1)?.kind !== 'resumed') book.write({ kind: 'resumed' });
-    await signRound(book, script, parts.table, 'resumed');
+    if (writer.records.at(-1)?.kind !== 'resumed') writer.write({ kind: 'resumed' });
+    await signRound(writer, script, parts.table, 'resumed');
   }
-  await lead(parts, book, script);
-  return book;
+  await lead(parts, writer, script);
+  return writer;
 }
 
-async function lead(parts: CeremonyParts, book: TranscriptWriter, script: Script): Promise<void> {
-  const { table, environment: ground, folder } = parts;
-  await seatPeople(book, script, table, parts.clock);
-  const { firstToken } = await runSteps(parts, book, script);
-  if (headOf(book.records) === undefined) book.write({ kind: 'closed' });
-  if (book.records.at(-1)?.kind === 'closed') {
+async function lead(parts: CeremonyParts, writer: TranscriptWriter, script: Script): Promise<void> {
+  const { table, environment, folder } = parts;
+  await seatPeople(writer, script, table, parts.clock);
+  const { firstToken } = await runSteps(parts, writer, script);
+  if (headOf(writer.records) === undefined) writer.write({ kind: 'closed' });
+  if (writer.records.at(-1)?.kind === 'closed') {
     table.show({
       place: 'The end',
       title: 'All sign what happened',
@@ -115,11 +115,11 @@ async function lead(parts: CeremonyParts, book: TranscriptWriter, script: Script
       say: 'The witness writes down the words below, and reads them aloud. Whoever has them can tell this transcript from every other.',
       expect: '',
     });
-    await signRound(book, script, table, 'closed');
+    await signRound(writer, script, table, 'closed');
   }
-  const head = headOf(book.records) ?? '';
-  const { ceremony } = book;
-  await ground.call(
+  const head = headOf(writer.records) ?? '';
+  const { ceremony } = writer;
+  await environment.call(
     'seal.recordCeremony',
     { ceremony, head, kind: script.kind },
     await firstToken(),

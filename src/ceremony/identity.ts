@@ -47,9 +47,9 @@ const NAME_CHARS_MAX = 64;
 const SEED_BYTES = 32;
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
-/** Each guess takes a fifth of a second and 64 MiB. */
+/** The default cost of a passphrase: each guess takes a fifth of a second and 64 MiB. */
 const COST = 16;
-/** A file with a higher cost would use up this machine's memory. */
+/** The highest accepted cost, because a file with more would use up this machine's memory. */
 const COST_MAX = 20;
 /** The DER prefix of an Ed25519 private key, before its 32 bytes (RFC 8410). */
 const ED25519_PRIVATE = fromHex('302e020100300506032b657004220420');
@@ -78,8 +78,8 @@ export async function makeIdentity(
   const cipher = createCipheriv('aes-256-gcm', key.reveal(), iv).setAAD(aadOf(card));
   const ciphertext = concatBytes(cipher.update(seed.reveal()), cipher.final());
   const sealed = concatBytes(iv, ciphertext, cipher.getAuthTag());
-  const made = new Date(nowMs).toISOString();
-  return { ...card, made, cost, salt: hex(salt), sealed: hex(sealed) };
+  const created = new Date(nowMs).toISOString();
+  return { ...card, made: created, cost, salt: hex(salt), sealed: hex(sealed) };
 }
 
 /** @throws StrongroomError `ceremony.identity-unusable` for a wrong passphrase. */
@@ -125,7 +125,6 @@ export async function sealFor(card: Pick<Card, 'box'>, secret: Uint8Array): Prom
   return sodium.crypto_box_seal(secret, fromHex(card.box));
 }
 
-/** @throws StrongroomError `ceremony.identity-unusable` */
 export function parseIdentity(text: string, source: string): LockedIdentity {
   const fields = fieldsOf(text);
   const isWhole =
@@ -189,9 +188,9 @@ const isHex = (value: unknown, bytes: number): boolean =>
   typeof value === 'string' && value.length === 2 * bytes && /^[0-9a-f]*$/.test(value);
 
 function requireName(name: string): void {
-  const isFit =
+  const isValid =
     name.trim() === name && name !== '' && name.length <= NAME_CHARS_MAX && !/\p{C}/u.test(name);
-  if (isFit) return;
+  if (isValid) return;
   throw new StrongroomError(
     'cli.usage',
     `Cannot make an identity for this name: write 1 to ${NAME_CHARS_MAX} characters, as the person signs`,
@@ -237,7 +236,7 @@ function keyOf(passphrase: string, salt: Uint8Array, cost: number): Promise<Secr
   const N = 2 ** cost;
   const options = { N, r: 8, p: 1, maxmem: 2 * 128 * 8 * N };
   return new Promise((resolve, reject) => {
-    // Normalised, because machines encode the same typed letters in different ways.
+    // The passphrase is normalised, because machines encode the same typed letters in different ways.
     scrypt(passphrase.normalize('NFKC'), salt, 32, options, (error, out) => {
       if (error === null) resolve(SecretBytes.take(new Uint8Array(out)));
       else reject(error);

@@ -13,12 +13,12 @@ interface Seated {
 
 /** Registers the participants. Each one has one role, shows their own identity, and signs that they are present. */
 export async function seatPeople(
-  book: TranscriptWriter,
+  writer: TranscriptWriter,
   script: Script,
   table: Table,
   clock: Clock,
 ): Promise<void> {
-  if (book.records.some((record) => record.kind === 'signed')) return;
+  if (writer.records.some((record) => record.kind === 'signed')) return;
   const seated: Seated[] = [];
   try {
     for (const role of script.roles) {
@@ -28,10 +28,10 @@ export async function seatPeople(
     }
     const people = seated.map(({ person }) => person);
     // If the process ended during the signatures, the record exists already and the same people have to come.
-    if (book.people.length === 0) book.write({ kind: 'seated', people });
-    else requireSamePeople(book.people, people);
-    const { head: over } = book;
-    const matter = book.matter(script, 'seated');
+    if (writer.people.length === 0) writer.write({ kind: 'seated', people });
+    else requireSamePeople(writer.people, people);
+    const { head: over } = writer;
+    const matter = writer.matter(script, 'seated');
     const signatures: Signature[] = [];
     for (const { attendee, person } of seated) {
       const signature = await attendee.sign(matter);
@@ -43,7 +43,7 @@ export async function seatPeople(
       }
       signatures.push(signature);
     }
-    book.write({ kind: 'signed', purpose: 'seated', over, signatures });
+    writer.write({ kind: 'signed', purpose: 'seated', over, signatures });
   } finally {
     for (const { attendee } of seated) attendee[Symbol.dispose]();
   }
@@ -74,23 +74,21 @@ async function seatOne(
   }
 }
 
-/**
- * An identity with a creation date in the future shows that the clock is wrong. Every record needs the correct time.
- */
-function requireClock(made: string, name: string, clock: Clock): void {
+/** Rejects a clock that is behind an identity's creation date, because every record needs the correct time. */
+function requireClock(created: string, name: string, clock: Clock): void {
   const now = clock.wallMs();
-  if (Date.parse(made) <= now + MINUTE_MS) return;
+  if (Date.parse(created) <= now + MINUTE_MS) return;
   throw new StrongroomError(
     'ceremony.stopped',
-    `The clock of this machine is off: it shows ${new Date(now).toISOString()}, and the identity of ${name} was made at ${made}; set it and begin again`,
+    `The clock of this machine is off: it shows ${new Date(now).toISOString()}, and the identity of ${name} was made at ${created}; set it and begin again`,
   );
 }
 
 function requireSamePeople(before: readonly Person[], now: readonly Person[]): void {
-  const stranger = now.find((person) => !before.some((one) => one.key === person.key));
-  if (stranger === undefined) return;
+  const newcomer = now.find((person) => !before.some((one) => one.key === person.key));
+  if (newcomer === undefined) return;
   throw new StrongroomError(
     'ceremony.stopped',
-    `${stranger.name} was not at the table before: start over in another folder to seat other people`,
+    `${newcomer.name} was not at the table before: start over in another folder to seat other people`,
   );
 }

@@ -17,15 +17,15 @@ const reasons: Readonly<Record<Exclude<Purpose, 'holds'>, string>> = {
  * @throws StrongroomError `ceremony.stopped`
  */
 export async function signRound(
-  book: TranscriptWriter,
+  writer: TranscriptWriter,
   script: Script,
   table: Table,
   purpose: Exclude<Purpose, 'holds' | 'seated'>,
 ): Promise<void> {
-  const { head: over, people } = book;
-  const matter = book.matter(script, purpose);
+  const { head: over, people } = writer;
+  const matter = writer.matter(script, purpose);
   const signatures: Signature[] = [];
-  table.tell([['All sign what stands under these words', book.headAloud]]);
+  table.tell([['All sign what stands under these words', writer.headAloud]]);
   for (const person of people) {
     using attendee = await table.call(person, reasons[purpose]);
     if (attendee === undefined) continue;
@@ -34,7 +34,7 @@ export async function signRound(
     if (signature !== undefined) signatures.push(signature);
   }
   requireQuorum(script, people, signatures);
-  book.write({ kind: 'signed', purpose, over, signatures });
+  writer.write({ kind: 'signed', purpose, over, signatures });
 }
 
 export function isNeeded({ name }: Person, why: string): StrongroomError {

@@ -4,7 +4,7 @@ import type { Person, Role, RoleName } from './transcript/index.ts';
 
 /** The current step, as shown to the participants. */
 export interface Scene {
-  /** `Step 3 of 9`. */
+  /** The step's position, such as `Step 3 of 9`. */
   readonly place: string;
   readonly title: string;
   /** The role that has to act. */

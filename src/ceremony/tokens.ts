@@ -13,19 +13,19 @@ import { quietLogger, quietMetrics } from '../telemetry/index.ts';
 import { serialsSeen } from './transcript/index.ts';
 import type { Work } from './work.ts';
 
-/** One for the whole process, so that a rejected PIN is never tried again. */
+/** The PIN guard of the whole process, so that a rejected PIN is never tried again. */
 let guard: PinGuard | undefined;
 
 /** Returns the HSM slots of a step: the one that it names, or all. */
 export function tokenSlots({
-  environment: ground,
+  environment,
   step,
-}: Pick<Work, 'ground' | 'step'>): readonly Pkcs11SlotConfig[] {
-  const slots = slotsWithToken(ground);
-  const named = () => [...slots, ...ground.hsms].filter((slot) => slot.name === step.slot);
+}: Pick<Work, 'environment' | 'step'>): readonly Pkcs11SlotConfig[] {
+  const slots = slotsWithToken(environment);
+  const named = () => [...slots, ...environment.hsms].filter((slot) => slot.name === step.slot);
   const wanted = step.slot === '' ? slots : named();
   if (wanted.length > 0) return wanted;
-  const there = [...ground.slots, ...ground.hsms]
+  const there = [...environment.slots, ...environment.hsms]
     .map(({ name, kind }) => `"${name}" (${kind})`)
     .join(', ');
   throw new StrongroomError(

@@ -15,17 +15,17 @@ const WITHDRAWN = 'slot withdrawn';
  */
 export async function withdrawExchanged(
   {
-    environment: ground,
+    environment,
     firstToken,
   }: { readonly environment: CeremonyEnvironment } & Pick<Work, 'firstToken'>,
-  book: TranscriptWriter,
+  writer: TranscriptWriter,
   script: Script,
   step: string,
   error: unknown,
 ): Promise<unknown> {
   const isExchanged = hasCode(error, 'hsm.token-exchanged', 'hsm.key-missing', 'hsm.key-mismatch');
   const slot = isExchanged ? String(error.details['slot'] ?? '') : '';
-  if (!isExchanged || slot === '' || !(await hasKeyFromHere(ground, book, script, slot))) {
+  if (!isExchanged || slot === '' || !(await hasKeyFromHere(environment, writer, script, slot))) {
     return error;
   }
   const advice =
@@ -39,13 +39,13 @@ export async function withdrawExchanged(
       { details: error.details, cause: error },
     );
   try {
-    await ground.call('seal.removeSlot', { name: slot }, await firstToken());
+    await environment.call('seal.removeSlot', { name: slot }, await firstToken());
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     return shown(`Slot "${slot}" still unseals the vault (${why}): take it out.`);
   }
   const reason = `slot "${slot}" was taken out, because its HSM was exchanged`;
-  book.write({ kind: 'exception', step, what: WITHDRAWN, reason });
+  writer.write({ kind: 'exception', step, what: WITHDRAWN, reason });
   return shown(`Slot "${slot}" was taken out and unseals the vault no more.`);
 }
 
@@ -56,7 +56,7 @@ export function endOf(records: TranscriptWriter['records']): string | undefined 
 
 /** Whether this ceremony created the slot's current key. */
 async function hasKeyFromHere(
-  ground: CeremonyEnvironment,
+  environment: CeremonyEnvironment,
   { records }: TranscriptWriter,
   script: Script,
   name: string,
@@ -66,7 +66,7 @@ async function hasKeyFromHere(
     const isMaking = step !== undefined && 'makesKey' in actions[step.action];
     return isMaking && (step.slot === '' || step.slot === name);
   });
-  const now = (await ground.sealFacts())?.slots.find((slot) => slot.name === name);
+  const now = (await environment.sealFacts())?.slots.find((slot) => slot.name === name);
   if (begun === undefined || now === undefined) return false;
   const wasThere = recordsOf(records, 'done').some(({ seq, action, evidence }) => {
     if (seq > begun.seq || action !== 'inspect-key') return false;

@@ -23,15 +23,19 @@ export interface NodeActions {
 export interface CeremonyEnvironment extends NodeActions {
   /** How this machine reaches the tokens of the cluster's slots. */
   readonly slots: readonly SlotConfig[];
-  /** The same for HSMs whose keys engines use. Each name is `hsm/` and its name in the configuration. */
+  /**
+   * How this machine reaches the HSMs whose keys engines use. Each name is `hsm/` and its name in the configuration.
+   */
   readonly hsms: readonly Pkcs11SlotConfig[];
-  /** @param token the first token of a new cluster. Without it, the operator's own login is used. */
+  /**
+   * Calls an operation of the cluster.
+   * @param token the first token of a new cluster. Without it, the operator's own login is used.
+   */
   readonly call: CallOperation<[token?: string]>;
-  /** Undefined if the cluster has no root key yet. */
+  /** The public facts of the cluster's seal; undefined if it has no root key yet. */
   sealFacts(): Promise<SealFacts | undefined>;
 }
 
-/** Everything that a ceremony needs. */
 export interface CeremonyParts {
   readonly folder: CeremonyFolder;
   readonly environment: CeremonyEnvironment;
@@ -56,7 +60,7 @@ export interface Work {
   /** The first token of a cluster that was founded here. After a pause, its holder is asked for it. */
   readonly firstToken: () => Promise<string | undefined>;
   /** Keeps the token in memory until this process ends. */
-  keepFirstToken(token: string): void;
+  saveFirstToken(token: string): void;
   /** Calls a person whom the ceremony needs to continue. @throws StrongroomError `ceremony.stopped` */
   call(person: Person, why: string): Promise<Attendee>;
 }

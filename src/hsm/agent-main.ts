@@ -21,8 +21,8 @@ const ORPHAN_WATCH = `
   }, 1000);
 `;
 
-// Loaded in parallel with the first call, so that a binding that cannot be loaded gives an error response and does not
-// end this process.
+// The binding is loaded in parallel with the first call, so that a failure gives an error response and does not end
+// this process.
 const loading = load();
 
 async function load(): Promise<TokenAgent | StrongroomError> {

@@ -15,13 +15,13 @@ import type {
   AgentResult,
 } from './agent/protocol.ts';
 
-/** Calls that may wait for one agent. One HSM call takes well under a millisecond. */
+/** The most calls that may wait for one agent. One HSM call takes well under a millisecond. */
 const PENDING_MAX = 256;
 
-/** Variables that configure Node itself, or may contain secrets that a third-party library should not see. */
+/** Matches the variables that an agent does not inherit: those that configure Node, or may contain secrets. */
 const WITHHELD = /^NODE_|PIN|PASSW|SECRET|TOKEN|CREDENTIAL|PRIVATE/i;
 
-/** These have names like secrets but are paths, which Google's and nShield's modules need to find their files. */
+/** Variables that look like secrets but are paths, which Google's and nShield's modules need to find their files. */
 const PATHS = ['GOOGLE_APPLICATION_CREDENTIALS', 'NFAST_NFKM_TOKENSFILE'];
 
 /** The agent needs a thread for each parallel operation of a token. */
@@ -44,7 +44,7 @@ export class AgentProcess {
   readonly #pending = new Map<number, Pending>();
   #nextId = 1;
   /** Requests of this turn of the event loop. They are sent together, because a message costs more than its content. */
-  #asked: AgentRequest[] = [];
+  #outgoing: AgentRequest[] = [];
   #answeredAtMs = 0;
   #retired = false;
   #ended: StrongroomError | undefined;
@@ -129,16 +129,16 @@ export class AgentProcess {
         this.#end('hsm.timeout', waited);
       };
       this.#pending.set(id, pending);
-      if (this.#asked.length === 0) setImmediate(() => this.#send());
-      this.#asked.push({ id, method, args });
+      if (this.#outgoing.length === 0) setImmediate(() => this.#send());
+      this.#outgoing.push({ id, method, args });
     });
   }
 
   #send(): void {
-    const asked = this.#asked;
-    this.#asked = [];
+    const requests = this.#outgoing;
+    this.#outgoing = [];
     if (this.#ended !== undefined) return;
-    this.#child.send(asked, (error) => {
+    this.#child.send(requests, (error) => {
       if (error !== null) this.#end('hsm.unavailable', 'takes no messages any more');
     });
   }

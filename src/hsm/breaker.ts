@@ -6,9 +6,9 @@ const CRASHES_MAX = 5;
 const CRASH_WINDOW_MS = 600_000;
 
 /**
- * Stops calls to a dead device, so that they do not each cost a process start and a deadline. After three failures in a
- * row, calls fail at once until the backoff is over. After five crashes in ten minutes, a module is not started again
- * until these ten minutes are over.
+ * A circuit breaker. It stops calls to a dead device, so that they do not each cost a process start and a deadline.
+ * After three failures in a row, calls fail at once until the backoff is over. After five crashes in ten minutes, a
+ * module is not started again until these ten minutes are over.
  */
 export class Breaker {
   readonly #clock: Clock;

@@ -56,17 +56,20 @@ async function requireFree(token: SupervisedToken, label: string): Promise<void>
 
 type Carrier = Awaited<ReturnType<SupervisedToken['makeCarrier']>>;
 
-/** In a separate agent, because a process can be logged in only as one user. */
+/**
+ * Has the security officer trust the transport key. This needs a separate agent, because a process can be logged in
+ * only as one user.
+ */
 async function trustCarrier(
   { address, officerPin }: Pick<Login, 'address'> & { readonly officerPin: SecretBytes },
   label: string,
   carrier: Carrier,
   { clock }: TokenOptions,
 ): Promise<void> {
-  const { environment = {}, passEnvironment, ...place } = address;
+  const { environment = {}, passEnvironment, ...location } = address;
   const agent = new AgentProcess(clock, address.label, environment, passEnvironment);
   try {
-    await agent.call('open', [place], defaultDeadlines.openMs);
+    await agent.call('open', [location], defaultDeadlines.openMs);
     const pin = utf8Text(officerPin.reveal());
     await agent.call('trustCarrier', [pin, label, carrier], defaultDeadlines.loginMs);
   } finally {

@@ -14,5 +14,5 @@ export {
   type TokenOptions,
 } from './supervised-token.ts';
 export type { KekInfo, KeyPair, Token, TokenAddress, WrapMechanism } from './token.ts';
+export { exchangedToken } from './token-failures.ts';
 export { tokenKey } from './token-key.ts';
-export { exchangedToken } from './token-troubles.ts';

@@ -1,7 +1,7 @@
 import { type Cipheriv, createCipheriv } from 'node:crypto';
 import { SystemRandom } from '../lib/index.ts';
 
-/** For AES-256. The counter can start at any value, because each key is used only once. */
+/** The size of an AES-256 key. The counter can start at any value, because each key is used only once. */
 const KEY_BYTES = 32;
 const COUNTER = new Uint8Array(16);
 

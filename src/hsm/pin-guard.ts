@@ -32,7 +32,7 @@ export function createPinGuard(random: Random): PinGuard {
   const rejected = new Set<string>();
   /** PINs that were tried while the agent died, so that the result is unknown. */
   const unanswered = new Set<string>();
-  const turns = new KeyedMutex();
+  const mutex = new KeyedMutex();
 
   const presentAlone = async (
     mark: string,
@@ -59,7 +59,7 @@ export function createPinGuard(random: Random): PinGuard {
         createHmac('sha256', key).update(`${token.serial}\0`).update(pin.reveal()).digest(),
       );
       // Two slots may have the same token and log in at the same time.
-      return turns.run(mark, () => presentAlone(mark, token, login));
+      return mutex.run(mark, () => presentAlone(mark, token, login));
     },
   };
 }

@@ -57,7 +57,7 @@ export function pinFromFile(path: string): PinSource {
   };
 }
 
-/** Each descriptor is read once, because after it is closed, the system reuses its number for other files. */
+/** PIN sources by file descriptor. Each descriptor is read once, because its number is reused after it is closed. */
 const descriptors = new Map<number, PinSource>();
 
 /**
@@ -91,20 +91,20 @@ function readOnce(descriptor: number): PinSource {
 /**
  * Asks for a PIN at the terminal. It stays in memory until it is rejected, because later agents have to log in, too.
  */
-export function pinFromPrompt(ask: () => Promise<string>): PinSource {
+export function pinFromPrompt(prompt: () => Promise<string>): PinSource {
   let stored: SecretBytes | undefined;
-  let asked = 0;
+  let prompts = 0;
   return {
     description: 'prompt',
-    version: async () => `prompt ${asked}`,
+    version: async () => `prompt ${prompts}`,
     async read() {
-      stored ??= SecretBytes.take(utf8Bytes(await ask()));
+      stored ??= SecretBytes.take(utf8Bytes(await prompt()));
       return SecretBytes.copy(stored.reveal());
     },
     rejected() {
       stored?.[Symbol.dispose]();
       stored = undefined;
-      asked += 1;
+      prompts += 1;
     },
   };
 }
@@ -113,7 +113,7 @@ type Unreadable = (why: string, cause?: unknown) => StrongroomError;
 
 async function openPinFile(path: string, unreadable: Unreadable) {
   try {
-    // Without blocking, because a named pipe at this path could stop the node.
+    // The file is opened without blocking, because a named pipe at this path could stop the node.
     return await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (cause) {
     throw unreadable(cause instanceof Error ? cause.message : 'it does not open', cause);
@@ -145,7 +145,7 @@ function withoutNewline(bytes: Buffer, length: number, unreadable: Unreadable): 
     if (end === 0) throw unreadable('it is empty');
     if (end > PIN_BYTES_MAX) throw unreadable(`it is longer than ${PIN_BYTES_MAX} bytes`);
     const pin = bytes.subarray(0, end);
-    refuseWhatNobodyTypes(pin, unreadable);
+    requireTypeable(pin, unreadable);
     return SecretBytes.copy(pin);
   } finally {
     bytes.fill(0);
@@ -153,7 +153,7 @@ function withoutNewline(bytes: Buffer, length: number, unreadable: Unreadable): 
 }
 
 /** Rejects a PIN with characters that nobody types. It is certainly wrong, and each wrong try could lock the token. */
-function refuseWhatNobodyTypes(pin: Buffer, unreadable: Unreadable): void {
+function requireTypeable(pin: Buffer, unreadable: Unreadable): void {
   if (pin.subarray(0, MARK.length).equals(MARK)) {
     throw unreadable('it begins with a byte-order mark: save it as UTF-8 without one');
   }

@@ -30,20 +30,20 @@ import type {
   WrapMechanism,
 } from './token.ts';
 import {
-  isDeviceTrouble,
+  isDeviceFailure,
   isKeyMissing,
   isPinUnset,
+  needsNewAgent,
   refuseEndangeredPin,
-  wantsNewAgent,
-} from './token-troubles.ts';
+} from './token-failures.ts';
 
 export interface TokenDeadlines {
-  /** For starting the agent and the module, and finding the token. */
+  /** The deadline for starting the agent and the module, and finding the token. */
   readonly openMs: number;
   readonly loginMs: number;
-  /** RSA keys take seconds on slow devices. */
+  /** The deadline for generating a key. RSA keys take seconds on slow devices. */
   readonly generateMs: number;
-  /** For every other call. */
+  /** The deadline for every other call. */
   readonly callMs: number;
 }
 
@@ -59,10 +59,10 @@ export interface TokenOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** Shared by all tokens of the process. */
+  /** The PIN guard, which all tokens of the process share. */
   readonly guard: PinGuard;
   readonly deadlines?: Partial<TokenDeadlines>;
-  /** May have an agent that is already started. */
+  /** Agents that were started in advance, one of which this token may use. */
   readonly agentsAhead?: PrestartedAgents;
 }
 
@@ -82,7 +82,7 @@ const WAITING_MAX = 4096;
 /**
  * How many deadlines one signature may take while others are answered, because some tokens sign only twice in a second.
  */
-const PATIENCE = 10;
+const SIGNATURE_DEADLINES = 10;
 /** After a new agent did not find a key either, another one looks for it only after this time. */
 const SEARCH_AGAIN_AFTER_MS = 300_000;
 
@@ -104,11 +104,11 @@ export class SupervisedToken implements Token {
   #lastLogin: { readonly way: string; readonly atMs: number } | undefined;
   #rehearsing: AgentProcess | undefined;
   #renewing: Promise<void> | undefined;
-  #lookAnewAtMs = 0;
+  #nextKeySearchAtMs = 0;
   /** How many starts in a row have timed out. */
   #startsTimedOut = 0;
   #closed = false;
-  /** So that the token is never overloaded. */
+  /** Limits parallel operations, so that the token is never overloaded. */
   readonly #semaphore: Semaphore;
 
   constructor(address: TokenAddress, pin: PinSource, options: TokenOptions) {
@@ -159,7 +159,7 @@ export class SupervisedToken implements Token {
   generateKek(label: string, mechanism?: WrapMechanism): Promise<KekInfo> {
     const args: Parameters<AgentCalls['generateKek']> =
       mechanism === undefined ? [label] : [label, mechanism];
-    // Never retried, because the first try may have created the key before the connection broke.
+    // Key generation is never retried, because the first try may have created the key before the connection broke.
     return this.#call('generateKek', args, this.#deadlines.generateMs, false);
   }
 
@@ -203,7 +203,7 @@ export class SupervisedToken implements Token {
     return this.#call('attributesOf', [kek]);
   }
 
-  /** These three methods are for `carryKek`. */
+  /** This method and the next two are the steps of `carryKek`. */
   makeCarrier(label: string): Promise<ReturnType<AgentCalls['makeCarrier']>> {
     return this.#call('makeCarrier', [label], this.#deadlines.generateMs, false);
   }
@@ -291,7 +291,7 @@ export class SupervisedToken implements Token {
     const { callMs } = this.#deadlines;
     return this.#semaphore.use(signal, () => {
       signal?.throwIfAborted();
-      return this.#call(method, args, callMs, true, PATIENCE);
+      return this.#call(method, args, callMs, true, SIGNATURE_DEADLINES);
     });
   }
 
@@ -300,9 +300,9 @@ export class SupervisedToken implements Token {
     args: Parameters<AgentCalls[Method]>,
     deadlineMs = this.#deadlines.callMs,
     repeatable = true,
-    patience = 1,
+    deadlineFactor = 1,
   ): Promise<AgentResult<Method>> {
-    const once = () => this.#once(method, args, deadlineMs, patience);
+    const once = () => this.#once(method, args, deadlineMs, deadlineFactor);
     const began = this.#options.clock.monotonicMs();
     const seen = (outcome: string): void =>
       this.#callSeconds.observe((this.#options.clock.monotonicMs() - began) / 1000, {
@@ -317,7 +317,7 @@ export class SupervisedToken implements Token {
         result = await once();
       } catch (error) {
         if (wasOpen && isKeyMissing(error) && !this.#closed) {
-          result = await this.#lookAnew(before, error, once);
+          result = await this.#retryWithNewAgent(before, error, once);
           seen('ok');
           return result;
         }
@@ -339,9 +339,13 @@ export class SupervisedToken implements Token {
    * Looks for a missing key with a new agent before it is reported, because the modules of nShield and Google show only
    * the keys that existed when they were started.
    */
-  async #lookAnew<T>(stale: AgentProcess, missing: unknown, call: () => Promise<T>): Promise<T> {
+  async #retryWithNewAgent<T>(
+    stale: AgentProcess,
+    missing: unknown,
+    call: () => Promise<T>,
+  ): Promise<T> {
     const { clock } = this.#options;
-    if (clock.monotonicMs() < this.#lookAnewAtMs) throw missing;
+    if (clock.monotonicMs() < this.#nextKeySearchAtMs) throw missing;
     this.#renewing ??= this.#renew(stale).finally(() => {
       this.#renewing = undefined;
     });
@@ -354,12 +358,12 @@ export class SupervisedToken implements Token {
     try {
       return await call();
     } catch (error) {
-      if (isKeyMissing(error)) this.#lookAnewAtMs = clock.monotonicMs() + SEARCH_AGAIN_AFTER_MS;
+      if (isKeyMissing(error))
+        this.#nextKeySearchAtMs = clock.monotonicMs() + SEARCH_AGAIN_AFTER_MS;
       throw error;
     }
   }
 
-  /** Replaces a working agent with a new one. The old one ends after its running calls. */
   async #renew(stale: AgentProcess): Promise<void> {
     if (this.#agent !== stale) return;
     await this.#refuseKnownPin();
@@ -383,15 +387,15 @@ export class SupervisedToken implements Token {
     method: Method,
     args: Parameters<AgentCalls[Method]>,
     deadlineMs: number,
-    patience: number,
+    deadlineFactor: number,
   ): Promise<AgentResult<Method>> {
     const agent = await this.#ready();
     try {
-      const result = await agent.call(method, args, deadlineMs, deadlineMs * patience);
+      const result = await agent.call(method, args, deadlineMs, deadlineMs * deadlineFactor);
       this.#breaker.succeeded();
       return result;
     } catch (error) {
-      if (wantsNewAgent(error)) this.#replace(agent, error);
+      if (needsNewAgent(error)) this.#replace(agent, error);
       throw error;
     }
   }
@@ -401,7 +405,7 @@ export class SupervisedToken implements Token {
     if (this.#closed) {
       throw new StrongroomError('hsm.closed', `Token "${this.#address.label}" was closed`);
     }
-    // Checked before the agent, because one that is still logging in cannot be used yet.
+    // A start in progress is checked first, because an agent that is still logging in cannot be used yet.
     if (this.#opening !== undefined) return this.#opening;
     if (this.#agent?.alive === true) return this.#agent;
     this.#opening = this.#start().finally(() => {
@@ -484,8 +488,7 @@ export class SupervisedToken implements Token {
   }
 
   /**
-   * Doubles the deadline after each timeout. A busy machine needs more time and not more starts, because each start
-   * adds to its load.
+   * Opens the module, with a deadline that doubles after each timeout. A busy machine needs more time, not more starts.
    */
   async #openModule(agent: AgentProcess, address: TokenAddress): Promise<TokenFacts> {
     const doublings = Math.min(this.#startsTimedOut, START_DOUBLINGS_MAX);
@@ -509,7 +512,7 @@ export class SupervisedToken implements Token {
     if (this.#agent === agent) {
       this.#agent = undefined;
       // A rejected PIN or an unreachable cluster is not a failure of the device.
-      if (isDeviceTrouble(error)) {
+      if (isDeviceFailure(error)) {
         this.#breaker.failed(error, hasCode(error, 'hsm.module-crashed'));
       }
     }

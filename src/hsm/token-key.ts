@@ -97,7 +97,7 @@ function signingOf(
   }
 }
 
-/** RFC 8017 9.2. */
+/** The least padding that PKCS #1 v1.5 adds to a digest (RFC 8017 9.2). */
 const PADDING_BYTES_MIN = 11;
 
 function modulusBytes(publicKey: Uint8Array): number {

@@ -6,7 +6,7 @@ export interface TokenAddress {
   /** Path of the PKCS#11 module. */
   readonly module: string;
   readonly label: string;
-  /** Required if two tokens have the same label. */
+  /** The token's serial number; required if two tokens have the same label. */
   readonly serial?: string;
   /** Additional variables for the agent process, such as SOFTHSM2_CONF. Never a PIN. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ export interface TokenAddress {
   readonly libraryParameters?: string;
 }
 
-/** The best one first. */
+/** The supported mechanisms for wrapping, the best one first. */
 export const wrapMechanisms = ['aes-gcm', 'rsa-oaep-sha256', 'rsa-oaep-sha1'] as const;
 export type WrapMechanism = (typeof wrapMechanisms)[number];
 
@@ -27,7 +27,7 @@ export interface KekInfo {
    * Identifies the key without its label: SHA-256 over a GCM encryption of zeros, over the canary, or over the SPKI.
    */
   readonly fingerprint: Uint8Array;
-  /** DER (SubjectPublicKeyInfo), only for RSA. It is sufficient for wrapping. */
+  /** The public key as DER (SubjectPublicKeyInfo), only for RSA. It is sufficient for wrapping. */
   readonly publicKey?: Uint8Array;
   /**
    * A block of zeros, encrypted with this key. It is for tokens that create their own initialisation vectors. They
@@ -43,7 +43,7 @@ export interface KeyPair {
   /** CKA_ID, or empty. */
   readonly id: Uint8Array;
   readonly type: KeyPairType;
-  /** DER (SubjectPublicKeyInfo). It identifies the pair, whatever its label is. */
+  /** The public key as DER (SubjectPublicKeyInfo). It identifies the pair, whatever its label is. */
   readonly publicKey: Uint8Array;
 }
 
@@ -53,7 +53,7 @@ export type NamedKeyPair = Partial<Pick<KeyPair, 'label' | 'id'>>;
 /** A key has only one of the two uses (SP 800-57 5.2). */
 export type KeyPairUse = 'sign' | 'decrypt';
 
-/** The input is a digest, except for EdDSA, which hashes the message itself. */
+/** How to sign. The input is a digest, except for EdDSA, which hashes the message itself. */
 export type SigningMechanism =
   | { readonly kind: 'ecdsa' | 'eddsa' | 'rsa-pkcs1v15' }
   | { readonly kind: 'rsa-pss'; readonly hash: HashName; readonly saltBytes: number };
@@ -76,7 +76,7 @@ export interface TokenInventory {
 /** One result of the conformance probe: a use that the token should refuse. */
 export interface ProbeFinding {
   readonly check: string;
-  /** The token's answer. `allowed` is a fault. */
+  /** The token's response. `allowed` means that the token failed the check. */
   readonly answer: string;
   readonly passed: boolean;
 }
@@ -92,7 +92,7 @@ export interface KeyPairFindings {
  * is killed and replaced. All failures have `hsm.*` codes.
  */
 export interface Token extends AsyncDisposable {
-  /** The details at the last login. */
+  /** The token's details at the last login. */
   readonly info: TokenInfo;
   /**
    * Creates a non-extractable key with one permitted mechanism. If the key does not work, it is removed.

@@ -2,10 +2,13 @@ import type { Cancellation, Clock, Timer } from '../lib/index.ts';
 import { failuresOf, type JobParts, runGuarded } from './run-guarded.ts';
 import { untilBeat } from './shared-beat.ts';
 
-/** A slow job runs at least this often. */
+/** The longest pause of a job, however slow its last round was. */
 const REST_MS_MAX = 3_600_000;
 
-/** `again`, or undefined: after the usual pause. `done`: not before `wake`. A number: after this many milliseconds. */
+/**
+ * When a job runs next. `again` or undefined: after the usual pause. `done`: not before `wake`. A number: after this
+ * many milliseconds.
+ */
 export type NextRound = 'again' | 'done' | number;
 type Outcome = NextRound | void;
 

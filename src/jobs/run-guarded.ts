@@ -6,7 +6,10 @@ export interface JobParts {
   readonly metrics: Metrics;
 }
 
-/** The node is sealed, restores a snapshot, starts or stops, or cannot reach a leader. A later round succeeds. */
+/**
+ * Errors that mean that the node is sealed, restores a snapshot, starts or stops, or cannot reach a leader. A later
+ * round succeeds.
+ */
 const UNAVAILABLE = [
   'barrier.sealed',
   'cluster.restoring',
@@ -63,14 +66,14 @@ function report(parts: JobParts, job: string, error: unknown): void {
   else parts.log.warn(facts, 'A background job failed and will be repeated');
 }
 
-/** Our own errors explain themselves. Others need the place where they were thrown. */
+/** Describes a failure. Our own errors explain themselves, and others need their stack. */
 function describe(error: unknown): string {
   if (error instanceof StrongroomError) return String(error);
   if (error instanceof Error) return error.stack ?? String(error);
   return typeof error === 'string' ? error : `not an Error: ${typeof error}`;
 }
 
-/** Throws outside of every promise, where nothing can catch it. */
+/** Stops the process by throwing outside of every promise, where nothing can catch it. */
 function stopProcess(error: InvariantError): void {
   setImmediate(() => {
     throw error;

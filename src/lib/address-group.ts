@@ -41,9 +41,8 @@ export function shownAddress(node: number, peer: string): string {
 }
 
 /**
- * For decisions that depend on a client's address or certificate. Another node's report of them counts only if that
- * node has proved to be unsealed. The client should send its request to another node.
- *
+ * Rejects a request whose client address or certificate was only reported by a node that has not proved to be unsealed.
+ * The client should send its request to another node.
  * @throws StrongroomError `seal.sealed`
  */
 export function requireSeen(peer: string): void {

@@ -2,7 +2,7 @@ import type { Random } from './random.ts';
 
 /** A pause that doubles with each failure in a row. */
 export interface Backoff {
-  /** After the first failure. */
+  /** The pause after the first failure. */
   readonly minMs: number;
   readonly maxMs: number;
 }

@@ -1,4 +1,4 @@
 declare const brand: unique symbol;
 
-/** A `T` that cannot be confused with another `T`: `Branded<number, 'Term'>` is not a `LogIndex`. */
+/** A nominal type: `Branded<number, 'Term'>` cannot be passed where a `LogIndex` is expected. */
 export type Branded<T, Name extends string> = T & { readonly [brand]: Name };

@@ -46,18 +46,17 @@ export class ByteReader {
     throw new CodecError('A number has no end');
   }
 
-  /** Reads a count of at most `max`. */
   count(max: number, what: string): number {
     const value = this.varint();
     if (value > max) throw new CodecError(`${value} ${what}, at most ${max} are allowed`);
     return value;
   }
 
-  /** A view into the input: copy it to keep it. */
+  /** Reads `length` bytes as a view into the input, without a copy. */
   raw(length: number): Uint8Array {
     if (length === 0) return NOTHING;
     if (this.left < length) throw cutShort(length - this.left);
-    // Not a `Buffer`: its `slice` would not copy.
+    // Returns a plain Uint8Array, because `slice` of a `Buffer` would not copy.
     const { buffer, byteOffset } = this.#bytes;
     const part = new Uint8Array(buffer, byteOffset + this.#at, length);
     this.#at += length;
@@ -68,13 +67,11 @@ export class ByteReader {
     return this.raw(this.count(max, `bytes of ${what}`));
   }
 
-  /** Skips `length` bytes. */
   pass(length: number): void {
     if (this.left < length) throw cutShort(length - this.left);
     this.#at += length;
   }
 
-  /** @throws CodecError when bytes are left. */
   end(): void {
     if (this.left !== 0) throw new CodecError(`${this.left} bytes too many`);
   }

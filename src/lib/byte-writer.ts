@@ -33,7 +33,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Eight bytes, big-endian, so that byte order is number order. */
+  /** Writes eight bytes, big-endian, so that the encodings sort like the numbers. */
   u64(value: number): this {
     this.#reserve(8);
     writeU64(this.#buffer, value, this.#length);
@@ -41,7 +41,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** One to eight bytes, seven bits each, least significant first; always the shortest form. */
+  /** Writes one to eight bytes, seven bits each, least significant first; always the shortest form. */
   varint(value: number): this {
     invariant(Number.isSafeInteger(value) && value >= 0, 'A varint must be a safe whole number', {
       value,
@@ -63,7 +63,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** The length, then the bytes. */
+  /** Writes the length, then the bytes. */
   bytes(bytes: Uint8Array): this {
     return this.varint(bytes.length).raw(bytes);
   }

@@ -30,17 +30,17 @@ export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/** Lexicographic, unsigned: negative, zero or positive. */
+/** Compares unsigned bytes lexicographically. Returns a negative number, zero or a positive number. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return Buffer.compare(a, b);
 }
 
-/** Takes a time that does not depend on the content; lengths are not secret. */
+/** Compares in constant time. The lengths are not secret. */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
-/** Hashes all parts as if they were one; text as UTF-8. */
+/** Hashes the concatenation of all parts, with text as UTF-8. */
 export function sha256(...parts: readonly (string | Uint8Array)[]): Uint8Array {
   const hash = createHash('sha256');
   for (const part of parts) hash.update(part);
@@ -58,7 +58,7 @@ export function hex(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('hex');
 }
 
-/** One character per byte, as a key for maps: cheaper than hex, and equal exactly when the bytes are. */
+/** Converts bytes to a string with one character per byte, which is a cheaper map key than hex. */
 export function latin1Text(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
 }
@@ -103,12 +103,15 @@ export class SecretBytes implements Disposable {
     return new SecretBytes(bytes);
   }
 
-  /** Copies, so that the caller may overwrite its own. */
+  /** Copies `bytes`, so that the caller may overwrite the original. */
   static copy(bytes: Uint8Array): SecretBytes {
     return new SecretBytes(Uint8Array.from(bytes));
   }
 
-  /** The bytes themselves, valid until disposal. @throws Error after it. */
+  /**
+   * Returns the secret bytes, which are valid until disposal.
+   * @throws Error after disposal.
+   */
   reveal(): Uint8Array {
     if (this.#bytes === undefined) throw new Error('Secret bytes were already overwritten');
     return this.#bytes;

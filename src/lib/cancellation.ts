@@ -22,7 +22,7 @@ export interface Cancellation {
 export class CancelSource implements Cancellation {
   #aborted = false;
   #reason: unknown;
-  /** Most have one listener at a time, so an array costs less than a set. */
+  /** Most sources have one listener at a time, so an array costs less than a set. */
   #listeners: (() => void)[] | undefined;
 
   get aborted(): boolean {
@@ -33,7 +33,6 @@ export class CancelSource implements Cancellation {
     return this.#reason;
   }
 
-  /** Later calls change nothing. */
   abort(reason: unknown): void {
     if (this.#aborted) return;
     this.#aborted = true;
@@ -84,7 +83,7 @@ export class LinkedCancel extends CancelSource implements Disposable {
   }
 }
 
-/** For APIs that require a real `AbortSignal`. */
+/** Converts a cancellation for APIs that require a real `AbortSignal`. */
 export function asAbortSignal(cancellation: Cancellation): AbortSignal {
   if (cancellation instanceof AbortSignal) return cancellation;
   const controller = new AbortController();

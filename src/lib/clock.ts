@@ -3,7 +3,7 @@ export interface Timer {
   cancel(): void;
 }
 
-/** All time comes through this port, so that a whole cluster can run on simulated time. */
+/** The only source of time, so that a whole cluster can run on simulated time. */
 export interface Clock {
   /** Milliseconds on a clock that never goes back. Only differences mean anything. */
   monotonicMs(): number;

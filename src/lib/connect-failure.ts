@@ -30,13 +30,13 @@ const PASSING: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** @param said the error text of the client that tried. @returns undefined for an unknown text. */
-export function connectFailureIn(said: string): ConnectFailure | undefined {
+/** @param text the error text of the client that tried. @returns undefined for an unknown text. */
+export function connectFailureIn(text: string): ConnectFailure | undefined {
   for (const [reasons, isLasting] of [
     [LASTING, true],
     [PASSING, false],
   ] as const) {
-    const why = reasons.find(([pattern]) => pattern.test(said))?.[1];
+    const why = reasons.find(([pattern]) => pattern.test(text))?.[1];
     if (why !== undefined) return { why, isLasting };
   }
   return undefined;

@@ -18,9 +18,9 @@ export function derValues(bytes: Uint8Array): readonly DerValue[] {
     const sizeBytes = first < 128 ? 0 : first - 128;
     const from = at + 2 + sizeBytes;
     const size = Buffer.from(bytes.subarray(at + 2, from));
-    const isFit = first !== 128 && sizeBytes <= 4 && size.length === sizeBytes;
-    const length = sizeBytes === 0 ? first : isFit ? size.readUIntBE(0, sizeBytes) : Infinity;
-    if (!isFit || from + length > bytes.length) throw new RangeError('This is no DER');
+    const isValid = first !== 128 && sizeBytes <= 4 && size.length === sizeBytes;
+    const length = sizeBytes === 0 ? first : isValid ? size.readUIntBE(0, sizeBytes) : Infinity;
+    if (!isValid || from + length > bytes.length) throw new RangeError('This is no DER');
     const content = bytes.subarray(from, from + length);
     values.push({ tag, content, whole: bytes.subarray(at, from + length) });
     at = from + length;

@@ -1,7 +1,7 @@
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,
   us: 1e-3,
-  // Both letters that Go prints: the micro sign and the Greek mu.
+  // Go prints microseconds with either the micro sign or the Greek mu.
   µs: 1e-3,
   μs: 1e-3,
   ms: 1,
@@ -24,6 +24,6 @@ export function durationMs(text: string): number | undefined {
   let ms = 0;
   for (const [, amount, unit = ''] of text.matchAll(new RegExp(PART, 'g')))
     ms += Number(amount) * (UNIT_MS[unit] ?? 0);
-  // A short life must not become 0, because 0 often means "without a limit".
+  // A short duration must not be rounded to 0, because 0 often means "unlimited".
   return ms > 0 ? Math.max(1, Math.round(ms)) : 0;
 }

@@ -32,7 +32,7 @@ export function plainNumber(value: unknown): unknown {
   return typeof value === 'string' && value.startsWith(MARK) ? value.slice(MARK.length) : value;
 }
 
-/** Throws for an invalid number, which a string would hide from the parser. */
+/** Throws for an invalid number, because the parser would not notice it once it is quoted as a string. */
 function checked(token: string): string {
   JSON.parse(token);
   return token;

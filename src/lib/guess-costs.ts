@@ -6,7 +6,7 @@
  * Most tests that log in are about something else, so `vitest.config.ts` sets lower costs.
  */
 export const guessCosts = {
-  /** Takes a tenth of a second. */
+  /** Hashing a password at this cost takes a tenth of a second. */
   password: 15,
   pin: 14,
 };

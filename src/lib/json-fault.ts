@@ -1,4 +1,4 @@
-import { placeIn } from './saved-text.ts';
+import { positionIn } from './saved-text.ts';
 
 const SPACE = /[ \t\n\r]*/y;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON allows none of these in a string.
@@ -18,7 +18,7 @@ class Fault extends Error {}
 export function jsonFault(text: string): string | undefined {
   let at = 0;
   const wrong = (why: string, where = at): never => {
-    const { line, column } = placeIn(text, where);
+    const { line, column } = positionIn(text, where);
     throw new Fault(`${why} at line ${line}, column ${column}`);
   };
   const take = (pattern: RegExp): string | undefined => {

@@ -28,7 +28,7 @@ export class KeyedMutex {
     return new Promise((resolve) => waiting.push(resolve));
   }
 
-  /** Only the holder may call this, and only once. */
+  /** Releases the key. Only its holder may call this, and only once. */
   release(key: string): void {
     const next = this.#waiting.get(key)?.shift();
     if (next === undefined) this.#waiting.delete(key);

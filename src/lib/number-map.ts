@@ -1,6 +1,6 @@
-/** Always a power of two, and at least twice as many as there are entries. */
-const PLACES_MIN = 32;
-/** Spreads numbers that follow one another by some step (Knuth, 6.4). */
+/** The initial number of slots. The number is always a power of two, and at least twice that of the entries. */
+const SLOTS_MIN = 32;
+/** The multiplier of Fibonacci hashing, which spreads evenly spaced keys over the slots (Knuth, 6.4). */
 const GOLDEN = 0x9e3779b1;
 
 /**
@@ -10,9 +10,9 @@ const GOLDEN = 0x9e3779b1;
  * them, and copy them: an eighth of the cost of a read.
  */
 export class NumberMap<T extends object> {
-  #keys = new Float64Array(PLACES_MIN);
+  #keys = new Float64Array(SLOTS_MIN);
   /** Undefined where a slot is free. An entry whose slot is taken goes into the next free one. */
-  #values: (T | undefined)[] = emptyPlaces(PLACES_MIN);
+  #values: (T | undefined)[] = emptySlots(SLOTS_MIN);
   #size = 0;
 
   get size(): number {
@@ -24,20 +24,20 @@ export class NumberMap<T extends object> {
   }
 
   get(key: number): T | undefined {
-    return this.#values[this.#placeOf(key)];
+    return this.#values[this.#slotOf(key)];
   }
 
   set(key: number, value: T): void {
-    const place = this.#placeOf(key);
-    const isNew = this.#values[place] === undefined;
-    this.#keys[place] = key;
-    this.#values[place] = value;
+    const slot = this.#slotOf(key);
+    const isNew = this.#values[slot] === undefined;
+    this.#keys[slot] = key;
+    this.#values[slot] = value;
     if (isNew && ++this.#size * 2 > this.#values.length) this.#grow();
   }
 
-  /** @returns whether it was there. */
+  /** @returns whether the key existed. */
   delete(key: number): boolean {
-    let free = this.#placeOf(key);
+    let free = this.#slotOf(key);
     if (this.#values[free] === undefined) return false;
     this.#size--;
     const last = this.#values.length - 1;
@@ -57,35 +57,34 @@ export class NumberMap<T extends object> {
   }
 
   clear(): void {
-    this.#keys = new Float64Array(PLACES_MIN);
-    this.#values = emptyPlaces(PLACES_MIN);
+    this.#keys = new Float64Array(SLOTS_MIN);
+    this.#values = emptySlots(SLOTS_MIN);
     this.#size = 0;
   }
 
-  /** A snapshot, the lowest number first. */
+  /** Returns a copy of the entries, sorted by key. */
   entries(): readonly (readonly [number, T])[] {
     const found: [number, T][] = [];
-    for (const [place, value] of this.#values.entries())
-      if (value !== undefined) found.push([this.#keys[place] ?? 0, value]);
+    for (const [slot, value] of this.#values.entries())
+      if (value !== undefined) found.push([this.#keys[slot] ?? 0, value]);
     return found.sort(([a], [b]) => a - b);
   }
 
-  /** In the order of their numbers. */
+  /** Returns the values, sorted by key. */
   values(): readonly T[] {
     return this.entries().map(([, value]) => value);
   }
 
   /** The slot that `key` is in, or would be in. */
-  #placeOf(key: number): number {
+  #slotOf(key: number): number {
     const last = this.#values.length - 1;
-    let place = this.#homeOf(key);
-    while (this.#values[place] !== undefined && this.#keys[place] !== key)
-      place = (place + 1) & last;
-    return place;
+    let slot = this.#homeOf(key);
+    while (this.#values[slot] !== undefined && this.#keys[slot] !== key) slot = (slot + 1) & last;
+    return slot;
   }
 
   #homeOf(key: number): number {
-    // Both halves of a number that has more than 32 bits.
+    // Mixes both halves of a key that has more than 32 bits.
     const spread = Math.imul(key ^ (key / 2 ** 32), GOLDEN);
     return (spread ^ (spread >>> 16)) & (this.#values.length - 1);
   }
@@ -93,12 +92,12 @@ export class NumberMap<T extends object> {
   #grow(): void {
     const before = this.entries();
     this.#keys = new Float64Array(this.#values.length * 2);
-    this.#values = emptyPlaces(this.#keys.length);
+    this.#values = emptySlots(this.#keys.length);
     this.#size = 0;
     for (const [key, value] of before) this.set(key, value);
   }
 }
 
-function emptyPlaces(count: number): undefined[] {
+function emptySlots(count: number): undefined[] {
   return Array.from({ length: count }, () => undefined);
 }

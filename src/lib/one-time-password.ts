@@ -32,11 +32,11 @@ export function stepOfCode(
 ): number | undefined {
   if (!/^[0-9]+$/.test(code) || code.length !== form.digits) return undefined;
   const present = Math.floor(at.nowMs / form.periodMs);
-  const given = Buffer.from(code);
+  const input = Buffer.from(code);
   let found: number | undefined;
   // All codes are compared, so that the time reveals nothing.
   for (let step = present - at.skew; step <= present + at.skew; step++) {
-    const isRight = timingSafeEqual(Buffer.from(codeOfStep(key, Math.max(step, 0), form)), given);
+    const isRight = timingSafeEqual(Buffer.from(codeOfStep(key, Math.max(step, 0), form)), input);
     if (isRight && step > at.lastStep) found ??= step;
   }
   return found;

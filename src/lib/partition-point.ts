@@ -5,7 +5,7 @@
 export function partitionPoint(
   from: number,
   to: number,
-  isBefore: (place: number) => boolean,
+  isBefore: (index: number) => boolean,
 ): number {
   let [low, high] = [from, to];
   while (low < high) {

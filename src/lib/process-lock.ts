@@ -43,7 +43,7 @@ function isHeld(content: string): boolean {
   return startTime !== undefined && startTimeOf(Number(pid)) === startTime;
 }
 
-/** Detects a reused pid; '' if the process does not exist. proc(5), field 22. */
+/** Returns the start time of a process, to detect a reused pid; '' if it does not exist. See proc(5), field 22. */
 function startTimeOf(pid: number): string {
   const stat = readOf(`/proc/${pid}/stat`) ?? '';
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** Node runs the sources directly; the build is JavaScript. */
+/** Whether Node runs the TypeScript sources directly, and not the build. */
 const isSource = import.meta.url.endsWith('.ts');
 
 /** The folder of `package.json`, which holds `src/`, `dist/` or both. */

@@ -1,8 +1,8 @@
 import { randomFillSync } from 'node:crypto';
 
-/** All randomness comes through this port, so that a seed replays a run. */
+/** The only source of randomness, so that a seed can replay a run. */
 export interface Random {
-  /** `count` fresh bytes; the caller owns them. */
+  /** Returns `count` random bytes, which the caller owns. */
   bytes(count: number): Uint8Array;
   /** Fills `target` with the same fresh bytes that `bytes` would return for its length. */
   fill(target: Uint8Array): void;
@@ -55,12 +55,12 @@ export class SystemRandom implements Random {
     this.#used += count;
     // Copied one by one, because a view would cost more for so few bytes.
     for (let i = 0; i < count; i++) target[i] = this.#pool[from + i] ?? 0;
-    // Erased, so that nobody finds used random bytes in memory later.
+    // Used bytes are erased, so that they cannot be found in memory later.
     this.#pool.fill(0, from, this.#used);
   }
 
   below(bound: number): number {
-    // Rejection, because a plain remainder would favour small numbers.
+    // Uses rejection sampling, because a plain remainder would favour small numbers.
     const limit = 2 ** 32 - (2 ** 32 % bound);
     for (;;) {
       const [a = 0, b = 0, c = 0, d = 0] = this.bytes(4);

@@ -2,15 +2,15 @@ import { connect, type LookupFunction, type Socket } from 'node:net';
 import { type Clock, systemClock, type Timer } from './clock.ts';
 import { splitAddress } from './tcp-port.ts';
 
-/** Each probe costs the network only the few bytes of a new connection. */
+/** The pause between probes. It is short, because a probe costs only the few bytes of a new connection. */
 const PAUSE_MS = 250;
 /** Open probes per address. Older ones are abandoned. */
 const UNANSWERED_MAX = 4;
 /** Probes continue for this long after the last report of silence. */
 const PROBE_FOR_MS = 10_000;
 
-/** @param knockedAtMs monotonic: when the successful probe was sent */
-export type OnBack = (knockedAtMs: number) => void;
+/** @param probedAtMs the monotonic time at which the successful probe was sent. */
+export type OnBack = (probedAtMs: number) => void;
 
 export interface ProbeOptions {
   readonly clock?: Clock;
@@ -77,7 +77,7 @@ class Round {
   wanted(onBack: OnBack): void {
     this.#listeners.add(onBack);
     this.#untilMs = this.#clock.monotonicMs() + PROBE_FOR_MS;
-    if (this.#timer === undefined) this.#knock();
+    if (this.#timer === undefined) this.#probe();
   }
 
   end(): void {
@@ -88,29 +88,29 @@ class Round {
     this.#onEnd();
   }
 
-  #knock(): void {
-    const knockedAtMs = this.#clock.monotonicMs();
-    if (knockedAtMs > this.#untilMs) {
+  #probe(): void {
+    const probedAtMs = this.#clock.monotonicMs();
+    if (probedAtMs > this.#untilMs) {
       this.end();
       return;
     }
     const isFirst = this.#timer === undefined;
     const socket = this.#dial();
     this.#unanswered.add(socket);
-    socket.once('connect', () => this.#answered(knockedAtMs, isFirst));
-    // Refused or unreachable counts as silence.
+    socket.once('connect', () => this.#answered(probedAtMs, isFirst));
+    // A probe that is refused or cannot be routed counts as unanswered.
     socket.once('error', () => this.#unanswered.delete(socket));
     const [oldest] = this.#unanswered;
     if (this.#unanswered.size > UNANSWERED_MAX && oldest !== undefined) {
       this.#unanswered.delete(oldest);
       oldest.destroy();
     }
-    this.#timer = this.#clock.after(PAUSE_MS, () => this.#knock());
+    this.#timer = this.#clock.after(PAUSE_MS, () => this.#probe());
   }
 
-  #answered(knockedAtMs: number, isFirst: boolean): void {
+  #answered(probedAtMs: number, isFirst: boolean): void {
     const listeners = isFirst ? [] : [...this.#listeners];
     this.end();
-    for (const onBack of listeners) onBack(knockedAtMs);
+    for (const onBack of listeners) onBack(probedAtMs);
   }
 }

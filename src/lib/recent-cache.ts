@@ -9,7 +9,6 @@ export class RecentCache<K, V> {
   #young = new Map<K, V>();
   #old = new Map<K, V>();
 
-  /** @param sizeMax entries */
   constructor({ sizeMax }: { readonly sizeMax: number }) {
     this.#halfSize = sizeMax / 2;
   }

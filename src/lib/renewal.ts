@@ -22,12 +22,11 @@ export interface RenewalPorts {
   readonly random: Pick<Random, 'below'>;
 }
 
-/** The shortest pause between two renewals. */
 const BREATH_MS = 1_000;
 /** A renewal that returns less than this part of the previous lifetime is close to the maximum lifetime. */
 const SHORTENED = 0.9;
 /** Timers pause while the machine sleeps, so the wall time is checked this often. */
-const LOOK_MS = 30_000;
+const CHECK_INTERVAL_MS = 30_000;
 
 /**
  * Renews a token or login for as long as the server allows it.
@@ -45,7 +44,7 @@ export async function keepRenewed(first: Life, ports: RenewalPorts): Promise<voi
     // Renews after between a half and two thirds of the remaining time, so that there is time to retry. If it could
     // never be renewed, it is used for longer.
     const part = (first.isRenewable ? 0.5 : 0.75) + random.below(150) / 1_000;
-    // Its users need a moment to change to the next one.
+    // Returns early, because the caller needs a moment to switch to a replacement.
     if (isLast && leftMs * part < BREATH_MS) return;
     await ports.wait(clock.wallMs() + Math.max(BREATH_MS, leftMs * part));
     if (ports.isOver() || !isRenewable || clock.wallMs() >= endsAtMs) return;
@@ -67,6 +66,6 @@ export async function sleepUntil(
   while (!signal.aborted) {
     const leftMs = untilMs - clock.wallMs();
     if (leftMs <= 0) return;
-    await sleep(clock, Math.min(LOOK_MS, leftMs), signal);
+    await sleep(clock, Math.min(CHECK_INTERVAL_MS, leftMs), signal);
   }
 }

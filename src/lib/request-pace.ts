@@ -13,12 +13,12 @@ export class RequestPace {
   readonly #gapMs: number;
   readonly #savedMs: number;
   readonly #clock: Clock;
-  /** Monotonic. */
+  /** The monotonic time at which the next request may be sent. */
   #nextMs = Number.NEGATIVE_INFINITY;
 
   constructor({ perSecondMax, savedMs }: PaceLimit, clock: Clock) {
     this.#gapMs = 1_000 / perSecondMax;
-    // The current request counts as one of them.
+    // The current request uses one interval of the saved time.
     this.#savedMs = Math.max(0, savedMs - this.#gapMs);
     this.#clock = clock;
   }

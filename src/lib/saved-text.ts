@@ -28,7 +28,7 @@ export function savedText(bytes: Uint8Array): string | undefined {
 /** Why a text cannot be decoded, with the first bad position, but without any of the text. */
 export function encodingFault(bytes: Uint8Array): string {
   const before = Buffer.from(bytes).toString('utf8').split(REPLACED, 1)[0] ?? '';
-  const { line, column } = placeIn(before, before.length);
+  const { line, column } = positionIn(before, before.length);
   return `line ${line}, column ${column} is no UTF-8, and which other encoding it is in nobody can know; save it as UTF-8`;
 }
 
@@ -42,8 +42,8 @@ export function typedLine(text: string): string {
   return text.replace(/^([^\r\n]*)\r?\n$/, '$1');
 }
 
-/** Counted from 1, as editors do. */
-export function placeIn(
+/** Returns the line and column of an offset, counted from 1 as in editors. */
+export function positionIn(
   text: string,
   offset: number,
 ): { readonly line: number; readonly column: number } {
@@ -63,7 +63,8 @@ function utf16Of([first, second]: Uint8Array): 'utf-16le' | 'utf-16be' | undefin
 }
 
 /**
- * Binary data may begin with the same bytes as the mark, but a text has no NUL characters and no unpaired surrogates.
+ * Decodes UTF-16 with a byte order mark. Binary data may begin with the same bytes, so NUL characters and unpaired
+ * surrogates are rejected.
  */
 function markedUtf16(bytes: Uint8Array, encoding: 'utf-16le' | 'utf-16be'): string | undefined {
   try {

@@ -14,9 +14,9 @@ const KINDS: Readonly<Record<string, string>> = {
  * @param message of one issue, such as "Invalid input: expected string, received array".
  */
 export function schemaFault(message: string): string {
-  const said = message.replace(/^Invalid input: /, '');
-  const [, wanted, given] = /^expected (\w+), received (\w+)$/.exec(said) ?? [];
-  if (wanted === undefined || given === undefined) return said;
-  if (given === 'undefined') return 'is missing';
-  return `is ${KINDS[given] ?? given} where ${KINDS[wanted] ?? wanted} should stand`;
+  const text = message.replace(/^Invalid input: /, '');
+  const [, wanted, input] = /^expected (\w+), received (\w+)$/.exec(text) ?? [];
+  if (wanted === undefined || input === undefined) return text;
+  if (input === 'undefined') return 'is missing';
+  return `is ${KINDS[input] ?? input} where ${KINDS[wanted] ?? wanted} should stand`;
 }

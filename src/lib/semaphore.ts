@@ -11,7 +11,7 @@ export class Semaphore {
   readonly #late: (() => Error) | undefined;
   readonly #queue: Queue | undefined;
   #free: number;
-  /** Each takes over the slot of a caller that is done. */
+  /** Waiting callers. Each takes over the slot of a caller that finishes. */
   readonly #waiting = new Set<() => void>();
 
   /** @param late creates the error for a caller that is cancelled while it waits; default: the reason of its signal. */

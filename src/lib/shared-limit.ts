@@ -1,4 +1,4 @@
-/** Limits how much is done at the same time, in all and for each of several keys. */
+/** Limits concurrent work, both in total and per key. */
 export class SharedLimit {
   readonly #max: number;
   readonly #maxOfOne: number;

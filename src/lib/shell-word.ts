@@ -1,4 +1,4 @@
-/** A path as one word of a command that people copy into a shell. */
+/** Quotes a path as one shell word, for commands that people copy. */
 export function shellWord(path: string): string {
   return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }

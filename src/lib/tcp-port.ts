@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { StrongroomError } from './errors/strongroom-error.ts';
 
-/** `host:port`, an IPv6 host in brackets. */
+/** Splits `host:port`. An IPv6 host is in brackets. */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(':');
   const host = address.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
@@ -16,7 +16,6 @@ export function splitAddress(address: string): { readonly host: string; readonly
 export class TcpPort implements Disposable {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  /** `host:port`, with the port that was bound. */
   readonly address: string;
 
   private constructor(server: Server, address: string) {
@@ -55,7 +54,7 @@ export class TcpPort implements Disposable {
     return port;
   }
 
-  /** Existing connections stay open. */
+  /** Stops accepting connections. Existing ones stay open. */
   stopAccepting(): void {
     this.#server.close();
   }

@@ -1,6 +1,6 @@
 import { type Cancellation, LinkedCancel } from './cancellation.ts';
 
-/** Fires with `parent`, or after its time is up. Dispose it when the work is done. */
+/** A cancellation that fires with `parent` or after a timeout. Dispose it when the work is done. */
 export class TimeLimit extends LinkedCancel {
   readonly #timer: NodeJS.Timeout;
 
@@ -19,7 +19,6 @@ export class TimeLimit extends LinkedCancel {
   }
 }
 
-/** `using limit = withTimeout(signal, ms)` */
 export function withTimeout(parent: Cancellation, ms: number): TimeLimit {
   return new TimeLimit(parent, ms);
 }

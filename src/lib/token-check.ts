@@ -18,7 +18,7 @@ export function writeCheck(bytes: Uint8Array): void {
   );
 }
 
-/** The same for tokens made of letters: their CRC-32 as four digits in base 62, the lowest digit first. */
+/** Returns the checksum of a token made of letters: its CRC-32 as four digits in base 62, the lowest digit first. */
 export function checkLetters(letters: string): string {
   let rest = crc32(letters);
   let check = '';

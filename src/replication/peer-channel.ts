@@ -48,10 +48,10 @@ export const followMethod = duplex<FollowRequestMessage, FollowResponseMessage>(
 
 export const feedService = { follow: followMethod } satisfies ServiceDefinition;
 
-/** Both ends reject larger messages. */
+/** The largest message between peers. Both ends reject larger ones. */
 const PEER_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Enough for 25 MB a second over a connection with a round trip of 160 ms. */
+/** The flow-control window: enough for 25 MB a second with a round trip of 160 ms. */
 const FLOW_WINDOW_BYTES = 4 * 1024 * 1024;
 
 /** Opens one connection with one stream on it; closing it closes both. */

@@ -2,8 +2,8 @@ import { StrongroomError } from '../lib/index.ts';
 import type { NodeId } from '../raft/index.ts';
 
 /**
- * A removed node still has its certificate, and perhaps an open stream, so this is checked repeatedly while a stream
- * lasts.
+ * Rejects a node that is not a member. It is repeated while a stream lasts, because a removed node still has its
+ * certificate.
  * @throws StrongroomError `cluster.unknown-member`
  */
 export function requireMember(

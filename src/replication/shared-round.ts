@@ -5,12 +5,12 @@ import { type Cancellation, type Deferred, deferred } from '../lib/index.ts';
  * round is running, the next one gathers callers, so a thousand reads cost two rounds.
  */
 export class SharedRound<T> {
-  readonly #ask: () => Promise<T>;
+  readonly #query: () => Promise<T>;
   #running = false;
   #gathering: Deferred<T> | undefined;
 
-  constructor(ask: () => Promise<T>) {
-    this.#ask = ask;
+  constructor(query: () => Promise<T>) {
+    this.#query = query;
   }
 
   /** The result of a round that begins after this call. Rejects with `signal.reason` on abort. */
@@ -33,7 +33,7 @@ export class SharedRound<T> {
       // If all callers have given up, the failure must not be unhandled.
       round.promise.catch(() => undefined);
       try {
-        round.resolve(await this.#ask());
+        round.resolve(await this.#query());
       } catch (error) {
         round.reject(error);
       }

@@ -13,9 +13,7 @@ export interface Agreed {
   readonly isReached: boolean;
 }
 
-/**
- * An agreement of enough share holders, who each enter their share from a different place. It does not unseal anything.
- */
+/** Collects the consent of enough share holders, who each enter their share separately. It does not unseal anything. */
 export class Agreement implements Disposable {
   readonly #envelopes: () => readonly Envelope[];
   readonly #collector: ShareCollector;
@@ -26,7 +24,7 @@ export class Agreement implements Disposable {
     this.#collector = new ShareCollector(clock);
   }
 
-  /** Requires the agreement of those who hold shares of the cluster. */
+  /** Creates an agreement among the holders of this cluster's shares. */
   static ofCluster(clusterId: string, records: SealRecords, clock: Clock): Agreement {
     return new Agreement(() => shamirEnvelopes(records, clusterId), clock);
   }
@@ -42,7 +40,7 @@ export class Agreement implements Disposable {
   async give(share: string): Promise<Agreed> {
     const envelopes = this.#envelopes();
     const sets = this.#sets(envelopes);
-    using secret = await this.#collector.give(share, sets);
+    using secret = await this.#collector.submit(share, sets);
     if (secret === undefined) return this.state();
     const at = Math.max(
       0,

@@ -2,8 +2,8 @@ import type { Gauge, Logger, Metrics } from '../telemetry/index.ts';
 import { isProtected, type SealLayout } from './records.ts';
 
 /**
- * Whether people opened this node with shares although the cluster has HSMs. That is for emergencies, so it is logged
- * and measured, and the root must be replaced when an HSM is back, because people have handled it.
+ * Tracks a break-glass unseal: one with shares although the cluster has HSMs. It is logged and measured, and the root
+ * must be replaced when an HSM is back, because people have handled it.
  */
 export class BreakGlass {
   readonly #gauge: Gauge;

@@ -34,7 +34,7 @@ import type { SlotSet } from './slot-set.ts';
 import { sealForShares } from './slots/shamir-slot.ts';
 import type { KekFacts, SlotKey } from './slots/slot-key.ts';
 
-/** Everything that the ceremonies need. */
+/** The dependencies of all changes to the seal. */
 export interface SealParts {
   readonly clusterId: string;
   readonly records: SealRecords;
@@ -44,7 +44,7 @@ export interface SealParts {
   readonly slots: SlotSet;
 }
 
-/** For a slot without shares. */
+/** The share counts of a slot without shares. */
 export const NO_SHARES: ShareCounts = { shares: 0, threshold: 0 };
 
 type Changes = Map<string, Uint8Array | undefined>;
@@ -56,15 +56,15 @@ export async function initializeSeal(
   counts: ShareCounts,
   along: AlongWithRoot,
 ): Promise<{ readonly root: Root; readonly shares: readonly string[] }> {
-  requireFitSlots(configs, counts);
+  requireValidSlots(configs, counts);
   const keys = configs.flatMap((config) => parts.slots.key(config.name) ?? []);
   const root = await makeRoot(parts.random, keys, 1, 'require');
   const changes: Changes = new Map();
   const shares: string[] = [];
-  await withNewKeks(async (made) => {
+  await withNewKeks(async (created) => {
     for (const config of configs) {
       const own = config.kind === 'shamir' ? counts : NO_SHARES;
-      const sealed = await sealSlot(parts, config, 1, root, own, made);
+      const sealed = await sealSlot(parts, config, 1, root, own, created);
       changes.set(slotRecord(config.name), sealed.envelope);
       shares.push(...sealed.shares);
     }
@@ -78,8 +78,8 @@ export async function initializeSeal(
   };
   changes.set(LAYOUT_RECORD, encodeLayout(layout));
   for (const [name, bytes] of along(root.secret, root.id)) changes.set(name, bytes);
-  // Anybody may request this. An existing keyring opens all stored data, so it is never overwritten, whatever else is
-  // gone.
+  // Initialization is unauthenticated, so the write requires that none of its records exists. An existing keyring must
+  // never be overwritten.
   const nothing = new Map([...changes.keys()].map((name) => [name, undefined]));
   await writeUnchanged(parts.records, changes, nothing);
   return { root, shares };
@@ -100,8 +100,8 @@ export async function addSlot(
       { details: { slot: config.name } },
     );
   }
-  const { envelope, shares } = await withNewKeks((made) =>
-    sealSlot(parts, config, 1, root, counts, made),
+  const { envelope, shares } = await withNewKeks((created) =>
+    sealSlot(parts, config, 1, root, counts, created),
   );
   const after: SealLayout = {
     ...layout,
@@ -112,7 +112,7 @@ export async function addSlot(
   return shares;
 }
 
-/** Refuses to remove a slot unless another one has recently opened on this node. */
+/** Removes a slot, but only if another one has recently opened on this node. */
 export async function removeSlot(
   parts: SealParts,
   layout: SealLayout,
@@ -139,11 +139,14 @@ export interface PreparedKek {
   readonly fingerprint: string;
   readonly shares: readonly string[];
   readonly envelope: Envelope;
-  /** @throws StrongroomError `seal.changed-meanwhile` if the root or the slot has changed since. */
+  /**
+   * Switches the slot to the new key.
+   * @throws StrongroomError `seal.changed-meanwhile` if the root or the slot has changed since.
+   */
   adopt(layout: SealLayout): Promise<void>;
 }
 
-/** The old key stays in the token until a ceremony destroys it. */
+/** Creates a new key for a slot without using it yet. The old key stays in the token until a ceremony destroys it. */
 export async function prepareKek(
   parts: SealParts,
   layout: SealLayout,
@@ -153,10 +156,10 @@ export async function prepareKek(
 ): Promise<PreparedKek> {
   const { kind } = requireSlot(layout, name);
   const generation = generationOf(parts, name) + 1;
-  const former = parts.records.read(slotRecord(name));
+  const previous = parts.records.read(slotRecord(name));
   const config = { kind, name };
-  const { envelope: sealed, shares } = await withNewKeks((made) =>
-    sealSlot(parts, config, generation, root, counts, made),
+  const { envelope: sealed, shares } = await withNewKeks((created) =>
+    sealSlot(parts, config, generation, root, counts, created),
   );
   const envelope = decodeEnvelope(sealed, name);
   return {
@@ -165,7 +168,7 @@ export async function prepareKek(
     envelope,
     async adopt(current) {
       const since = parts.records.read(slotRecord(name));
-      const isSame = former !== undefined && since !== undefined && equalBytes(former, since);
+      const isSame = previous !== undefined && since !== undefined && equalBytes(previous, since);
       if (!isSame || current.rootId !== root.id) throw changedMeanwhile();
       const slots = current.slots.map((slot) => (slot.name === name ? slotNow(parts, slot) : slot));
       const after: SealLayout = { ...current, revision: current.revision + 1, slots };
@@ -175,8 +178,8 @@ export async function prepareKek(
 }
 
 /**
- * The layout's entry for a changed slot. For shares it records the time, because everybody has to see since when they
- * are valid.
+ * The layout's entry for a changed slot. For shares it records the time, so that everybody can see since when they are
+ * valid.
  */
 function slotNow(
   { clock }: SealParts,
@@ -262,12 +265,12 @@ interface MadeKek {
  * Destroys new keys in the tokens if `seal` fails. This is safe only before an envelope is written: a failed write may
  * still have stored the envelope, which would never open without its key.
  */
-async function withNewKeks<T>(seal: (made: MadeKek[]) => Promise<T>): Promise<T> {
-  const made: MadeKek[] = [];
+async function withNewKeks<T>(seal: (created: MadeKek[]) => Promise<T>): Promise<T> {
+  const created: MadeKek[] = [];
   try {
-    return await seal(made);
+    return await seal(created);
   } catch (error) {
-    for (const { key, kek } of made) await key.discardKek(kek);
+    for (const { key, kek } of created) await key.discardKek(kek);
     throw error;
   }
 }
@@ -278,7 +281,7 @@ async function sealSlot(
   generation: number,
   root: Root,
   counts: ShareCounts,
-  made: MadeKek[],
+  created: MadeKek[],
 ): Promise<{ readonly envelope: Uint8Array; readonly shares: readonly string[] }> {
   const { clusterId, random } = parts;
   switch (config.kind) {
@@ -297,7 +300,7 @@ async function sealSlot(
       }
       const key = parts.slots.requireKey(config.name);
       const kek = await key.createKek(generation);
-      made.push({ key, kek });
+      created.push({ key, kek });
       return { envelope: await sealForKey(clusterId, key, kek, root, random), shares: [] };
     }
     default:
@@ -336,7 +339,6 @@ function generationOf(parts: SealParts, name: string): number {
   }
 }
 
-/** @throws StrongroomError `seal.slot-unknown` */
 export function requireSlot(layout: SealLayout, name: string): SealLayout['slots'][number] {
   const slot = layout.slots.find((candidate) => candidate.name === name);
   if (slot !== undefined) return slot;
@@ -346,7 +348,7 @@ export function requireSlot(layout: SealLayout, name: string): SealLayout['slots
   );
 }
 
-function requireFitSlots(configs: readonly SlotConfig[], counts: ShareCounts): void {
+function requireValidSlots(configs: readonly SlotConfig[], counts: ShareCounts): void {
   const unfit = (why: string): never => {
     throw new StrongroomError('seal.slot-unfit', `Cannot initialize the seal: ${why}`);
   };

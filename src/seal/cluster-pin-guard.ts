@@ -12,7 +12,7 @@ import {
   StrongroomError,
   utf8Bytes,
 } from '../lib/index.ts';
-import { PinRecord, REJECTED_KEPT } from './pin-record.ts';
+import { PinRecord, REJECTED_MAX } from './pin-record.ts';
 import type { SealRecords } from './records.ts';
 
 /** The most time from writing a claim to the login itself. A node that takes longer writes a new claim. */
@@ -20,7 +20,7 @@ const CLAIM_TO_LOGIN_MS = 5_000;
 /** Some tokens do not report that they count wrong PINs, and lock after three. */
 const LOST_LOGINS_MAX = 2;
 const SETTLE_AGAIN_MS = 1_000;
-/** How much of the secret's digest is in a mark. */
+/** How many bytes of the digest of the node's secret are in a PIN's mark. */
 const KEY_BYTES = 4;
 
 export interface ClusterPinGuardOptions {
@@ -30,11 +30,11 @@ export interface ClusterPinGuardOptions {
   readonly records: SealRecords;
   readonly clock: Clock;
   readonly random: Random;
-  /** The guard of this process, which is checked too. */
+  /** The PIN guard of this process, which is checked in addition to the cluster's record. */
   readonly local: PinGuard;
   /**
-   * Known only to this node, and the same after a restart. Without it, a restarted node does not know which PIN it
-   * presented last.
+   * A secret of this node that survives restarts. Without it, a restarted node does not know which PIN it presented
+   * last.
    */
   readonly nodeSecret?: Uint8Array;
   /** How long a login may take. */
@@ -44,11 +44,11 @@ export interface ClusterPinGuardOptions {
 }
 
 /**
- * The whole cluster presents a wrong PIN only once. Before a login, a node writes into a replicated record that it is
- * about to present a PIN. Afterwards it records the outcome: if the PIN was right, it deletes the claim; if the PIN was
- * refused, it stores the PIN's tag. Other nodes wait for the outcome, and do not present a PIN whose tag is among the
- * refused ones. So a wrong PIN that is deployed to three nodes costs one try, not three, and does not lock a token that
- * allows only three.
+ * Ensures that the whole cluster presents a wrong PIN only once. Before a login, a node writes into a replicated record
+ * that it is about to present a PIN. Afterwards it records the outcome: if the PIN was right, it deletes the claim; if
+ * the PIN was refused, it stores the PIN's tag. Other nodes wait for the outcome, and do not present a PIN whose tag is
+ * among the refused ones. So a wrong PIN that is deployed to three nodes costs one try, not three, and does not lock a
+ * token that allows only three.
  *
  * The tag must not help to guess PINs, which have few digits, so it is a single byte of scrypt over cluster, token and
  * PIN. A reader of the record learns 8 bits of a PIN that is *wrong*, and nothing about a right one, because its tag is
@@ -65,7 +65,7 @@ export class ClusterPinGuard implements PinGuard {
    * Set once the caller has received the error about lost logins. The next call is trusted, because somebody has
    * checked the PIN.
    */
-  #toldLost = false;
+  #hasReportedLoss = false;
   /**
    * The tag of the PIN that the token accepted since this node started. A stalled login does not make it a wrong one.
    */
@@ -92,11 +92,14 @@ export class ClusterPinGuard implements PinGuard {
       throw error;
     }
     this.#accepted = tag;
-    // The token is open, so this need not wait until the other nodes know.
+    // The login succeeded, so the claim is deleted in the background.
     void this.#settle(claim, undefined);
   }
 
-  /** @returns the claim, which no other node holds now. */
+  /**
+   * Claims the right to log in.
+   * @returns the claim, which no other node holds now.
+   */
   async #claim(token: TokenFacts, tag: string, mark: string | undefined): Promise<string> {
     const { clock } = this.#options;
     const refusedAtFirst = this.#record.read().state.rejected;
@@ -106,7 +109,7 @@ export class ClusterPinGuard implements PinGuard {
       let lost = 0;
       if (rejected.includes(tag)) throw this.#refused(token);
       if (rejected.some((one) => !refusedAtFirst.includes(one))) {
-        throw this.#lookAgain(token, 'has just had a PIN refused');
+        throw this.#recheck(token, 'has just had a PIN refused');
       }
       if (claim !== undefined) {
         if (!this.#isOwn(claim) && claim !== this.#unanswered) {
@@ -119,7 +122,7 @@ export class ClusterPinGuard implements PinGuard {
         if (token.pinCountLow && before.state.low !== true && !wasAnother)
           throw this.#brokeOff(token);
         // Some tokens do not report their counter, so the cluster counts lost logins, too.
-        const isTrusted = this.#toldLost || wasAnother || tag === this.#accepted;
+        const isTrusted = this.#hasReportedLoss || wasAnother || tag === this.#accepted;
         lost = isTrusted ? 0 : (before.state.lost ?? 0) + 1;
         if (lost === LOST_LOGINS_MAX) throw this.#lostTooOften(token);
       }
@@ -134,7 +137,7 @@ export class ClusterPinGuard implements PinGuard {
           ...(token.pinCountLow ? { low: true as const } : {}),
         };
         if (!(await this.#record.replace(before, claimed))) continue;
-        this.#toldLost = false;
+        this.#hasReportedLoss = false;
       } catch (error) {
         // The claim may have been written despite the error, but no PIN is presented under it.
         void this.#settleLater(own, undefined);
@@ -159,8 +162,7 @@ export class ClusterPinGuard implements PinGuard {
     if (signal.aborted) throw this.#closed(token);
     if (!isUnanswered) return;
     this.#unanswered = claim;
-    if (!token.pinCountLow)
-      throw this.#lookAgain(token, 'has not reported the result of its login');
+    if (!token.pinCountLow) throw this.#recheck(token, 'has not reported the result of its login');
   }
 
   /** Deletes the claim and stores the refused tag; in the background if it is not possible at once. */
@@ -192,7 +194,7 @@ export class ClusterPinGuard implements PinGuard {
     const rejected =
       refusedTag === undefined || state.rejected.includes(refusedTag)
         ? state.rejected
-        : [...state.rejected, refusedTag].slice(-REJECTED_KEPT);
+        : [...state.rejected, refusedTag].slice(-REJECTED_MAX);
     const { rejected: _before, ...others } = state;
     const stays = state.claim === undefined || state.claim === claim ? {} : others;
     try {
@@ -223,7 +225,7 @@ export class ClusterPinGuard implements PinGuard {
   }
 
   #lostTooOften(token: TokenFacts): StrongroomError {
-    this.#toldLost = true;
+    this.#hasReportedLoss = true;
     return new StrongroomError(
       'hsm.pin-rejected',
       `${LOST_LOGINS_MAX} logins in a row to token "${token.label}" of slot "${this.#options.slot}" broke off before it answered, and not every token reports wrong PINs: check that the PIN is right, and write it into the PIN source again`,
@@ -235,7 +237,7 @@ export class ClusterPinGuard implements PinGuard {
     return new StrongroomError('hsm.closed', `Token "${token.label}" was closed`);
   }
 
-  #lookAgain(token: TokenFacts, what: string): StrongroomError {
+  #recheck(token: TokenFacts, what: string): StrongroomError {
     return new StrongroomError(
       'hsm.unavailable',
       `Another node ${what} at token "${token.label}": the token's counter is looked at again before the next try`,

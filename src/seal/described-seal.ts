@@ -11,7 +11,7 @@ export interface DescribedSlot {
   readonly key: string;
   readonly kekFingerprint: string;
   readonly kekGeneration: number;
-  /** Only for a shamir slot. */
+  /** The public facts of the share set; only for a shamir slot. */
   readonly shares?: {
     readonly set: string;
     readonly threshold: number;

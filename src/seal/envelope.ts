@@ -44,7 +44,7 @@ export type EnvelopeKind = (typeof KINDS)[number];
 
 /** Everything that an envelope is bound to. If any of it is changed, or the envelope is moved, it does not open. */
 export interface EnvelopeContext {
-  /** 32 hex digits. */
+  /** The cluster's id: 32 hex digits. */
   readonly clusterId: string;
   readonly slot: string;
   readonly kind: EnvelopeKind;
@@ -55,9 +55,9 @@ export interface EnvelopeContext {
   readonly kekFingerprint: Uint8Array;
   readonly kekGeneration: number;
   readonly rootGeneration: number;
-  /** 32 hex digits, derived from the root. */
+  /** The root key's id: 32 hex digits, derived from the key. */
   readonly rootId: string;
-  /** Public facts of the kind: an RSA public key, the digests of a share set. */
+  /** Public parameters that depend on the kind of slot: an RSA public key, or the digests of a share set. */
   readonly parameters: Uint8Array;
 }
 
@@ -115,7 +115,10 @@ export function sealEnvelope(
   return { context, wrapped, salt, commitment: Uint8Array.from(commitment), ciphertext };
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` */
+/**
+ * Decrypts the root key in an envelope.
+ * @throws StrongroomError `seal.envelope-corrupt`
+ */
 export function openEnvelope(envelope: Envelope, wrappingSecret: SecretBytes): SecretBytes {
   const { context, salt, commitment, ciphertext } = envelope;
   const bound = contextBytes(context);
@@ -216,7 +219,7 @@ function decodeContext(bytes: Uint8Array): EnvelopeContext {
 
 function envelopeKeys(secret: SecretBytes, salt: Uint8Array, bound: Uint8Array): SecretBytes {
   const info = lengthPrefixed(SEAL_INFO, bound);
-  // HKDF takes at most 1024 bytes of info (RFC 5869 sets no bound, OpenSSL does), so hash it first.
+  // OpenSSL's HKDF takes at most 1024 bytes of info, so the context is hashed first.
   return SecretBytes.take(
     derive(secret.reveal(), salt, createHash('sha512').update(info).digest(), 64),
   );

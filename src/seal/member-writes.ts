@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type SecretBytes, StrongroomError, utf8Bytes, utf8Text } from '../lib/index.ts';
 import { decodeEnvelope, derive } from './envelope.ts';
-import { decodePinState, type PinState, REJECTED_KEPT } from './pin-record.ts';
+import { decodePinState, type PinState, REJECTED_MAX } from './pin-record.ts';
 import {
   decodeLayout,
   isLoginOfHsm,
@@ -87,7 +87,7 @@ function judge(
 ): 'write' | 'leave' | 'refuse' {
   const writeIf = (may: boolean) => (may ? 'write' : 'refuse');
   if (name === MANUAL_RECORD) {
-    // An order from a version that stored no hash can be lifted by any member, as in that version.
+    // A seal order from an older version has no proof hash, and any member can lift it, as in that version.
     const isOld = proofHashIn(records.read(name)) === '';
     return writeIf(value === undefined && (isProven || isOld));
   }
@@ -104,13 +104,16 @@ function judge(
   return isProven && isCurrent ? 'write' : 'leave';
 }
 
-/** A member may claim a login for itself, or report the outcome of its own; it cannot remove a refused PIN. */
+/**
+ * Whether a member's change of a PIN record is allowed: it may claim a login for itself or report its outcome, but not
+ * remove a refused PIN.
+ */
 function isOwnLogin(before: PinState, after: PinState, member: number): boolean {
   const isOwn = (claim: string | undefined) => claim?.split('/')[0] === String(member);
   const isUntouched = after.claim === before.claim && after.lost === before.lost;
   const isClaimOwn = isUntouched || isOwn(after.claim ?? before.claim);
   const added = after.rejected.filter((tag) => !before.rejected.includes(tag));
-  const rejected = [...before.rejected, ...added].slice(-REJECTED_KEPT);
+  const rejected = [...before.rejected, ...added].slice(-REJECTED_MAX);
   return isClaimOwn && added.length <= 1 && rejected.join() === after.rejected.join();
 }
 

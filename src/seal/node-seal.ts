@@ -42,7 +42,10 @@ import type { ExpectedKek } from './slots/slot-key.ts';
 import { describeSeal } from './status.ts';
 import { UnsealLoop } from './unseal-loop.ts';
 
-/** A healthy HSM opens a slot faster than this; a silent one times out only after half a minute. */
+/**
+ * A slot counts as silent after this time. A healthy HSM is faster, and a silent one times out only after half a
+ * minute.
+ */
 const SILENT_MS = 3_000;
 
 /** A seal over this node's slots and the cluster's records. */
@@ -57,7 +60,7 @@ class NodeSeal implements Seal {
   /** The configured slots, which `initialize` creates. */
   readonly #configured: SlotConfig[];
   readonly #shares: ShareCollector;
-  readonly #caretaker: UnsealLoop;
+  readonly #unsealLoop: UnsealLoop;
   readonly #glass: BreakGlass;
   readonly #mutex = new KeyedMutex();
   readonly #held: RootKeyHolder;
@@ -66,7 +69,7 @@ class NodeSeal implements Seal {
   readonly #readyGauge: Gauge;
   readonly #outcomes: Counter;
   readonly #stopWatching: () => void;
-  readonly #news: ShareEvents;
+  readonly #shareEvents: ShareEvents;
   #seen: Uint8Array | undefined;
   #isByHand: boolean;
   #stopped = false;
@@ -79,7 +82,7 @@ class NodeSeal implements Seal {
     this.#parts = { clusterId, records, random, clock, log, slots: this.#slots };
     this.#shares = new ShareCollector(clock);
     this.#glass = new BreakGlass(metrics, log);
-    this.#caretaker = new UnsealLoop(clock, random, log, () => this.#round());
+    this.#unsealLoop = new UnsealLoop(clock, random, log, () => this.#round());
     this.#held = new RootKeyHolder(metrics, log, this.#glass);
     this.#sealWrap = new SealWrap(this.#parts, clock, metrics);
     this.#keys = new OpenKeys(this.#parts, this.#held, {
@@ -97,7 +100,12 @@ class NodeSeal implements Seal {
       labels: ['outcome'],
     });
     this.#seen = records.read(LAYOUT_RECORD);
-    this.#news = new ShareEvents(metrics, log, clock, this.#seen && readableLayout(this.#seen));
+    this.#shareEvents = new ShareEvents(
+      metrics,
+      log,
+      clock,
+      this.#seen && readableLayout(this.#seen),
+    );
     this.#isByHand = records.read(MANUAL_RECORD) !== undefined;
     this.#stopWatching = records.onChange(() => this.#recordsChanged());
   }
@@ -114,13 +122,13 @@ class NodeSeal implements Seal {
       sealWrap: this.#sealWrap,
       unsealed: this.#held.root !== undefined,
       sharesGiven: this.#shares.given,
-      waiting: this.#caretaker.waiting(),
+      waiting: this.#unsealLoop.waiting(),
       isGlassBroken: this.#glass.isBroken,
     });
   }
 
   start(): void {
-    this.#caretaker.start();
+    this.#unsealLoop.start();
   }
 
   async initialize(
@@ -134,12 +142,12 @@ class NodeSeal implements Seal {
         this.#slots.expect(name, { serial: serials.get(name) }),
       );
       try {
-        const made = await initializeSeal(this.#parts, this.#configured, counts, along);
+        const created = await initializeSeal(this.#parts, this.#configured, counts, along);
         // The caller's copy is made first, because another node may seal by hand at any moment.
-        const root = SecretBytes.copy(made.root.secret.reveal());
-        await this.#slots.prove(this.#layout(), made.root);
-        this.#adoptIfWanted(made.root);
-        return { root, shares: made.shares };
+        const root = SecretBytes.copy(created.root.secret.reveal());
+        await this.#slots.prove(this.#layout(), created.root);
+        this.#adoptIfWanted(created.root);
+        return { root, shares: created.shares };
       } catch (error) {
         throw hasCode(error, 'seal.changed-meanwhile') ? alreadyInitialized() : error;
       } finally {
@@ -175,11 +183,12 @@ class NodeSeal implements Seal {
       }
       const sets = envelopes.map(shareSetOf);
       if (this.#held.root !== undefined) {
-        // No share is needed now, but the holder of a void one should learn it today and not in an emergency.
+        // The share is checked although none is needed, so that the holder of a void one learns it now and not in an
+        // emergency.
         rightShare(share, sets).share.value[Symbol.dispose]();
         return { kind: 'unsealed', rootId: this.#held.root.id };
       }
-      using secret = await this.#shares.give(share, sets, options);
+      using secret = await this.#shares.submit(share, sets, options);
       if (secret === undefined) return this.#sharesNeeded();
       const root = await rootByShares(this.#options, layout, envelopes, secret);
       if (!this.#adoptIfWanted(root)) return { kind: 'sealed-by-hand' };
@@ -195,7 +204,8 @@ class NodeSeal implements Seal {
   async sealByHand(): Promise<void> {
     const { clock, nodeId: node, records } = this.#options;
     const root = this.#held.root;
-    // Another request was first. Its order has the hash of a proof, which this node can't make any more.
+    // Another request has already sealed the cluster. Its order is left alone, because this node can no longer compute
+    // the proof.
     if (root === undefined && records.read(MANUAL_RECORD) !== undefined) return;
     const proofHash = root === undefined ? undefined : hashOfProof(proofOfRoot(root.secret));
     const order = utf8Bytes(JSON.stringify({ atMs: clock.wallMs(), node, proofHash }));
@@ -206,14 +216,14 @@ class NodeSeal implements Seal {
 
   async lift(proof?: Uint8Array): Promise<void> {
     await this.#options.records.write(new Map([[MANUAL_RECORD, undefined]]), undefined, proof);
-    this.#caretaker.kick();
+    this.#unsealLoop.kick();
   }
 
   learn(slot: SlotConfig): void {
     if (this.#configured.some(({ name }) => name === slot.name)) return;
     this.#configured.push(slot);
     this.#slots.add(slot);
-    this.#caretaker.kick();
+    this.#unsealLoop.kick();
   }
 
   async addSlot(
@@ -288,7 +298,7 @@ class NodeSeal implements Seal {
   async forgetRejectedPins(slot: string): Promise<void> {
     if (!isLoginOfHsm(slot)) requireSlot(this.#layout(), slot);
     await this.#options.records.write(new Map([[pinRecord(slot), undefined]]));
-    this.#caretaker.kick();
+    this.#unsealLoop.kick();
   }
 
   pinGuardOfHsm(hsm: string): PinGuard {
@@ -304,7 +314,7 @@ class NodeSeal implements Seal {
   }
 
   retainRoot(): void {
-    if (this.#held.root !== undefined) this.#options.retainedRoot?.keep(this.#held.root);
+    if (this.#held.root !== undefined) this.#options.retainedRoot?.retain(this.#held.root);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -314,7 +324,7 @@ class NodeSeal implements Seal {
     this.#close('the node stops');
     // The agents are stopped first, because that ends calls that the unseal loop may be waiting for.
     await this.#slots[Symbol.asyncDispose]();
-    await this.#caretaker[Symbol.asyncDispose]();
+    await this.#unsealLoop[Symbol.asyncDispose]();
   }
 
   /** One round of the unseal loop. @returns whether there is nothing left to try soon. */
@@ -344,10 +354,10 @@ class NodeSeal implements Seal {
       return { kind: 'sealed-by-hand' };
     }
     const layout = this.#layout();
-    const former = kept?.take(records, layout);
-    if (former !== undefined) {
-      this.#adopt(former);
-      return { kind: 'unsealed', rootId: former.id };
+    const previous = kept?.take(records, layout);
+    if (previous !== undefined) {
+      this.#adopt(previous);
+      return { kind: 'unsealed', rootId: previous.id };
     }
     if (this.#slots.reachable(layout).length === 0) return this.#sharesNeeded();
     const root = await this.#slots.openFirst(layout);
@@ -356,7 +366,7 @@ class NodeSeal implements Seal {
       root?.secret[Symbol.dispose]();
       return { kind: 'unsealed', rootId: since.id };
     }
-    // Both may have changed while the device was working.
+    // The root and the layout may both have changed while the device was working.
     const isCurrent = root !== undefined && root.id === this.#layout().rootId;
     if (isCurrent && this.#adoptIfWanted(root)) return { kind: 'unsealed', rootId: root.id };
     root?.secret[Symbol.dispose]();
@@ -376,15 +386,15 @@ class NodeSeal implements Seal {
       return;
     }
     // The order was lifted, here or on another node, so every node unseals itself now.
-    if (wasByHand && !this.#isByHand) this.#caretaker.kick();
-    if (this.#held.root !== undefined && this.#sealWrap.hasNews) this.#caretaker.kick();
+    if (wasByHand && !this.#isByHand) this.#unsealLoop.kick();
+    if (this.#held.root !== undefined && this.#sealWrap.hasChanged) this.#unsealLoop.kick();
     const layout = records.read(LAYOUT_RECORD);
     const changed = layout !== undefined && !sameBytes(layout, this.#seen);
     this.#seen = layout;
     if (!changed) return;
     const shown = readableLayout(layout);
-    if (shown !== undefined) this.#news.look(shown);
-    this.#caretaker.kick();
+    if (shown !== undefined) this.#shareEvents.observe(shown);
+    this.#unsealLoop.kick();
   }
 
   /** Switches to the root that another node rotated to. */
@@ -414,9 +424,9 @@ class NodeSeal implements Seal {
     this.#shares.reset();
     this.#seen = this.#options.records.read(LAYOUT_RECORD);
     this.#held.take(root);
-    this.#caretaker.settled();
-    // Opens these keys immediately, but after the root, because the node should be unsealed first.
-    if (this.#sealWrap.hasNews) this.#caretaker.kick();
+    this.#unsealLoop.settled();
+    // Seal-wrap keys are opened right after the root, because the node should be unsealed first.
+    if (this.#sealWrap.hasChanged) this.#unsealLoop.kick();
   }
 
   #close(reason: string): void {
@@ -430,8 +440,10 @@ class NodeSeal implements Seal {
   }
 
   #sharesNeeded(): UnsealOutcome {
-    const { sharesNeeded: needed, sharesGiven: given, reason } = this.status();
-    return needed === 0 ? { kind: 'waiting', reason } : { kind: 'shares-needed', needed, given };
+    const { sharesNeeded: needed, sharesGiven: input, reason } = this.status();
+    return needed === 0
+      ? { kind: 'waiting', reason }
+      : { kind: 'shares-needed', needed, given: input };
   }
 
   /** Runs one change or attempt at a time on this node; between nodes, the records decide. */
@@ -447,7 +459,7 @@ class NodeSeal implements Seal {
   }
 }
 
-/** Undefined if the layout is damaged; the status reports the damage. */
+/** Decodes the layout; undefined if it is damaged, which the status reports. */
 function readableLayout(bytes: Uint8Array): SealLayout | undefined {
   try {
     return decodeLayout(bytes);

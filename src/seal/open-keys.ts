@@ -24,7 +24,10 @@ export interface RootRotation {
 
 interface Hooks {
   layout(): SealLayout;
-  /** @returns false when the cluster was sealed by hand meanwhile. */
+  /**
+   * Makes `root` this node's root key.
+   * @returns false if the cluster was sealed by hand meanwhile.
+   */
   adopt(root: Root): boolean;
   readonly sealWrap: SealWrap;
 }
@@ -66,7 +69,8 @@ export class OpenKeys {
   async removeSlot(name: string): Promise<void> {
     const root = this.#requireRoot();
     const { slots } = this.#parts;
-    // Checked now, because a result from half a minute ago is too old: a remaining slot must open.
+    // The slots are proved again now, because a remaining one must open, and a result from half a minute ago is too
+    // old.
     await this.#proveChanged(root);
     this.#hooks.sealWrap.requireWithout(this.#hooks.layout(), name);
     await removeSlot(this.#parts, this.#hooks.layout(), name);
@@ -108,7 +112,7 @@ export class OpenKeys {
     const layout = this.#hooks.layout();
     const root = this.#requireRoot();
     const { slots, log } = this.#parts;
-    // If this fails, the slots are still checked.
+    // The slots are checked even if renewing the seal-wrap keys fails.
     await this.#hooks.sealWrap.renew().catch((error: unknown) => {
       log.error({ error: String(error) }, 'Cannot read which key the seal-wrapped mounts take');
     });
@@ -119,13 +123,13 @@ export class OpenKeys {
     return slots.isProven(layout);
   }
 
-  /** As `SealWrap.prepare`. */
+  /** Creates the first keys for seal-wrapped mounts (see `SealWrap.prepare`). */
   async prepareSealWrap(epoch: number): Promise<void> {
     this.#requireRoot();
     await this.#hooks.sealWrap.prepare(this.#hooks.layout(), epoch);
   }
 
-  /** As `SealWrap.rotate`. The keyring has already been rotated, even if this fails. */
+  /** Rotates the keys of seal-wrapped mounts. The keyring has already been rotated, even if this fails. */
   async rotateSealWrap(keyring: KeyringEpochs): Promise<void> {
     this.#requireRoot();
     try {
@@ -138,7 +142,7 @@ export class OpenKeys {
     }
   }
 
-  /** As `SealWrap.spread`. */
+  /** Has every slot protect the keys of seal-wrapped mounts (see `SealWrap.spread`). */
   async spreadSealWrap(): Promise<void> {
     this.#requireRoot();
     await this.#hooks.sealWrap.spread(this.#hooks.layout());

@@ -14,7 +14,7 @@ export interface PinState {
   readonly claim?: string;
   /** Consecutive logins before the claimed one whose outcome was never reported. */
   readonly lost?: number;
-  /** Identifies that PIN, but only for the node that made the claim. */
+  /** Identifies the PIN being presented, but only to the node that made the claim. */
   readonly mark?: string;
   /** The token already counted a wrong PIN before this login. */
   readonly low?: true;
@@ -22,8 +22,8 @@ export interface PinState {
   readonly rejected: readonly string[];
 }
 
-/** The number of tags of refused PINs that are stored, the newest ones. */
-export const REJECTED_KEPT = 16;
+/** How many tags of refused PINs are stored. The oldest are dropped. */
+export const REJECTED_MAX = 16;
 
 export interface PinReading {
   readonly bytes: Uint8Array | undefined;
@@ -88,12 +88,12 @@ export class PinRecord {
       const aborted = (): void => end(false);
       signal.addEventListener('abort', aborted);
       const timer = clock.after(ms, () => end(true));
-      const look = (): void => {
+      const check = (): void => {
         if (!same(this.#records.read(this.#name), bytes)) end(false);
       };
-      const stop = this.#records.onChange(look);
+      const stop = this.#records.onChange(check);
       if (signal.aborted) end(false);
-      else look();
+      else check();
     });
   }
 }
@@ -113,7 +113,7 @@ export function decodePinState(bytes: Uint8Array | undefined): PinState {
       ...(low === true ? { low } : {}),
     };
   } catch {
-    // A damaged record protects nothing any more; the token's own counter still does.
+    // A damaged PIN record is treated as empty. The token's own counter still protects it.
     return { rejected: [] };
   }
 }

@@ -6,7 +6,7 @@ import { corrupt } from './envelope.ts';
  * begin with `seal/`.
  */
 export interface SealRecords {
-  /** From this node's own copy. */
+  /** Reads a record from this node's own copy of the state. */
   read(name: string): Uint8Array | undefined;
   /**
    * Writes all changes or none; `undefined` deletes. Resolves once this node's own copy contains them.
@@ -55,7 +55,7 @@ export const catchUpRecord = (generation: number): string => `seal/catch-up/${ge
 export const PIN_RECORDS = 'seal/pin/';
 export const pinRecord = (slot: string): string => `${PIN_RECORDS}${slot}`;
 
-/** No slot has a name with "/". */
+/** Matches the login name of an HSM outside the seal. It cannot be confused with a slot, whose name has no "/". */
 const HSM_LOGIN = /^hsm\/[^/]{1,64}$/;
 
 /** The name, in place of a slot's, under which the cluster counts logins to an HSM that the seal does not use. */
@@ -65,7 +65,6 @@ export const isLoginOfHsm = (slot: string): boolean => HSM_LOGIN.test(slot);
 const SLOTS_MAX = 16;
 const SLOT_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 
-/** @throws StrongroomError `seal.slot-unfit` */
 export function requireSlotName(name: string): void {
   if (SLOT_NAME.test(name)) return;
   throw new StrongroomError(

@@ -3,8 +3,8 @@ import { rootIdOf } from './envelope.ts';
 import type { SealLayout, SealRecords } from './records.ts';
 import { catchUp, type Root } from './root.ts';
 
-/** A node that restarts its state does not receive an order to seal, so it retains a key no longer than this. */
-export const KEEP_MS_MAX = 10 * 60_000;
+/** How long a root key is retained. It is short, because a node that rebuilds its state would miss an order to seal. */
+export const RETENTION_MS_MAX = 10 * 60_000;
 
 /**
  * Passes the root from one seal to the next in the same process. A node that rebuilds its damaged state would otherwise
@@ -25,10 +25,10 @@ export class RetainedRoot implements Disposable {
   }
 
   /** Stores a copy of `root` for a limited time. */
-  keep(root: Root): void {
+  retain(root: Root): void {
     this[Symbol.dispose]();
     this.#root = { ...root, secret: SecretBytes.copy(root.secret.reveal()) };
-    this.#timer = this.#clock.after(KEEP_MS_MAX, () => this[Symbol.dispose]());
+    this.#timer = this.#clock.after(RETENTION_MS_MAX, () => this[Symbol.dispose]());
   }
 
   /**

@@ -63,8 +63,8 @@ async function lift(
   const changes = new Map<string, Uint8Array | undefined>();
   if (records.read(MANUAL_RECORD) !== undefined) changes.set(MANUAL_RECORD, undefined);
   if (envelope.context.rootGeneration < layout.rootGeneration) {
-    const anew = resealForShares(envelope, secret, root, random);
-    changes.set(slotRecord(envelope.context.slot), anew);
+    const resealed = resealForShares(envelope, secret, root, random);
+    changes.set(slotRecord(envelope.context.slot), resealed);
   }
   if (changes.size === 0) return;
   const expected = new Map([[LAYOUT_RECORD, records.read(LAYOUT_RECORD)]]);

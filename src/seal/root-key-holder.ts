@@ -24,7 +24,7 @@ export class RootKeyHolder {
     });
   }
 
-  /** Read it again after every `await`, because the root may have changed. */
+  /** The root key, if unsealed. Read it again after every `await`, because it may have changed. */
   get root(): Root | undefined {
     return this.#root;
   }

@@ -7,7 +7,7 @@ const CHALLENGE_INFO = utf8Bytes('strongroom/root-challenge/v1');
 const KEY_BYTES = 32;
 const CHANCE_BYTES = 16;
 const TIME_BYTES = 8;
-/** Long enough for a slow connection and two clocks that differ slightly. */
+/** How long a challenge is valid: enough for a slow connection and two clocks that differ slightly. */
 const GOOD_FOR_MS = 60_000;
 
 /** The response to `challenge` that proves possession of the root key without revealing it. */
@@ -42,7 +42,7 @@ export function checkRootProof(
 
 function tag(root: SecretBytes, info: Uint8Array, bytes: Uint8Array): Uint8Array {
   const key = derive(root.reveal(), new Uint8Array(0), info, KEY_BYTES);
-  const made = createHmac('sha256', key).update(bytes).digest();
+  const created = createHmac('sha256', key).update(bytes).digest();
   key.fill(0);
-  return new Uint8Array(made);
+  return new Uint8Array(created);
 }

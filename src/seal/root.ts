@@ -28,7 +28,6 @@ const ROOT_INFO = utf8Bytes('strongroom/root/v1');
 /** The most root rotations that a slot may be behind. */
 const CATCH_UPS_MAX = 64;
 
-/** A root with its id and generation. */
 export interface Root {
   readonly secret: SecretBytes;
   readonly id: string;
@@ -36,7 +35,7 @@ export interface Root {
 }
 
 /**
- * Creates a root from the randomness of the node and of every HSM. It is as good as the best of these sources.
+ * Creates a root from the randomness of the node and of every HSM. It is as unpredictable as the best of these sources.
  *
  * @param absent whether an HSM that returns nothing is skipped, or stops the ceremony.
  */

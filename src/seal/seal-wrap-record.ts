@@ -1,7 +1,7 @@
 import { invariant, utf8Bytes, utf8Text } from '../lib/index.ts';
 import { corrupt, decodeEnvelope, type Envelope, encodeEnvelope } from './envelope.ts';
 
-/** Stores the keys of seal-wrapped mounts, protected by the slots' keys. */
+/** The record with the keys of seal-wrapped mounts, which the slots' keys protect. */
 export const SEAL_WRAP_RECORD = 'seal/wrap';
 
 /** The name in errors, in place of a slot's. */
@@ -12,7 +12,9 @@ export interface SealWrapEntry {
   readonly fromEpoch: number;
   /** Identifies the key without revealing anything about it. */
   readonly id: string;
-  /** One for each slot that opens by itself. Envelopes of previous slot keys stay until all slots have a new one. */
+  /**
+   * One envelope for each slot that opens by itself. Those of previous slot keys stay until all slots have a new one.
+   */
   readonly envelopes: readonly Envelope[];
 }
 

@@ -15,7 +15,7 @@ import { firstOpened } from './slot-set.ts';
 import type { KekFacts, SlotKey } from './slots/slot-key.ts';
 
 /** How long a node uses a key after the last time that an HSM opened it. */
-export const SEAL_WRAP_KEPT_MS = 3_600_000;
+export const SEAL_WRAP_CACHE_MS = 3_600_000;
 
 interface OpenKey {
   readonly id: string;
@@ -43,7 +43,7 @@ export class SealWrap implements Disposable {
   /** The key of each epoch, the latest first; undefined until it is read from the present record. */
   #assigned: readonly Pick<SealWrapEntry, 'id' | 'fromEpoch'>[] | undefined;
   #seen: Uint8Array | undefined;
-  /** Counts how often the node was sealed, so that keys that an HSM opens after that are discarded. */
+  /** Counts how often the node was sealed, so that a key that an HSM returns after a sealing is discarded. */
   #forgotten = 0;
 
   constructor(parts: SealParts, clock: Clock, metrics: Metrics) {
@@ -107,13 +107,13 @@ export class SealWrap implements Disposable {
     };
   }
 
-  /** Call this when the cluster's records may have changed. */
+  /** Drops the cached assignment of keys to epochs. Call it when the cluster's records may have changed. */
   recordsChanged(): void {
     this.#assigned = undefined;
   }
 
   /** Whether the cluster's keys have changed since this node last read them. */
-  get hasNews(): boolean {
+  get hasChanged(): boolean {
     const record = this.#parts.records.read(SEAL_WRAP_RECORD);
     if (record === undefined || this.#seen === undefined) return record !== this.#seen;
     return !equalBytes(record, this.#seen);
@@ -133,13 +133,13 @@ export class SealWrap implements Disposable {
       for (const secret of renewed.values()) secret[Symbol.dispose]();
       return;
     }
-    const former = this.#open;
+    const previous = this.#open;
     this.#open = entries.flatMap(({ id }) => {
       const secret = renewed.get(id);
-      if (secret !== undefined) return [this.#keep({ id, secret })];
-      return former.filter((one) => one.id === id);
+      if (secret !== undefined) return [this.#cache({ id, secret })];
+      return previous.filter((one) => one.id === id);
     });
-    for (const one of former) if (!this.#open.includes(one)) overwrite(one);
+    for (const one of previous) if (!this.#open.includes(one)) overwrite(one);
     this.#seen = record;
     this.#updateMetric(entries.length);
   }
@@ -160,7 +160,7 @@ export class SealWrap implements Disposable {
         this.#parts.log.info({}, 'Made the keys that seal-wrapped mounts take besides the keyring');
       }
     }
-    if (this.hasNews || this.#open.length === 0) await this.renew();
+    if (this.hasChanged || this.#open.length === 0) await this.renew();
     this.keyFor(epoch);
   }
 
@@ -187,7 +187,7 @@ export class SealWrap implements Disposable {
     await this.renew();
   }
 
-  /** Called on the leader: has the present key of each slot protect the keys that it does not protect yet. */
+  /** Wraps each seal-wrap key with every slot key that does not protect it yet. Called on the leader. */
   async spread(layout: SealLayout): Promise<void> {
     const before = this.#records();
     const record = before.get(SEAL_WRAP_RECORD);
@@ -199,14 +199,14 @@ export class SealWrap implements Disposable {
     for (const entry of decodeSealWrap(record)) {
       const open = this.#open.find(({ id }) => id === entry.id);
       const missing = hsms.filter((slot) => !this.#protects(slot, entry));
-      const made = open === undefined ? [] : await this.#wrap(missing, open);
-      const isWhole = isComplete && hsms.length > 0 && made.length === missing.length;
+      const created = open === undefined ? [] : await this.#wrap(missing, open);
+      const isWhole = isComplete && hsms.length > 0 && created.length === missing.length;
       // Envelopes of previous keys and slots stay until every present slot can open it.
       const stored = isWhole
         ? entry.envelopes.filter((one) => hsms.some((slot) => this.#isOf(slot, one)))
         : entry.envelopes;
-      isChanged ||= made.length > 0 || stored.length < entry.envelopes.length;
-      after.push({ ...entry, envelopes: [...stored, ...made] });
+      isChanged ||= created.length > 0 || stored.length < entry.envelopes.length;
+      after.push({ ...entry, envelopes: [...stored, ...created] });
     }
     if (isChanged) await this.#write(after, before);
   }
@@ -219,13 +219,14 @@ export class SealWrap implements Disposable {
     try {
       return decodeSealWrap(record).every((entry) => this.#protects(slot, entry));
     } catch {
-      // `OpenKeys.prove` logs the damage.
+      // A damaged record is not logged here, because `OpenKeys.prove` does that.
       return false;
     }
   }
 
   /**
-   * Call this before removing a slot. @throws StrongroomError `seal.last-slot` if a key would not open anywhere else.
+   * Checks that a slot can be removed.
+   * @throws StrongroomError `seal.last-slot` if a seal-wrap key would not open anywhere else.
    */
   requireWithout(layout: SealLayout, name: string): void {
     const record = this.#parts.records.read(SEAL_WRAP_RECORD);
@@ -263,13 +264,13 @@ export class SealWrap implements Disposable {
     try {
       return decodeSealWrap(record).toSorted((a, b) => b.fromEpoch - a.fromEpoch);
     } catch {
-      // `OpenKeys.prove` logs the damage.
+      // A damaged record is not logged here, because `OpenKeys.prove` does that.
       return [];
     }
   }
 
-  #keep(key: Omit<OpenKey, 'timer'>): OpenKey {
-    const timer = this.#clock.after(SEAL_WRAP_KEPT_MS, () => {
+  #cache(key: Omit<OpenKey, 'timer'>): OpenKey {
+    const timer = this.#clock.after(SEAL_WRAP_CACHE_MS, () => {
       this.#open = this.#open.filter((one) => one !== stored);
       overwrite(stored);
       this.#updateMetric(Number.POSITIVE_INFINITY);
@@ -286,7 +287,7 @@ export class SealWrap implements Disposable {
     this.#closed.set(this.#open.length < keys ? 1 : 0);
   }
 
-  /** Returns the result of the fastest slot, so that a dead device does not delay a working one. */
+  /** Unwraps a key with the fastest slot, so that a dead device does not delay a working one. */
   #unwrap({ envelopes }: SealWrapEntry): Promise<SecretBytes | undefined> {
     const tries = envelopes.flatMap((envelope) =>
       this.#keysFor(envelope).map(async (key) => {
@@ -297,7 +298,10 @@ export class SealWrap implements Disposable {
     return firstOpened(tries, (late) => late[Symbol.dispose]());
   }
 
-  /** A key from another cluster's snapshot may be in an HSM with any name here, so all slots are tried. */
+  /**
+   * The slot keys to try for an envelope: all of them for another cluster's snapshot, because the HSM may have any name
+   * here.
+   */
   #keysFor({ context: { clusterId, slot } }: Envelope): readonly SlotKey[] {
     const { slots } = this.#parts;
     if (clusterId !== this.#parts.clusterId) return slots.keys;
@@ -305,7 +309,10 @@ export class SealWrap implements Disposable {
     return key === undefined ? [] : [key];
   }
 
-  /** @returns undefined if no HSM responds. */
+  /**
+   * Creates a seal-wrap key.
+   * @returns undefined if no HSM responds.
+   */
   async #make(
     layout: SealLayout,
     fromEpoch: number,
@@ -326,14 +333,14 @@ export class SealWrap implements Disposable {
     { id, secret }: Pick<OpenKey, 'id' | 'secret'>,
   ): Promise<readonly Envelope[]> {
     const { clusterId, slots, random, log } = this.#parts;
-    const made: Envelope[] = [];
+    const created: Envelope[] = [];
     for (const { name, kek } of hsms) {
       const key = slots.key(name);
       if (key === undefined || slots.finding(name).health !== 'ok') continue;
       const root = { secret, id, generation: 0 };
       try {
         const bytes = await sealForKey(clusterId, key, kek, root, random, 'seal-wrap');
-        made.push(decodeEnvelope(bytes, name));
+        created.push(decodeEnvelope(bytes, name));
       } catch (error) {
         log.warn(
           { slot: name, error: String(error) },
@@ -341,7 +348,7 @@ export class SealWrap implements Disposable {
         );
       }
     }
-    return made;
+    return created;
   }
 
   /** The slots with HSMs. A slot with a damaged envelope is left out, because its key is unknown. */

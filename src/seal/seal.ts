@@ -11,9 +11,12 @@ import type { ExpectedKek } from './slots/slot-key.ts';
 
 /** The opened keys of the seal-wrapped mounts in a snapshot. */
 export interface OpenedSealWrap extends Disposable {
-  /** Whether all of them are open. */
+  /** Whether all of the snapshot's seal-wrap keys could be opened. */
   readonly isWhole: boolean;
-  /** As `Seal.sealWrapKey`. @throws StrongroomError `seal.wrap-unavailable` */
+  /**
+   * The seal-wrap key for an epoch of the snapshot's keyring.
+   * @throws StrongroomError `seal.wrap-unavailable`
+   */
   keyFor(epoch: number): Uint8Array;
 }
 
@@ -21,7 +24,7 @@ export type SealWrapState = 'unused' | 'open' | 'closed';
 
 /** The keyring's epochs, for a change that depends on them. */
 export interface KeyringEpochs {
-  /** The present one last. */
+  /** The keyring's epochs, the present one last. */
   readonly epochs: readonly number[];
   /** The records that store the keyring. They must be unchanged when the change is written. */
   readonly records: ReadonlyMap<string, Uint8Array | undefined>;
@@ -30,7 +33,7 @@ export interface KeyringEpochs {
 export type SealState = 'uninitialized' | 'sealed' | 'waiting' | 'unsealed';
 
 export interface SealOptions {
-  /** 32 hex digits. */
+  /** The cluster's id: 32 hex digits. */
   readonly clusterId: string;
   readonly nodeId: number;
   /** How this node reaches the slots. All are tried at the same time. */
@@ -40,9 +43,9 @@ export interface SealOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** Shared by everything in this process that logs in to tokens. */
+  /** The PIN guard that everything in this process shares when it logs in to tokens. */
   readonly pinGuard: PinGuard;
-  /** Known only to this node, and the same after a restart, so that the node knows which PIN it presented last. */
+  /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
   readonly nodeSecret?: Uint8Array;
   readonly deadlines?: Partial<TokenDeadlines>;
   readonly agentsAhead?: PrestartedAgents;
@@ -70,10 +73,10 @@ export interface SlotStatus {
   readonly name: string;
   readonly kind: SlotKind;
   readonly health: SlotHealth;
-  /** Hex; empty while the envelope does not read. */
+  /** The fingerprint of the slot's key, in hex; empty if the envelope is unreadable. */
   readonly kekFingerprint: string;
   readonly kekGeneration: number;
-  /** Why it is not ok, and what would help. */
+  /** Why the slot is not ok, and what would help. */
   readonly reason: string;
 }
 
@@ -84,12 +87,12 @@ export interface SealStatus {
   /** The reason for the state: a condition to wait for, or a fault. */
   readonly reason: string;
   readonly slots: readonly SlotStatus[];
-  /** How many of the existing shares open it. */
+  /** How many shares are needed to open the slot. */
   readonly sharesNeeded: number;
   readonly sharesMade: number;
   /** The id of the share set. Shares of another set are void. */
   readonly shareSet: string;
-  /** Wall time; 0 for shares from the initialization. */
+  /** When the shares were created (wall time); 0 for those from the initialization. */
   readonly sharesMadeAtMs: number;
   readonly sharesGiven: number;
   readonly clusterId: string;
@@ -98,9 +101,9 @@ export interface SealStatus {
   readonly manuallySealed: boolean;
   /** Whether this node has recently proved that it could unseal by itself after a restart. */
   readonly restartReady: boolean;
-  /** Wall time; 0 before the first proof. */
+  /** When a slot was last proved to open (wall time); 0 before the first proof. */
   readonly lastProofAtMs: number;
-  /** People opened it with shares although there are HSMs, and the root key has not been replaced since. */
+  /** Whether people unsealed with shares although there are HSMs, and the root key has not been replaced since. */
   readonly isGlassBroken: boolean;
   /** Attempts to unseal since the node was sealed or started. */
   readonly tries: number;
@@ -111,13 +114,16 @@ export interface SealStatus {
 /** New shares of a slot that are not valid yet: the previous ones keep working until `adopt`. */
 export interface PreparedShares {
   readonly shares: readonly string[];
-  /** Enough of them, entered one by one, prove that the holders have received them. */
+  /** Collects enough of the new shares to prove that their holders have received them. */
   readonly agreement: Agreement;
-  /** @throws StrongroomError `seal.changed-meanwhile` if the root or the slot has changed since. */
+  /**
+   * Switches the slot to the new shares.
+   * @throws StrongroomError `seal.changed-meanwhile` if the root or the slot has changed since.
+   */
   adopt(): Promise<void>;
 }
 
-/** Opens a node: manages its slots, and holds the root key while it is unsealed. */
+/** A node's seal: it manages the slots, and holds the root key while the node is unsealed. */
 export interface Seal extends AsyncDisposable {
   state(): SealState;
   status(): SealStatus;
@@ -140,10 +146,10 @@ export interface Seal extends AsyncDisposable {
   /** Tries all slots that open by themselves once. */
   unseal(): Promise<UnsealOutcome>;
   /**
-   * Accepts one share. Enough of them unseal this node, and lift a seal by hand. With `anew`, the shares entered before
-   * are forgotten if this one is right.
-   * @throws StrongroomError `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`,
-   *   `seal.slot-unknown` without a shamir slot.
+   * Accepts one share. Enough of them unseal this node, and lift a seal by hand. With `restart`, the shares entered
+   * before are forgotten if this one is valid.
+   * @throws StrongroomError `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`, `seal.slot-unknown` without
+   *   a shamir slot.
    */
   submitShare(share: string, options?: { readonly restart?: boolean }): Promise<UnsealOutcome>;
   resetShares(): void;
@@ -208,14 +214,16 @@ export interface Seal extends AsyncDisposable {
   /** Whether this node can open seal-wrapped mounts; `unused` if there cannot be any. */
   sealWrapState(): SealWrapState;
   /**
-   * Creates such a key on the leader, before the first mount that needs it.
+   * Creates the first seal-wrap key on the leader, before the first mount that needs it.
    * @param epoch the keyring's present one.
    * @throws StrongroomError `seal.slot-unfit` without an HSM, `seal.wrap-unavailable`
    */
   prepareSealWrap(epoch: number): Promise<void>;
   /** Called on the leader after each rotation of the keyring: see `SealWrap.rotate`. */
   rotateSealWrap(keyring: KeyringEpochs): Promise<void>;
-  /** Called on the leader: has the present key of every slot protect those keys. Cheap if all of them do. */
+  /**
+   * Has the present key of every slot protect the seal-wrap keys. Called on the leader; cheap if nothing is missing.
+   */
   spreadSealWrap(): Promise<void>;
   /**
    * Allows refused PINs of a slot to be tried again, because one in 256 right PINs has the same tag as a refused one.

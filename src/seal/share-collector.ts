@@ -5,7 +5,7 @@ import { checkShare, combineShares, decodeShare, type Share, type ShareSet } fro
 const FORGET_AFTER_MS = 15 * 60_000;
 
 /**
- * A share of one of these sets, which the caller disposes.
+ * Decodes a share and checks that it belongs to one of these sets. The caller disposes it.
  * @throws StrongroomError `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`
  */
 export function rightShare(
@@ -46,18 +46,18 @@ export class ShareCollector implements Disposable {
   /**
    * Adds a share. Returns the secret once there are enough, and then forgets them.
    *
-   * @param anew forgets the shares entered before, if this one is right.
+   * @param restart forgets the shares entered before, if this one is right.
    * @throws StrongroomError `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`; the shares entered before
    *   stay.
    */
-  async give(
+  async submit(
     text: string,
     sets: readonly ShareSet[],
-    { anew = false } = {},
+    { restart = false } = {},
   ): Promise<SecretBytes | undefined> {
     const { share, set } = rightShare(text, sets);
     if (set === undefined) return undefined;
-    if (anew || this.#set !== set.id) this.reset();
+    if (restart || this.#set !== set.id) this.reset();
     this.#set = set.id;
     // The same share entered twice counts once.
     this.#shares.get(share.index)?.value[Symbol.dispose]();

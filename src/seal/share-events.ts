@@ -30,7 +30,7 @@ export class ShareEvents {
     this.#gauge.set(this.#lastMs / 1000);
   }
 
-  look(layout: SealLayout): void {
+  observe(layout: SealLayout): void {
     const before = this.#slots;
     this.#slots = slotsOf(layout);
     for (const slot of before.filter((name) => !this.#slots.includes(name))) {

@@ -17,12 +17,12 @@ import {
 export interface ShareCounts {
   /** How many shares are handed out, 1 to 255; 0 without a shamir slot. */
   readonly shares: number;
-  /** How many of them unseal. */
+  /** How many shares are needed to unseal. */
   readonly threshold: number;
 }
 
 const SECRET_BYTES = 32;
-/** The library's form: the secret's length in y values, then the x coordinate. */
+/** The size of a share in the library's format: one y value per byte of the secret, then the x coordinate. */
 const SHARE_BYTES = SECRET_BYTES + 1;
 const SET_ID_BYTES = 4;
 const CHECKSUM_BYTES = 4;
@@ -34,19 +34,19 @@ const PREFIX = 'srshare1';
 
 /** Public facts about a share set. Each share's digest detects a wrong share. */
 export interface ShareSet {
-  /** 8 hex digits. */
+  /** The id of the share set: 8 hex digits. */
   readonly id: string;
   readonly threshold: number;
   /**
-   * One for each share: SHA-256 over set, index and share. Shares are 33 random bytes, so their digests do not help
-   * anybody to guess them.
+   * One digest for each share: SHA-256 over set, index and share. Shares are 33 random bytes, so their digests do not
+   * help anybody to guess them.
    */
   readonly digests: readonly Uint8Array[];
 }
 
 export interface Share {
   readonly setId: string;
-  /** Counts from 1. */
+  /** The number of the share, counted from 1. */
   readonly index: number;
   readonly threshold: number;
   readonly total: number;
@@ -181,11 +181,10 @@ export function decodeShareSet(bytes: Uint8Array): ShareSet {
   return { id: hex(bytes.subarray(0, SET_ID_BYTES)), threshold, digests };
 }
 
-/** @throws StrongroomError `seal.slot-unfit` */
 export function requireFitCounts(total: number, threshold: number): void {
   const whole = Number.isSafeInteger(total) && Number.isSafeInteger(threshold);
   const fits = whole && total >= 1 && total <= SHARES_MAX && threshold >= 1 && threshold <= total;
-  // A single share of many would unseal alone, while it looks like shared control.
+  // A threshold of 1 with several shares is refused, because it looks like shared control while any one share unseals.
   if (fits && (threshold > 1 || total === 1)) return;
   throw new StrongroomError(
     'seal.slot-unfit',

@@ -9,11 +9,11 @@ export type SlotConfig = Pkcs11SlotConfig | KmsSlotConfig | ShamirSlotConfig | D
 
 export interface Pkcs11SlotConfig {
   readonly kind: 'pkcs11';
-  /** 1 to 32 lower-case letters, digits and dashes. */
+  /** The slot's name: 1 to 32 lower-case letters, digits and dashes. */
   readonly name: string;
   readonly token: TokenAddress;
   readonly pin: PinSource;
-  /** Used for new keys; by default the best mechanism that the token has. */
+  /** The wrap mechanism for new keys; by default the best one that the token has. */
   readonly mechanism?: WrapMechanism | undefined;
   /** Accepts a token that fails the conformance probe, and logs a warning at every start. */
   readonly allowLaxToken?: boolean;

@@ -10,7 +10,7 @@ import { shareSetOf } from './slots/shamir-slot.ts';
 export interface SlotFacts {
   readonly name: string;
   readonly kind: SlotKind;
-  /** Hex. */
+  /** The fingerprint of the slot's key, in hex. */
   readonly kekFingerprint: string;
   readonly kekGeneration: number;
   /** For a pkcs11 slot: the key to look for in its token. */

@@ -1,13 +1,13 @@
 import { StrongroomError } from '../lib/index.ts';
 
-/** `stale`: it opens an older root, which still leads to the current one. */
+/** The health of a slot. A `stale` one opens an older root, which still leads to the current one. */
 export type SlotHealth = 'ok' | 'stale' | 'unreachable' | 'tampered' | 'pin-rejected' | 'unknown';
 
 export interface SlotFinding {
   readonly health: SlotHealth;
-  /** Why it is not ok, and what would help; empty if it is ok. */
+  /** Why the slot is not ok, and what would help; empty if it is ok. */
   readonly reason: string;
-  /** When it last opened on this node: wall time in milliseconds, for display. */
+  /** When the slot last opened on this node: wall time in milliseconds, for display. */
   readonly provenAtMs?: number;
 }
 
@@ -44,7 +44,7 @@ export function healthOf(error: unknown): SlotHealth {
 }
 
 /** Whether only the envelope is damaged, so that it can be written again from the root. Its key may well work. */
-export function isMendable(error: unknown): boolean {
+export function isRepairable(error: unknown): boolean {
   return (
     error instanceof StrongroomError &&
     (error.code === 'hsm.data-refused' ||

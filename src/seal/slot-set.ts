@@ -6,7 +6,7 @@ import { LAYOUT_RECORD, type SealLayout, slotRecord, writeUnchanged } from './re
 import { openSlot, type Root, sealForKey } from './root.ts';
 import type { SealOptions } from './seal.ts';
 import type { SlotConfig } from './slot-config.ts';
-import { healthOf, isMendable, type SlotFinding } from './slot-health.ts';
+import { healthOf, isRepairable, type SlotFinding } from './slot-health.ts';
 import { DevSlot } from './slots/dev-slot.ts';
 import { KmsSlot } from './slots/kms-slot.ts';
 import { Pkcs11Slot } from './slots/pkcs11-slot.ts';
@@ -41,7 +41,7 @@ const PROOF_VALID_MS = 4 * PROVE_EVERY_MS;
 interface Proof {
   readonly atMs: number;
   readonly wallMs: number;
-  /** The key when it last opened: the only facts from which a damaged envelope is repaired. */
+  /** The facts of the slot's key when it last opened. A damaged envelope is repaired only from these. */
   readonly kek: KekFacts;
 }
 
@@ -79,7 +79,6 @@ export class SlotSet implements AsyncDisposable {
     return [...this.#keys.values()];
   }
 
-  /** @throws StrongroomError `seal.slot-not-configured` */
   requireKey(name: string): SlotKey {
     const key = this.#keys.get(name);
     if (key !== undefined) return key;
@@ -161,7 +160,7 @@ export class SlotSet implements AsyncDisposable {
         opened.root.secret[Symbol.dispose]();
         if (opened.behind) kek = opened.kek;
       } catch (error) {
-        if (isMendable(error)) kek = this.#proofs.get(key.name)?.kek;
+        if (isRepairable(error)) kek = this.#proofs.get(key.name)?.kek;
       }
       if (kek !== undefined) await this.#reseal(layout, key, kek, root);
     }

@@ -89,8 +89,8 @@ function describeSlot(
         readEnvelope(options.records, layout, name, kind),
       );
       const since = slot.sharesMadeAtMs;
-      const made = since === undefined ? '' : `, made ${new Date(since).toISOString()}`;
-      const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${made}`;
+      const created = since === undefined ? '' : `, made ${new Date(since).toISOString()}`;
+      const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${created}`;
       const behind = context.rootGeneration < layout.rootGeneration;
       const health = behind ? 'stale' : 'ok';
       return { name, kind, health, kekFingerprint, kekGeneration, reason };
@@ -134,7 +134,7 @@ function sharesOf(options: SealOptions, layout: SealLayout): typeof noShares {
       sharesMadeAtMs: slot.sharesMadeAtMs ?? 0,
     };
   } catch {
-    // The slot's own status reports the damage.
+    // The error is ignored here, because the slot's own status reports the damage.
     return none;
   }
 }
@@ -146,19 +146,19 @@ function reasonOf(facts: {
   readonly restartReady: boolean;
   readonly slotStatuses: readonly SlotStatus[];
 }): string {
-  const troubles = facts.slotStatuses
+  const problems = facts.slotStatuses
     .filter((slot) => slot.kind !== 'shamir' && slot.health !== 'ok')
     .map((slot) => `slot ${slot.name} (${slot.health}): ${slot.reason}`)
     .join('; ');
   if (facts.unsealed) {
     if (facts.restartReady) return '';
-    return troubles === ''
+    return problems === ''
       ? 'a restart of this node will need shares'
-      : `a restart of this node would not unseal: ${troubles}`;
+      : `a restart of this node would not unseal: ${problems}`;
   }
   if (facts.manuallySealed) return 'it was sealed by hand, and stays so until that is lifted';
-  if (!facts.bySelf) return `shares are needed${troubles === '' ? '' : `; ${troubles}`}`;
-  return troubles === '' ? 'the first try is under way' : `waiting for ${troubles}`;
+  if (!facts.bySelf) return `shares are needed${problems === '' ? '' : `; ${problems}`}`;
+  return problems === '' ? 'the first try is under way' : `waiting for ${problems}`;
 }
 
 function messageOf(error: unknown): string {

@@ -2,7 +2,7 @@ import { type Clock, type Random, spreadBackoffMs } from '../lib/index.ts';
 import type { Logger } from '../telemetry/index.ts';
 import { PROVE_EVERY_MS } from './slot-set.ts';
 
-/** Short, because a cluster that starts while its HSM is away should serve within seconds of its return. */
+/** The pause between unseal attempts. It is short, so that a cluster serves within seconds after its HSM returns. */
 const BACKOFF = { minMs: 1_000, maxMs: 5_000 };
 
 /** Runs for as long as the node lives: first to unseal it, and then to prove that it could unseal again. */
@@ -86,7 +86,7 @@ export class UnsealLoop implements AsyncDisposable {
     });
   }
 
-  /** Randomized, so that the nodes of a cluster do not all call one HSM at the same moment. */
+  /** The time until the next proof. It is randomized, so that the nodes do not all call one HSM at the same moment. */
   #jittered(): number {
     return PROVE_EVERY_MS * 0.8 + this.#random.below(PROVE_EVERY_MS * 0.4);
   }

@@ -13,7 +13,7 @@ type Uses = (PeerRequest & { readonly kind: 'rule-uses' })['uses'];
 
 /** Reports to the leader which policy rules were used on this node. Parts that it does not accept are sent again. */
 export async function reportRuleUses(
-  ruleUses: Pick<RunningVault['ruleUses'], 'take' | 'giveBack'>,
+  ruleUses: Pick<RunningVault['ruleUses'], 'take' | 'restore'>,
   tell: (uses: Uses) => Promise<unknown>,
 ): Promise<void> {
   const seen = ruleUses.take();

@@ -22,9 +22,9 @@ export interface ApplyState {
 
 export interface Applied {
   readonly result: TransactionResult;
-  /** The number of events for watchers (see `EntryEvents`), */
+  /** The number of events for watchers (see `EntryEvents`). */
   readonly events: number;
-  /** and the deletes without an event, because there was no record: their ordinals, in order. */
+  /** The ordinals of the deletes that caused no event, because there was no record. */
   readonly silentDeletes: readonly number[];
   readonly keys: readonly Uint8Array[];
   readonly ranges: readonly KeyRange[];
@@ -56,9 +56,9 @@ export const NOTHING: Omit<Applied, 'result'> = {
  * are applied in order, so the last write of a key wins.
  */
 export function applyTransaction(state: ApplyState, tx: Transaction, revision: number): Applied {
-  const former = tx.requestId && state.history.revisionOf(tx.requestId);
-  if (tx.requestId !== undefined && former !== undefined) {
-    return unchanged(replayed(state, tx.requestId, former));
+  const previous = tx.requestId && state.history.revisionOf(tx.requestId);
+  if (tx.requestId !== undefined && previous !== undefined) {
+    return unchanged(replayed(state, tx.requestId, previous));
   }
   const conflict = findConflict(state, tx);
   if (conflict !== undefined) return unchanged({ kind: 'conflict', key: conflict });
@@ -84,8 +84,8 @@ export function applyTransaction(state: ApplyState, tx: Transaction, revision: n
   }
   for (const { text, write } of rewraps) before.push(rewrap(state, text, write, revision));
   for (const [ordinal, range] of ranges.entries()) {
-    const place = tombstoneKey(revision, ordinal);
-    state.tables.put(keyText(place), revision, encodeRange(place, range));
+    const diskKey = tombstoneKey(revision, ordinal);
+    state.tables.put(keyText(diskKey), revision, encodeRange(diskKey, range));
   }
   remember(state, tx, revision, keys, ranges);
   return {
@@ -142,9 +142,9 @@ function replace(
   put: Put | undefined,
 ): { readonly present: boolean; readonly revision: number } {
   const { tables, heads } = state;
-  const former = findHead(state, key, text);
-  const present = former !== ABSENT;
-  const deadline = deadlineIn(former);
+  const previous = findHead(state, key, text);
+  const present = previous !== ABSENT;
+  const deadline = deadlineIn(previous);
   if (deadline !== undefined) tables.put(keyText(expiryKey(deadline, key)), revision, undefined);
   if (put !== undefined) {
     const { value, expiresAtMs } = put;
@@ -163,18 +163,18 @@ function replace(
     heads.delete(key);
     state.counts.add(key, -1);
   }
-  return { present, revision: visibleRevision(state, former, key) };
+  return { present, revision: visibleRevision(state, previous, key) };
 }
 
 /** Replaces the bytes, but not the revision and deadline. @returns that revision, 0 if the record is absent */
 function rewrap(state: ApplyState, text: string, write: Rewrap, revision: number): number {
   const bytes = state.tables.get(text);
   if (bytes === undefined) return 0;
-  const former = decodeData(dataKey(write.key), bytes);
-  if (hides(state.rangeDeletes.tombstones, write.key, former.revision)) return 0;
-  const record = { ...former, value: write.value };
+  const previous = decodeData(dataKey(write.key), bytes);
+  if (hides(state.rangeDeletes.tombstones, write.key, previous.revision)) return 0;
+  const record = { ...previous, value: write.value };
   state.tables.put(text, revision, encodeDataOf(write.key, record));
-  return former.revision;
+  return previous.revision;
 }
 
 function remember(
@@ -189,12 +189,12 @@ function remember(
   state.history.add(revision, { requestId, receipt: tx.receipt, keys, ranges });
 }
 
-function replayed(state: ApplyState, requestId: Uint8Array, former: number): TransactionResult {
+function replayed(state: ApplyState, requestId: Uint8Array, previous: number): TransactionResult {
   return {
     kind: 'committed',
-    revision: former as Revision,
+    revision: previous as Revision,
     replayed: true,
-    receipt: state.history.receiptOf(requestId, (place) => state.tables.get(keyText(place))),
+    receipt: state.history.receiptOf(requestId, (diskKey) => state.tables.get(keyText(diskKey))),
   };
 }
 

@@ -14,7 +14,7 @@ interface Block {
  * would mark all live objects after each 64 MiB of it.
  */
 export class ByteQueue {
-  /** Oldest first. */
+  /** The blocks in use, oldest first. */
   readonly #blocks: Block[] = [];
   /** How many bytes of the newest block are used. */
   #used = 0;
@@ -35,7 +35,6 @@ export class ByteQueue {
     return copy;
   }
 
-  /** Releases the oldest copy. */
   shift(): void {
     const [oldest] = this.#blocks;
     invariant(oldest !== undefined, 'Nothing is left to let go');

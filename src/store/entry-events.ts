@@ -14,14 +14,13 @@ export const EVENT_BYTES = 64;
  */
 export class EntryEvents {
   readonly revision: number;
-  /** The number of events. */
   readonly count: number;
   #data: Uint8Array;
   /** Ordinals of the deletes that found no record, and so have no event; in order. */
   readonly #silent: readonly number[];
   #events: readonly WatchEvent[] | undefined;
 
-  /** @param data of the entry; it is referenced, with any memory that it shares, until `keepIn` is called. */
+  /** @param data the entry's data. It is referenced, with any memory that it shares, until `storeIn` is called. */
   constructor(
     revision: number,
     data: Uint8Array,
@@ -39,7 +38,7 @@ export class EntryEvents {
   }
 
   /** Stores a copy of the data as the newest in `queue`. Once the queue releases it, the events must not be used. */
-  keepIn(queue: ByteQueue): void {
+  storeIn(queue: ByteQueue): void {
     this.#data = queue.push(this.#data);
   }
 

@@ -11,9 +11,9 @@ const PAGE_MAX = 256;
  * update it late.
  */
 function isHidden(view: PhysicalView, tombstones: readonly Tombstone[], key: Uint8Array): boolean {
-  const place = dataKey(key);
-  const bytes = view.get(place);
-  return bytes === undefined || hides(tombstones, key, decodeData(place, bytes).revision);
+  const diskKey = dataKey(key);
+  const bytes = view.get(diskKey);
+  return bytes === undefined || hides(tombstones, key, decodeData(diskKey, bytes).revision);
 }
 
 /** Reads the expiry index, and skips keys that a range delete has hidden. */

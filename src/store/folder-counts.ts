@@ -27,7 +27,7 @@ export class FolderCounts {
     return this.#isWhole ? { total: this.#total, byFolder: this.#byFolder } : undefined;
   }
 
-  /** Call this when the view is opened whose keys are then passed to `add`. */
+  /** Starts counting. Call it when opening the view whose keys are then passed to `add`. */
   begin(): void {
     this.#byFolder = new Map();
     this.#total = 0;

@@ -28,7 +28,7 @@ export function deadlineIn(head: Head): number | undefined {
   return typeof head === 'number' ? undefined : head.expiresAtMs;
 }
 
-/** If more keys than this have changed since a view was opened, learning from it stops. */
+/** The cache stops filling from a view once more keys than this have changed since the view was opened. */
 const CHANGED_MAX = 1_000_000;
 
 /**
@@ -72,7 +72,7 @@ export class HeadCache {
     this.#noteChange();
   }
 
-  /** Call this when the view is opened whose records are to be learned. */
+  /** Starts tracking changed keys. Call it when opening the view from which the cache is filled. */
   beginLearning(): void {
     this.#changed = new Set();
   }
@@ -99,7 +99,7 @@ export class HeadCache {
   }
 }
 
-/** 53 bits. If two keys share them, one of them may not be learned, which does no other harm. */
+/** A 53-bit hash of a key. If two keys collide, one of them may not be cached, which is harmless. */
 function shortName({ a, b }: HashWords): number {
   return a * 2 ** 21 + (b >>> 11);
 }

@@ -14,7 +14,7 @@ const PAST_AT_ONCE = 8;
 
 /** A block in the form of a database record. */
 export interface SealedBlock {
-  readonly place: Buffer;
+  readonly diskKey: Buffer;
   readonly bytes: Uint8Array;
 }
 
@@ -37,8 +37,8 @@ export class HistoryBlocks {
   readonly #changed = new Map<number, Block>();
   #changedBytes = 0;
   /**
-   * Blocks that the tables contain together with their keys, oldest first. Each is rewritten without the keys when they
-   * are no longer needed.
+   * Stored blocks that still list their changed keys, oldest first. Each is rewritten without the keys when they are no
+   * longer needed.
    */
   readonly #keyed = new Map<number, Block>();
 
@@ -64,8 +64,8 @@ export class HistoryBlocks {
   }
 
   /**
-   * Call this for each block on the disk that has keys, in order. The last block accepts the next entries if it has
-   * capacity.
+   * Restores a stored block that lists keys. Call it for each such block, in order. The last one accepts further
+   * entries if it has capacity.
    */
   resume(first: number, entries: readonly HistoryEntry[]): void {
     const bytes = entries.reduce((sum, { encoded }) => sum + encoded.length, 0);
@@ -85,21 +85,21 @@ export class HistoryBlocks {
   find(
     block: number,
     revision: number,
-    read: (place: Buffer) => Uint8Array | undefined,
+    read: (diskKey: Buffer) => Uint8Array | undefined,
   ): Uint8Array | undefined {
-    const place = historyKey(block);
-    const bytes = this.#changed.has(block) ? undefined : read(place);
+    const diskKey = historyKey(block);
+    const bytes = this.#changed.has(block) ? undefined : read(diskKey);
     const entries =
-      this.#changed.get(block)?.entries ?? (bytes === undefined ? [] : openBlock(place, bytes));
+      this.#changed.get(block)?.entries ?? (bytes === undefined ? [] : openBlock(diskKey, bytes));
     return entries.find((entry) => entry.revision === revision)?.encoded;
   }
 
   /** The blocks that changed since the last call, as records. */
   settle(): readonly SealedBlock[] {
     const settled = Array.from(this.#changed.values(), (block) => {
-      const place = historyKey(block.first);
+      const diskKey = historyKey(block.first);
       this.#keyed.set(block.first, block);
-      return { place, bytes: sealHistoryBlock(place, block.entries) };
+      return { diskKey, bytes: sealHistoryBlock(diskKey, block.entries) };
     });
     this.#changed.clear();
     this.#changedBytes = 0;
@@ -107,17 +107,16 @@ export class HistoryBlocks {
   }
 
   /**
-   * The same, but only for blocks whose keys no range read needs any more, and without those keys. This helps because a
-   * starting node reads all blocks, and keys are most of their size. Returns only a few at a time; the next call
-   * returns more.
+   * Like `settle`, but returns the blocks whose keys no range read needs any more, without those keys. A starting node
+   * reads all blocks, and keys are most of their size. Each call returns only a few.
    */
   settlePast(changeFloor: number): SealedBlock[] {
     const settled: SealedBlock[] = [];
     for (const blocks of [this.#keyed, this.#changed]) {
       for (const [first, { entries, bytes }] of blocks) {
         if (!isPast(first, changeFloor) || settled.length === PAST_AT_ONCE) break;
-        const place = historyKey(first);
-        settled.push({ place, bytes: sealPastBlock(place, entries) });
+        const diskKey = historyKey(first);
+        settled.push({ diskKey, bytes: sealPastBlock(diskKey, entries) });
         blocks.delete(first);
         if (blocks === this.#changed) this.#changedBytes -= bytes;
       }
@@ -132,14 +131,13 @@ export class HistoryBlocks {
  *
  * @throws StrongroomError `store.corrupt`
  */
-export function sealedAt(changeFloor: number, place: Buffer, bytes: Uint8Array): Uint8Array {
-  const entries = openBlock(place, bytes);
-  return isPast(numberIn(place), changeFloor) ? sealPastBlock(place, entries) : bytes;
+export function sealedAt(changeFloor: number, diskKey: Buffer, bytes: Uint8Array): Uint8Array {
+  const entries = openBlock(diskKey, bytes);
+  return isPast(numberIn(diskKey), changeFloor) ? sealPastBlock(diskKey, entries) : bytes;
 }
 
-/** @throws StrongroomError `store.corrupt` */
-export function openBlock(place: Uint8Array, bytes: Uint8Array) {
-  return openHistoryBlock(place, numberIn(place), bytes);
+export function openBlock(diskKey: Uint8Array, bytes: Uint8Array) {
+  return openHistoryBlock(diskKey, numberIn(diskKey), bytes);
 }
 
 /** Whether no range read needs a key in this block, or in entries that it may still accept. */
@@ -147,12 +145,12 @@ export function isPast(first: number, changeFloor: number): boolean {
   return (Math.floor(first / BLOCK_REVISIONS) + 1) * BLOCK_REVISIONS - 1 <= changeFloor;
 }
 
-/** Without the keys, because they are most of a block. */
-function sealPastBlock(place: Buffer, entries: readonly HistoryEntry[]): Uint8Array {
+/** Encodes an old block without its changed keys, which are most of its size. */
+function sealPastBlock(diskKey: Buffer, entries: readonly HistoryEntry[]): Uint8Array {
   const stored = entries.map(({ revision, encoded }) => {
     return { revision, encoded: withoutChange(encoded) };
   });
-  return sealHistoryBlock(place, stored);
+  return sealHistoryBlock(diskKey, stored);
 }
 
 function takes(block: Block, revision: number): boolean {

@@ -24,7 +24,6 @@ interface Change {
 
 /** A block that still contains at least one relevant transaction. */
 interface StoredBlock {
-  /** See `HistoryBlocks`. */
   readonly block: number;
   /** The revisions of the first and the last relevant transaction. */
   readonly first: number;
@@ -35,7 +34,10 @@ interface StoredBlock {
 /** The size of the memory blocks that changes share. */
 const BLOCK_BYTES = 64 * 1024;
 
-/** Large pages, because each needs a turn of the event loop, and a starting node reads nothing else meanwhile. */
+/**
+ * The history is loaded in large pages, because each needs a turn of the event loop, and a starting node reads nothing
+ * else.
+ */
 const PAGE = { pageSize: 256, pageBytes: 1024 * 1024 };
 
 /** Dropped entries at the front of a list are removed when there are this many. */
@@ -49,14 +51,14 @@ export class History {
   readonly #limits: HistoryLimits;
   readonly #blocks = new HistoryBlocks();
   readonly #ids: RequestIds;
-  readonly #kept: StoredBlock[] = [];
-  #firstKept = 0;
+  readonly #retained: StoredBlock[] = [];
+  #firstRetained = 0;
   readonly #changes: (Change | undefined)[] = [];
   #firstChange = 0;
   #changeBytes = 0;
   #changeFloor = 0;
   readonly #writer = new ByteWriter();
-  /** Changes are released in the order in which they were added. */
+  /** Memory for the changes, which are released in the order in which they were added. */
   readonly #slab = new ByteSlab(BLOCK_BYTES);
 
   private constructor(limits: HistoryLimits, index: number, spent: SpentIds) {
@@ -78,20 +80,20 @@ export class History {
     for await (const page of view.pages({ ...wholeKeySpace(keySpaces.history), ...PAGE })) {
       for (const { key, bytes } of page) {
         if (isPast(numberIn(key), changeFloor)) history.#takeBackPast(key, bytes, oldest);
-        else history.#takeBack(key, bytes, oldest);
+        else history.#restoreBlock(key, bytes, oldest);
       }
     }
     return history;
   }
 
   /** Restores a block. If its first entries are already forgotten, only the others count. */
-  #takeBack(place: Buffer, bytes: Uint8Array, oldest: number): void {
-    const block = numberIn(place);
-    const copies = openBlock(place, bytes).map(({ revision, encoded, record }) => {
+  #restoreBlock(diskKey: Buffer, bytes: Uint8Array, oldest: number): void {
+    const block = numberIn(diskKey);
+    const copies = openBlock(diskKey, bytes).map(({ revision, encoded, record }) => {
       const copy = this.#copy(encoded);
       if (revision > oldest) {
         this.#note(block, revision, record.requestId);
-        if (revision > this.#changeFloor) this.#keepChange(revision, record, copy);
+        if (revision > this.#changeFloor) this.#retainChange(revision, record, copy);
       }
       return { revision, encoded: copy };
     });
@@ -99,13 +101,13 @@ export class History {
   }
 
   /** Restores a block without keys, which nearly all blocks are. Only the request ids are needed. */
-  #takeBackPast(place: Buffer, bytes: Uint8Array, oldest: number): void {
-    const block = numberIn(place);
-    const hasChange = requestIdsIn(place, block, bytes, (revision, requestId) => {
+  #takeBackPast(diskKey: Buffer, bytes: Uint8Array, oldest: number): void {
+    const block = numberIn(diskKey);
+    const hasChange = requestIdsIn(diskKey, block, bytes, (revision, requestId) => {
       if (revision > oldest) this.#note(block, revision, requestId);
     });
     if (!hasChange) return;
-    const stored = openBlock(place, bytes).map(({ revision, encoded }) => ({
+    const stored = openBlock(diskKey, bytes).map(({ revision, encoded }) => ({
       revision,
       encoded: this.#copy(withoutChange(encoded)),
     }));
@@ -127,7 +129,9 @@ export class History {
     return this.#ids.isSpent(requestId);
   }
 
-  /** Call this when another history replaces this one, because the new one may not reach back as far. */
+  /**
+   * Marks all request ids as spent. Call it when another history, which may not reach as far back, replaces this one.
+   */
   leave(): void {
     this.#ids.spendAll();
   }
@@ -135,7 +139,7 @@ export class History {
   /** The receipt of the transaction with this id; `read` reads from the tables. */
   receiptOf(
     requestId: Uint8Array,
-    read: (place: Buffer) => Uint8Array | undefined,
+    read: (diskKey: Buffer) => Uint8Array | undefined,
   ): Uint8Array | undefined {
     const found = this.#ids.find(requestId);
     const encoded = found && this.#blocks.find(found.block, found.revision, read);
@@ -158,7 +162,7 @@ export class History {
   add(revision: number, record: HistoryRecord): void {
     const encoded = this.#copy(encodeHistory(record, this.#writer));
     this.#note(this.#blocks.add({ revision, encoded }), revision, record.requestId);
-    this.#keepChange(revision, record, encoded);
+    this.#retainChange(revision, record, encoded);
   }
 
   /** The most bytes that `settle` would return. */
@@ -173,12 +177,12 @@ export class History {
 
   #note(block: number, revision: number, requestId: Uint8Array): void {
     if (requestId.length > 0) this.#ids.set(requestId, revision, block);
-    const last = this.#kept.at(-1);
+    const last = this.#retained.at(-1);
     if (last?.block === block) last.last = revision;
-    else this.#kept.push({ block, first: revision, last: revision, isLeaving: false });
+    else this.#retained.push({ block, first: revision, last: revision, isLeaving: false });
   }
 
-  #keepChange(revision: number, { keys, ranges }: HistoryRecord, encoded: Uint8Array): void {
+  #retainChange(revision: number, { keys, ranges }: HistoryRecord, encoded: Uint8Array): void {
     let bytes = 0;
     for (const key of keys) bytes += key.length;
     for (const range of ranges) bytes += range.start.length + range.end.length;
@@ -202,21 +206,21 @@ export class History {
   forget(
     index: number,
     onLeaving?: (block: number) => void,
-  ): readonly { readonly place: Buffer; readonly bytes?: Uint8Array }[] {
+  ): readonly { readonly diskKey: Buffer; readonly bytes?: Uint8Array }[] {
     this.#forgetChanges(index);
-    const changed: { readonly place: Buffer; readonly bytes?: Uint8Array }[] =
+    const changed: { readonly diskKey: Buffer; readonly bytes?: Uint8Array }[] =
       this.#blocks.settlePast(this.#changeFloor);
     const oldest = index - this.#limits.requestRevisions;
-    for (; this.#firstKept < this.#kept.length; this.#firstKept++) {
-      const stored = this.#kept[this.#firstKept];
+    for (; this.#firstRetained < this.#retained.length; this.#firstRetained++) {
+      const stored = this.#retained[this.#firstRetained];
       if (stored === undefined || stored.first > oldest) break;
       if (!stored.isLeaving) onLeaving?.(stored.block);
       stored.isLeaving = true;
       if (stored.last > oldest) break;
-      changed.push({ place: this.#blocks.drop(stored.block) });
+      changed.push({ diskKey: this.#blocks.drop(stored.block) });
     }
     this.#ids.forget(oldest);
-    this.#firstKept -= cutOff(this.#kept, this.#firstKept);
+    this.#firstRetained -= cutOff(this.#retained, this.#firstRetained);
     return changed;
   }
 
@@ -237,8 +241,8 @@ export class History {
 }
 
 /**
- * Removes them in place, because a copy would have no spare capacity, and the next push would copy it again. @returns
- * how many were removed
+ * Removes the dropped items of a list in place, because a copy would be copied again at the next push.
+ * @returns how many were removed
  */
 function cutOff(list: unknown[], dropped: number): number {
   if (dropped <= SLACK) return 0;
@@ -246,7 +250,7 @@ function cutOff(list: unknown[], dropped: number): number {
   return dropped;
 }
 
-/** Compares bytes in `KeyRange` order: start inclusive, end exclusive. */
+/** Whether a key is in the range: start inclusive, end exclusive. */
 export function inRange(key: Uint8Array, range: KeyRange): boolean {
   return Buffer.compare(key, range.start) >= 0 && Buffer.compare(key, range.end) < 0;
 }

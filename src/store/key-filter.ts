@@ -4,7 +4,7 @@ const BITS_A_KEY = 10;
 /** A key sets one bit in each word of one block, which a processor fetches at once. */
 const BLOCK_WORDS = 8;
 const BLOCK_BITS = BLOCK_WORDS * 32;
-/** Odd and otherwise arbitrary, taken from Apache Parquet: each selects another bit from the same hash. */
+/** Odd multipliers from Apache Parquet's Bloom filter. Each selects another bit from the same hash. */
 const SALTS = Uint32Array.of(
   0x47b6137b,
   0x44974d91,

@@ -16,7 +16,7 @@ const bytes = Buffer.from(words.buffer);
  */
 export class KeyHash {
   readonly #seed = randomFillSync(new Int32Array(4));
-  /** Odd, so that multiplication loses no information. */
+  /** Random factors. They are odd, so that multiplication loses no information. */
   readonly #factors = randomFillSync(new Int32Array(4)).map((factor) => factor | 1);
   #key: Uint8Array | undefined;
   #text: string | undefined;
@@ -26,7 +26,7 @@ export class KeyHash {
   d = 0;
 
   take(key: Uint8Array): void {
-    // A key is often looked up, found absent and added in a row. Keys never change, so comparing references is enough.
+    // The same key is often hashed several times in a row. Keys never change, so comparing references is enough.
     if (key === this.#key) return;
     this.#key = key;
     this.#text = undefined;
@@ -35,7 +35,7 @@ export class KeyHash {
     this.#mix(key.length, end);
   }
 
-  /** The same for a key in text form, see `keyText`. */
+  /** Hashes a key in text form (see `keyText`). */
   takeText(text: string): void {
     if (text === this.#text) return;
     this.#text = text;

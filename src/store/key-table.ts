@@ -10,12 +10,15 @@ export interface HashWords {
 const ENTRY_BYTES = 32;
 /** The number of adjacent slots in which a key can be. */
 const WAYS = 8;
-/** Each shard grows by itself, in a millisecond or two. A single table would stop the node for a tenth of a second. */
+/**
+ * The number of shards. Each grows by itself in a millisecond or two, while a single table would stop the node for 100
+ * ms.
+ */
 const SHARDS = 512;
 
 /**
- * Two numbers for each key, in 32 bytes, and without objects for the garbage collector. When it is full, a new entry
- * replaces any other one.
+ * A hash table with two numbers for each key, in 32 bytes and without objects for the garbage collector. When it is
+ * full, a new entry evicts an arbitrary one.
  */
 export class KeyTable {
   readonly #shards: readonly Shard[];
@@ -44,7 +47,7 @@ export class KeyTable {
     return true;
   }
 
-  /** @param first at least 0 */
+  /** @param first must not be negative */
   set(key: HashWords, first: number, second: number): void {
     this.#shardOf(key)?.set(key, first, second);
   }
@@ -99,13 +102,13 @@ class Shard {
 
   set(key: HashWords, first: number, second: number): void {
     const found = this.find(key);
-    this.#write(found < 0 ? this.#placeFor(key.a, key.c) : found, key, first, second);
+    this.#write(found < 0 ? this.#slotFor(key.a, key.c) : found, key, first, second);
   }
 
   add(key: HashWords, first: number, second: number): void {
     if (this.find(key) >= 0) return;
     this.#growWhenFull();
-    const at = this.#freePlace(key.a);
+    const at = this.#freeSlot(key.a);
     if (at >= 0) this.#write(at, key, first, second);
   }
 
@@ -126,14 +129,17 @@ class Shard {
   }
 
   /** @param chance selects the entry to replace if no slot is free */
-  #placeFor(a: number, chance: number): number {
+  #slotFor(a: number, chance: number): number {
     this.#growWhenFull();
-    const free = this.#freePlace(a);
+    const free = this.#freeSlot(a);
     return free < 0 ? (a & (this.#buckets - 1)) * WAYS + (chance & (WAYS - 1)) : free;
   }
 
-  /** @returns -1 if there is none; a returned slot counts as taken */
-  #freePlace(a: number): number {
+  /**
+   * Takes a free slot in the key's bucket.
+   * @returns -1 if there is none
+   */
+  #freeSlot(a: number): number {
     const first = (a & (this.#buckets - 1)) * WAYS;
     for (let at = first; at < first + WAYS; at++) {
       if (this.#numbers[at * 2] !== 0) continue;
@@ -156,9 +162,9 @@ class Shard {
     this.#numbers = new Float64Array(this.#buckets * WAYS * 2);
     for (let at = 0; at * 2 < numbers.length; at++) {
       if (numbers[at * 2] === 0) continue;
-      const place = this.#placeFor(marks[at * 4] ?? 0, marks[at * 4 + 2] ?? 0);
-      this.#marks.set(marks.subarray(at * 4, at * 4 + 4), place * 4);
-      this.#numbers.set(numbers.subarray(at * 2, at * 2 + 2), place * 2);
+      const slot = this.#slotFor(marks[at * 4] ?? 0, marks[at * 4 + 2] ?? 0);
+      this.#marks.set(marks.subarray(at * 4, at * 4 + 4), slot * 4);
+      this.#numbers.set(numbers.subarray(at * 2, at * 2 + 2), slot * 2);
     }
   }
 }

@@ -10,7 +10,7 @@ import type { KeyHash } from './key-hash.ts';
 
 interface KnownKeysOptions {
   readonly clock: Clock;
-  /** The newest state. */
+  /** Opens a view of the newest state. */
   readonly view: () => PhysicalView;
   /** How many data records there are. */
   readonly records: () => number;
@@ -18,15 +18,15 @@ interface KnownKeysOptions {
   readonly keysMin: number;
   readonly bytesMax: number;
   readonly hash: KeyHash;
-  /** Learns all records while the filter is filled. */
+  /** The cache of heads, which is filled in the same pass as the filter. */
   readonly heads: HeadCache;
   readonly folderOf: FolderOf | undefined;
-  /** Counts all records while the filter is filled. */
+  /** The folder counts, which are computed in the same pass as the filter. */
   readonly counts: FolderCounts;
   readonly onFailed: (error: unknown) => void;
 }
 
-/** Large pages, because each needs a turn of the event loop. */
+/** Keys are read in large pages, because each page needs a turn of the event loop. */
 const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
 /**
  * The pause between two pages, as a multiple of the time for the first, because a node that returns has more urgent
@@ -34,8 +34,8 @@ const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
  */
 const REST = 3;
 /**
- * After opening, a node first joins its cluster and serves requests. The delay is one millisecond for this many
- * records.
+ * Filling starts after a delay of one millisecond for this many records, so that a node first joins its cluster and
+ * serves requests.
  */
 const RECORDS_PER_MS = 100;
 const FIRST_REST_MS_MAX = 3_000;
@@ -51,13 +51,15 @@ const FIRST_REST_MS_MAX = 3_000;
  */
 export class KnownKeys {
   readonly #options: KnownKeysOptions;
-  /** Contains every existing key. */
+  /** The complete filter, which contains every existing key. */
   #whole: KeyFilter | undefined;
-  /** The revision of the view that it was filled from. */
+  /** The revision of the view from which the complete filter was filled. */
   #wholeSince = 0;
-  /** Contains the keys added since its view was opened, and those read from the view so far. */
+  /**
+   * The filter being filled. It contains the keys read from its view so far, and those added since the view was opened.
+   */
   #filling: KeyFilter | undefined;
-  #room = 0;
+  #capacity = 0;
   #worker: Promise<void> | undefined;
   #stopped = false;
   #endRest: (() => void) | undefined;
@@ -71,12 +73,12 @@ export class KnownKeys {
     return this.#whole === undefined || this.#whole.mayHold(key);
   }
 
-  /** The same for a view, which may be older than the filter and contain keys that were deleted since. */
+  /** Like `mayHold`, for a view that may be older than the filter and contain keys that were deleted since. */
   mayHoldAt(key: Uint8Array, revision: number): boolean {
     return revision < this.#wholeSince || this.mayHold(key);
   }
 
-  /** Also false if it is unknown, or if the range is not a folder that `folderOf` selects. */
+  /** Whether a folder is known to be empty. False also if the range is not a folder that `folderOf` selects. */
   isEmptyAt({ start, end }: KeyRange, revision: number): boolean {
     if (this.#whole === undefined || revision < this.#wholeSince) return false;
     // Everything below a folder begins with the folder's key, followed by a byte between these two.
@@ -92,7 +94,7 @@ export class KnownKeys {
   add(key: Uint8Array): void {
     this.#addTo(this.#whole, key);
     this.#addTo(this.#filling, key);
-    if (--this.#room < 0) this.fill();
+    if (--this.#capacity < 0) this.fill();
   }
 
   #addTo(filter: KeyFilter | undefined, key: Uint8Array): void {
@@ -136,9 +138,9 @@ export class KnownKeys {
     // Reading one key costs some 5 us, so this adds at most half of that to the put of a new key.
     const added = Math.max(keysMin, 2 * records());
     const filter = new KeyFilter(records() + added, bytesMax, hash);
-    this.#room = added;
+    this.#capacity = added;
     this.#filling = filter;
-    // Later records are learned as they are written.
+    // Only the first pass fills the cache of heads, because later records are cached as they are written.
     const learns = this.#whole === undefined;
     if (learns) heads.beginLearning();
     try {
@@ -185,7 +187,7 @@ export class KnownKeys {
     try {
       this.#options.heads.learn(key, headOf(decodeData(entry.key, entry.bytes)));
     } catch {
-      // The next reader of a damaged record reports it.
+      // The error is ignored here, because the next reader of the damaged record reports it.
     }
   }
 }

@@ -49,14 +49,13 @@ interface LevelStoreOptions {
   readonly onCorrupt: (error: StrongroomError) => void;
 }
 
-/** The number of unfinished range deletes above which `room` makes its caller wait. */
+/** With more unfinished range deletes than this, `whenWritable` makes its caller wait. */
 const RANGE_DELETES_MAX = 64;
-/** Longer than any key, so it sorts after all of them. */
+/** A range that covers all keys. Its end is longer than any key, so it sorts after them. */
 const EVERYTHING: readonly KeyRange[] = [
   { start: new Uint8Array(), end: new Uint8Array(limits.keyBytesMax + 1).fill(0xff) },
 ];
 
-/** The store on LevelDB. See `openStore`. */
 export class LevelStore implements Store {
   readonly #options: LevelStoreOptions;
   #state: LiveState;
@@ -65,7 +64,7 @@ export class LevelStore implements Store {
   readonly #waiters = new NumberMap<{ readonly revision: number; readonly wake: () => void }>();
   #latestWaiter = 0;
   readonly #closing: Promise<void>[] = [];
-  readonly #former: OlderRequestIds;
+  readonly #olderIds: OlderRequestIds;
   #recalling: Promise<void> | undefined;
   #installing = false;
   /** The first revision of the batch that was applied last. */
@@ -75,7 +74,7 @@ export class LevelStore implements Store {
     this.#options = options;
     this.#state = state;
     const { clock, spent } = options.stateOptions;
-    this.#former = new OlderRequestIds(clock, spent);
+    this.#olderIds = new OlderRequestIds(clock, spent);
     this.#batchFirst = this.revision;
     state.knownKeys.fill();
   }
@@ -112,7 +111,7 @@ export class LevelStore implements Store {
     }
     progress.membership = membershipAfter;
     tables.applied();
-    this.#former.applied(progress.index);
+    this.#olderIds.applied(progress.index);
     this.#options.metrics.applied(results, progress.index);
     this.#announce(keys, ranges);
     return results;
@@ -178,15 +177,15 @@ export class LevelStore implements Store {
     const { history, tables } = this.#state;
     const revision = history.revisionOf(requestId);
     if (revision === undefined) {
-      const former = this.#former.find(requestId);
-      return former && { revision: former.revision as Revision, receipt: former.receipt };
+      const previous = this.#olderIds.find(requestId);
+      return previous && { revision: previous.revision as Revision, receipt: previous.receipt };
     }
-    const receipt = history.receiptOf(requestId, (place) => tables.get(keyText(place)));
+    const receipt = history.receiptOf(requestId, (diskKey) => tables.get(keyText(diskKey)));
     return { revision: revision as Revision, receipt };
   }
 
   mayHaveForgotten(requestId: Uint8Array, ageMs: number): boolean {
-    return this.#state.history.hasForgotten(requestId) || this.#former.mayHaveForgotten(ageMs);
+    return this.#state.history.hasForgotten(requestId) || this.#olderIds.mayHaveForgotten(ageMs);
   }
 
   get recalling(): Promise<void> | undefined {
@@ -196,7 +195,7 @@ export class LevelStore implements Store {
   async recall(from: LogIndex, entries: AsyncIterable<readonly Entry[]>): Promise<void> {
     const upTo = this.revision - this.#options.stateOptions.history.requestRevisions;
     if (upTo < from) return;
-    this.#recalling = this.#former.recall(entries, upTo).finally(() => {
+    this.#recalling = this.#olderIds.recall(entries, upTo).finally(() => {
       this.#recalling = undefined;
     });
     await this.#recalling;
@@ -268,7 +267,7 @@ export class LevelStore implements Store {
 
   async openSnapshot(): Promise<SnapshotSource> {
     const { tables, rangeDeletes, progress, history, digests } = this.#state;
-    // Afterwards, the number of records matches this view.
+    // Waits for the range deletes, so that the number of records matches this view.
     await rangeDeletes.settled();
     tables.checkHealthy();
     const { index, term, membership } = this.applied();
@@ -323,8 +322,8 @@ export class LevelStore implements Store {
   #applyEntry(entry: Entry): Applied | undefined {
     const { history, tables, progress, digests } = this.#state;
     const applied = entry.kind === 'command' ? this.#applyCommand(entry) : undefined;
-    for (const { place, bytes } of history.forget(entry.index, this.#keepRequests)) {
-      tables.put(keyText(place), entry.index, bytes);
+    for (const { diskKey, bytes } of history.forget(entry.index, this.#retainRequestIds)) {
+      tables.put(keyText(diskKey), entry.index, bytes);
     }
     progress.index = entry.index;
     progress.term = entry.term;
@@ -332,13 +331,13 @@ export class LevelStore implements Store {
     return applied;
   }
 
-  /** Called while applying, but without any influence on it. */
-  readonly #keepRequests = (block: number): void => {
-    const untilMs = this.#former.neededUntilMs(block);
+  /** Retains the request ids of a block that the history forgets. This has no influence on applying. */
+  readonly #retainRequestIds = (block: number): void => {
+    const untilMs = this.#olderIds.neededUntilMs(block);
     if (untilMs === undefined) return;
-    const place = historyKey(block);
-    const bytes = this.#state.tables.get(keyText(place));
-    if (bytes !== undefined) this.#former.keep(openBlock(place, bytes), untilMs);
+    const diskKey = historyKey(block);
+    const bytes = this.#state.tables.get(keyText(diskKey));
+    if (bytes !== undefined) this.#olderIds.retain(openBlock(diskKey, bytes), untilMs);
   };
 
   #applyCommand(entry: Entry): Applied {
@@ -346,7 +345,7 @@ export class LevelStore implements Store {
     try {
       tx = decodeTransaction(entry.data);
     } catch (error) {
-      // Every node's log contains it, so all nodes must skip it in the same way.
+      // The malformed entry is in every node's log, so all nodes must skip it in the same way.
       this.#options.log.error({ index: entry.index, error }, 'Refused a malformed transaction');
       const result = { kind: 'conflict', key: new Uint8Array() } as const;
       return { ...NOTHING, result };
@@ -396,8 +395,8 @@ export class LevelStore implements Store {
     this.#state = fresh;
     old.history.leave();
     const { requestRevisions } = this.#options.stateOptions.history;
-    // This node did not receive the entries in between.
-    if (old.progress.index < fresh.progress.index - requestRevisions) this.#former.missed();
+    // The snapshot skipped entries whose request ids this node never saw.
+    if (old.progress.index < fresh.progress.index - requestRevisions) this.#olderIds.missed();
     this.#batchFirst = fresh.progress.index;
     fresh.knownKeys.fill();
     this.#options.hub.reset(fresh.progress.index);

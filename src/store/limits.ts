@@ -15,7 +15,9 @@ export const transactionLimits = {
   encodedBytesMax: 4 * 1024 * 1024,
 } as const;
 
-/** Also a part of the protocol, because every node must forget at the same entry. */
+/**
+ * Limits of the transaction history. They are part of the protocol, because every node must forget at the same entry.
+ */
 export interface HistoryLimits {
   /** The number of entries for which a request id is remembered. */
   readonly requestRevisions: number;
@@ -33,14 +35,11 @@ export const historyLimits: HistoryLimits = {
 
 /** The sizes of caches that avoid disk reads; they change no result. */
 export interface CacheLimits {
-  /** For the revisions of data keys: 32 bytes each, and spare capacity. */
+  /** The cache of revisions of data keys: 32 bytes each, and spare capacity. */
   readonly headBytes: number;
-  /** For the data records that were written or read most recently. */
+  /** The cache of the data records that were written or read most recently. */
   readonly valueBytes: number;
-  /**
-   * For the filter that recognizes keys that were never put: the minimum number of keys it is created for, 0 for no
-   * filter.
-   */
+  /** The minimum number of keys that the filter of existing keys is sized for; 0 disables the filter. */
   readonly filterKeysMin: number;
   readonly filterBytesMax: number;
 }
@@ -60,7 +59,7 @@ export function cacheBytesFor(memoryBytes: number): number {
   return Math.min(512 * MIB, Math.max(64 * MIB, share));
 }
 
-/** A container may have less memory than its machine; without a limit, Node returns 0 or far too much. */
+/** The memory limit of the container or machine. Without a limit, `constrainedMemory` returns 0 or far too much. */
 const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
 
 export const cacheLimits: CacheLimits = {

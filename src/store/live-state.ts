@@ -81,8 +81,8 @@ export async function loadState(
     late: {
       bytes: () => history?.unsettledBytes ?? 0,
       put() {
-        for (const { place, bytes } of history?.settle() ?? []) {
-          tables.put(keyText(place), progress.index, bytes);
+        for (const { diskKey, bytes } of history?.settle() ?? []) {
+          tables.put(keyText(diskKey), progress.index, bytes);
         }
       },
     },

@@ -4,9 +4,9 @@ import { requestIdIn } from './codec/transaction-codec.ts';
 import type { openBlock } from './history-blocks.ts';
 import type { SpentIds } from './spent-ids.ts';
 
-/** Longer than clients retry a request, which is half a minute. */
+/** How long request ids are retained: longer than the half minute for which clients retry. */
 const RETENTION_MS = 60_000;
-/** Includes the receipts, some 200 bytes each. */
+/** The memory limit for retained request ids, including their receipts of some 200 bytes each. */
 const RETAINED_BYTES_MAX = 96 * 1024 * 1024;
 const MARK_MS = 1_000;
 /** How long a request may be in transit after its client computed its age. */
@@ -32,14 +32,14 @@ export class OlderRequestIds {
   readonly #clock: Clock;
   readonly #spent: SpentIds;
   readonly #receipts = new Map<string, Receipt>();
-  /** Oldest first. */
+  /** Blocks of retained request ids, oldest first. */
   readonly #blocks: Block[] = [];
   #bytes = 0;
   /**
    * The revision reached at certain times, about once a second. The first mark is at least as old as the stored ids.
    */
   readonly #marks: { readonly revision: number; readonly atMs: number }[] = [];
-  /** All requests applied since then are known, as long as they are not older than `RETENTION_MS`. */
+  /** All requests applied since this time are known, unless they are older than `RETENTION_MS`. */
   #completeSinceMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, spent: SpentIds) {
@@ -64,7 +64,7 @@ export class OlderRequestIds {
     return untilMs > nowMs ? untilMs : undefined;
   }
 
-  keep(entries: ReturnType<typeof openBlock>, untilMs: number): void {
+  retain(entries: ReturnType<typeof openBlock>, untilMs: number): void {
     const ids: string[] = [];
     let bytes = 0;
     for (const { revision, encoded, record } of entries) {
@@ -103,7 +103,7 @@ export class OlderRequestIds {
     }
   }
 
-  /** Other nodes applied entries that this node did not receive one by one. */
+  /** Records that this node skipped entries, so that its request ids are incomplete. */
   missed(): void {
     this.#completeSinceMs = this.#clock.monotonicMs();
   }

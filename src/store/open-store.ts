@@ -13,18 +13,18 @@ import { storeMetrics } from './store-metrics.ts';
 import { WatchHub, type WatchWindow, watchWindow } from './watch-hub.ts';
 
 export interface OpenStoreOptions {
-  /** Created if it is missing. It must be used for nothing else. */
+  /** The state's directory, which is created if it is missing. It must be used for nothing else. */
   readonly directory: string;
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** Default: LevelDB. */
+  /** Opens the database. The default is LevelDB. */
   readonly openDisk?: OpenDisk;
   readonly watchWindow?: Partial<WatchWindow>;
   readonly flush?: Partial<FlushLimits>;
-  /** May differ from node to node. */
+  /** Cache sizes, which may differ from node to node. */
   readonly cache?: Partial<CacheLimits>;
-  /** Must be the same on every node of a cluster, for its whole life. */
+  /** History limits, which must be the same on every node of a cluster, for its whole life. */
   readonly history?: Partial<HistoryLimits>;
   readonly folders?: Partial<FolderRules>;
   /** Called once if the disk fails or a record is damaged: the node must stop. */
@@ -59,7 +59,7 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
   };
   const directory = await StateDirectory.open(options.directory);
   const { disk, meta, skippedBytes } = await openDisk(directory.live);
-  // The caller can replay the entries from the log, or finds that they are missing there.
+  // Lost writes are only logged, because the caller replays the entries from the log, or finds them missing there.
   if (skippedBytes > 0)
     log.error(
       { bytes: skippedBytes, revision: meta?.index ?? 0 },

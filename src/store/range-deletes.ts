@@ -10,7 +10,7 @@ import { inRange } from './history.ts';
 
 /** A delete-range that hides records but has not removed them yet. */
 export interface Tombstone extends KeyRange {
-  /** Hides records of smaller revisions. */
+  /** The tombstone hides records of lower revisions. */
   readonly revision: number;
   readonly ordinal: number;
 }
@@ -52,12 +52,12 @@ export class RangeDeletes {
     this.#options = options;
   }
 
-  /** An immutable list; a view uses the one of its revision. */
+  /** The current tombstones. The list is immutable, so each view can hold on to the one of its revision. */
   get tombstones(): readonly Tombstone[] {
     return this.#tombstones;
   }
 
-  /** `view` must show the state directly after the transaction. */
+  /** Adds a range delete. `view` must show the state directly after its transaction. */
   add(tombstone: Tombstone, view: PhysicalView, onListed: Pending['onListed']): void {
     this.#pending.push({ tombstone, view, before: this.#tombstones, onListed });
     this.#tombstones = [...this.#tombstones, tombstone];
@@ -123,8 +123,8 @@ export class RangeDeletes {
       await tables.whenWritable();
     }
     pending.onListed?.(listed);
-    const place = tombstoneKey(tombstone.revision, tombstone.ordinal);
-    tables.put(keyText(place), revision(), undefined);
+    const diskKey = tombstoneKey(tombstone.revision, tombstone.ordinal);
+    tables.put(keyText(diskKey), revision(), undefined);
     this.#tombstones = this.#tombstones.filter((other) => other !== tombstone);
     tables.applied();
   }

@@ -13,8 +13,8 @@ const CAPACITY_MIN = 1024;
 export class RequestIds {
   readonly #spent: SpentIds;
   readonly #hash;
-  /** Always a power of two, and at least a third of the slots are free. */
-  #room: number;
+  /** The number of slots: always a power of two, and at least a third of them are free. */
+  #capacity: number;
   #hashes: Int32Array;
   /** For each slot the revision, 0 if it is free; and the block. */
   #revisions: Float64Array;
@@ -27,21 +27,21 @@ export class RequestIds {
   constructor(expected = 0, spent = new SpentIds()) {
     this.#spent = spent;
     this.#hash = spent.hash;
-    this.#room = capacityFor(expected);
-    this.#hashes = new Int32Array(WORDS * this.#room);
-    this.#revisions = new Float64Array(this.#room);
-    this.#blocks = new Float64Array(this.#room);
+    this.#capacity = capacityFor(expected);
+    this.#hashes = new Int32Array(WORDS * this.#capacity);
+    this.#revisions = new Float64Array(this.#capacity);
+    this.#blocks = new Float64Array(this.#capacity);
   }
 
   find(requestId: Uint8Array): { readonly revision: number; readonly block: number } | undefined {
     this.#hash.take(requestId);
-    const at = this.#placeOf(this.#hash);
+    const at = this.#slotOf(this.#hash);
     const revision = this.#revisions[at] ?? 0;
     return revision > this.#forgotten ? { revision, block: this.#blocks[at] ?? 0 } : undefined;
   }
 
   set(requestId: Uint8Array, revision: number, block: number): void {
-    if (this.#taken * 3 >= this.#room * 2) this.#resize();
+    if (this.#taken * 3 >= this.#capacity * 2) this.#resize();
     this.#hash.take(requestId);
     this.#put(this.#hash, revision, block);
   }
@@ -54,7 +54,7 @@ export class RequestIds {
   /** Whether a request with this id is so old that `find` has forgotten it. */
   isSpent(requestId: Uint8Array): boolean {
     this.#hash.take(requestId);
-    const revision = this.#revisions[this.#placeOf(this.#hash)] ?? 0;
+    const revision = this.#revisions[this.#slotOf(this.#hash)] ?? 0;
     return revision === 0 ? this.#spent.has(this.#hash) : revision <= this.#forgotten;
   }
 
@@ -65,7 +65,7 @@ export class RequestIds {
   }
 
   #put(hash: HashWords, revision: number, block: number): void {
-    const at = this.#placeOf(hash);
+    const at = this.#slotOf(hash);
     if (this.#revisions[at] === 0) this.#taken++;
     this.#hashes[at * WORDS] = hash.a;
     this.#hashes[at * WORDS + 1] = hash.b;
@@ -76,9 +76,9 @@ export class RequestIds {
   }
 
   /** The slot of the id, or the free one where it would go. */
-  #placeOf({ a, b, c, d }: HashWords): number {
+  #slotOf({ a, b, c, d }: HashWords): number {
     const hashes = this.#hashes;
-    for (let at = a & (this.#room - 1); ; at = (at + 1) & (this.#room - 1)) {
+    for (let at = a & (this.#capacity - 1); ; at = (at + 1) & (this.#capacity - 1)) {
       if (this.#revisions[at] === 0) return at;
       const word = at * WORDS;
       if (hashes[word] !== a || hashes[word + 1] !== b) continue;
@@ -91,10 +91,10 @@ export class RequestIds {
     const [hashes, revisions, blocks] = [this.#hashes, this.#revisions, this.#blocks];
     let count = 0;
     for (let at = 0; at < revisions.length; at++) if (this.#counts(revisions, at)) count++;
-    this.#room = capacityFor(count);
-    this.#hashes = new Int32Array(WORDS * this.#room);
-    this.#revisions = new Float64Array(this.#room);
-    this.#blocks = new Float64Array(this.#room);
+    this.#capacity = capacityFor(count);
+    this.#hashes = new Int32Array(WORDS * this.#capacity);
+    this.#revisions = new Float64Array(this.#capacity);
+    this.#blocks = new Float64Array(this.#capacity);
     this.#taken = 0;
     const hash = { a: 0, b: 0, c: 0, d: 0 };
     for (let at = 0; at < revisions.length; at++) {

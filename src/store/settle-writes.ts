@@ -22,14 +22,14 @@ export interface SettledWrites {
   readonly ranges: readonly KeyRange[];
 }
 
-/** Up to this number, comparing keys with one another is faster than using maps. */
+/** Up to this many writes, comparing keys pairwise is faster than using maps. */
 const FEW = 4;
 
 export function settleWrites(writes: readonly Write[]): SettledWrites {
   return (writes.length <= FEW ? settleFew(writes) : undefined) ?? settleAll(writes);
 }
 
-/** Handles most transactions: puts and deletes of a few different keys. Undefined for all others. */
+/** The fast path for most transactions: puts and deletes of a few different keys. Undefined for all others. */
 function settleFew(writes: readonly Write[]): SettledWrites | undefined {
   const puts: Settled<Put>[] = [];
   const deletes: Settled<Delete>[] = [];
@@ -44,7 +44,7 @@ function settleFew(writes: readonly Write[]): SettledWrites | undefined {
   return { puts, deletes, rewraps: [], ranges: [] };
 }
 
-/** Handles any writes. Exported for its property test. */
+/** The general path for any list of writes. Exported for its property test. */
 export function settleAll(writes: readonly Write[]): SettledWrites {
   const puts = new Map<string, Put>();
   const deletes = new Map<string, Delete>();

@@ -1,10 +1,10 @@
 import { KeyHash } from './key-hash.ts';
 import type { HashWords } from './key-table.ts';
 
-/** The ids of one table, and its slots: half of them stay free. */
+/** The ids in one table. It has twice as many slots, so half of them stay free. */
 const TABLE_IDS = 2 ** 18;
-const PLACES = 2 * TABLE_IDS;
-/** Enough for 1.8 million ids, in 32 MB. */
+const SLOTS = 2 * TABLE_IDS;
+/** The most tables: enough for 1.8 million ids, in 32 MB. */
 const TABLES_MAX = 8;
 
 interface Table {
@@ -21,17 +21,17 @@ interface Table {
  */
 export class SpentIds {
   readonly hash = new KeyHash();
-  /** Oldest first. */
+  /** The tables of spent ids, oldest first. */
   readonly #tables: Table[] = [];
 
   add({ a, b }: Pick<HashWords, 'a' | 'b'>): void {
     let table = this.#tables.at(-1);
     if (table === undefined || table.taken >= TABLE_IDS) {
       if (this.#tables.length >= TABLES_MAX) this.#tables.shift();
-      table = { words: new Int32Array(2 * PLACES), taken: 0 };
+      table = { words: new Int32Array(2 * SLOTS), taken: 0 };
       this.#tables.push(table);
     }
-    const at = placeOf(table.words, a, b);
+    const at = slotOf(table.words, a, b);
     table.words[at] = a;
     table.words[at + 1] = b;
     table.taken++;
@@ -39,16 +39,16 @@ export class SpentIds {
 
   has({ a, b }: Pick<HashWords, 'a' | 'b'>): boolean {
     return this.#tables.some(({ words }) => {
-      const at = placeOf(words, a, b);
+      const at = slotOf(words, a, b);
       return words[at] !== 0 || words[at + 1] !== 0;
     });
   }
 }
 
 /** The slot of the id, or the free one where it would go. */
-function placeOf(words: Int32Array, a: number, b: number): number {
-  for (let place = a & (PLACES - 1); ; place = (place + 1) & (PLACES - 1)) {
-    const at = 2 * place;
+function slotOf(words: Int32Array, a: number, b: number): number {
+  for (let slot = a & (SLOTS - 1); ; slot = (slot + 1) & (SLOTS - 1)) {
+    const at = 2 * slot;
     const [first, second] = [words[at], words[at + 1]];
     if ((first === a && second === b) || (first === 0 && second === 0)) return at;
   }

@@ -76,9 +76,9 @@ export class StoreView implements View {
       pageSize: Math.min(most, PAGE_MAX),
     });
     for await (const page of pages) {
-      for (const { key: place, bytes } of page) {
-        const record = decodeData(place, bytes);
-        const key = userKey(place);
+      for (const { key: diskKey, bytes } of page) {
+        const record = decodeData(diskKey, bytes);
+        const key = userKey(diskKey);
         if (hides(this.#tombstones, key, record.revision)) continue;
         const value = options.keysOnly === true ? new Uint8Array() : record.value;
         foundBytes += key.length + value.length;

@@ -20,10 +20,7 @@ export type AppliedListener = (
 export interface Store extends StateMachine, AsyncDisposable {
   readonly revision: Revision;
   view(): View;
-  /**
-   * Undefined if more entries may be applied now; otherwise a promise to await before the next `apply`, which limits
-   * the data that waits for the disk.
-   */
+  /** Returns a promise to await before the next `apply` if too much data waits for the disk; otherwise undefined. */
   whenWritable(): Promise<void> | undefined;
   /** Resolves when everything up to `revision` is applied here. */
   whenApplied(revision: Revision, signal: Cancellation): Promise<void>;
@@ -39,7 +36,10 @@ export interface Store extends StateMachine, AsyncDisposable {
     signal: Cancellation,
     needs?: WatchNeeds,
   ): AsyncIterable<readonly WatchEvent[]>;
-  /** For caches that must never be out of date. @returns unsubscribe */
+  /**
+   * Calls the listener after each applied batch, for caches that must never be stale.
+   * @returns a function that unsubscribes
+   */
   onApplied(listener: AppliedListener): () => void;
   /**
    * The first result of a transaction that was applied here under `requestId`, while it is remembered. The leader uses

@@ -22,10 +22,11 @@ export interface StateContent {
 export interface VerifyOptions {
   readonly signal: Cancellation;
   readonly tombstones: readonly Tombstone[];
-  /** Includes hidden records; not checked if undefined. */
+  /** The expected number of records, including hidden ones; not checked if undefined. */
   readonly expectedRecords?: number;
   /**
-   * Off while range deletes are being processed, because records and their deadlines are removed one after the other.
+   * Whether to check the expiry index. Off during range deletes, which remove records and deadlines one after the
+   * other.
    */
   readonly checkDeadlines: boolean;
   /** Awaited after each page, to limit the speed of reading. */
@@ -82,13 +83,13 @@ export async function verifyState(
 
 async function eachPage(
   view: PhysicalView,
-  place: (typeof keySpaces)[keyof typeof keySpaces],
+  space: (typeof keySpaces)[keyof typeof keySpaces],
   { signal, pause }: VerifyOptions,
-  look: (page: readonly PhysicalEntry[]) => void,
+  visit: (page: readonly PhysicalEntry[]) => void,
 ): Promise<void> {
-  for await (const page of view.pages({ ...wholeKeySpace(place), pageSize: PAGE })) {
+  for await (const page of view.pages({ ...wholeKeySpace(space), pageSize: PAGE })) {
     signal.throwIfAborted();
-    look(page);
+    visit(page);
     await pause?.(page.length);
   }
 }

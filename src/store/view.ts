@@ -8,13 +8,13 @@ export interface StoredValue {
 
 export interface StoredEntry extends StoredValue {
   readonly key: Uint8Array;
-  /** Set only if `deadlines` are requested and the key has one. */
+  /** The key's deadline; set only if `deadlines` are requested and the key has one. */
   readonly expiresAtMs?: number | undefined;
 }
 
 export interface RangeOptions {
   readonly start: Uint8Array;
-  /** Exclusive. */
+  /** The end of the range, exclusive. */
   readonly end: Uint8Array;
   readonly limit: number;
   /** Stops before the total size of keys and values exceeds this; the first entry is always returned. */
@@ -31,12 +31,12 @@ export interface RangeOptions {
 export interface View extends Disposable {
   readonly revision: Revision;
   /**
-   * Synchronous, about 5 to 20 microseconds.
+   * Reads a key synchronously, in about 5 to 20 microseconds.
    * @throws StrongroomError `store.corrupt`
    */
   get(key: Uint8Array): StoredValue | undefined;
   range(options: RangeOptions): Promise<readonly StoredEntry[]>;
-  /** Whether the range is certainly empty; false also if only the disk can show it. */
+  /** Whether the range is known to be empty without reading the disk. */
   isKnownEmpty(range: KeyRange): boolean;
 }
 
@@ -55,7 +55,7 @@ export type WatchEvent =
 export interface WatchNeeds {
   /** Selects the keys to report. */
   readonly isMeant?: ((key: Uint8Array) => boolean) | undefined;
-  /** After this long without an event, the watcher gets a `progress` event, even if it contains no news. */
+  /** After this long without an event, the watcher gets a `progress` event, even if the revision is unchanged. */
   readonly quietMs?: number | undefined;
 }
 
@@ -66,12 +66,12 @@ export interface ExpiredKey {
 
 /** Filters the search for expired keys. */
 export interface ExpiredSearch {
-  /** Starts after this one. */
+  /** The search starts after this key. */
   readonly after?: ExpiredKey | undefined;
   readonly isMeant?: (one: ExpiredKey) => boolean;
   /**
-   * Omits records from the last few seconds, and may include records that were removed since. This is far cheaper if
-   * much is changing.
+   * Searches only the disk, which is far cheaper under load. It omits the last few seconds, and may include removed
+   * records.
    */
   readonly onDisk?: boolean;
   /** Awaited before each page of the index, because the index may be long. */

@@ -44,11 +44,11 @@ interface Moment {
 export class WatchHub {
   readonly #window: WatchWindow;
   readonly #clock: Clock;
-  /** Moments before `#first` are dropped, and removed from time to time. */
+  /** The changes by revision. Those before `#first` are dropped, and removed from time to time. */
   #moments: (Moment | undefined)[] = [];
   #first = 0;
   #bytes = 0;
-  /** The data of the moments that are `EntryEvents`. */
+  /** Holds the entry data of the revisions that are stored as `EntryEvents`. */
   #data = new ByteQueue();
   /** Changes at or before this revision are no longer available. */
   #floor: number;
@@ -65,7 +65,7 @@ export class WatchHub {
   /** Adds the changes of one revision. */
   add(shown: EntryEvents): void {
     if (shown.count === 0) return;
-    shown.keepIn(this.#data);
+    shown.storeIn(this.#data);
     this.#push(shown);
   }
 
@@ -96,7 +96,7 @@ export class WatchHub {
     this.#wake();
   }
 
-  /** Everything up to `revision` was added: wakes the watchers. */
+  /** Wakes the watchers, because everything up to `revision` was added. */
   advance(revision: number): void {
     this.#revision = revision;
     this.#wake();
@@ -121,8 +121,8 @@ export class WatchHub {
   ): AsyncGenerator<readonly WatchEvent[]> {
     // The last revision whose changes were all reported.
     let shown = from - 1;
-    let saidAtMs = Number.NEGATIVE_INFINITY;
-    let said = -1;
+    let reportedAtMs = Number.NEGATIVE_INFINITY;
+    let reported = -1;
     const beganAtMs = this.#clock.monotonicMs();
     while (!signal.aborted) {
       const changed = this.#changed.promise;
@@ -130,8 +130,8 @@ export class WatchHub {
       shown = Math.max(shown, upTo);
       if (events.length > 0) {
         yield events;
-        saidAtMs = this.#clock.monotonicMs();
-        said = events.at(-1)?.revision ?? shown;
+        reportedAtMs = this.#clock.monotonicMs();
+        reported = events.at(-1)?.revision ?? shown;
         continue;
       }
       if (!this.#caughtUp(shown)) {
@@ -139,13 +139,13 @@ export class WatchHub {
         continue;
       }
       const nowMs = this.#clock.monotonicMs();
-      const isNews = shown > said && shown >= from;
+      const hasAdvanced = shown > reported && shown >= from;
       let restMs: number | undefined;
-      if (isNews) restMs = saidAtMs + this.#window.progressMs - nowMs;
-      else if (quietMs !== undefined) restMs = Math.max(saidAtMs, beganAtMs) + quietMs - nowMs;
+      if (hasAdvanced) restMs = reportedAtMs + this.#window.progressMs - nowMs;
+      else if (quietMs !== undefined) restMs = Math.max(reportedAtMs, beganAtMs) + quietMs - nowMs;
       if (restMs !== undefined && restMs <= 0) {
-        saidAtMs = nowMs;
-        said = shown;
+        reportedAtMs = nowMs;
+        reported = shown;
         yield [{ kind: 'progress', revision: shown as Revision }];
         continue;
       }
@@ -157,7 +157,7 @@ export class WatchHub {
   #read(
     prefix: Uint8Array,
     shown: number,
-    isMeant: WatchNeeds['isMeant'],
+    isMatch: WatchNeeds['isMeant'],
   ): { events: readonly WatchEvent[]; upTo: number } {
     if (shown < this.#floor) {
       throw new StrongroomError(
@@ -173,7 +173,7 @@ export class WatchHub {
       if (moment?.events === undefined) return { events, upTo: (moment?.revision ?? 1) - 1 };
       if (moment.revision > this.#revision) break;
       for (const event of moment.events)
-        if (matches(event, prefix, isMeant)) events.push(copyOf(event));
+        if (matches(event, prefix, isMatch)) events.push(copyOf(event));
       if (events.length >= BATCH_EVENTS || at - start >= SCAN_SLICE) {
         return { events, upTo: moment.revision };
       }
@@ -244,13 +244,13 @@ export class WatchHub {
   }
 }
 
-function matches(event: WatchEvent, prefix: Uint8Array, isMeant: WatchNeeds['isMeant']): boolean {
+function matches(event: WatchEvent, prefix: Uint8Array, isMatch: WatchNeeds['isMeant']): boolean {
   if (event.kind === 'progress') return false;
   const { key } = event;
   return (
     key.length >= prefix.length &&
     Buffer.compare(key.subarray(0, prefix.length), prefix) === 0 &&
-    (isMeant === undefined || isMeant(key))
+    (isMatch === undefined || isMatch(key))
   );
 }
 

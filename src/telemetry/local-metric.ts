@@ -26,14 +26,14 @@ export class LocalMetric<Series> {
   readonly #alsoAs: NonNullable<MetricOptions['alsoAs']>;
   readonly #series = new Map<string, { readonly labels: Labels; readonly series: Series }>();
   readonly #make: () => Series;
-  readonly #tell: (series: Series, labels: Labels) => readonly ExportedValue[];
+  readonly #exportSeries: (series: Series, labels: Labels) => readonly ExportedValue[];
 
   constructor(
     type: 'counter' | 'gauge' | 'histogram',
     { name, help, labels = [], alsoAs = [] }: MetricOptions,
     parts: {
       readonly make: () => Series;
-      readonly tell: (series: Series, labels: Labels) => readonly ExportedValue[];
+      readonly exportSeries: (series: Series, labels: Labels) => readonly ExportedValue[];
     },
   ) {
     this.name = name;
@@ -42,7 +42,7 @@ export class LocalMetric<Series> {
     this.#labelNames = labels;
     this.#alsoAs = alsoAs;
     this.#make = parts.make;
-    this.#tell = parts.tell;
+    this.#exportSeries = parts.exportSeries;
     // A metric without labels is visible from the start, at zero.
     if (labels.length === 0) this.of(undefined);
   }
@@ -85,7 +85,9 @@ export class LocalMetric<Series> {
   }
 
   #values(): readonly ExportedValue[] {
-    return [...this.#series.values()].flatMap(({ labels, series }) => this.#tell(series, labels));
+    return [...this.#series.values()].flatMap(({ labels, series }) =>
+      this.#exportSeries(series, labels),
+    );
   }
 
   #renamed(one: ExportedValue, name: string, labelNames: readonly string[]): ExportedValue {
@@ -120,7 +122,7 @@ export function localNumber(
 ): LocalMetric<LocalNumber> {
   return new LocalMetric<LocalNumber>(type, options, {
     make: () => ({ value: 0 }),
-    tell: ({ value }, labels) => [{ labels, value }],
+    exportSeries: ({ value }, labels) => [{ labels, value }],
   });
 }
 
@@ -136,7 +138,7 @@ export function localBuckets(
   const { name, buckets } = options;
   return new LocalMetric<LocalBuckets>('histogram', options, {
     make: () => ({ sum: 0, counts: new Float64Array(buckets.length + 1) }),
-    tell({ sum, counts }, labels) {
+    exportSeries({ sum, counts }, labels) {
       let count = 0;
       const shown: ExportedValue[] = [...buckets, '+Inf'].map((le, at) => {
         count += counts[at] ?? 0;

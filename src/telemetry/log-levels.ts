@@ -7,7 +7,7 @@ export interface PartLevel {
   writes(level: LogLevel): boolean;
 }
 
-/** The part of log lines that name none: the node itself. */
+/** The default part for log lines that name none. */
 const NODE = 'node';
 
 /**
@@ -15,7 +15,7 @@ const NODE = 'node';
  * lost at a restart.
  */
 export class LogLevels {
-  /** For clients that follow the log, at levels of their choice. */
+  /** The last log lines, for clients that follow the log at levels of their choice. */
   readonly tail = new LogTail(() => systemClock.monotonicMs());
   readonly #configured: LogLevel;
   /** The level of all parts, including those that are added later. */
@@ -28,25 +28,26 @@ export class LogLevels {
     this.of(NODE);
   }
 
-  /** All loggers of a part share this object, so it always has the present level. */
+  /** The level of one part. All its loggers share this object, so it always has the present level. */
   of(part: string = NODE): PartLevel {
     const known = this.#parts.get(part);
     if (known !== undefined) return known;
-    const made = {
+    const created = {
       level: this.#common,
-      writes: (level: LogLevel) => ranks[level] >= ranks[made.level],
+      writes: (level: LogLevel) => ranks[level] >= ranks[created.level],
     };
-    this.#parts.set(part, made);
-    return made;
+    this.#parts.set(part, created);
+    return created;
   }
 
-  /** Sorted by name. */
+  /** The levels of all parts, sorted by name. */
   all(): readonly { readonly part: string; readonly level: LogLevel }[] {
     const parts = [...this.#parts].map(([part, { level }]) => ({ part, level }));
     return parts.sort((a, b) => (a.part < b.part ? -1 : 1));
   }
 
   /**
+   * Sets a log level.
    * @param part undefined for all of them.
    * @param level undefined for the configured one.
    * @returns false if there is no such part.

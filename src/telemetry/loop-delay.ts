@@ -3,7 +3,7 @@ import { Gauge, type Registry } from 'prom-client';
 import { type Clock, systemClock } from '../lib/index.ts';
 
 /** How often the loop is woken to measure its delay. An idle loop is woken rarely. */
-const LOOK_MS = { busy: 50, idle: 1_000 } as const;
+const SAMPLE_MS = { busy: 50, idle: 1_000 } as const;
 /**
  * Above this load, the loop counts as busy. Even an idle node reaches a tenth if other processes use the processor,
  * because waiting for it counts as working.
@@ -20,7 +20,7 @@ interface Delays {
   percentile(percent: number): number;
 }
 
-/** By prom-client's names for them, in nanoseconds. */
+/** The statistics of event loop delay, by prom-client's names, in nanoseconds. */
 const QUANTITIES: Readonly<Record<string, (delays: Delays) => number>> = {
   min: ({ min }) => min,
   max: ({ max }) => max,
@@ -35,7 +35,7 @@ const QUANTITIES: Readonly<Record<string, (delays: Delays) => number>> = {
 export function reportLoopDelay(registry: Registry, clock: Clock = systemClock): void {
   const delays = createHistogram();
   let before = performance.eventLoopUtilization();
-  const look = (everyMs: number) => {
+  const sample = (everyMs: number) => {
     const dueMs = clock.monotonicMs() + everyMs;
     clock.after(everyMs, () => {
       const lateNs = Math.round((clock.monotonicMs() - dueMs) * NS_PER_MS);
@@ -43,10 +43,10 @@ export function reportLoopDelay(registry: Registry, clock: Clock = systemClock):
       const now = performance.eventLoopUtilization();
       const { utilization } = performance.eventLoopUtilization(now, before);
       before = now;
-      look(utilization > BUSY_LOAD ? LOOK_MS.busy : LOOK_MS.idle);
+      sample(utilization > BUSY_LOAD ? SAMPLE_MS.busy : SAMPLE_MS.idle);
     });
   };
-  look(LOOK_MS.busy);
+  sample(SAMPLE_MS.busy);
   const gauges = Object.entries(QUANTITIES).map(([quantity, of]) => {
     const name = `nodejs_eventloop_lag_${quantity}_seconds`;
     // Node's own monitor would wake the loop at a fixed rate, even when it is idle.

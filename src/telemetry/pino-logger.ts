@@ -9,7 +9,7 @@ import { redactFields, redactText } from './redact.ts';
  * memory.
  */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024;
-/** A log without a reader must not keep the process from exiting. */
+/** How long an exit waits for the log, because a log without a reader must not keep the process alive. */
 const FLUSH_MS = 2_000;
 
 export interface PinoLoggerOptions {
@@ -103,7 +103,7 @@ function wrap(logger: PinoMethods, taken: ReadonlySet<string>, written: Written)
   };
 }
 
-/** JSON parsers keep only the last of two equal keys, so one of the values would be lost. */
+/** Renames fields whose key is already used, because JSON parsers keep only the last of two equal keys. */
 function distinct(fields: Record<string, unknown>, taken: ReadonlySet<string>) {
   if (!Object.keys(fields).some((key) => taken.has(key))) return fields;
   const free = (key: string): string => (taken.has(key) ? free(`line.${key}`) : key);
@@ -121,7 +121,7 @@ function openDestination(to: DestinationStream | string): {
     // Asynchronous, so that a stalled reader of the log never stalls the event loop.
     sync: false,
     maxLength: PENDING_BYTES_MAX,
-    // Writes immediately, like 0. But with 0, `flush` would not wait for a write in progress.
+    // Like 0, this writes immediately. But with 0, `flush` would not wait for a write in progress.
     minLength: 1,
     append: true,
     mkdir: typeof dest === 'string',

@@ -19,13 +19,13 @@ export interface PromMetrics extends Metrics {
    */
   addFrom(collect: () => Promise<readonly (readonly object[])[]>): () => void;
   /**
-   * Runs `look` before each scrape, for values that have to be measured.
+   * Runs `collector` before each scrape, for values that have to be measured.
    * @returns a function that unregisters it.
    */
-  beforeCollect(look: () => Promise<void>): () => void;
+  beforeCollect(collector: () => Promise<void>): () => void;
 }
 
-/** So long that Node's monitor of the event loop is practically off: see `tellLoopDelay`. */
+/** A sampling interval so long that Node's own monitor of the event loop is practically off (see `reportLoopDelay`). */
 const LOOP_SAMPLED_MS = 3_600_000;
 
 /**
@@ -35,16 +35,16 @@ const LOOP_SAMPLED_MS = 3_600_000;
 export function promMetrics(registry: Registry = new Registry()): PromMetrics {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LOOP_SAMPLED_MS });
   reportLoopDelay(registry);
-  const looks = new Set<() => Promise<void>>();
+  const collectors = new Set<() => Promise<void>>();
   const sources = new Set<() => Promise<readonly (readonly object[])[]>>();
-  const made = new Map<string, { readonly shape: string; readonly instrument: unknown }>();
+  const created = new Map<string, { readonly shape: string; readonly instrument: unknown }>();
   const once = <Instrument>(
     kind: string,
     options: MetricOptions,
     make: () => Instrument,
   ): Instrument => {
     const shape = `${kind}(${labelNames(options).join(',')})`;
-    const known = made.get(options.name);
+    const known = created.get(options.name);
     if (known !== undefined) {
       invariant(
         known.shape === shape,
@@ -53,13 +53,13 @@ export function promMetrics(registry: Registry = new Registry()): PromMetrics {
       return known.instrument as Instrument;
     }
     const instrument = make();
-    made.set(options.name, { shape, instrument });
+    created.set(options.name, { shape, instrument });
     return instrument;
   };
   return {
     contentType: registry.contentType,
     async text() {
-      await Promise.all([...looks].map((look) => look()));
+      await Promise.all([...collectors].map((collector) => collector()));
       const others = (await Promise.all([...sources].map((collect) => collect()))).flat();
       return await (others.length === 0 ? registry : await withOthers(registry, others)).metrics();
     },
@@ -68,9 +68,9 @@ export function promMetrics(registry: Registry = new Registry()): PromMetrics {
       sources.add(collect);
       return () => sources.delete(collect);
     },
-    beforeCollect(look) {
-      looks.add(look);
-      return () => looks.delete(look);
+    beforeCollect(collector) {
+      collectors.add(collector);
+      return () => collectors.delete(collector);
     },
     counter: (options) =>
       once('counter', options, (): Counter => {

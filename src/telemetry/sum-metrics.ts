@@ -14,9 +14,12 @@ interface Value {
   readonly value: number;
 }
 
-/** Numbers that grow. Others, such as a limit or the state of a seal, are the same in all processes of a node. */
+/**
+ * The types of metrics that are summed over a node's processes. Others, such as a limit or the state of a seal, are the
+ * same in all.
+ */
 const SUMMED = new Set(['counter', 'histogram']);
-/** Except for these, of which each process has its own part. */
+/** Gauges that are summed as well, because each process has its own part. */
 const PARTS = new Set([
   'process_resident_memory_bytes',
   'strongroom_api_open_streams',

@@ -15,11 +15,11 @@ import { Survival } from './duties/survival.ts';
 import { IdentitySource } from './identity/identity-source.ts';
 import { OAuthProfiles } from './identity/oauth-profiles.ts';
 import { LeaseEnder } from './leases/lease-ender.ts';
-import { keepLifeTimes } from './mounts/life-times.ts';
+import { storeLifeTimes } from './mounts/life-times.ts';
 import { MountTable } from './mounts/mount-table.ts';
 import { OperationPaths } from './mounts/operation-paths.ts';
 import { NamespaceDeletion } from './namespaces/namespace-deletion.ts';
-import { placeOfPath } from './namespaces/namespace-in-path.ts';
+import { resolvePath } from './namespaces/namespace-in-path.ts';
 import { NamespaceRegistry } from './namespaces/namespace-registry.ts';
 import type { Operation } from './plugin/define-operation.ts';
 import { neededRule } from './plugin/needed-rule.ts';
@@ -36,7 +36,7 @@ import { handleHereOrAtLeader } from './request/handle-here-or-at-leader.ts';
 import { untilChanged } from './request/records-changed.ts';
 import type { RequestParts } from './request/request-parts.ts';
 import { Requests } from './request/requests.ts';
-import { judgedInName, requestInName } from './request/requests-in-name.ts';
+import { authoriseOnBehalf, requestOnBehalf } from './request/requests-on-behalf.ts';
 import { watchSecrets } from './request/watching.ts';
 import { damagedNames } from './storage/damaged-names.ts';
 import { RecordCache } from './storage/record-cache.ts';
@@ -69,9 +69,12 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly cluster: ClusterControls;
   readonly audit: AuditControls;
   readonly recovery: RecoveryControls;
-  /** Without it there are no backups. */
+  /** Controls the node's backups. Without it, there are none. */
   readonly backups?: BackupControls;
-  /** Read again for each record, because sinks can be added and removed while the vault runs. */
+  /**
+   * The audit sinks. The list is read again for each record, because sinks can be added and removed while the vault
+   * runs.
+   */
   readonly sinks: readonly AuditSink[];
   /** Wraps the writing of each record, so that its duration can be traced. */
   readonly traceAudit?: (write: () => Promise<void>) => Promise<void>;
@@ -96,7 +99,6 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly metrics: Metrics;
 }
 
-/** A complete vault. */
 export interface RunningVault extends Vault {
   readonly operations: ReadonlyMap<string, Operation>;
   /**
@@ -126,14 +128,14 @@ export interface RunningVault extends Vault {
   /**
    * Authorises a stream that isn't in the operation table, such as a snapshot. It is checked and audited like any
    * operation.
-   * @param given the request's fields, apart from the stream.
+   * @param payload the request's fields, apart from the stream.
    * @returns a function that reports once how the stream ended.
    * @throws StrongroomError
    */
   authorise(
     operation: string,
     request: Omit<VaultRequest, 'operation' | 'payload'>,
-    given?: Payload,
+    payload?: Payload,
   ): Promise<StreamEnd>;
   /** Checks which records may survive when an older state replaces this one. */
   readonly survival: Survival;
@@ -145,9 +147,9 @@ export interface RunningVault extends Vault {
   hasRateQuotas(): boolean;
   /** Records which policy rules have allowed a request. */
   readonly ruleUses: {
-    /** Returns what this node has recorded since the last call. */
+    /** Returns the rule uses that this node has recorded since the last call. */
     take(): readonly UsedRule[];
-    /** Returns uses that couldn't be stored, so that the next `take` includes them. */
+    /** Puts back uses that couldn't be stored, so that the next `take` includes them. */
     restore(uses: readonly UsedRule[]): void;
     /** Stores the uses that a node has recorded. Call it on the leader. @throws StrongroomError */
     store(uses: readonly UsedRule[], signal: Cancellation): Promise<void>;
@@ -173,10 +175,10 @@ function hexOf(base64url: string): string {
   return Buffer.from(base64url, 'base64url').toString('hex');
 }
 
-/** Returns undefined on a sealed node, because it can't read the vault. */
-function unlessSealed<T>(look: () => T): T | undefined {
+/** Runs a read; undefined if the node is sealed. */
+function unlessSealed<T>(read: () => T): T | undefined {
   try {
-    return look();
+    return read();
   } catch (error) {
     if (error instanceof StrongroomError) return undefined;
     throw error;
@@ -184,13 +186,13 @@ function unlessSealed<T>(look: () => T): T | undefined {
 }
 
 /** Applies the cluster-wide settings in the leader's configuration. */
-function configured(keepLifeTimes: () => Promise<void>): Plugin {
+function configured(storeLifetimes: () => Promise<void>): Plugin {
   return {
     kind: 'system',
     type: 'configured',
     about: 'What the configuration of the node that leads says of all.',
     operations: [],
-    duties: [{ name: 'lifetimes', run: keepLifeTimes }],
+    duties: [{ name: 'lifetimes', run: storeLifetimes }],
   };
 }
 
@@ -276,8 +278,8 @@ export function createVault<Features extends VaultFeatures>(
         const digestOf = (value: string | Uint8Array) => options.audit.hashOf(value);
         return hashedJson(readByApprovers(request), withSafeAddresses(payload, digestOf), digestOf);
       },
-      judge: (request, nowMs) => judgedInName(parts, request, nowMs),
-      run: async (request, by) => (await requests.handle(requestInName(request, by))).payload,
+      judge: (request, nowMs) => authoriseOnBehalf(parts, request, nowMs),
+      run: async (request, by) => (await requests.handle(requestOnBehalf(request, by))).payload,
     } satisfies ApprovalParts,
     factors: { runner, authenticator, namespaces, mounts, random },
     backend,
@@ -292,14 +294,14 @@ export function createVault<Features extends VaultFeatures>(
     namespaceEnds: features.namespaceEnds,
     signedTokens: verifier,
   };
-  const keptLifeTimes = async () => {
+  const ensureLifetimes = async () => {
     const { lifeTimes } = options.cluster.nodeItself;
-    if (lifeTimes !== undefined) await keepLifeTimes(lifeTimes, storage, runner);
+    if (lifeTimes !== undefined) await storeLifeTimes(lifeTimes, storage, runner);
   };
   const plugins = [
     ...ownPlugins(own, engines),
     ...features.plugins,
-    configured(keptLifeTimes),
+    configured(ensureLifetimes),
     ...engines,
   ];
   learnErrors(plugins);
@@ -340,7 +342,7 @@ export function createVault<Features extends VaultFeatures>(
     operations,
     features,
     handle: (request) =>
-      // Checked here because few requests ask for the leader, and `handleWhereAsked` costs each of them a promise.
+      // The wish for the leader is checked here, because it is rare and the general path costs each request a promise.
       request.consistency?.askLeader === undefined
         ? requests.handle(request)
         : handleHereOrAtLeader(request, backend, (one) => requests.handle(one)),
@@ -349,7 +351,7 @@ export function createVault<Features extends VaultFeatures>(
       return operation && neededRule(operation, request);
     },
     placeOf: (namespace, path) =>
-      unlessSealed(() => placeOfPath({ namespaces, mounts }, namespace, path)) ?? {
+      unlessSealed(() => resolvePath({ namespaces, mounts }, namespace, path)) ?? {
         namespace,
         path,
         mounted: undefined,
@@ -404,10 +406,10 @@ export function createVault<Features extends VaultFeatures>(
     appendAudit: (record) => parts.auditor.append(record),
     hasRateQuotas: () => unlessSealed(() => requests.hasRateQuotas) === true,
     survival: new Survival(new TokenSurvival(records, namespaces, authenticator), storage, plugins),
-    authorise: (operation, request, given = {}) =>
-      authoriseStream(parts, operation, request, given),
+    authorise: (operation, request, payload = {}) =>
+      authoriseStream(parts, operation, request, payload),
     async bootstrap() {
-      const made = await bootstrapVault({
+      const created = await bootstrapVault({
         backend,
         runner,
         engines,
@@ -417,8 +419,8 @@ export function createVault<Features extends VaultFeatures>(
         random,
         signal: leading.signal,
       });
-      await keptLifeTimes();
-      return made;
+      await ensureLifetimes();
+      return created;
     },
     isBootstrapped: () => isBootstrapped(storage),
     makeRootToken: (ttlMs, text) =>

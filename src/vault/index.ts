@@ -22,7 +22,7 @@ export { type RegisteredAccount, type SweptServer, sweepOperation } from './leas
 export type { HsmKeyPair, HsmKeys, NamedKeyPair } from './managed-keys/hsm-keys.ts';
 export { managedKeyPlugin } from './managed-keys/key-operations.ts';
 export { bindManagedKey, managedKeys, noHsms, notConfigured } from './managed-keys/managed-keys.ts';
-export { isGrowing } from './mounts/grow.ts';
+export { isGrowing } from './mounts/convert-mount.ts';
 export { mountAt, mountsOf } from './mounts/mount-at.ts';
 export { lifeTimes, lifeTimeWarnings } from './mounts/tuning.ts';
 export { absentPolicies } from './plugin/absent-policies.ts';

@@ -54,7 +54,7 @@ export interface VaultFeatures {
   stop(): void;
 }
 
-/** For a vault that consists of its core alone. */
+/** The empty set of features, for a vault that consists of its core alone. */
 export function noFeatures(): VaultFeatures {
   const same = (error: unknown) => error;
   const ofLogin: Refusals['ofLogin'] = (error, _, check) =>

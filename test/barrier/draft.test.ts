@@ -21,7 +21,7 @@ describe('a draft', () => {
       draft.part(new Uint8Array(0));
       draft.bytePart(7);
       draft.partAgain(4, 5);
-      const written = hex(draft.look(0, draft.length));
+      const written = hex(draft.view(0, draft.length));
       const label = utf8Bytes('label');
       const text = utf8Bytes('naïve \u{1f600}');
       const parts = [label, text, new Uint8Array(0), Uint8Array.of(7), label];

@@ -130,7 +130,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
         const { records } = await resumeCeremony(parts);
         const copy = new CeremonyFolder(join(home, 'kept'));
         copy.create();
-        copy.keepBoxes(stored.boxes());
+        copy.saveBoxes(stored.boxes());
         return { records, folder: copy };
       } catch (error) {
         if (error === stopped) continue;
@@ -286,7 +286,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     if (cleo === undefined || dov === undefined || second === undefined) throw new Error('Nobody');
     const put = async (share: string) => {
       const sealed = hex(await sealFor(cleo.locked, utf8Bytes(share)));
-      parts.folder.keepBoxes(made.map((box) => (box.name === 'Cleo' ? { ...box, sealed } : box)));
+      parts.folder.saveBoxes(made.map((box) => (box.name === 'Cleo' ? { ...box, sealed } : box)));
     };
     await put(await openedBy(dov, parts.folder));
     await expect(resumeCeremony(parts)).rejects.toThrow('Cleo should have share 1 and got share 2');
@@ -294,7 +294,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     await expect(resumeCeremony(parts)).rejects.toThrow(/Share 1 of set \w+ is of another set/);
     await put('srshare1-nonsense');
     await expect(resumeCeremony(parts)).rejects.toThrow('This is no share');
-    parts.folder.keepBoxes(made);
+    parts.folder.saveBoxes(made);
     const { records } = await resumeCeremony(parts);
     expect(checkTranscript(records).faults).toEqual([]);
   });

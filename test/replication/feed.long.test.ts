@@ -367,7 +367,7 @@ describe('a read replica', () => {
     const clock = new ClockByHand();
     const reports: OnBack[] = [];
     const knocks = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
-    const special = { clock, knocks, idleMs: 1_000 };
+    const special = { clock, probes: knocks, idleMs: 1_000 };
     await using _ = await startReplica(9, () => [sourceAt(1, front.port)], 60_000, special);
     await expect.poll(() => front.sockets.length, poll).toBe(1);
     clock.advance(500);

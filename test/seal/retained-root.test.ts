@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { hex, type SecretBytes } from '../../src/lib/index.ts';
 import { LAYOUT_RECORD } from '../../src/seal/records.ts';
-import { KEEP_MS_MAX, RetainedRoot } from '../../src/seal/retained-root.ts';
+import { RETENTION_MS_MAX, RetainedRoot } from '../../src/seal/retained-root.ts';
 import { nodeSeal } from '../harness/seal.ts';
 import { MemorySealRecords } from '../harness/seal-records.ts';
 import { SteppedClock } from '../harness/vault.ts';
@@ -69,7 +69,7 @@ it('waits for a state that is still being filled', async () => {
 
 it('is kept for a bounded time', async () => {
   const { clock, kept, after } = await beginningAgain();
-  clock.advance(KEEP_MS_MAX - 1);
+  clock.advance(RETENTION_MS_MAX - 1);
   expect(kept.isEmpty).toBe(false);
   clock.advance(1);
   expect(kept.isEmpty).toBe(true);

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, test } from 'vitest';
 import { hex, StrongroomError, utf8Bytes } from '../../src/lib/index.ts';
 import type { Envelope } from '../../src/seal/envelope.ts';
 import type { DevSlotConfig, Seal, SlotConfig } from '../../src/seal/index.ts';
-import { SEAL_WRAP_KEPT_MS } from '../../src/seal/seal-wrap.ts';
+import { SEAL_WRAP_CACHE_MS } from '../../src/seal/seal-wrap.ts';
 import {
   decodeSealWrap,
   encodeSealWrap,
@@ -92,7 +92,7 @@ describe('the key of seal-wrapped mounts', () => {
     const seal = await prepared([slot('a')]);
     const key = keyOf(seal);
     away('a');
-    clock.advance(SEAL_WRAP_KEPT_MS - 1);
+    clock.advance(SEAL_WRAP_CACHE_MS - 1);
     await seal.prove();
     expect(keyOf(seal)).toBe(key);
     clock.advance(1);
@@ -107,7 +107,7 @@ describe('the key of seal-wrapped mounts', () => {
     const seal = await prepared([slot('a')]);
     const key = keyOf(seal);
     for (let round = 0; round < 3; round++) {
-      clock.advance(SEAL_WRAP_KEPT_MS - 1);
+      clock.advance(SEAL_WRAP_CACHE_MS - 1);
       await seal.prove();
     }
     expect(keyOf(seal)).toBe(key);
@@ -362,7 +362,7 @@ describe('its record', () => {
     const key = keyOf(seal);
     records.tamper('seal/slots/a', () => new Uint8Array(3));
     await seal.spreadSealWrap();
-    clock.advance(SEAL_WRAP_KEPT_MS);
+    clock.advance(SEAL_WRAP_CACHE_MS);
     await seal.prove();
     expect(keyOf(seal)).toBe(key);
   });

@@ -5,17 +5,17 @@ import { StrongroomError, SYNCED_WRITES, syncFolder } from '../../lib/index.ts';
 import { type ChainHead, LINE_BYTES_MAX, readChainedLine, sha256 } from '../verify/chained-line.ts';
 
 const NEWLINE = 0x0a;
-/** Enough for the last whole line and the longest torn one after it. */
+/** How much of a file's end is read: enough for the last whole line and the longest torn one after it. */
 const TAIL_BYTES = 2 * LINE_BYTES_MAX + 2;
 
-/** As `open` of `node:fs/promises`. */
+/** Opens a file, like `open` of `node:fs/promises`. */
 export type OpenFile = (path: string, flags: number, mode: number) => Promise<FileHandle>;
 
 export interface ChainFileOptions {
   readonly path: string;
-  /** Whether its records must survive a power cut. */
+  /** Whether the file's records must survive a power cut. */
   readonly isSynced: boolean;
-  /** Default: the machine's own. */
+  /** Opens the file. The default is `open` of `node:fs/promises`. */
   readonly openFile?: OpenFile | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface ChainFile {
   wholeBytes: number;
   /** Identifies the file, even after a rename. */
   readonly inode: bigint;
-  /** `undefined` when the file has no line. */
+  /** The last record of the chain; `undefined` if the file has no line. */
   readonly last: ChainHead | undefined;
   readonly torn: TornEnd | undefined;
 }

@@ -14,7 +14,7 @@ import { type Batch, WaitingBatches, type WaitingRecord } from './waiting-batche
 
 /** The most records that wait for the write in progress. Further ones are rejected, together with their requests. */
 const WAITING_RECORDS_MAX = 10_000;
-/** The maximum size of a record's own fields. The line also contains its place in the chain. */
+/** The maximum size of a record's own fields. The line also contains its position in the chain. */
 const MEMBERS_BYTES_MAX = LINE_BYTES_MAX - CHAIN_BYTES_MAX;
 /** A write that takes longer is considered hanging: the waiting records are rejected, and no others start to wait. */
 const WRITE_MS_MAX = 2_000;
@@ -64,11 +64,11 @@ export async function openFileSink(options: FileSinkOptions): Promise<FileSink> 
   if (torn === undefined) return sink;
   // A full disk causes torn lines. It must not keep the node from starting, because the node has to run for an operator
   // to free space. So the chain records the torn end as soon as it can be written.
-  await sink.tellTornEnd(torn).catch(() => {
+  await sink.recordTornEnd(torn).catch(() => {
     const stop = sink.onHealthChange(() => {
       if (!sink.isHealthy) return;
       stop();
-      sink.tellTornEnd(torn).catch((error: unknown) => {
+      sink.recordTornEnd(torn).catch((error: unknown) => {
         options.log.warn(
           { sink: options.name, error },
           'Could not record that a damaged end of the file was removed',
@@ -157,17 +157,17 @@ class ChainedFileSink implements FileSink {
   }
 
   /** Records in the chain itself that the last write before this start was interrupted. */
-  async tellTornEnd(torn: TornEnd): Promise<void> {
+  async recordTornEnd(torn: TornEnd): Promise<void> {
     const { name, log } = this.#options;
     log.warn({ sink: name, bytes: torn.bytes }, 'Cut an unfinished record off the audit file');
     const { bytes: tornBytes, sha256: tornSha256 } = torn;
     await this.#appendSinkEvent({ event: 'torn-end-removed', tornBytes, tornSha256 });
   }
 
-  /** Records in the chain itself that requests were rejected because it could not be written. */
+  /** Tests a failed sink by appending a record that says how many requests it has rejected. */
   #probe(refused: number): void {
     this.#appendSinkEvent({ event: 'writes-again', refusedRecords: refused }).catch(() => {
-      // Still failing; the health check tries again.
+      // The sink is still failing, and the health check tries again.
     });
   }
 
@@ -205,7 +205,7 @@ class ChainedFileSink implements FileSink {
   }
 
   async #drain(): Promise<void> {
-    // Two rounds, because earlier records are written in the first.
+    // Writes all waiting records before the file is closed.
     await this.#enqueue(() => this.#writeBatch());
     while (this.#waiting.size > 0) await this.#enqueue(() => this.#writeBatch());
     await this.#enqueue(() => this.#file.handle.close());
@@ -227,7 +227,7 @@ class ChainedFileSink implements FileSink {
     return written;
   }
 
-  /** Rejects only this record. */
+  /** Rejects one record without failing the sink. */
   #reject({ type }: WaitingRecord, because: string): Promise<never> {
     if (type !== OF_SINK) this.#failures.add(1, { sink: this.name });
     return Promise.reject(this.#failure('append', undefined, because));
@@ -258,7 +258,7 @@ class ChainedFileSink implements FileSink {
     return done;
   }
 
-  /** Never rejects, because the batch's own promise reports the result. */
+  /** Writes the oldest batch. It never rejects, because the batch's own promise reports the result. */
   async #writeBatch(): Promise<void> {
     this.#isScheduled = false;
     const batch = this.#waiting.take();
@@ -287,7 +287,7 @@ class ChainedFileSink implements FileSink {
     batch.written.resolve();
   }
 
-  /** A record gets its sequence number only here, so a failed write leaves no gap. */
+  /** Chains the records of a batch. They get their sequence numbers only here, so a failed write leaves no gap. */
   #chain({ records }: Batch): ChainHead {
     let head = this.#head;
     this.#lines.clear();
@@ -295,7 +295,10 @@ class ChainedFileSink implements FileSink {
     return head;
   }
 
-  /** The write may still succeed. Then the chain contains records of requests that were rejected. */
+  /**
+   * Rejects the records of a write that takes too long. If it still succeeds, the chain contains records of rejected
+   * requests.
+   */
   #hang(batch: Batch): void {
     this.#isHanging = true;
     this.#refuse([batch, ...this.#waiting.takeAll()], this.#failure('write', undefined, HANGS));
@@ -323,7 +326,7 @@ class ChainedFileSink implements FileSink {
     this.#file.wholeBytes += bytes.length;
   }
 
-  /** Cuts off what a failed write left, which are only records of rejected requests. */
+  /** Truncates the remains of a failed write, which are only records of rejected requests. */
   async #repair(): Promise<void> {
     if (!this.#needsRepair) return;
     await this.#file.handle.truncate(this.#file.wholeBytes);

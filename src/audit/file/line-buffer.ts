@@ -1,7 +1,7 @@
 import type { AuditRecord } from '../../vault/index.ts';
 import { type ChainHead, chainEnd, chainStart, sha256 } from '../verify/chained-line.ts';
 
-/** Reused from one batch to the next; larger batches are rare. */
+/** The size of the buffer that is reused from one batch to the next. Larger batches are rare. */
 const REUSED_BYTES = 256 * 1024;
 /** The most bytes of UTF-8 that one UTF-16 unit becomes. */
 const UTF8_BYTES_MAX = 3;

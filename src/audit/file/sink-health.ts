@@ -13,13 +13,13 @@ export interface SinkHealthOptions {
   readonly probe: (refused: number) => void;
 }
 
-/** Whether a sink accepts records. A failed sink is retried until it does. */
+/** Tracks whether a sink accepts records, and retries a failed sink until it does. */
 export class SinkHealth {
   readonly #options: SinkHealthOptions;
   readonly #gauge: Gauge;
   readonly #listeners = new Set<() => void>();
   #isHealthy = true;
-  /** Records since the last successful write. */
+  /** The records rejected since the last successful write. */
   #refused = 0;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -43,7 +43,7 @@ export class SinkHealth {
     return () => this.#listeners.delete(listener);
   }
 
-  /** A write failed, or has not ended in time. Logged once, not for every write. */
+  /** Reports that a write failed or timed out. It is logged once, not for every write. */
   failed(records: number, failure: { readonly code: string; readonly cause?: unknown }): void {
     this.#refused += records;
     if (this.#isStopped || !this.#isHealthy) return;
@@ -57,7 +57,7 @@ export class SinkHealth {
     this.#probeLater();
   }
 
-  /** A write succeeded. */
+  /** Reports that a write succeeded. */
   wrote(): void {
     if (this.#isHealthy) return;
     const { name: sink, log } = this.#options;

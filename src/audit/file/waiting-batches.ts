@@ -24,7 +24,6 @@ export class WaitingBatches {
   #batches: OpenBatch[] = [];
   #records = 0;
 
-  /** Records in all batches. */
   get size(): number {
     return this.#records;
   }

@@ -4,7 +4,9 @@ import { chainFiles } from '../file/chain-files.ts';
 import { LINE_BYTES_MAX } from '../verify/chained-line.ts';
 
 const NEWLINE = 0x0a;
-/** Fits the longest line, and can be parsed in a few milliseconds even if every line matches. */
+/**
+ * The size of one read. It fits the longest line, and can be parsed in a few milliseconds even if every line matches.
+ */
 const CHUNK_BYTES = LINE_BYTES_MAX + 1;
 /** Records are stored in the order in which they were written, so their times may be out of order by this much. */
 const DISORDER_MS = 60_000;
@@ -18,7 +20,7 @@ export type FoundRecord = Payload & {
 export interface AuditQuery {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Only records before this one; 0 includes the newest. */
+  /** Searches only records before this sequence number; 0 includes the newest. */
   readonly before: number;
   readonly limit: number;
   /** Only lines with one of these texts are parsed. If empty, all lines are. */
@@ -29,7 +31,7 @@ export interface AuditQuery {
 }
 
 export interface AuditFinds {
-  /** Newest first. */
+  /** The records found, newest first. */
   readonly records: readonly FoundRecord[];
   /** Where to continue: before this record; 0 if everything was searched. */
   readonly before: number;
@@ -79,7 +81,7 @@ async function* chunksFromEnd(path: string): AsyncIterable<Buffer> {
   }
 }
 
-/** Newest first. */
+/** The matching records among these lines, newest first. */
 function foundIn(lines: Buffer, query: AuditQuery): FoundRecord[] {
   return startsOf(lines, query.texts)
     .flatMap((start) => parsed(lines, start) ?? [])
@@ -109,7 +111,7 @@ function parsed(lines: Buffer, start: number): FoundRecord | undefined {
     const record = JSON.parse(lines.toString('utf8', start, end < 0 ? lines.length : end));
     return typeof record?.time === 'string' ? record : undefined;
   } catch {
-    // `audit verify` reports damaged lines.
+    // A damaged line is skipped, because `audit verify` reports it.
     return undefined;
   }
 }

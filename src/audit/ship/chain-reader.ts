@@ -3,14 +3,14 @@ import { type ChainFile, chainFiles } from '../file/chain-files.ts';
 import { chainStartOf, LINE_BYTES_MAX } from '../verify/chained-line.ts';
 
 const NEWLINE = 0x0a;
-/** Fits the longest line including its newline. */
+/** The size of one read. It fits the longest line including its newline. */
 const READ_BYTES = LINE_BYTES_MAX + 1;
-/** The first bytes of a line, which contain its place in the chain. */
+/** The first bytes of a line, which contain its position in the chain. */
 const HEAD_BYTES = 192;
 
 /** Consecutive whole lines. */
 export interface ReadLines {
-  /** Each ends with a newline. Valid until the next call. */
+  /** The lines, each with its newline. The buffer is valid until the next read. */
   readonly bytes: Buffer;
   /** The sequence numbers of the first and the last line. */
   readonly first: number;
@@ -31,7 +31,6 @@ export class ChainReader {
   #after: number;
   #file: OpenFile | undefined;
 
-  /** @param path the file that the sink writes. */
   constructor(path: string, after: number) {
     this.#path = path;
     this.#after = after;
@@ -91,7 +90,7 @@ async function openFile({ path, start }: ChainFile, after: number): Promise<Open
   const handle = await open(path, 'r');
   try {
     const { ino, size } = await handle.stat({ bigint: true });
-    const offset = after < start ? 0 : await placeAfter(handle, Number(size), after);
+    const offset = after < start ? 0 : await offsetAfter(handle, Number(size), after);
     return { handle, start, inode: ino, offset };
   } catch (error) {
     await handle.close();
@@ -100,7 +99,7 @@ async function openFile({ path, start }: ChainFile, after: number): Promise<Open
 }
 
 /** The start of the first line with a greater sequence number. The lines are in order, so a binary search finds it. */
-async function placeAfter(handle: FileHandle, size: number, after: number): Promise<number> {
+async function offsetAfter(handle: FileHandle, size: number, after: number): Promise<number> {
   const buffer = Buffer.allocUnsafe(READ_BYTES + HEAD_BYTES);
   // Every line that begins before `low` is too old; no line that begins at `high` or later is.
   let low = 0;
@@ -120,7 +119,7 @@ async function lineFrom(
   from: number,
   buffer: Buffer,
 ): Promise<{ readonly at: number; readonly sequence: number } | undefined> {
-  // Starts at the newline before, which shows that a line begins.
+  // Reading starts one byte earlier, because only a preceding newline shows that a line begins.
   const start = Math.max(0, from - 1);
   const { bytesRead } = await handle.read(buffer, 0, buffer.length, start);
   const found = buffer.subarray(0, bytesRead);

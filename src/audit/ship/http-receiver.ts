@@ -45,7 +45,7 @@ export async function sendByPost(
     sent.once('error', reject);
     sent.end(Buffer.from(body));
   });
-  // Only the status matters, and the body may be long.
+  // Errors in the response's body are ignored, because only the status matters.
   answer.once('error', () => undefined);
   answer.resume();
   const { statusCode = 0 } = answer;

@@ -25,11 +25,11 @@ export interface Receiver {
 }
 
 export interface ReceiverAddress {
-  /** `tls://host:port`, `tcp://host:port`, `unix:///path`, `https://...` or `http://...` */
+  /** The destination: `tls://host:port`, `tcp://host:port`, `unix:///path`, `https://...` or `http://...` */
   readonly to: string;
-  /** PEM of the authorities that may issue its certificate; default: those of the system. */
+  /** PEM of the authorities that may issue the destination's certificate; default: those of the system. */
   readonly ca?: string;
-  /** Read again for each connection, because the value may change. */
+  /** Returns the Authorization header. It is called for each connection, because the value may change. */
   readonly authorization?: () => Promise<string>;
   /** Headers that prove the sender of a message; created again for each attempt. */
   readonly signature?: (body: Uint8Array) => Promise<Readonly<Record<string, string>>>;

@@ -9,7 +9,7 @@ import { withShortRecords } from './short-record.ts';
 
 /** The pause when everything is sent. */
 const IDLE_MS = 200;
-/** So many records are sent without waiting for more, so that a busy node does not fall behind. */
+/** With this many records waiting, they are sent at once, so that a busy node does not fall behind. */
 const COLLECTED_MAX = 1_000;
 const PAUSE = { minMs: 250, maxMs: 30_000 };
 /** The pause after a local failure, such as an audit file that cannot be read. */
@@ -26,7 +26,7 @@ const LOST_MAX = 3;
 
 /** Stores the last record up to which a target has all records. */
 export interface SentMark {
-  /** Undefined for a new target. */
+  /** Returns the last sequence number that the target has; undefined for a new target. */
   read(): Promise<number | undefined>;
   write(sequence: number): Promise<void>;
 }
@@ -55,9 +55,9 @@ export class Shipper {
   readonly #stopping = new CancelSource();
   readonly #behind: Gauge;
   #reader: ChainReader | undefined;
-  /** Everything up to here has certainly arrived. */
+  /** All records up to this sequence number have certainly arrived. */
   #certain = 0;
-  /** Records sent since then, which may still be in transit, oldest first. */
+  /** Deliveries that may still be in transit, oldest first. */
   #onTheWay: { readonly last: number; readonly bytes: number; readonly atMs: number }[] = [];
   /** Consecutive connections that ended before any record was certain to have arrived. */
   #lostAtOnce = 0;
@@ -128,12 +128,12 @@ export class Shipper {
   async #run(reader: ChainReader): Promise<void> {
     const { clock, receiver } = this.#options;
     // An earlier run may have ended between two steps.
-    await this.#beginAnew(reader);
+    await this.#restart(reader);
     let failures = 0;
     while (!this.#stopping.aborted) {
       try {
         if (receiver.isLost) {
-          await this.#beginAnew(reader);
+          await this.#restart(reader);
           if (this.#lostAtOnce >= LOST_MAX) this.#reportLostConnections();
           if (this.#lostAtOnce > 0)
             await sleep(clock, backoffMs(PAUSE, this.#lostAtOnce), this.#stopping);
@@ -147,13 +147,13 @@ export class Shipper {
           continue;
         }
         await this.#deliver(lines);
-        if (failures > 0 && this.#lostAtOnce < LOST_MAX) this.#tellWell();
+        if (failures > 0 && this.#lostAtOnce < LOST_MAX) this.#reportHealthy();
         failures = 0;
         await this.#collect(reader);
       } catch (error) {
         failures++;
-        this.#tellFailure(error);
-        await this.#beginAnew(reader);
+        this.#reportFailure(error);
+        await this.#restart(reader);
         await sleep(clock, backoffMs(PAUSE, failures), this.#stopping);
       }
     }
@@ -161,7 +161,7 @@ export class Shipper {
 
   async #deliver(lines: ReadLines): Promise<void> {
     const { receiver, recordBytesMax = LINE_BYTES_MAX } = this.#options;
-    this.#tellMissing(lines);
+    this.#reportMissing(lines);
     await receiver.deliver(withShortRecords(lines.bytes, recordBytesMax));
     this.#delivered(lines);
   }
@@ -179,7 +179,7 @@ export class Shipper {
     if (rest !== undefined) await this.#deliver(rest);
   }
 
-  async #beginAnew(reader: ChainReader): Promise<void> {
+  async #restart(reader: ChainReader): Promise<void> {
     await this.#letGo();
     this.#onTheWay = [];
     await reader.goTo(this.#certain);
@@ -210,7 +210,7 @@ export class Shipper {
     if (this.#lostAtOnce === 0 || oldest === undefined) return;
     if (this.#options.clock.monotonicMs() - oldest.atMs < ON_THE_WAY_MS) return;
     this.#lostAtOnce = 0;
-    if (!this.#isWell) this.#tellWell();
+    if (!this.#isWell) this.#reportHealthy();
   }
 
   #delivered({ last, bytes }: ReadLines): void {
@@ -236,7 +236,7 @@ export class Shipper {
     await this.#options.mark.write(this.#certain);
   }
 
-  #tellMissing({ first }: ReadLines): void {
+  #reportMissing({ first }: ReadLines): void {
     const missing = first - this.#sent - 1;
     if (missing <= 0) return;
     this.#options.log.warn(
@@ -245,7 +245,7 @@ export class Shipper {
     );
   }
 
-  /** Log servers end the connection if a record is over their size limit. Sending it again would not help. */
+  /** Reports a target that keeps ending its connections, as log servers do if a record is over their size limit. */
   #reportLostConnections(): void {
     if (!this.#isWell) return;
     this.#isWell = false;
@@ -255,13 +255,13 @@ export class Shipper {
     );
   }
 
-  #tellFailure(error: unknown): void {
+  #reportFailure(error: unknown): void {
     if (!this.#isWell) return;
     this.#isWell = false;
     this.#options.log.error({ target: this.name, cause: error }, 'Audit records cannot be sent on');
   }
 
-  #tellWell(): void {
+  #reportHealthy(): void {
     this.#isWell = true;
     this.#options.log.info({ target: this.name }, 'Audit records are sent on again');
   }

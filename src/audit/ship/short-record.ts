@@ -6,7 +6,7 @@ const NEWLINE = 0x0a;
 const NAMES_MAX = 30;
 
 /**
- * Lines of a chain, none longer than `bytesMax`. A longer record keeps its place in the chain, with the fields that fit
+ * Lines of a chain, none longer than `bytesMax`. A longer record keeps its position in the chain, with the fields that fit
  * and the names of the others, so that `audit verify` can continue after it.
  */
 export function withShortRecords(lines: Buffer, bytesMax: number): Buffer {
@@ -24,31 +24,31 @@ export function withShortRecords(lines: Buffer, bytesMax: number): Buffer {
 }
 
 function shortRecord(line: Buffer, bytesMax: number): Buffer {
-  const place = readChainedLine(line);
+  const position = readChainedLine(line);
   // Invalid lines are sent unchanged, so that a verification finds them.
-  if (place === undefined) return line;
+  if (position === undefined) return line;
   const { type, ...record } = JSON.parse(line.toString()) as Payload;
   const fields = Object.entries(record)
     .filter(([name]) => !['sequence', 'previous', 'hash'].includes(name))
     .map(([name, value]) => ({ name, text: `${JSON.stringify(name)}:${JSON.stringify(value)}` }));
-  const before = { sequence: place.sequence - 1, hash: place.previous };
-  const made = (left: readonly string[], texts: readonly string[]) => {
+  const before = { sequence: position.sequence - 1, hash: position.previous };
+  const created = (left: readonly string[], texts: readonly string[]) => {
     const start = chainStart(before, String(type)).replace(
       '"type"',
       `${shortenedMark(left)}"type"`,
     );
-    return Buffer.from(`${start}${texts.join(',')},"hash":"${place.hash}"}`);
+    return Buffer.from(`${start}${texts.join(',')},"hash":"${position.hash}"}`);
   };
   const names = fields.map(({ name }) => name).slice(0, NAMES_MAX);
   // Small fields go first, because they show the caller, the operation and the time.
-  let room = bytesMax - made(names, []).length;
+  let bytesLeft = bytesMax - created(names, []).length;
   const fitting = new Set<string>();
   for (const { name, text } of fields.toSorted((a, b) => a.text.length - b.text.length)) {
-    room -= Buffer.byteLength(text) + 1;
-    if (room < 0) break;
+    bytesLeft -= Buffer.byteLength(text) + 1;
+    if (bytesLeft < 0) break;
     fitting.add(name);
   }
-  return made(
+  return created(
     names.filter((name) => !fitting.has(name)),
     fields.filter(({ name }) => fitting.has(name)).map(({ text }) => text),
   );

@@ -22,7 +22,7 @@ export function stdoutReceiver(descriptor = STDOUT): Receiver {
         isWithinLine = false;
         for (let start = 0; start < lines.length; ) {
           const end = endOfPiece(lines, start);
-          // Not `process.stdout`, which would block the event loop while nobody reads from a pipe.
+          // Avoids `process.stdout`, which would block the event loop while nobody reads from a pipe.
           const { bytesWritten } = await writeTo(descriptor, lines, start, end - start);
           start += bytesWritten;
           isWithinLine = lines[start - 1] !== NEWLINE;

@@ -55,7 +55,7 @@ class StreamReceiver implements Receiver {
     this.#socket ??= await this.#connect();
     const socket = this.#socket;
     if (!socket.writable) throw undelivered('the connection was lost');
-    // A copy, because the next records overwrite the bytes before the system has sent these.
+    // The bytes are copied, because the next records overwrite them before the system has sent them.
     const bytes = Buffer.from(this.#framed(lines));
     await new Promise<void>((resolve, reject) => {
       const lost = () => reject(undelivered('the connection was lost'));

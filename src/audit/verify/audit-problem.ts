@@ -9,7 +9,7 @@ export type AuditProblem =
       readonly line: number;
       readonly sequence: number;
     }
-  /** The record has only its place in the chain and some of its fields. */
+  /** The record has only its position in the chain and some of its fields. */
   | {
       readonly kind: 'shortened';
       readonly file: string;
@@ -48,7 +48,7 @@ export type AuditProblem =
   /** A committed head with an invalid signature, or signed by an unregistered key. */
   | { readonly kind: 'bad-head'; readonly sequence: number };
 
-/** Sentences for people. Consecutive records of a file that are out of order share one sentence. */
+/** Describes problems in sentences. Consecutive records of a file that are out of order share one sentence. */
 export function describeProblems(problems: readonly AuditProblem[]): readonly string[] {
   const sentences: string[] = [];
   for (let at = 0; at < problems.length; ) {
@@ -79,7 +79,7 @@ function inARow(problems: readonly AuditProblem[], from: number): number {
   return count;
 }
 
-/** One sentence for people. */
+/** Describes a problem in one sentence. */
 export function describeProblem(problem: AuditProblem): string {
   switch (problem.kind) {
     case 'unreadable':

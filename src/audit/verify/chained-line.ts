@@ -8,7 +8,7 @@ export const NO_HASH = '0'.repeat(64);
 /** The last known record of a chain. Sequence 0 means that the chain is empty. */
 export interface ChainHead {
   readonly sequence: number;
-  /** SHA-256, 64 hex digits. */
+  /** The record's SHA-256 hash, as 64 hex digits. */
   readonly hash: string;
 }
 
@@ -18,7 +18,7 @@ export interface ChainedLine extends ChainHead {
   readonly previous: string;
   /** Whether the hash matches the bytes before it. */
   readonly isIntact: boolean;
-  /** Some fields were removed before sending, so only the record's place in the chain can be checked. */
+  /** Some fields were removed before sending, so only the record's position in the chain can be checked. */
   readonly isShortened: boolean;
 }
 
@@ -29,7 +29,7 @@ const HEAD = /^\{"sequence":([1-9][0-9]{0,15}),"previous":"([0-9a-f]{64})",/;
 const TAIL = /^,"hash":"([0-9a-f]{64})"\}$/;
 
 /**
- * A record as a line of JSON with its place in the chain, which surrounds the record's own fields:
+ * A record as a line of JSON with its position in the chain, which surrounds the record's own fields:
  * `{"sequence":7,"previous":"...","type":"request",...,"hash":"..."}`.
  *
  * Those fields are the text of a JSON object without its braces, none of them named `sequence`, `previous`, `type` or
@@ -40,19 +40,22 @@ export function chainStart(before: ChainHead, type: string): string {
   return `{"sequence":${before.sequence + 1},"previous":"${before.hash}","type":"${type}",`;
 }
 
-/** @param hash the hash of all earlier bytes of the line. */
+/**
+ * Returns the end of a chained line.
+ * @param hash the hash of all earlier bytes of the line.
+ */
 export function chainEnd(hash: string): string {
   return `,"hash":"${hash}"}`;
 }
 
 const SHORTENED = '"shortened":';
 
-/** Precedes the type of a record from which these fields are missing. */
+/** The field that lists the missing fields of a shortened record. It precedes the record's type. */
 export function shortenedMark(missing: readonly string[]): string {
   return `${SHORTENED}${JSON.stringify(missing)},`;
 }
 
-/** Reads the place of a line in its chain; `undefined` if it is not a chained record. */
+/** Reads the position of a line in its chain; `undefined` if it is not a chained record. */
 export function readChainedLine(line: Uint8Array): ChainedLine | undefined {
   const bytes = Buffer.from(line.buffer, line.byteOffset, line.byteLength);
   const at = bytes.length - TAIL_BYTES;

@@ -16,7 +16,7 @@ const PUBLIC_DER_HEADER = fromHex('302a300506032b6570032100');
 
 /** The head of one node's chain, as the cluster stores it. */
 export interface AuditHead extends ChainHead {
-  /** 32 hex digits. */
+  /** The cluster's id: 32 hex digits. */
   readonly clusterId: string;
   readonly node: number;
   /** The name of the sink. Each sink has its own chain. */
@@ -25,13 +25,16 @@ export interface AuditHead extends ChainHead {
 }
 
 export interface SignedHead extends AuditHead {
-  /** Ed25519, 64 bytes. */
+  /** An Ed25519 signature of 64 bytes. */
   readonly signature: Uint8Array;
-  /** 32 bytes. Trust it only if the cluster's log contains it. */
+  /** The signer's 32-byte key. Trust it only if the cluster's log contains it. */
   readonly publicKey: Uint8Array;
 }
 
-/** @param seed 32 random bytes, borrowed. */
+/**
+ * Signs the head of a chain with Ed25519.
+ * @param seed 32 random bytes, borrowed.
+ */
 export function signHead(seed: SecretBytes, head: AuditHead): SignedHead {
   const key = createPrivateKey({
     key: Buffer.from(concatBytes(PRIVATE_DER_HEADER, seed.reveal())),

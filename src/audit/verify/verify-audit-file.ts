@@ -23,7 +23,7 @@ export interface VerifyOptions {
 export interface AuditVerdict {
   readonly isIntact: boolean;
   readonly records: number;
-  /** The number of records of which only the place in the chain was checked. */
+  /** The number of records of which only the position in the chain was checked. */
   readonly shortened: number;
   /** The first record that was found. It is above 1 if older files were not provided. */
   readonly firstSequence: number | undefined;

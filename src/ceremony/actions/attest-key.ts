@@ -11,7 +11,7 @@ import {
 import type { Action, Work } from '../work.ts';
 import { slotIn } from './inspect-key.ts';
 
-/** Vendors need a few thousand bytes, and the transcript contains all of them. */
+/** The size limit of an attestation. Vendors need a few thousand bytes, and the transcript contains all of them. */
 const ATTESTATION_BYTES_MAX = 64 * 1024;
 
 /**
@@ -38,8 +38,8 @@ export const attestKey: Action<'attest-key'> = async (work) => {
 
 type Named = Omit<AttestedKey, 'attestation'>;
 
-async function kekOf({ environment: ground, step }: Work): Promise<Named> {
-  const facts = await ground.sealFacts();
+async function kekOf({ environment, step }: Work): Promise<Named> {
+  const facts = await environment.sealFacts();
   const kek = facts === undefined ? undefined : slotIn(facts, step.slot).kek;
   if (kek === undefined) {
     throw new StrongroomError('ceremony.stopped', `Slot "${step.slot}" has no key in an HSM yet`);
@@ -78,7 +78,6 @@ async function attestationOf(work: Work): Promise<AttestedKey['attestation']> {
   }
 }
 
-/** @throws StrongroomError `ceremony.stopped` */
 function read(file: string): AttestedKey['attestation'] {
   const bytes = Buffer.alloc(ATTESTATION_BYTES_MAX + 1);
   let length: number;

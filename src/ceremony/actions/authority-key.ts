@@ -22,7 +22,7 @@ import type { Action, Work } from '../work.ts';
  * ceremony finds the existing key and does not create a second one.
  */
 export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
-  const { step, table, environment: ground, firstToken } = work;
+  const { step, table, environment, firstToken } = work;
   const hsm = hsmOf(work);
   requireUnused(work);
   const registered = await registeredKey(work);
@@ -32,8 +32,8 @@ export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
     if (registered !== undefined && registered !== (found && fingerprintOf(found))) {
       throw stopped(`the vault has a managed key "${step.key}" already: choose another name`);
     }
-    const made = found ?? (await token.generateKeyPair(step.key, step.type, 'sign'));
-    return { pair: made, serial: token.info.serial };
+    const created = found ?? (await token.generateKeyPair(step.key, step.type, 'sign'));
+    return { pair: created, serial: token.info.serial };
   });
   if (pair.type !== step.type) {
     throw stopped(`key "${step.key}" in the HSM is of type ${pair.type}, and not ${step.type}`);
@@ -41,7 +41,7 @@ export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
   const id = hex(pair.id);
   const library = hsm.name.slice(ENGINE_HSM.length);
   const managed = { name: step.key, library, keyLabel: step.key, keyId: id };
-  await ground.call('hsm.putKey', managed, await firstToken());
+  await environment.call('hsm.putKey', managed, await firstToken());
   const fingerprint = fingerprintOf(pair);
   table.tell([
     [`Key ${step.key}`, `is in token "${hsm.token.label}", and the vault may sign with it`],
@@ -118,13 +118,13 @@ function requireUnused({ records, step }: Work): void {
 }
 
 /** Returns the fingerprint of the vault's key of this name. Undefined if there is none. */
-async function registeredKey({
-  environment: ground,
-  step,
-  firstToken,
-}: Work): Promise<string | undefined> {
+async function registeredKey({ environment, step, firstToken }: Work): Promise<string | undefined> {
   try {
-    const { publicKey } = await ground.call('hsm.getKey', { name: step.key }, await firstToken());
+    const { publicKey } = await environment.call(
+      'hsm.getKey',
+      { name: step.key },
+      await firstToken(),
+    );
     const spki = createPublicKey(publicKey).export({ type: 'spki', format: 'der' });
     return sha256Hex(spki);
   } catch (error) {

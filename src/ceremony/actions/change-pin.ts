@@ -15,7 +15,7 @@ import { tokenSlots, withToken } from '../tokens.ts';
 import type { Person } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
 
-/** 128 bits in hex, if the token accepts a PIN of this length. */
+/** The length of a new PIN: 128 bits in hex, if the token accepts that many characters. */
 const PIN_CHARS = 32;
 
 /**
@@ -47,7 +47,7 @@ export const changePin: Action<'change-pin'> = async (work) => {
   return { slot: slot.name, serial, keeper: officer.name };
 };
 
-/** The PIN combines random bytes from the token and from this machine. */
+/** Generates a PIN from random bytes of the token and of this machine. */
 async function drawPin(work: Work, officer: Person, slot: string): Promise<SealedBox> {
   const [config] = tokenSlots(work);
   if (config === undefined) throw new StrongroomError('ceremony.stopped', 'There is no token');
@@ -61,7 +61,7 @@ async function drawPin(work: Work, officer: Person, slot: string): Promise<Seale
   const sealed = hex(await sealFor(officer, pin.reveal()));
   const what = `the PIN of slot ${slot}`;
   const box: SealedBox = { name: officer.name, what, slot, set: 'pin', index: 0, sealed };
-  work.folder.keepBoxes([...work.folder.boxes(), box]);
+  work.folder.saveBoxes([...work.folder.boxes(), box]);
   return box;
 }
 

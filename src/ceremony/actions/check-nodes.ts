@@ -4,15 +4,15 @@ import { isProtected } from '../../seal/index.ts';
 import type { NodeEvidence } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
 
-const LOOKS_MAX = 90;
-const LOOK_MS = 1_000;
+const POLLS_MAX = 90;
+const POLL_MS = 1_000;
 
 /** Waits until every node has proved that it would unseal after a restart, which takes up to half a minute. */
 export const checkNodes: Action<'check-nodes'> = async (work) => {
-  for (let look = 1; ; look++) {
+  for (let poll = 1; ; poll++) {
     const nodes = await nodesOf(work);
     const isReady = nodes.length > 0 && nodes.every(isWell);
-    if (isReady || look === LOOKS_MAX) {
+    if (isReady || poll === POLLS_MAX) {
       const facts = await work.environment.sealFacts();
       work.table.tell(
         nodes.map(({ node, restartReady, closed, reason }) => [
@@ -24,15 +24,12 @@ export const checkNodes: Action<'check-nodes'> = async (work) => {
       );
       return { rootId: facts?.rootId ?? '', nodes };
     }
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
   }
 };
 
-async function nodesOf({
-  environment: ground,
-  firstToken,
-}: Work): Promise<readonly NodeEvidence[]> {
-  const { nodes } = await ground.call('seal.status', {}, await firstToken());
+async function nodesOf({ environment, firstToken }: Work): Promise<readonly NodeEvidence[]> {
+  const { nodes } = await environment.call('seal.status', {}, await firstToken());
   if (nodes.length === 0) {
     throw new StrongroomError(
       'ceremony.stopped',

@@ -6,8 +6,10 @@ import type { Action } from '../work.ts';
 
 /** Records the versions of this program and of the HSM's library, to compare them with the reviewed ones. */
 export const checkSoftware: Action<'check-software'> = async (work) => {
-  const { environment: ground, script } = work;
-  const ofEngines = ground.hsms.filter((hsm) => script.steps.some(({ slot }) => slot === hsm.name));
+  const { environment, script } = work;
+  const ofEngines = environment.hsms.filter((hsm) =>
+    script.steps.some(({ slot }) => slot === hsm.name),
+  );
   const tokens = ofEngines.length > 0 ? ofEngines : tokenSlots(work);
   const modules = tokens.map(({ name, token }) => ({
     slot: name,

@@ -6,14 +6,16 @@ const TRIES_MAX = 60;
 const TRY_MS = 500;
 
 /** Seals the cluster manually, and lets the HSM unseal it. */
-export const drill: Action<'drill'> = async ({ environment: ground, firstToken, table }) => {
+export const drill: Action<'drill'> = async ({ environment, firstToken, table }) => {
   const token = await firstToken();
-  const before = await ground.call('seal.status', {}, token);
-  // An interrupted drill may have sealed it already.
-  const { sealed } = before.manuallySealed ? before : await ground.call('seal.seal', {}, token);
+  const before = await environment.call('seal.status', {}, token);
+  // An interrupted drill may have sealed the cluster already.
+  const { sealed } = before.manuallySealed
+    ? before
+    : await environment.call('seal.seal', {}, token);
   table.tell([['The cluster', sealed ? 'is sealed' : 'did not seal']]);
   for (let tried = 1; ; tried++) {
-    const status = await ground
+    const status = await environment
       .call('seal.unseal', { auto: true }, token)
       .catch((error: unknown) => {
         if (error instanceof StrongroomError && tried < TRIES_MAX) return undefined;

@@ -12,10 +12,10 @@ import { slotIn } from './inspect-key.ts';
  * with the person who has the user PIN. The cluster then switches to that key.
  */
 export const exportKek: Action<'export-kek'> = async (work) => {
-  const { environment: ground, step, table } = work;
+  const { environment, step, table } = work;
   const [from] = tokenSlots(work);
-  const [to] = tokenSlots({ environment: ground, step: { ...step, slot: step.to } });
-  const facts = await ground.sealFacts();
+  const [to] = tokenSlots({ environment, step: { ...step, slot: step.to } });
+  const facts = await environment.sealFacts();
   if (from === undefined || to === undefined || facts === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no keys yet');
   }
@@ -28,7 +28,7 @@ export const exportKek: Action<'export-kek'> = async (work) => {
     .map((label) => Number(label.slice(own.length)));
   const label = `${own}${Math.max(kekGeneration, ...generations) + 1}`;
   using officerPin =
-    (await ground.officerPin(from.name)) ??
+    (await environment.officerPin(from.name)) ??
     (await table.secret('officer', `the security officer's PIN of token "${from.token.label}"`));
   const kek = await carryKek(
     label,
@@ -43,7 +43,7 @@ export const exportKek: Action<'export-kek'> = async (work) => {
     },
   );
   const fingerprint = hex(kek.fingerprint);
-  await ground.call('seal.rotateKek', {
+  await environment.call('seal.rotateKek', {
     slot: from.name,
     kekFingerprint: fingerprint,
     tokenSerial,

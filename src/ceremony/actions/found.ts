@@ -12,18 +12,18 @@ import type { Action, Work } from '../work.ts';
  * anything else happens.
  */
 export const found: Action<'found'> = async (work) => {
-  const { environment: ground, folder, people } = work;
-  const slot = ground.slots.find(({ kind }) => kind === 'shamir');
+  const { environment, folder, people } = work;
+  const slot = environment.slots.find(({ kind }) => kind === 'shamir');
   const custodians = custodiansOf(people);
   requireFit(slot?.name, custodians);
   const holder = people.find(({ role }) => role === 'administrator');
   if (holder === undefined) throw new StrongroomError('ceremony.stopped', 'Nobody administers');
-  const { initialized } = await ground.call('seal.status', {});
+  const { initialized } = await environment.call('seal.status', {});
   const stored = folder.boxes();
   // The ceremony was interrupted after the change, so the sealed secrets are in the folder.
   if (initialized && stored.length === 0) throw alreadyFounded();
   const boxes = initialized ? stored : await foundNow(work, holder, slot?.name);
-  const facts = await ground.sealFacts();
+  const facts = await environment.sealFacts();
   work.table.tell([
     ['Cluster', facts?.clusterId ?? ''],
     ['The first token', `is sealed to ${holder.name}`],
@@ -48,15 +48,15 @@ async function foundNow(
     work,
     work.environment.slots.map(({ name }) => name),
   );
-  const asked = { ...counts, tokenSerials };
-  const { rootToken: token, shares } = await work.environment.call('seal.init', asked);
+  const request = { ...counts, tokenSerials };
+  const { rootToken: token, shares } = await work.environment.call('seal.init', request);
   const boxes = [
     await tokenBox(holder, token),
     ...(slot === undefined ? [] : await sealShares(slot, shares, custodians)),
   ];
   work.folder.releaseReserve();
-  work.folder.keepBoxes(boxes);
-  work.keepFirstToken(token);
+  work.folder.saveBoxes(boxes);
+  work.saveFirstToken(token);
   return boxes;
 }
 

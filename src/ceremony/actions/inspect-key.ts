@@ -6,8 +6,8 @@ import type { Action } from '../work.ts';
 
 /** Finds the key that the cluster uses in its token, reads its permitted uses, and tries the forbidden ones. */
 export const inspectKey: Action<'inspect-key'> = async (work) => {
-  const { environment: ground, step } = work;
-  const facts = await ground.sealFacts();
+  const { environment, step } = work;
+  const facts = await environment.sealFacts();
   if (facts === undefined) {
     throw new StrongroomError('ceremony.stopped', 'The cluster has no root key yet');
   }
@@ -61,7 +61,6 @@ const checksOf = ({ probe }: KeyEvidence, wasRefused: boolean): string =>
     .map(({ check }) => check)
     .join(', ') || 'nothing';
 
-/** @throws StrongroomError `ceremony.stopped` */
 export function slotIn(facts: SealFacts, name: string): SlotFacts {
   const slot = facts.slots.find((one) => one.name === name);
   if (slot !== undefined) return slot;

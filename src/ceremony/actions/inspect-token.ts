@@ -29,12 +29,12 @@ export const inspectToken: Action<'inspect-token'> = async (work) => {
 /** Returns the labels of the HSM's keys that the vault already manages. */
 async function managedLabels(work: Work, slot: string): Promise<readonly string[]> {
   if (!slot.startsWith(ENGINE_HSM)) return [];
-  const { environment: ground, firstToken } = work;
+  const { environment, firstToken } = work;
   const token = await firstToken();
-  const { keys } = await ground.call('hsm.listKeys', {}, token);
+  const { keys } = await environment.call('hsm.listKeys', {}, token);
   const labels: string[] = [];
   for (const name of keys) {
-    const { library, keyLabel } = await ground.call('hsm.getKey', { name }, token);
+    const { library, keyLabel } = await environment.call('hsm.getKey', { name }, token);
     if (`${ENGINE_HSM}${library}` === slot) labels.push(keyLabel);
   }
   return labels;

@@ -1,4 +1,4 @@
 import type { Action } from '../work.ts';
 
-/** For steps in which people do or say something without the program. */
+/** Does nothing. It is for steps in which people do or say something without the program. */
 export const readAloud: Action<'read-aloud'> = async () => ({});

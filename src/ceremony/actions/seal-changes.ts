@@ -10,78 +10,79 @@ import { slotIn } from './inspect-key.ts';
 // was made, so that nothing is done twice.
 
 export const addSlot: Action<'add-slot'> = async (work) => {
-  const { environment: ground, step, table } = work;
+  const { environment, step, table } = work;
   const { slot } = step;
-  const before = await factsNow(ground);
-  const isThere = before.slots.some(({ name }) => name === slot);
-  const kind = ground.slots.find(({ name }) => name === slot)?.kind ?? 'pkcs11';
+  const before = await factsNow(environment);
+  const exists = before.slots.some(({ name }) => name === slot);
+  const kind = environment.slots.find(({ name }) => name === slot)?.kind ?? 'pkcs11';
   const { [slot]: serial } = await serialsNow(work, [slot]);
-  if (!isThere) await ground.call('seal.addSlot', { name: slot, kind, tokenSerial: serial ?? '' });
+  if (!exists)
+    await environment.call('seal.addSlot', { name: slot, kind, tokenSerial: serial ?? '' });
   table.tell([[`Slot ${slot}`, 'unseals the cluster from now on']]);
   return { slot, kind, ...(serial === undefined ? {} : { serial }) };
 };
 
-export const removeSlot: Action<'remove-slot'> = async ({ environment: ground, step, table }) => {
+export const removeSlot: Action<'remove-slot'> = async ({ environment, step, table }) => {
   const { slot } = step;
-  const before = await factsNow(ground);
-  const isThere = before.slots.some(({ name }) => name === slot);
-  if (isThere) await ground.call('seal.removeSlot', { name: slot });
+  const before = await factsNow(environment);
+  const exists = before.slots.some(({ name }) => name === slot);
+  if (exists) await environment.call('seal.removeSlot', { name: slot });
   table.tell([[`Slot ${slot}`, 'unseals the cluster no more']]);
   return { slot };
 };
 
 export const rotateKek: Action<'rotate-kek'> = async (work) => {
-  const { environment: ground, step, table } = work;
-  const now = slotIn(await factsNow(ground), step.slot);
+  const { environment, step, table } = work;
+  const now = slotIn(await factsNow(environment), step.slot);
   const before =
     lastSeen(work)?.keys.find(({ slot }) => slot === step.slot)?.clusterFingerprint ??
     now.kekFingerprint;
   const { [step.slot]: serial } = await serialsNow(work, [step.slot]);
   if (now.kekFingerprint === before) {
-    await ground.call('seal.rotateKek', { slot: step.slot, tokenSerial: serial ?? '' });
+    await environment.call('seal.rotateKek', { slot: step.slot, tokenSerial: serial ?? '' });
   }
-  const after = slotIn(await factsNow(ground), step.slot).kekFingerprint;
+  const after = slotIn(await factsNow(environment), step.slot).kekFingerprint;
   table.tell([[`Slot ${step.slot}`, 'has a new key in its HSM; the former one is still there']]);
   return { slot: step.slot, before, after, ...(serial === undefined ? {} : { serial }) };
 };
 
 export const rotateRoot: Action<'rotate-root'> = async (work) => {
-  const { environment: ground, table, script, records } = work;
+  const { environment, table, script, records } = work;
   // An HSM that nobody inspected may be offline. It gets the new root key when it is back.
   await serialsNow(work, [...serialsSeen(script, records).keys()]);
-  const { rootId } = await factsNow(ground);
+  const { rootId } = await factsNow(environment);
   const before = lastSeen(work)?.rootId ?? rootId;
-  if (rootId === before) await ground.call('seal.rotateRoot', {});
-  const after = (await factsNow(ground)).rootId;
+  if (rootId === before) await environment.call('seal.rotateRoot', {});
+  const after = (await factsNow(environment)).rootId;
   table.tell([['The root key', 'is a new one']]);
   return { before, after };
 };
 
 /** Creates new shares for the custodians who are present. The previous shares become invalid. */
 export const newShares: Action<'new-shares'> = async (work) => {
-  const { environment: ground, step, people, script, records, folder, table } = work;
+  const { environment, step, people, script, records, folder, table } = work;
   const { slot } = step;
-  const { shares: former } = slotIn(await factsNow(ground), slot);
-  if (former === undefined) {
+  const { shares: previous } = slotIn(await factsNow(environment), slot);
+  if (previous === undefined) {
     throw new StrongroomError('ceremony.stopped', `Slot "${slot}" is not opened by shares`);
   }
-  if (!folder.boxes().some((box) => box.set === former.id)) {
+  if (!folder.boxes().some((box) => box.set === previous.id)) {
     const custodians = custodiansOf(people);
     const threshold = script.roles.find(({ name }) => name === 'custodian')?.quorum ?? 0;
     const counts = { shares: custodians.length, threshold };
     // With a token alone, nobody gets new shares, because the cluster checks the signatures in the transcript.
     const ceremony = records.map(lineOf).join('\n');
-    const { shares } = await ground.call('seal.rotateKek', { slot, ...counts, ceremony });
+    const { shares } = await environment.call('seal.rotateKek', { slot, ...counts, ceremony });
     const boxes = await sealShares(slot, shares, custodians);
     folder.releaseReserve();
-    folder.keepBoxes(boxes);
+    folder.saveBoxes(boxes);
   }
   table.tell([[`Slot ${slot}`, 'has new shares; those of the former set are void']]);
-  return { shares: sharesIn(folder.boxes(), await factsNow(ground)) };
+  return { shares: sharesIn(folder.boxes(), await factsNow(environment)) };
 };
 
-async function factsNow(ground: CeremonyEnvironment): Promise<SealFacts> {
-  const facts = await ground.sealFacts();
+async function factsNow(environment: CeremonyEnvironment): Promise<SealFacts> {
+  const facts = await environment.sealFacts();
   if (facts !== undefined) return facts;
   throw new StrongroomError('ceremony.stopped', 'The cluster has no keys yet: found it first');
 }

@@ -43,7 +43,7 @@ export async function answerQuestion(
   return concatBytes(Uint8Array.of(SIGNATURE_V1), tagOf(bytes), fromHex(signature));
 }
 
-/** No ceremony ever needs a share, so a question that asks for one comes from an attacker. */
+/** Refuses to lend a share. No ceremony ever needs one, so such a question comes from an attacker. */
 function requireNoShare(secret: Uint8Array): void {
   if (!utf8Text(secret).startsWith('srshare')) return;
   throw new StrongroomError(
@@ -54,18 +54,21 @@ function requireNoShare(secret: Uint8Array): void {
 
 export type Checked<T> = { readonly answer: T } | { readonly fault: string };
 
-/** @param people others who may have signed by mistake. */
+/**
+ * Decodes and verifies the signature in an answer.
+ * @param people others who may have signed by mistake.
+ */
 export function signatureFrom(
   answer: Uint8Array,
-  asked: { readonly question: Question; readonly bytes: Uint8Array },
+  request: { readonly question: Question; readonly bytes: Uint8Array },
   who: { readonly name: string; readonly key: string },
   people: readonly { readonly name: string; readonly key: string }[],
 ): Checked<Signature> {
-  const back = bodyOf(answer, SIGNATURE_V1, asked.bytes);
+  const back = bodyOf(answer, SIGNATURE_V1, request.bytes);
   if ('fault' in back) return back;
   const of = (key: string): Signature => ({ key, signature: hex(back.answer), elsewhere: true });
-  if (isSignatureOf(of(who.key), asked.question.matter)) return { answer: of(who.key) };
-  const other = people.find(({ key }) => isSignatureOf(of(key), asked.question.matter));
+  if (isSignatureOf(of(who.key), request.question.matter)) return { answer: of(who.key) };
+  const other = people.find(({ key }) => isSignatureOf(of(key), request.question.matter));
   return {
     fault:
       other === undefined

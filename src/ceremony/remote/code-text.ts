@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { base32, concatBytes, fromBase32, plainLines, utf8Bytes } from '../../lib/index.ts';
 
-/** With its checksum, a line has 32 characters in eight groups of four, which are easy to read. */
+/** The bytes in one line. With its checksum, a line has 32 characters in eight groups of four. */
 const LINE_BYTES = 18;
 const CHECK_BYTES = 2;
 const LENGTH_BYTES = 2;
@@ -28,12 +28,12 @@ export function codeLines(bytes: Uint8Array): readonly string[] {
 
 export type Taken =
   | { readonly kind: 'whole'; readonly bytes: Uint8Array }
-  /** Correct up to here. This line is next. */
+  /** The lines so far are correct, and this one is next. */
   | { readonly kind: 'more'; readonly line: number }
   /** This line is invalid. It is ignored, and the earlier ones stay. */
   | { readonly kind: 'slip'; readonly line: number };
 
-/** Reads such lines one by one, or several at once. */
+/** Reads the lines of `codeLines`, one by one or several at once. */
 export class CodeReader {
   #until: Uint8Array = new Uint8Array(0);
 

@@ -57,7 +57,6 @@ export function explainQuestion({ question, records }: ReadQuestion, who: Card):
   ];
 }
 
-/** @throws StrongroomError `ceremony.question-invalid` */
 function readByOwnMachine(
   { matter, share }: Question,
   records: readonly CeremonyRecord[],
@@ -116,8 +115,8 @@ const evidenceOf = <T>(records: readonly CeremonyRecord[]): readonly Partial<T>[
   recordsOf(records, 'done').map(({ evidence }) => evidence as unknown as Partial<T>);
 
 function stepIn(script: Script | undefined, id: string): string {
-  const said = script?.steps.find((step) => step.id === id)?.say;
-  return said === undefined ? id : `${id}. ${said}`;
+  const text = script?.steps.find((step) => step.id === id)?.say;
+  return text === undefined ? id : `${id}. ${text}`;
 }
 
 const refused = (why: string) =>

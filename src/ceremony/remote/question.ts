@@ -26,16 +26,16 @@ export interface ShareToProve {
   readonly threshold: number;
   /** The cluster's digest of the share, so that a wrong one is found without the cluster. */
   readonly digest: string;
-  /** Hex. */
+  /** The sealed share, in hex. */
   readonly sealed: string;
 }
 
 /** A secret that the ceremony itself needs, such as the first token after a pause. */
 export interface SecretToLend {
   readonly what: string;
-  /** Hex. */
+  /** The sealed secret, in hex. */
   readonly sealed: string;
-  /** The public key for the way back. It is used for this question only. */
+  /** The public key to which the answer is sealed. It is used for this question only. */
   readonly to: string;
 }
 
@@ -46,16 +46,16 @@ export interface Question {
   readonly secret?: SecretToLend;
 }
 
-/** The purposes and the loan of a secret, so that one byte identifies the question. */
+/** The kinds of questions: the purposes of signatures, and lending a secret. One byte encodes the kind. */
 const QUESTION_KINDS = ['seated', 'resumed', 'approved', 'closed', 'holds', 'lend'] as const;
 const REHEARSAL = 128;
-/** The answer begins with another byte. */
+/** The first byte of a question. An answer begins with another one. */
 export const QUESTION_V1 = 1;
 
 export function encodeQuestion({ matter, share, secret }: Question): Uint8Array {
-  const asked = QUESTION_KINDS.indexOf(secret === undefined ? matter.purpose : 'lend');
+  const kindIndex = QUESTION_KINDS.indexOf(secret === undefined ? matter.purpose : 'lend');
   return concatBytes(
-    Uint8Array.of(QUESTION_V1, asked + (matter.rehearsal ? REHEARSAL : 0)),
+    Uint8Array.of(QUESTION_V1, kindIndex + (matter.rehearsal ? REHEARSAL : 0)),
     fromHex(matter.ceremony),
     fromHex(matter.over),
     text(matter.kind),
@@ -79,7 +79,7 @@ export function tagOf(question: Uint8Array): Uint8Array {
   return createHash('sha256').update(question).digest().subarray(0, 4);
 }
 
-/** Includes the transcript, so that the signer's machine can check what it signs. */
+/** The file form of a question. It includes the transcript, so that the signer's machine can check what it signs. */
 export function questionDocument(question: Uint8Array, records: readonly CeremonyRecord[]): string {
   return [
     '# For "strongroom ceremony sign", on the machine of whoever is to sign.',
@@ -92,7 +92,7 @@ export function questionDocument(question: Uint8Array, records: readonly Ceremon
 export interface ReadQuestion {
   readonly question: Question;
   readonly bytes: Uint8Array;
-  /** Undefined if the person typed only the question. */
+  /** The transcript so far; undefined if the person typed only the question. */
   readonly records: readonly CeremonyRecord[] | undefined;
 }
 
@@ -114,7 +114,6 @@ export function readQuestion(written: string, source: string): ReadQuestion {
   };
 }
 
-/** @throws StrongroomError `ceremony.question-invalid` */
 export function decodeQuestion(bytes: Uint8Array, source: string): Question {
   const reader = new ByteReader(bytes);
   try {
@@ -123,10 +122,10 @@ export function decodeQuestion(bytes: Uint8Array, source: string): Question {
       throw invalid(source, 'it is no question, or one of a later Strongroom');
     }
     const first = reader.u8();
-    const asked = QUESTION_KINDS[first % REHEARSAL];
-    if (asked === undefined)
+    const kindIndex = QUESTION_KINDS[first % REHEARSAL];
+    if (kindIndex === undefined)
       throw invalid(source, 'it asks for what only a later Strongroom knows');
-    const purpose: Purpose = asked === 'lend' ? 'holds' : asked;
+    const purpose: Purpose = kindIndex === 'lend' ? 'holds' : kindIndex;
     const matter: Signed = {
       rehearsal: first >= REHEARSAL,
       purpose,
@@ -135,8 +134,8 @@ export function decodeQuestion(bytes: Uint8Array, source: string): Question {
       kind: textFrom(reader),
       step: textFrom(reader),
     };
-    if (asked === 'holds') return { matter, share: shareFrom(reader) };
-    if (asked !== 'lend') return { matter };
+    if (kindIndex === 'holds') return { matter, share: shareFrom(reader) };
+    if (kindIndex !== 'lend') return { matter };
     const what = textFrom(reader);
     return {
       matter,

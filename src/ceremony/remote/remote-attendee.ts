@@ -22,7 +22,7 @@ export interface RemoteRequest {
  * @param fault why the last answer was rejected.
  */
 export type Send = (
-  errand: RemoteRequest,
+  request: RemoteRequest,
   fault: string | undefined,
 ) => Promise<Uint8Array | undefined>;
 
@@ -31,7 +31,7 @@ interface Pair {
   readonly privateKey: Uint8Array;
 }
 
-/** More wrong answers than anybody gives by mistake. */
+/** The most attempts to answer: more than anybody gets wrong by mistake. */
 const ANSWERS_MAX = 100;
 
 /** A participant of whom this machine has only the card. */
@@ -44,10 +44,10 @@ export function remoteAttendee(card: Card, send: Send): Attendee {
     const question = { matter, ...more };
     const bytes = encodeQuestion(question);
     const document = questionDocument(bytes, records);
-    const errand = { who: card, question, lines: codeLines(bytes), document };
+    const request = { who: card, question, lines: codeLines(bytes), document };
     let fault: string | undefined;
-    for (let asked = 0; asked < ANSWERS_MAX; asked++) {
-      const answer = await send(errand, fault);
+    for (let attempts = 0; attempts < ANSWERS_MAX; attempts++) {
+      const answer = await send(request, fault);
       if (answer === undefined) return undefined;
       const checked = check(answer, bytes);
       if ('answer' in checked) return checked.answer;

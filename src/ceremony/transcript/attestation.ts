@@ -3,12 +3,12 @@ import { derInside } from '../../lib/index.ts';
 import type { AttestationFindings } from './attestation-findings.ts';
 import { sha256Hex } from './canonical.ts';
 import type { AttestedKey } from './evidence.ts';
-import { saysOfYubiHsm } from './yubihsm-attestation.ts';
+import { yubiHsmFindings } from './yubihsm-attestation.ts';
 
-/** Vendors have chains of four certificates, and devices add their own. */
+/** The most certificates in an attestation. Vendors have chains of four, and devices add their own. */
 const CERTIFICATES_MAX = 16;
 const OBJECT_IDENTIFIER = 0x06;
-/** `[0]`, which contains the certificates of signed data. */
+/** The DER tag `[0]`, which contains the certificates of signed data. */
 const CERTIFICATES = 0xa0;
 
 /**
@@ -37,11 +37,11 @@ export function checkAttestation(
   if (own === undefined) {
     return { proved: [], unchecked: [], faults: ['It is of another key than the cluster uses'] };
   }
-  const said = saysOfYubiHsm(own);
+  const text = yubiHsmFindings(own);
   const findings = {
-    proved: ['It is of the very key that the cluster uses', ...said.proved],
-    unchecked: [...said.unchecked],
-    faults: [...said.faults],
+    proved: ['It is of the very key that the cluster uses', ...text.proved],
+    unchecked: [...text.unchecked],
+    faults: [...text.faults],
   };
   if (roots.length === 0) {
     findings.unchecked.push(
@@ -49,9 +49,9 @@ export function checkAttestation(
     );
     return findings;
   }
-  const trouble = troubleOfChain(own, certificates, roots);
-  if (trouble === undefined) findings.proved.push('Its signatures lead to the root that you named');
-  else findings.faults.push(trouble);
+  const fault = faultOfChain(own, certificates, roots);
+  if (fault === undefined) findings.proved.push('Its signatures lead to the root that you named');
+  else findings.faults.push(fault);
   return findings;
 }
 
@@ -94,7 +94,7 @@ function unpacked(bytes: Uint8Array): readonly Uint8Array[] {
  * Follows the chain from the key's certificate to one that the auditor trusts.
  * @returns the problem, or undefined if there is none.
  */
-function troubleOfChain(
+function faultOfChain(
   own: X509Certificate,
   others: readonly X509Certificate[],
   roots: readonly X509Certificate[],

@@ -1,6 +1,6 @@
 import { type CeremonyRecord, digestOf } from './record.ts';
 
-/** Each record has the digest of the previous one, so changed, removed or inserted records are found. */
+/** Checks that each record has the digest of the previous one, which reveals changed, removed or inserted records. */
 export function faultsOfChain(records: readonly CeremonyRecord[]): readonly string[] {
   const [first] = records;
   if (first === undefined) return ['The transcript is empty'];

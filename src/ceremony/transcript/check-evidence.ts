@@ -108,11 +108,11 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
     ];
   },
   'inspect-authority-key': (key, known, record) => {
-    const made = known.made.findLast((one) => one.key === key.key);
+    const created = known.made.findLast((one) => one.key === key.key);
     const name = `key "${key.key}"`;
     return [
       ...faultsOfSerial(known, key.slot, key.serial),
-      ...(made?.fingerprint === key.fingerprint && made.slot === key.slot
+      ...(created?.fingerprint === key.fingerprint && created.slot === key.slot
         ? []
         : [`${name}: it is not the one that was made in this ceremony`]),
       ...faultsOfAuthorityKey(key, record).map((fault) => `${name}: ${fault}`),
@@ -224,7 +224,7 @@ const knownBefore = (script: Script, records: readonly CeremonyRecord[]): Checke
 
 const isOfEngine = (slot: string): boolean => slot.startsWith(ENGINE_HSM);
 
-/** The name in the list of `inspect-token`. */
+/** The name of a private key in the list of `inspect-token`. */
 export const privateKeyCalled = (label: string): string => `private key "${label}"`;
 
 function faultsOf(record: RecordOf<'done'>, known: CheckedSoFar): readonly (string | Excusable)[] {
@@ -265,9 +265,9 @@ function faultsOfShares(
 ): readonly string[] {
   const { ceremony, rehearsal } = record;
   const before = known.records.slice(0, known.records.indexOf(record));
-  const made = known.shares.find((shares) => shares.set === set);
-  if (made === undefined) return [`set ${set} of shares was not made in this ceremony`];
-  return made.boxes.flatMap(({ name, index, box }) => {
+  const created = known.shares.find((shares) => shares.set === set);
+  if (created === undefined) return [`set ${set} of shares was not made in this ceremony`];
+  return created.boxes.flatMap(({ name, index, box }) => {
     const proof = proofs.find((one) => one.index === index && one.box === box);
     const key = known.people.find((person) => person.name === name)?.key ?? '';
     const matter = matterOf(known.script, before, 'holds', box);

@@ -48,36 +48,36 @@ export function findingsOfSignatures(
   const faults: string[] = [];
   const deviations: string[] = [];
   for (const record of recordsOf(records, 'signed')) {
-    const place = `Record ${record.seq} (${record.purpose})`;
+    const label = `Record ${record.seq} (${record.purpose})`;
     if (record.over !== record.prev) {
-      faults.push(`${place}: what was signed is not what stands before it`);
+      faults.push(`${label}: what was signed is not what stands before it`);
       continue;
     }
     const { ceremony, rehearsal, purpose, over } = record;
     const before = records.slice(0, records.indexOf(record));
     const signed = { ...matterOf(script, before, purpose, over), ceremony, rehearsal };
     faults.push(
-      ...record.signatures.flatMap((one) => faultOfSignature(place, signed, one, people)),
+      ...record.signatures.flatMap((one) => faultOfSignature(label, signed, one, people)),
     );
     const keys = record.signatures.map(({ key }) => key);
     for (const key of new Set(keys.filter((one, at) => keys.indexOf(one) !== at))) {
-      faults.push(`${place}: ${nameOf(people, key)} signed twice`);
+      faults.push(`${label}: ${nameOf(people, key)} signed twice`);
     }
     const missing = people.filter((person) => !keys.includes(person.key));
     for (const role of script.roles) {
       const there = people.filter((one) => one.role === role.name && keys.includes(one.key)).length;
       const needed = record.purpose === 'seated' ? role.people : role.quorum;
       if (there < needed) {
-        faults.push(`${place}: ${there} as ${role.name} signed, and ${needed} have to`);
+        faults.push(`${label}: ${there} as ${role.name} signed, and ${needed} have to`);
       }
     }
-    deviations.push(...missing.map((person) => `${place}: ${as(person)} did not sign`));
+    deviations.push(...missing.map((person) => `${label}: ${as(person)} did not sign`));
   }
   return { faults, deviations };
 }
 
 function faultOfSignature(
-  place: string,
+  label: string,
   signed: Signed,
   signature: Signature,
   people: readonly Person[],
@@ -85,15 +85,15 @@ function faultOfSignature(
   const { rehearsal } = signed;
   const who = nameOf(people, signature.key);
   if (!people.some((person) => person.key === signature.key)) {
-    return [`${place}: somebody signed who was not at the table (key ${signature.key})`];
+    return [`${label}: somebody signed who was not at the table (key ${signature.key})`];
   }
   if (isSignatureOf(signature, signed)) return [];
   if (isSignatureOf(signature, { ...signed, rehearsal: !rehearsal })) {
     return [
-      `${place}: ${who} signed ${rehearsal ? 'a real ceremony' : 'a rehearsal'}, and it is shown as ${rehearsal ? 'a rehearsal' : 'the real one'}`,
+      `${label}: ${who} signed ${rehearsal ? 'a real ceremony' : 'a rehearsal'}, and it is shown as ${rehearsal ? 'a rehearsal' : 'the real one'}`,
     ];
   }
-  return [`${place}: the signature of ${who} is not of what stands there: it was changed`];
+  return [`${label}: the signature of ${who} is not of what stands there: it was changed`];
 }
 
 const as = (person: Person) => `${person.name} (${person.role})`;

@@ -27,7 +27,7 @@ export interface Verdict {
    * The digest that everybody signed in the end, and that the cluster stores. Undefined until the ceremony is closed.
    */
   readonly head: string | undefined;
-  /** With any fault, the transcript proves nothing. */
+  /** The faults found. With any of them, the transcript proves nothing. */
   readonly faults: readonly string[];
   /** Recorded and signed differences from the plan. */
   readonly deviations: readonly string[];

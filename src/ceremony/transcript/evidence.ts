@@ -18,14 +18,14 @@ export type TokenEvidence = {
 
 export type KeyEvidence = {
   readonly slot: string;
-  /** Serial of the token that it was read from. */
+  /** The serial number of the token that the key was read from. */
   readonly serial: string;
   readonly label: string;
   readonly mechanism: string;
   /** The fingerprint of the key in the token, and the one that the cluster expects. */
   readonly fingerprint: string;
   readonly clusterFingerprint: string;
-  /** As the token reports them. Unknown attributes are left out. */
+  /** The key's attributes as the token reports them. Unknown ones are left out. */
   readonly attributes: { readonly [name: string]: boolean };
   /** The results of trying forbidden uses. */
   readonly probe: readonly {

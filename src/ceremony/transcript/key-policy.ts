@@ -25,14 +25,14 @@ const neverTravelled: Readonly<Record<string, boolean>> = {
   copyable: false,
 };
 
-/** The token only claims its attributes, but these uses were tried. */
+/** The forbidden uses that must have been tried, because a token only claims its attributes. */
 const tried = ['read the key value', 'make it extractable', 'wrap it under another key'];
 
 /** Returns the faults of a key according to its attributes and the tried uses. Empty if there are none. */
 export function faultsOfKey(key: KeyEvidence): readonly string[] {
-  const untold = Object.entries(wanted).filter(([name]) => !isReportedUse(key, name));
+  const unreported = Object.entries(wanted).filter(([name]) => !isReportedUse(key, name));
   const faults = [
-    ...faultsOfAttributes(key.attributes, Object.fromEntries(untold)),
+    ...faultsOfAttributes(key.attributes, Object.fromEntries(unreported)),
     ...faultsOfProbe(key.probe),
   ];
   if (key.fingerprint !== key.clusterFingerprint) {

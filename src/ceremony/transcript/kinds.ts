@@ -84,7 +84,10 @@ export const kinds = {
 export type CeremonyKind = keyof typeof kinds;
 export const kindNames = Object.keys(kinds) as readonly CeremonyKind[];
 
-/** The best type for most users comes first: it has small certificates, and every HSM and browser supports it. */
+/**
+ * The key types of an authority. The first is best for most users: it has small certificates, and every HSM and browser
+ * supports it.
+ */
 export const authorityKeyTypes = [
   'ecdsa-p384',
   'ecdsa-p256',
@@ -99,7 +102,7 @@ export type AuthorityKeyType = (typeof authorityKeyTypes)[number];
 /** Prefix of HSMs for engines, where a script can also name slots of the seal. Both may use the same token. */
 export const ENGINE_HSM = 'hsm/';
 
-/** Each person has one role. */
+/** The roles in a ceremony. Each person has one. */
 export const roles = {
   administrator: 'types what the script says, and holds no key',
   witness: 'reads along, writes down what deviates, and may stop everything',
@@ -110,5 +113,5 @@ export const roles = {
 
 export type RoleName = keyof typeof roles;
 export const roleNames = Object.keys(roles) as readonly RoleName[];
-/** One person acts and one watches, because a ceremony needs a witness. */
+/** The roles that every ceremony needs: one person acts and one watches. */
 export const rolesNeeded: readonly RoleName[] = ['administrator', 'witness'];

@@ -31,7 +31,7 @@ export type Purpose = 'seated' | 'approved' | 'resumed' | 'holds' | 'closed';
 export type Entry =
   | {
       readonly kind: 'opened';
-      /** The whole text, so that the transcript can be checked without other files. */
+      /** The script's whole text, so that the transcript can be checked without other files. */
       readonly script: string;
       readonly program: string;
       /** The answers came from a file and not from people. */
@@ -76,11 +76,11 @@ export type CeremonyRecord = Entry & {
   /** Random id of this ceremony, 32 hex digits. */
   readonly ceremony: string;
   readonly rehearsal: boolean;
-  /** Counts from 0. */
+  /** The record's number, counted from 0. */
   readonly seq: number;
   /** The digest of the previous record. Empty in the first one. */
   readonly prev: string;
-  /** ISO 8601, UTC. */
+  /** The time of the record: ISO 8601, UTC. */
   readonly at: string;
 };
 

@@ -57,7 +57,7 @@ const PEOPLE_MAX = 32;
 const STEPS_MAX = 64;
 const TEXT_MAX = 4_000;
 const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
-/** The vault would read such a name as an id. */
+/** Matches names that the vault would mistake for the id of a key. */
 const LIKE_AN_ID = /^[0-9a-f]{32}$/;
 
 /**
@@ -286,10 +286,10 @@ class Reader {
 
   #meant(word: string, known: readonly string[]): string {
     const near = nearestWord(word, known);
-    const said = JSON.stringify(word.slice(0, 64));
+    const text = JSON.stringify(word.slice(0, 64));
     return near === undefined
-      ? `${said}: there are ${known.join(', ')}`
-      : `${said}: did you mean "${near}"?`;
+      ? `${text}: there are ${known.join(', ')}`
+      : `${text}: did you mean "${near}"?`;
   }
 
   #failAt(offset: number, why: string): never {

@@ -19,7 +19,7 @@ export function placeOf(records: readonly CeremonyRecord[], { name, key }: Perso
       return Array.isArray(found) ? (found as Evidence['prove-shares']['proofs']) : [];
     })
     .filter((one) => one.name === name);
-  const given = [...signatures, ...proofs].map(({ elsewhere }) => elsewhere === true);
-  if (!given.includes(true)) return 'machine of the ceremony';
-  return given.includes(false) ? 'both' : 'own machine';
+  const remote = [...signatures, ...proofs].map(({ elsewhere }) => elsewhere === true);
+  if (!remote.includes(true)) return 'machine of the ceremony';
+  return remote.includes(false) ? 'both' : 'own machine';
 }

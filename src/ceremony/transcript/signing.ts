@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { fromHex, lengthPrefixed, utf8Bytes } from '../../lib/index.ts';
 import type { Purpose, Signature } from './record.ts';
 
-/** Part of every signature, so that a rehearsal cannot pass for a real ceremony. */
+/** A prefix of every signed text, so that a rehearsal cannot pass for a real ceremony. */
 const DOMAINS = {
   real: 'strongroom/ceremony/v1',
   rehearsal: 'strongroom/ceremony-rehearsal/v1',

@@ -29,13 +29,15 @@ const words = `
   .trim()
   .split(/\s+/);
 
-/** 128 bits, so that nobody can find another transcript or key with the same words. */
+/**
+ * How much of a digest is read aloud: 128 bits, so that nobody can find another transcript or key with the same words.
+ */
 const BYTES_SPOKEN = 16;
 
 /** Returns the first half of a digest as sixteen words in four groups. */
 export function spoken(digest: string): string {
-  const said = [...fromHex(digest).subarray(0, BYTES_SPOKEN)].map((byte) => words[byte] ?? '');
-  return [0, 4, 8, 12].map((at) => said.slice(at, at + 4).join(' ')).join(', ');
+  const text = [...fromHex(digest).subarray(0, BYTES_SPOKEN)].map((byte) => words[byte] ?? '');
+  return [0, 4, 8, 12].map((at) => text.slice(at, at + 4).join(' ')).join(', ');
 }
 
 /** Returns hex digits in groups of four, which are easier to read. */

@@ -7,7 +7,7 @@ const ARC = Buffer.from('2b0601040182c40a04', 'hex');
 const SERIAL = 2;
 const ORIGIN = 3;
 const CAPABILITIES = 5;
-/** `[3]` in a certificate (RFC 5280, 4.1). */
+/** The DER tag `[3]`, which contains a certificate's extensions (RFC 5280, 4.1). */
 const EXTENSIONS = 0xa3;
 
 const GENERATED = 0x01n;
@@ -16,7 +16,7 @@ const IMPORTED_WRAPPED = 0x10n;
 const EXPORTABLE_UNDER_WRAP = 1n << 16n;
 
 /** Reads a YubiHSM 2's statements about a key from its certificate. Certificates of other devices give no result. */
-export function saysOfYubiHsm(certificate: X509Certificate): AttestationFindings {
+export function yubiHsmFindings(certificate: X509Certificate): AttestationFindings {
   const extensions = extensionsOf(certificate.raw);
   const numberIn = (name: number, skipped: number): bigint | undefined => {
     const value = extensions.get(name);

@@ -24,7 +24,7 @@ export function sweepAccounts(parts: GoogleParts): Operation {
       name: project,
       accounts: async (signal) =>
         (await accounts.list(project, signal)).filter((email) => email.startsWith(PREFIX)),
-      async booked(storage) {
+      async registered(storage) {
         const booked: RegisteredAccount[] = [];
         for await (const { path, value } of storage.walk(mount.area(kinds.account), [])) {
           const [account = ''] = path;

@@ -12,10 +12,13 @@ export interface Carrier {
 
 const CARRIER_BITS = 3072;
 const WRAPPED_BYTES_MAX = 1024;
-/** SoftHSM supports no other hash here, and OAEP is still secure with SHA-1. */
+/**
+ * The mechanism that transfers a key between tokens. SoftHSM supports no other hash, and OAEP is still secure with
+ * SHA-1.
+ */
 const CARRYING = 'rsa-oaep-sha1';
 
-/** Runs in the receiving token. The private key never leaves it. */
+/** Creates the transport key pair in the receiving token. Its private key never leaves that token. */
 export function makeCarrier(cryptoki: Cryptoki, session: Handle, label: string): Carrier {
   const { publicKey } = cryptoki.call('C_GenerateKeyPair', (m) =>
     m.C_GenerateKeyPair(
@@ -50,8 +53,9 @@ export function makeCarrier(cryptoki: Cryptoki, session: Handle, label: string):
 }
 
 /**
- * Runs in the sending token. Only its security officer can mark a public key as trusted, and the key can be exported
- * only under a trusted one. So neither the officer nor the holder of the user PIN can export it alone.
+ * Imports the transport key into the sending token as trusted. Only its security officer can mark a public key as
+ * trusted, and the KEK can be exported only under a trusted one. So neither the officer nor the holder of the user PIN
+ * can export it alone.
  */
 export function trustCarrier(
   cryptoki: Cryptoki,
@@ -89,7 +93,7 @@ export function sendKey(
   carrier: Carrier,
 ): Uint8Array {
   const trusted = onlyKey(cryptoki, session, pkcs11.CKO_PUBLIC_KEY, carrierLabel);
-  // Checked, because on some tokens anybody can replace a public object.
+  // The trusted key's modulus is checked, because on some tokens anybody can replace a public object.
   const modulus = cryptoki.attribute(session, trusted, pkcs11.CKA_MODULUS);
   if (!modulus.equals(carrier.modulus)) throw lost(carrierLabel);
   const key = travellingAes(cryptoki, session, label);
@@ -97,7 +101,7 @@ export function sendKey(
     const wrapped = cryptoki.call('C_WrapKey', (m) =>
       m.C_WrapKey(session, oaep(CARRYING), trusted, key, Buffer.alloc(WRAPPED_BYTES_MAX)),
     );
-    keepForGood(cryptoki, session, key);
+    lockInToken(cryptoki, session, key);
     return Uint8Array.from(wrapped);
   } catch (error) {
     cryptoki.call('C_DestroyObject', (m) => m.C_DestroyObject(session, key));
@@ -105,7 +109,7 @@ export function sendKey(
   }
 }
 
-/** Runs in the receiving token, and imports the key as non-extractable. */
+/** Imports the transferred key into the receiving token as non-extractable. */
 export function receiveKey(
   cryptoki: Cryptoki,
   session: Handle,
@@ -125,7 +129,7 @@ export function receiveKey(
  * Replaces the key by a copy that cannot be modified. If the token does not support copies, the key itself is made
  * non-extractable.
  */
-function keepForGood(cryptoki: Cryptoki, session: Handle, key: Handle): void {
+function lockInToken(cryptoki: Cryptoki, session: Handle, key: Handle): void {
   const stays = { type: pkcs11.CKA_EXTRACTABLE, value: false };
   try {
     cryptoki.call('C_CopyObject', (m) =>

@@ -24,7 +24,7 @@ export type Attribute = pkcs11.Attribute;
 export type Mechanism = pkcs11.Mechanism;
 
 const FIND_MAX = 16;
-/** For an RSA key of 4096 bits. */
+/** The longest signature: that of an RSA key of 4096 bits. */
 const SIGNATURE_BYTES_MAX = 512;
 
 /**
@@ -34,7 +34,8 @@ const SIGNATURE_BYTES_MAX = 512;
  * unload the module. It runs in an agent process, where blocking is allowed.
  */
 export class Cryptoki {
-  // Kept for the life of the process, because a collected PKCS11 object silently closes every session.
+  // The module is referenced for the life of the process, because a garbage-collected one silently closes every
+  // session.
   readonly #module: pkcs11.PKCS11;
   #writesOnly = false;
 
@@ -75,7 +76,8 @@ export class Cryptoki {
   }
 
   /**
-   * Falls back to a writable session, because AWS CloudHSM supports no others and refuses them with a general failure.
+   * Opens a session. It falls back to a writable one, because AWS CloudHSM refuses read-only sessions with a general
+   * failure.
    */
   openSession(slot: Handle, writable: boolean): Handle {
     const open = (flags: number): Handle =>
@@ -100,7 +102,7 @@ export class Cryptoki {
       try {
         this.call('C_CloseSession', (m) => m.C_CloseSession(session));
       } catch {
-        // The session may be closed already. The result of the task matters more.
+        // An error on closing is ignored, because the session may be closed already and the task's result matters more.
       }
     }
   }
@@ -136,7 +138,7 @@ export class Cryptoki {
     this.call('C_DecryptInit', (m) => m.C_DecryptInit(session, mechanism, key));
     return this.call('C_Decrypt', (m) => {
       const input = Buffer.from(data);
-      // As long as the ciphertext, because some modules require that although the result is shorter.
+      // The output buffer fits the whole ciphertext, because some modules require that although the result is shorter.
       const out = Buffer.alloc(input.length + 16);
       try {
         return Uint8Array.from(m.C_Decrypt(session, input, out));
@@ -166,7 +168,7 @@ export class Cryptoki {
     );
   }
 
-  /** Like `sign`. */
+  /** Decrypts without blocking the process. The session cannot be used until it is done. */
   async decryptMeanwhile(
     session: Handle,
     mechanism: Mechanism,
@@ -203,7 +205,10 @@ function asCryptokiError(method: string, error: unknown): unknown {
   return code === undefined ? error : new CryptokiError(method, code);
 }
 
-/** Some calls throw a typed error with the return value, others a plain one with the value in its text. */
+/**
+ * Extracts the PKCS#11 return value of an error. Some calls throw a typed error, others only have the value in their
+ * text.
+ */
 function codeOf(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
   if ('code' in error && typeof error.code === 'number' && error.code > 0) return error.code;

@@ -6,7 +6,7 @@ import type { KeyPair, NamedKeyPair } from '../token.ts';
 import { type Attribute, type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
 import { publicRsaKey } from './kek.ts';
 
-/** Vendors interpret the standard differently, so a public point may have a prefix or not. */
+/** The supported curves. Vendors read the standard differently, so a public point may or may not have a prefix. */
 const curves = [
   { crv: 'P-256', parameters: '06082a8648ce3d030107', bytes: 32 },
   { crv: 'P-384', parameters: '06052b81040022', bytes: 48 },
@@ -62,7 +62,7 @@ function publicHalf(
   });
 }
 
-/** The curve is named by its object identifier or as text. */
+/** Builds an Edwards public key. Tokens name its curve by object identifier or as text. */
 function edwardsKey(parameters: string, point: Buffer): KeyObject | undefined {
   const isNamed = Buffer.from(parameters, 'hex').toString('latin1').endsWith('edwards25519');
   if (parameters !== '06032b6570' && !isNamed) return undefined;
@@ -78,7 +78,7 @@ function halfCalled(objectClass: number, { label, id }: NamedKeyPair): readonly 
   ];
 }
 
-/** Empty if the object has no such attribute. */
+/** Reads an attribute as text; empty if the object does not have it. */
 function textOf(cryptoki: Cryptoki, session: Handle, object: Handle, type: number): Buffer {
   try {
     return cryptoki.attribute(session, object, type);

@@ -7,7 +7,7 @@ const GCM_TAG_BYTES = 16;
 export interface GcmSealed {
   /** The vector that the token used, which may differ from the given one. */
   readonly iv: Uint8Array;
-  /** With its authentication tag. */
+  /** The ciphertext, including its authentication tag. */
   readonly ciphertext: Uint8Array;
 }
 
@@ -23,7 +23,7 @@ export function encryptGcm(
   aad: Uint8Array,
   data: Uint8Array,
 ): GcmSealed {
-  // A copy, because the module may write into this buffer until C_Encrypt has ended.
+  // The vector is copied, because the module may write into this buffer until C_Encrypt has ended.
   const used = Buffer.alloc(iv.length);
   used.set(iv);
   const out = cryptoki.encrypt(session, mechanism(used, aad), key, data);
@@ -48,7 +48,7 @@ function mechanism(iv: Buffer, aad: Uint8Array): Mechanism {
   return {
     mechanism: pkcs11.CKM_AES_GCM,
     parameter: {
-      // The current struct, because NSS rejects the old one and all modules accept this one.
+      // Uses the GCM parameters of v2.40, because NSS rejects the old struct and all modules accept this one.
       type: pkcs11.CK_PARAMS_AES_GCM_v240,
       iv,
       aad: Buffer.from(aad),

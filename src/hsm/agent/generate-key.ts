@@ -5,13 +5,13 @@ import type { KeyPairUse } from '../token.ts';
 import { type Attribute, type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
 import { CKR } from './return-values.ts';
 
-// Missing in the binding (PKCS#11 v3.0, `pkcs11t.h`).
+// The binding lacks this constant (PKCS#11 v3.0, `pkcs11t.h`).
 const CKM_EC_EDWARDS_KEY_PAIR_GEN = 0x1055;
 export const CKM_EDDSA = 0x1057;
 
 const AES_KEY_BYTES = 32;
 const ID_BYTES = 20;
-/** The second size is for tokens without keys of 3072 bits. Most TPMs support only 2048. */
+/** The size of new RSA keys. The second size is for tokens without 3072 bits, such as most TPMs. */
 const RSA_MODULUS_BITS = 3072;
 const RSA_MODULUS_BITS_LEAST = 2048;
 
@@ -58,9 +58,9 @@ export function generateAes(
     ['needed', { type: pkcs11.CKA_VALUE_LEN, value: AES_KEY_BYTES }],
   ];
   const mechanism = { mechanism: pkcs11.CKM_AES_KEY_GEN };
-  return withMostDemands((asked) => [
+  return withMostDemands((request) => [
     cryptoki.call('C_GenerateKey', (m) =>
-      m.C_GenerateKey(session, mechanism, [...asked(template)]),
+      m.C_GenerateKey(session, mechanism, [...request(template)]),
     ),
   ]);
 }
@@ -75,9 +75,9 @@ export function travellingAes(cryptoki: Cryptoki, session: Handle, label: string
     ['needed', { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: true }],
   ];
   const mechanism = { mechanism: pkcs11.CKM_AES_KEY_GEN };
-  return withMostDemands((asked) =>
+  return withMostDemands((request) =>
     cryptoki.call('C_GenerateKey', (m) =>
-      m.C_GenerateKey(session, mechanism, [...asked(template)]),
+      m.C_GenerateKey(session, mechanism, [...request(template)]),
     ),
   );
 }
@@ -87,7 +87,7 @@ export function receivedAes(
   label: string,
   unwrap: (template: readonly Attribute[]) => Handle,
 ): Handle {
-  return withMostDemands((asked) => unwrap(asked(aesOf(label))));
+  return withMostDemands((request) => unwrap(request(aesOf(label))));
 }
 
 /** @returns the new objects. The key that decrypts is the first. */
@@ -110,13 +110,13 @@ export function generateRsa(
   ];
   const privateTemplate = decryptingOnly(label, pkcs11.CKM_RSA_PKCS_OAEP);
   const mechanism = { mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN };
-  return withMostDemands((asked) => {
+  return withMostDemands((request) => {
     const { privateKey, publicKey } = cryptoki.call('C_GenerateKeyPair', (m) =>
       m.C_GenerateKeyPair(
         session,
         mechanism,
-        [...asked(publicTemplate)],
-        [...asked(privateTemplate)],
+        [...request(publicTemplate)],
+        [...request(privateTemplate)],
       ),
     );
     return [privateKey, publicKey];
@@ -155,13 +155,13 @@ export function generateKeyPair(
       { type: pkcs11.CKA_ALLOWED_MECHANISMS, value: Buffer.concat(allowed.map(ulong)) },
     ],
   ];
-  return withMostDemands((asked) => {
+  return withMostDemands((request) => {
     const { privateKey, publicKey } = cryptoki.call('C_GenerateKeyPair', (m) =>
       m.C_GenerateKeyPair(
         session,
         { mechanism },
-        [...asked(publicTemplate)],
-        [...asked(privateTemplate)],
+        [...request(publicTemplate)],
+        [...request(privateTemplate)],
       ),
     );
     return [privateKey, publicKey];
@@ -171,7 +171,7 @@ export function generateKeyPair(
 interface PairKind {
   readonly mechanism: number;
   readonly parameters: readonly Attribute[];
-  /** The mechanisms with which it signs. */
+  /** The mechanisms with which this kind of key pair signs. */
   readonly signs: readonly number[];
 }
 
@@ -184,7 +184,10 @@ const rsaOf = (bits: number): PairKind => ({
   signs: [pkcs11.CKM_RSA_PKCS, pkcs11.CKM_RSA_PKCS_PSS],
 });
 
-/** @param curve its object identifier as DER. */
+/**
+ * Describes an ECDSA key pair.
+ * @param curve the curve's object identifier as DER.
+ */
 const ecdsaOn = (curve: string): PairKind => ({
   mechanism: pkcs11.CKM_EC_KEY_PAIR_GEN,
   parameters: [{ type: pkcs11.CKA_EC_PARAMS, value: Buffer.from(curve, 'hex') }],
@@ -242,7 +245,7 @@ function lockedIn(label: string): Template {
 }
 
 function withMostDemands<T>(
-  generate: (asked: (template: Template) => readonly Attribute[]) => T,
+  generate: (request: (template: Template) => readonly Attribute[]) => T,
 ): T {
   const demands: Demand[] = [...DEMANDS];
   for (;;) {

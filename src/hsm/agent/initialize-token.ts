@@ -15,7 +15,7 @@ export function initializeToken(path: string, label: string, soPin: string, pin:
   if (free === undefined) {
     throw new StrongroomError('hsm.token-missing', `Module ${path} shows no token to initialise`);
   }
-  // Padded, because the binding always reads 32 bytes.
+  // The label is padded, because the binding always reads 32 bytes.
   cryptoki.call('C_InitToken', (m) => m.C_InitToken(free, soPin, label.padEnd(LABEL_BYTES, ' ')));
   // SoftHSM assigns another slot number after the initialisation.
   const slot = cryptoki

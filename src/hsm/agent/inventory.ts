@@ -13,7 +13,7 @@ const classes: Readonly<Record<number, string>> = {
   [pkcs11.CKO_SECRET_KEY]: 'secret key',
 };
 
-/** Whether the object belongs to one of the classes above. Modules also have built-in objects, which nobody stored. */
+/** Whether an object is of a class that users store. Modules also have built-in objects. */
 const isStored = (objectClass: number): boolean => classes[objectClass] !== undefined;
 
 /** Lists the objects in a token without their values, because an unknown key may be able to decrypt secrets. */
@@ -69,7 +69,7 @@ const shown: Readonly<Record<string, number>> = {
   neverExtractable: pkcs11.CKA_NEVER_EXTRACTABLE,
   local: pkcs11.CKA_LOCAL,
   modifiable: pkcs11.CKA_MODIFIABLE,
-  // Missing in the binding (PKCS#11 v2.40, `pkcs11t.h`).
+  // The binding lacks this constant (PKCS#11 v2.40, `pkcs11t.h`).
   copyable: 0x171,
   encrypt: pkcs11.CKA_ENCRYPT,
   decrypt: pkcs11.CKA_DECRYPT,

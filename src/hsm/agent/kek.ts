@@ -80,7 +80,7 @@ export function describeKey(
   }
 }
 
-/** Returns the public key, whose values are also part of the private one. */
+/** Reads the public RSA key from the attributes of the private one. */
 export function publicRsaKey(cryptoki: Cryptoki, session: Handle, key: Handle): KeyObject {
   const n = cryptoki.attribute(session, key, pkcs11.CKA_MODULUS).toString('base64url');
   const e = cryptoki.attribute(session, key, pkcs11.CKA_PUBLIC_EXPONENT).toString('base64url');
@@ -175,7 +175,10 @@ function opensCanary(
   return equalBytes(opened, FINGERPRINT_PLAINTEXT);
 }
 
-/** Tokens that create their own vectors also choose the length, so it is stored in one byte before the vector. */
+/**
+ * Joins the initialisation vector and the ciphertext. The vector's length comes first, because some tokens choose it
+ * themselves.
+ */
 function packed({ iv, ciphertext }: GcmSealed): Uint8Array {
   return concatBytes(Uint8Array.of(iv.length), iv, ciphertext);
 }

@@ -18,7 +18,9 @@ import { probeKey } from './probe.ts';
 import { returnValue } from './return-values.ts';
 import { oaepWith, pssWith } from './rsa-mechanisms.ts';
 
-/** Most tokens process this many operations in parallel, and this process has as many threads. */
+/**
+ * The most parallel sessions. Most tokens process this many operations at once, and this process has as many threads.
+ */
 const SESSIONS_MAX = 8;
 const CANARY = new Uint8Array(32).fill(0x5a);
 
@@ -26,14 +28,17 @@ interface LoggedIn {
   readonly cryptoki: Cryptoki;
   readonly slot: Handle;
   readonly label: string;
-  /** Fails if the login has ended, because private keys would only be invisible then. */
+  /**
+   * Runs a task in a session. It fails if the login has ended, because private keys would otherwise just seem to be
+   * missing.
+   */
   readonly session: <T>(writable: boolean, task: (session: Handle) => T) => T;
 }
 
 /** The key pairs of a token, inside its agent. Several sessions work in parallel and stay open. */
 export class KeyPairs {
   readonly #at: LoggedIn;
-  /** Handles are valid in all sessions of a process. */
+  /** Cached object handles, which are valid in all sessions of a process. */
   readonly #handles = new Map<string, Handle>();
   readonly #idle: Handle[] = [];
   readonly #waiting: (() => void)[] = [];
@@ -81,7 +86,7 @@ export class KeyPairs {
     });
   }
 
-  /** Only for a pair that signs. */
+  /** Reads the attributes of a signing key pair, and tries to extract its private key. */
   examine(pair: KeyPair): KeyPairFindings {
     const { cryptoki, slot, session: inSession } = this.#at;
     const key = this.#handleOf(pair);
@@ -200,7 +205,7 @@ export class KeyPairs {
     try {
       this.#at.cryptoki.call('C_CloseSession', (m) => m.C_CloseSession(session));
     } catch {
-      // The session was closed already.
+      // An error on closing is ignored, because the session was closed already.
     }
     this.#waiting.shift()?.();
   }

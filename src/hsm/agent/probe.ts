@@ -19,11 +19,11 @@ interface ProbedKek extends Pick<Probed, 'cryptoki' | 'slot' | 'key'> {
   readonly kek: KekInfo;
 }
 
-export function probeKek(asked: ProbedKek): readonly ProbeFinding[] {
-  const { cryptoki, key, kek } = asked;
+export function probeKek(request: ProbedKek): readonly ProbeFinding[] {
+  const { cryptoki, key, kek } = request;
   const aes = kek.mechanism === 'aes-gcm';
   const probed: Probed = {
-    ...asked,
+    ...request,
     value: aes ? pkcs11.CKA_VALUE : pkcs11.CKA_PRIVATE_EXPONENT,
     prove: (session) => openCanary(cryptoki, session, key, kek),
   };
@@ -104,7 +104,10 @@ function changeRefused(
   }
 }
 
-/** @throws CryptokiError if the device failed and did not refuse the attempt. */
+/**
+ * Tries one forbidden use of the key.
+ * @throws CryptokiError if the device failed and did not refuse the attempt.
+ */
 function refused(probed: Probed, check: string, attempt: (session: Handle) => void): ProbeFinding {
   const { cryptoki, slot } = probed;
   try {
@@ -139,13 +142,13 @@ function wrappingRefused(probed: Probed): ProbeFinding {
   const check = 'wrap it under another key';
   return cryptoki.withSession(slot, true, (session) => {
     const wrap = (mechanism: number, wrapper: Handle, wrapped: Handle): void => {
-      const room = Buffer.alloc(4096);
+      const buffer = Buffer.alloc(4096);
       try {
         cryptoki.call('C_WrapKey', (m) =>
-          m.C_WrapKey(session, { mechanism }, wrapper, wrapped, room),
+          m.C_WrapKey(session, { mechanism }, wrapper, wrapped, buffer),
         );
       } finally {
-        room.fill(0);
+        buffer.fill(0);
       }
     };
     let wrapper: Handle;
@@ -217,7 +220,7 @@ function hasMechanismList({ cryptoki, slot, key }: Probed): boolean {
 
 function wrongAadRefused(probed: Probed, kek: KekInfo): ProbeFinding {
   const { cryptoki, slot, key } = probed;
-  // A separate vector that nothing else uses, and never that of the fingerprint.
+  // The probe uses an initialisation vector of its own, and never that of the fingerprint.
   const iv = new Uint8Array(GCM_IV_BYTES).fill(kek.canary === undefined ? 0xff : 0);
   const sealed = cryptoki.withSession(slot, false, (session) =>
     encryptGcm(cryptoki, session, key, iv, Uint8Array.of(1), new Uint8Array(16)),

@@ -26,7 +26,7 @@ export interface TokenFacts extends TokenInfo {
 /** The calls from a node to its agent, with their arguments and results. */
 export interface AgentCalls {
   open(address: Omit<TokenAddress, 'environment' | 'passEnvironment'>): TokenFacts;
-  /** Contains a PIN, which only passes through the private pipe between the two processes. */
+  /** Logs in as the user. The PIN passes only through the private pipe between the two processes. */
   login(pin: string): void;
   /** Initialises an unused token. The PINs also pass through the private pipe. */
   initialize(module: string, label: string, soPin: string, pin: string): void;
@@ -40,11 +40,11 @@ export interface AgentCalls {
   inventory(): TokenInventory;
   attributesOf(kek: KekInfo): Readonly<Record<string, boolean>>;
   makeCarrier(label: string): Carrier;
-  /** Contains the security officer's PIN, like `login` with the user's. It has to come before any login. */
+  /** Marks a transport key as trusted, with the security officer's PIN. It has to come before any login. */
   trustCarrier(soPin: string, label: string, carrier: Carrier): void;
   sendKek(label: string, carrierLabel: string, carrier: Carrier): Uint8Array;
   receiveKek(label: string, carrierLabel: string, wrapped: Uint8Array): KekInfo;
-  /** Contains PINs, like `login`. */
+  /** Changes the user PIN. Both PINs pass only through the private pipe. */
   changePin(pin: string, next: string): void;
   randomBytes(count: number): Uint8Array;
   generateKeyPair(label: string, type: KeyPairType, use: KeyPairUse): KeyPair;

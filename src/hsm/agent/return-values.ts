@@ -2,11 +2,11 @@
 export type FailureClass =
   /** A stale session or handle. Open a new one, find the key again, and retry once. */
   | 'session'
-  /** The device or the connection to it. The agent is replaced, and the call is retried with backoff. */
+  /** The device or its connection failed. The agent is replaced, and the call is retried with backoff. */
   | 'device'
-  /** A PIN. Report it, and never retry. */
+  /** The PIN was refused. Report it, and never retry. */
   | 'credential'
-  /** The key or its permissions. Stop and raise an alarm. */
+  /** The key is missing or does not permit the operation. Stop and raise an alarm. */
   | 'policy'
   /** The data was refused, or the device is down and returns a misleading code. A canary decides. */
   | 'data'
@@ -24,7 +24,10 @@ const row = (name: string, failureClass: FailureClass): ReturnValue => ({
   class: failureClass,
 });
 
-/** Our own table, because the binding changes every unknown code to CKR_VENDOR_DEFINED. */
+/**
+ * The return values by code. The binding's table is not used, because it changes every unknown code to
+ * CKR_VENDOR_DEFINED.
+ */
 const returnValues: ReadonlyMap<number, ReturnValue> = new Map([
   [0x02, row('HOST_MEMORY', 'device')],
   [0x03, row('SLOT_ID_INVALID', 'device')],

@@ -36,7 +36,7 @@ import type { AgentCalls, TokenFacts } from './protocol.ts';
 import { CKR, returnValue } from './return-values.ts';
 import { wrapWithPublicKey } from './wrap-public.ts';
 
-// Missing in the binding (PKCS#11 v2.40, `pkcs11t.h`).
+// The binding lacks these constants (PKCS#11 v2.40, `pkcs11t.h`).
 const CKS_RO_USER_FUNCTIONS = 1;
 const CKS_RW_USER_FUNCTIONS = 3;
 
@@ -48,8 +48,8 @@ interface OpenToken {
   readonly cryptoki: Cryptoki;
   readonly slot: Handle;
   readonly label: string;
-  /** Keeps the login, which ends with the last session of this process. */
-  keeper?: Handle;
+  /** A session that stays open, because the login ends with the last session of this process. */
+  loginSession?: Handle;
   pairs?: KeyPairs;
 }
 
@@ -72,9 +72,9 @@ export class TokenAgent implements AgentCalls {
     this.#named('log in', () => {
       const open = this.#opened();
       const { cryptoki, slot } = open;
-      const keeper = cryptoki.openSession(slot, false);
-      cryptoki.call('C_Login', (m) => m.C_Login(keeper, pkcs11.CKU_USER, pin));
-      open.keeper = keeper;
+      const loginSession = cryptoki.openSession(slot, false);
+      cryptoki.call('C_Login', (m) => m.C_Login(loginSession, pkcs11.CKU_USER, pin));
+      open.loginSession = loginSession;
     });
   }
 
@@ -261,7 +261,7 @@ export class TokenAgent implements AgentCalls {
       const { cryptoki, slot } = this.#opened();
       const out = new Uint8Array(count);
       cryptoki.withSession(slot, false, (session) => {
-        // In chunks, because NSS refuses long requests.
+        // Random bytes are requested in chunks, because NSS refuses long requests.
         for (let at = 0; at < count; at += RANDOM_CHUNK_BYTES) {
           const chunk = Buffer.alloc(Math.min(RANDOM_CHUNK_BYTES, count - at));
           cryptoki.call('C_GenerateRandom', (m) => m.C_GenerateRandom(session, chunk));
@@ -283,18 +283,18 @@ export class TokenAgent implements AgentCalls {
         );
       }
       this.#requireMechanism(mechanism);
-      const made = this.#storing(label, () =>
+      const created = this.#storing(label, () =>
         mechanism === 'aes-gcm'
           ? generateAes(cryptoki, session, label)
           : generateRsa(cryptoki, slot, session, label),
       );
       try {
-        const kek = describeKey(cryptoki, session, made[0], label, mechanism);
-        // In a separate session, because a refused operation may make it unusable and this one is still needed.
-        cryptoki.withSession(slot, false, (fresh) => openCanary(cryptoki, fresh, made[0], kek));
+        const kek = describeKey(cryptoki, session, created[0], label, mechanism);
+        // The test runs in a separate session, because a refused operation may make a session unusable.
+        cryptoki.withSession(slot, false, (fresh) => openCanary(cryptoki, fresh, created[0], kek));
         return kek;
       } catch (error) {
-        cryptoki.withSession(slot, true, (fresh) => destroy(cryptoki, fresh, made));
+        cryptoki.withSession(slot, true, (fresh) => destroy(cryptoki, fresh, created));
         if (!isMechanismRefused(error)) throw error;
         throw this.#lacks(mechanism, (error as CryptokiError).message);
       }
@@ -309,7 +309,7 @@ export class TokenAgent implements AgentCalls {
     } catch (error) {
       if (!(error instanceof CryptokiError)) throw error;
       if (error.code !== CKR.GENERAL_ERROR && error.code !== CKR.FUNCTION_FAILED) throw error;
-      // The token answers other calls, so it cannot store.
+      // If the token answers this call, it is alive and merely cannot store keys.
       cryptoki.call('C_GetTokenInfo', (m) => m.C_GetTokenInfo(slot));
       throw new StrongroomError(
         'hsm.token-read-only',
@@ -319,7 +319,10 @@ export class TokenAgent implements AgentCalls {
     }
   }
 
-  /** Checked before a key is created, because some tokens also create keys that they cannot use. */
+  /**
+   * Checks that the token supports a mechanism before a key is created, because some tokens create keys that they
+   * cannot use.
+   */
   #requireMechanism(mechanism: WrapMechanism): void {
     const { cryptoki, slot } = this.#opened();
     const number = mechanism === 'aes-gcm' ? pkcs11.CKM_AES_GCM : pkcs11.CKM_RSA_PKCS_OAEP;
@@ -466,7 +469,7 @@ function destroy(cryptoki: Cryptoki, session: Handle, objects: readonly Handle[]
   }
 }
 
-/** The return values for an unsupported mechanism, or an unsupported hash in it. */
+/** Whether the token refused a mechanism, or a hash in it, as unsupported. */
 function isMechanismRefused(error: unknown): boolean {
   const refusals: readonly number[] = [
     CKR.ARGUMENTS_BAD,

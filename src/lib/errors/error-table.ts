@@ -34,7 +34,7 @@ export const errorTable = {
   'store.compacted': { grpc: 'OUT_OF_RANGE', http: 410, retry: 'never' },
   'store.corrupt': { grpc: 'DATA_LOSS', http: 500, retry: 'never' },
   'store.disk-failed': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
-  /** Below the watermark of free space, nothing is added. */
+  /** Free disk space is below the watermark, so writes that add data are refused. */
   'store.disk-full': { grpc: 'RESOURCE_EXHAUSTED', http: 507, retry: 'never' },
   /** Another process has the files open. */
   'store.in-use': { grpc: 'FAILED_PRECONDITION', http: 500, retry: 'never' },
@@ -65,7 +65,7 @@ export const errorTable = {
   'hsm.token-exchanged': { grpc: 'FAILED_PRECONDITION', http: 409, retry: 'never' },
   'hsm.token-read-only': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
   'hsm.sessions-exhausted': { grpc: 'RESOURCE_EXHAUSTED', http: 503, retry: 'same-node' },
-  /** Final for that PIN in the whole cluster: never retried. */
+  /** The token rejected the PIN, so no node of the cluster tries that PIN again. */
   'hsm.pin-rejected': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
   'hsm.pin-final-try': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
   'hsm.pin-locked': { grpc: 'FAILED_PRECONDITION', http: 503, retry: 'never' },
@@ -108,7 +108,7 @@ export const errorTable = {
   /** Another client changed the slots at the same time, and this request changed nothing. */
   'seal.changed-meanwhile': { grpc: 'ABORTED', http: 409, retry: 'same-node' },
 
-  /** Certainly not executed, because it never left this node. */
+  /** The request was certainly not executed, because it never left this node. */
   'replication.unreachable': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
   /** The other node may or may not have executed it: retry only with the same request id. */
   'replication.outcome-unknown': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
@@ -117,7 +117,7 @@ export const errorTable = {
   'replication.behind': { grpc: 'UNAVAILABLE', http: 503, retry: 'other-node' },
 
   'auth.permission-denied': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
-  /** The policies allow it once others have approved this one request. */
+  /** The policies allow this request only after other people have approved it. */
   'auth.approval-needed': { grpc: 'FAILED_PRECONDITION', http: 403, retry: 'never' },
   'auth.bad-token': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },
   'auth.wrong-credentials': { grpc: 'PERMISSION_DENIED', http: 403, retry: 'never' },

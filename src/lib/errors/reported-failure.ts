@@ -49,11 +49,11 @@ export function reportedError(shown: ReportedFailure): StrongroomError {
   });
 }
 
-function traitsOf({ status, http: code, retry: said }: ReportedFailure): ErrorTraits | undefined {
+function traitsOf({ status, http: code, retry: text }: ReportedFailure): ErrorTraits | undefined {
   const found = STATUSES.find(([number, , http]) => number === status || http === code);
   if (found === undefined) return undefined;
   const [, grpc, http] = found;
-  return { grpc, http, retry: RETRIES.find((one) => one === said) ?? 'never' };
+  return { grpc, http, retry: RETRIES.find((one) => one === text) ?? 'never' };
 }
 
 function isErrorCode(code: unknown): code is ErrorCode {

@@ -1,7 +1,7 @@
 import { type ErrorCode, errorTable } from './error-table.ts';
 import type { ErrorTraits } from './traits.ts';
 
-/** Facts for programs: short strings and numbers, never a secret or a plaintext path. */
+/** Machine-readable details of an error: short strings and numbers, never a secret or a plaintext path. */
 export type ErrorDetails = Readonly<Record<string, string | number | boolean>>;
 
 /**

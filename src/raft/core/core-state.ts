@@ -19,7 +19,10 @@ import { StorageWatch } from './storage-watch.ts';
 import { type TraceEvent, type TraceName, traceEvent, traceMessage, traceNameOf } from './trace.ts';
 import { UnappliedBytes } from './unapplied-bytes.ts';
 
-/** Leaves room for 2^51 questions above a random start below 2^51, so all are below `STANDING_QUESTIONS`. */
+/**
+ * The bound of a random factor for the first read number. The numbers start below 2^51, so they stay below
+ * `STANDING_QUESTIONS`.
+ */
 const READ_NUMBERS = 2 ** 20;
 
 /**
@@ -65,17 +68,17 @@ export class CoreState {
 
   electionElapsed = 0;
   heartbeatElapsed = 0;
-  /** The number of the latest standing question, until it is taken. */
+  /** The number of the latest standing question for the commit index, until the driver takes it. */
   question: number | undefined;
-  /** The answer to that question or an earlier one, for the next `Ready`. */
+  /** The leader's answer to a standing question, for the next `Ready`. */
   standingAnswer: ReadState | undefined;
   electionTimeout: number;
-  /** This node could lead, but would perform badly. It grants votes as usual. */
+  /** Whether this node avoids becoming leader, because it would perform badly. It grants votes as usual. */
   isReluctant = false;
   votes = new Map<NodeId, boolean>();
   /** Peers in ascending order, never this node itself. Maintained in every role, used by the leader. */
   progress = new Map<NodeId, Progress>();
-  /** The last entry of its own term that this leader has stored durably. */
+  /** The last entry of the current term that this leader has stored durably. */
   selfMatch = 0 as LogIndex;
   transferee: NodeId | undefined;
   timeoutNowSent = false;
@@ -84,7 +87,7 @@ export class CoreState {
    * term, its last change, or that change's seal.
    */
   pendingChangeIndex = 0 as LogIndex;
-  /** Peers may need messages. Checked once per `Ready`, so that work batches. */
+  /** Whether peers may need messages. It is checked once per `Ready`, so that the work is batched. */
   replicationDue = false;
   /** More proposals are about to reach the core, so messages that can travel with their entries wait. */
   entriesExpected = false;
@@ -163,12 +166,12 @@ export class CoreState {
    * campaigned: two timeouts cover the longest random timeout. So it is elected only if no other node can be. A single
    * voter has no other node to wait for, but as a candidate it still waits for its disk.
    */
-  get patience(): number {
+  get timeoutTicks(): number {
     if (this.#isAlone) return 1;
     return this.electionTimeout + (this.isReluctant ? 2 * this.options.electionTicks : 0);
   }
 
-  /** No other node votes, leads, or relies on a promise that this node made earlier. */
+  /** Whether no other node votes, leads, or relies on a promise that this node made earlier. */
   get #isAlone(): boolean {
     const { voters } = this.membership;
     const isOnlyVoter = voters.length === 1 && voters[0] === this.id;
@@ -253,7 +256,7 @@ export class CoreState {
     return this.#leaderSeen?.term === term ? this.#leaderSeen.node : undefined;
   }
 
-  /** Two leaders in one term would break everything built on this (Raft 5.2, election safety). */
+  /** Records the leader of this term, and checks that it is the only one (Raft 5.2, election safety). */
   sawLeader(node: NodeId): void {
     const seen = this.#leaderSeen;
     if (seen?.term === this.term) {
@@ -268,18 +271,18 @@ export class CoreState {
   }
 
   /** Sends the message immediately. */
-  say(message: Message): void {
+  send(message: Message): void {
     this.traceMessage('Send', message);
     this.sendNow.push(message);
   }
 
   /** Sends the message when everything that this node has decided so far is durable. */
-  sayAfterPersist(message: Message): void {
+  sendAfterPersist(message: Message): void {
     this.traceMessage('Send', message);
     this.afterPersist.push(message);
   }
 
-  /** @param index not beyond the last entry. The commit index never decreases. */
+  /** Advances the commit index, which never decreases. `index` must not be beyond the last entry. */
   commitTo(index: LogIndex): void {
     if (index <= this.commit) return;
     invariant(index <= this.log.lastIndex(), 'Committing beyond the log', {

@@ -12,13 +12,13 @@ import type { LogIndex } from './message.ts';
 export class DurableCommit {
   #index: LogIndex;
   /** Once all writes in progress are done, the commit index is durable up to here. */
-  #asked: LogIndex;
-  /** The change that waits to be applied. Everything before it may be applied. */
+  #requested: LogIndex;
+  /** The membership change that waits to be applied. Everything before it may be applied. */
   #held: LogIndex | undefined;
 
   constructor(index: LogIndex) {
     this.#index = index;
-    this.#asked = index;
+    this.#requested = index;
   }
 
   get index(): LogIndex {
@@ -36,15 +36,18 @@ export class DurableCommit {
 
   /** Whether no write, done or in progress, makes `index` durable. */
   isMissing(index: LogIndex): boolean {
-    return index > this.#asked;
+    return index > this.#requested;
   }
 
-  /** A synced write that was handed out contains this commit index. */
-  asked(commit: LogIndex): void {
-    if (commit > this.#asked) this.#asked = commit;
+  /** Records that a synced write with this commit index was handed out. */
+  requested(commit: LogIndex): void {
+    if (commit > this.#requested) this.#requested = commit;
   }
 
-  /** Such a write is done. @returns whether the durable commit index has increased. */
+  /**
+   * Records that a synced write is done.
+   * @returns whether the durable commit index has increased.
+   */
   written(commit: LogIndex): boolean {
     if (commit <= this.#index) return false;
     this.#index = commit;

@@ -27,7 +27,7 @@ export function campaign(core: CoreState, how: Campaign): void {
   else becomeCandidate(core);
   const kind = how === 'pre-vote' ? 'pre-vote' : 'vote';
   if (kind === 'vote') core.traceMessage('Send', selfVote(core));
-  askVoters(core, how);
+  requestVotes(core, how);
   // A pre-vote for oneself promises nothing; the vote itself counts once it is durable.
   if (kind === 'pre-vote') countVote(core, core.id, true);
 }
@@ -38,8 +38,8 @@ export function campaign(core: CoreState, how: Campaign): void {
  * would have to wait for the next timeout. A reluctant node does not repeat its requests, because it would then be
  * ahead of all others.
  */
-export function askAgain(core: CoreState): void {
-  if (core.role === 'pre-candidate' && !core.isReluctant) askVoters(core, 'pre-vote');
+export function repeatVoteRequests(core: CoreState): void {
+  if (core.role === 'pre-candidate' && !core.isReluctant) requestVotes(core, 'pre-vote');
 }
 
 /** Whether a majority has responded to this candidate, with any result. */
@@ -48,7 +48,7 @@ export function isHeard(core: CoreState): boolean {
   return voters.filter((voter) => core.votes.has(voter)).length >= majority(voters.length);
 }
 
-function askVoters(core: CoreState, how: Campaign): void {
+function requestVotes(core: CoreState, how: Campaign): void {
   const kind = how === 'pre-vote' ? 'pre-vote' : 'vote';
   // A pre-vote is for the next term, without entering it.
   const term = (kind === 'pre-vote' ? core.term + 1 : core.term) as Term;
@@ -66,8 +66,8 @@ function askVoters(core: CoreState, how: Campaign): void {
     };
     // The state that a vote request is based on must survive a crash. Otherwise, votes that arrive after the crash
     // would elect, in this term, a shorter log than the one that they were granted to.
-    if (kind === 'vote') core.sayAfterPersist(request);
-    else core.say(request);
+    if (kind === 'vote') core.sendAfterPersist(request);
+    else core.send(request);
   }
 }
 
@@ -86,7 +86,8 @@ export function ownVoteDurable(core: CoreState): void {
 function countVote(core: CoreState, from: NodeId, granted: boolean): void {
   if (!core.votes.has(from)) core.votes.set(from, granted);
   const votes = core.electorate.map((voter) => core.votes.get(voter));
-  // It is unknown whether a majority holds each committed entry. Any one of the remaining nodes may be the only one.
+  // After voters were written off, the vote must be unanimous, because any remaining node may hold the only copy of a
+  // committed entry.
   const result = core.writtenOff.size === 0 ? voteResult(votes) : unanimity(votes);
   switch (result) {
     case 'won':
@@ -104,11 +105,11 @@ function countVote(core: CoreState, from: NodeId, granted: boolean): void {
 }
 
 export function handleVoteResponse(core: CoreState, message: VoteResponse): void {
-  const asked = message.kind === 'vote-response' ? 'candidate' : 'pre-candidate';
-  if (core.role !== asked) return;
+  const expectedRole = message.kind === 'vote-response' ? 'candidate' : 'pre-candidate';
+  if (core.role !== expectedRole) return;
   // A grant names the requested term; a grant for another term belongs to an older request.
   const granted = !message.reject;
-  if (asked === 'pre-candidate' && granted && message.term !== core.term + 1) return;
+  if (expectedRole === 'pre-candidate' && granted && message.term !== core.term + 1) return;
   countVote(core, message.from, granted);
 }
 
@@ -134,11 +135,11 @@ export function isSticky(core: CoreState, message: VoteRequest): boolean {
  */
 function goesFirst(core: CoreState, { from, term, lastIndex, lastTerm }: VoteRequest): boolean {
   const { log, options } = core;
-  const hasJustAsked =
+  const hasJustCampaigned =
     core.role === 'pre-candidate' && 4 * core.electionElapsed <= options.electionTicks;
   const isEqual =
     term === core.term + 1 && lastIndex === log.lastIndex() && lastTerm === log.lastTerm();
-  return hasJustAsked && isEqual && core.id > from && !core.isReluctant;
+  return hasJustCampaigned && isEqual && core.id > from && !core.isReluctant;
 }
 
 /** Learners vote too if requested, because they may have been promoted without knowing it yet (abb533c). */
@@ -157,7 +158,7 @@ export function handleVoteRequest(core: CoreState, message: VoteRequest): void {
     // A candidate has the pre-votes of a majority, so this node is connected to one.
     core.isCutOff = false;
   }
-  core.sayAfterPersist({
+  core.sendAfterPersist({
     kind: isPreVote ? 'pre-vote-response' : 'vote-response',
     from: core.id,
     to: message.from,

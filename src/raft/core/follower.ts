@@ -21,10 +21,12 @@ function respond(
   },
 ): void {
   const { id, term } = core;
-  core.sayAfterPersist({ kind: 'append-response', from: id, to, term, ...answer });
+  core.sendAfterPersist({ kind: 'append-response', from: id, to, term, ...answer });
 }
 
-/** Raft 5.3, with the hint described at its end: the leader skips a whole term at a time. */
+/**
+ * Appends a leader's entries (Raft 5.3). A rejection carries a hint, so that the leader skips a whole term at a time.
+ */
 export function handleAppend(core: CoreState, message: Append): void {
   const { from, prevIndex, prevTerm, entries } = message;
   if (prevIndex < core.commit) {
@@ -47,7 +49,7 @@ export function handleAppend(core: CoreState, message: Append): void {
   const firstNew = core.log.firstNew(entries);
   if (firstNew !== undefined) core.log.put(entries.slice(firstNew), core.commit);
   const last = (prevIndex + entries.length) as LogIndex;
-  // Not beyond the last entry of this append, because later entries in this log may be from another leader.
+  // The commit index is capped at the end of this append, because later entries in this log may be from another leader.
   core.commitTo(Math.min(message.commit, last) as LogIndex);
   accept(core, from, last);
 }
@@ -61,7 +63,7 @@ export function handleHeartbeat(core: CoreState, message: Heartbeat): void {
     core.commitTo(message.commit);
   }
   if (message.context > 0) core.question = STANDING_QUESTIONS + message.context;
-  core.say({
+  core.send({
     kind: 'heartbeat-response',
     from: core.id,
     to: message.from,
@@ -71,7 +73,7 @@ export function handleHeartbeat(core: CoreState, message: Heartbeat): void {
   });
 }
 
-/** No caller's question has this number. */
+/** A read number that no caller uses, so its result is ignored. */
 export const NO_QUESTION = 0;
 
 /**
@@ -81,11 +83,11 @@ export const NO_QUESTION = 0;
  */
 export function sendSignOfLife(core: CoreState): void {
   for (const to of core.membership.voters) {
-    core.say({ kind: 'read-index', from: core.id, to, term: core.term, context: NO_QUESTION });
+    core.send({ kind: 'read-index', from: core.id, to, term: core.term, context: NO_QUESTION });
   }
 }
 
-/** The driver passes this message on only when it has the whole snapshot, verified. */
+/** Handles a snapshot message. The driver passes it on only when it has received and verified the whole snapshot. */
 export function handleSnapshot(core: CoreState, message: Snapshot): void {
   const { from, meta } = message;
   if (meta.index <= core.commit) {

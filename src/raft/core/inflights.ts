@@ -25,7 +25,7 @@ export class Inflights {
     return this.#bytes;
   }
 
-  /** One append may exceed the byte limit, because an entry larger than the limit must still be sent. */
+  /** Whether the window is full. One append may exceed the byte limit, because a larger entry must still be sent. */
   get full(): boolean {
     return this.#sent.length >= this.#countMax || this.#bytes >= this.#bytesMax;
   }

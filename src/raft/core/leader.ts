@@ -71,7 +71,7 @@ export function handleHeartbeatResponse(
   const progress = core.progress.get(message.from);
   if (progress === undefined) return;
   progress.heard();
-  progress.givesVotes = message.recovering !== true;
+  progress.grantsVotes = message.recovering !== true;
   // Messages in flight may be lost, so one more append may be sent. That way, a full window recovers.
   progress.paused = false;
   if (progress.match < core.log.lastIndex() || progress.state === 'probe') {
@@ -127,6 +127,6 @@ export function snapshotEnded(core: CoreState, node: NodeId, outcome: 'sent' | '
   if (core.role !== 'leader' || progress?.state !== 'snapshot') return;
   if (outcome === 'failed') progress.snapshotIndex = 0 as LogIndex;
   progress.becomeProbe();
-  // The peer takes a while to install it, so wait for its response, or for a heartbeat's.
+  // The peer takes a while to install the snapshot, so the leader waits for its response, or for that to a heartbeat.
   progress.paused = true;
 }

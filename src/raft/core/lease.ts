@@ -17,8 +17,8 @@ interface Sent {
   readonly atMs: number;
 }
 
-/** Rounds whose send time is stored; a response to an older one proves nothing. */
-const ROUNDS_KEPT = 256;
+/** How many heartbeat rounds have their send time stored. A response to an older round proves nothing. */
+const ROUNDS_MAX = 256;
 
 /**
  * A leader's side of lease reads (Raft thesis 6.4.1): while a majority has promised to vote for nobody else, no other
@@ -42,7 +42,7 @@ export class LeaderLease {
     const last = this.#sent.at(-1);
     if (last !== undefined && last.round >= round) return;
     this.#sent.push({ round, atMs: nowMs });
-    if (this.#sent.length > ROUNDS_KEPT) this.#sent.shift();
+    if (this.#sent.length > ROUNDS_MAX) this.#sent.shift();
   }
 
   /** `node` responded to a heartbeat of `round`, and promised for `promiseMs` to vote for nobody else. */
@@ -63,7 +63,9 @@ export class LeaderLease {
     return nowMs < quorumValue(promised);
   }
 
-  /** A node was asked to campaign immediately, and voters will grant its request, so this term has no more leases. */
+  /**
+   * Disables leases for the rest of this term, because voters will grant the request of a leadership transfer at once.
+   */
   bar(): void {
     this.#isBarred = true;
   }
@@ -72,7 +74,7 @@ export class LeaderLease {
     this.#until.delete(node);
   }
 
-  /** A new term or role: the existing promises were made to another leadership. */
+  /** Drops all promises at a new term or role, because they were made to another leadership. */
   reset(): void {
     this.#sent = [];
     this.#until.clear();
@@ -81,8 +83,8 @@ export class LeaderLease {
 }
 
 /**
- * A voter's side: the promise itself. Unlike stickiness, it survives events that make a node forget its leader: a
- * message with a later term, and its own restart.
+ * A voter's promise to its leader to vote for nobody else. Unlike stickiness, it survives a message with a later term,
+ * and a restart.
  */
 export class VoteSilence {
   readonly #ticks: number;
@@ -113,8 +115,8 @@ export class VoteSilence {
   }
 
   /**
-   * A leader that requests votes no longer leads, and needs no promise. Neither does one that transfers its leadership,
-   * because it gave up its leases before it asked the candidate to campaign.
+   * Whether the promise forbids this vote. It does not if the leader itself requests votes or transfers its leadership,
+   * because that leader has given up its leases.
    */
   forbids(request: { readonly from: NodeId; readonly transfer: boolean }): boolean {
     return this.#left > 0 && !request.transfer && request.from !== this.#leader;

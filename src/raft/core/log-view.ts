@@ -49,7 +49,7 @@ export class LogView {
     return this.#snapshot;
   }
 
-  /** `undefined` if compacted, or after the last entry. */
+  /** The term of an entry; `undefined` if it is compacted, or after the last entry. */
   termOf(index: LogIndex): Term | undefined {
     if (index >= this.#offset) return this.#tail[index - this.#offset]?.term;
     if (this.#snapshot !== undefined) {
@@ -63,7 +63,10 @@ export class LogView {
     return this.termOf(index) === term;
   }
 
-  /** Raft 5.4.1: the later last term wins, then the longer log. */
+  /**
+   * Whether a candidate's log is at least as up to date as this one: the later last term wins, then the longer log
+   * (Raft 5.4.1).
+   */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     const own = this.lastTerm();
     return lastTerm > own || (lastTerm === own && lastIndex >= this.lastIndex());

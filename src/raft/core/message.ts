@@ -1,6 +1,6 @@
 import type { Branded } from '../../lib/index.ts';
 
-/** Assigned by the cluster, counted up from 1, never reused (a tombstone outlives a removed node). */
+/** A node's id: assigned by the cluster, counted up from 1, and never reused. */
 export type NodeId = Branded<number, 'NodeId'>;
 export type Term = Branded<number, 'Term'>;
 /** Position in the log, counted from 1; 0 is before the first entry. */
@@ -66,7 +66,7 @@ export type Message =
       readonly prevIndex: LogIndex;
       readonly prevTerm: Term;
       readonly entries: readonly Entry[];
-      /** Never beyond the last entry that this message contains or builds on. */
+      /** The leader's commit index, capped at the last entry that this message contains or builds on. */
       readonly commit: LogIndex;
     })
   | (Addressed & {
@@ -86,7 +86,7 @@ export type Message =
   | (Addressed & {
       readonly kind: 'heartbeat-response';
       readonly context: number;
-      /** The sender is catching up and gives no votes, so it must not become a voter yet. */
+      /** The sender is catching up and grants no votes, so it must not become a voter yet. */
       readonly recovering?: true;
       /** How long the sender votes for nobody else, by its own clock: see `VoteSilence`. */
       readonly promiseMs?: number;

@@ -26,7 +26,7 @@ export interface RaftCoreOptions {
   readonly inflightMax: number;
   /** Payload bytes that a leader may have accepted but not applied before it returns `overloaded`. */
   readonly unappliedBytesMax: number;
-  /** Without it, every read is confirmed by a round of heartbeats. */
+  /** Enables lease reads. Without it, every read is confirmed by a round of heartbeats. */
   readonly lease?: LeaseOptions;
   /** Called for each transition, in etcd's trace format. */
   readonly trace?: (event: TraceEvent) => void;

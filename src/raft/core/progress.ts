@@ -21,8 +21,8 @@ export class Progress {
   /** Whether the peer was heard from recently: see `tick`. */
   recentlyActive = false;
   #quietTicks = 0;
-  /** The peer said that it grants votes. Unknown before its first heartbeat response. */
-  givesVotes = false;
+  /** Whether the peer reported that it grants votes. False before its first heartbeat response. */
+  grantsVotes = false;
   /** An append was sent without a response. The next one waits for a response to it or to a heartbeat. */
   paused = false;
   /** Send an append at the next flush even if it carries no entry: a probe. */
@@ -117,7 +117,10 @@ export class Progress {
     });
   }
 
-  /** @returns whether the peer has more than was known. */
+  /**
+   * Records the peer's acknowledgement.
+   * @returns whether `match` has advanced.
+   */
   acknowledge(index: LogIndex): boolean {
     const moved = index > this.match;
     if (moved) {
@@ -130,7 +133,7 @@ export class Progress {
   }
 
   /**
-   * The peer does not have the entry that the append at `rejected` builds on.
+   * Handles a rejection: the peer does not have the entry that the append at `rejected` builds on.
    *
    * @param guess the highest index at which the logs may agree.
    * @returns false for a stale rejection, because a newer response is known already.

@@ -41,7 +41,7 @@ export function propose(core: CoreState, data: readonly Uint8Array[]): ProposeOu
   if (refusal !== undefined) return refusal;
   let bytes = 0;
   for (const payload of data) bytes += payload.byteLength;
-  if (!core.unapplied.hasRoomFor(bytes)) return { kind: 'overloaded' };
+  if (!core.unapplied.hasCapacityFor(bytes)) return { kind: 'overloaded' };
   if (core.commit - core.apply.applied > APPLY_BACKLOG_MAX) return { kind: 'overloaded' };
   if (core.options.trace !== undefined) for (const _ of data) core.trace('Replicate');
   const { first, last } = appendOwn(core, 'command', data);
@@ -93,7 +93,7 @@ function whyRefused(core: CoreState, change: MembershipChange): string | undefin
     return `node ${node} leads: transfer leadership first`;
   }
   if (kind === 'remove' && isVoter(core.membership, node)) {
-    // A removed node stops and gives no vote. It must not stop before the others know that the new membership counts.
+    // A removed node stops voting, so it must not stop before the others know the new membership.
     return `node ${node} is a voter: demote it first`;
   }
   return change.kind === 'promote' ? whyNotPromote(core, change.node) : undefined;
@@ -103,7 +103,7 @@ function whyRefused(core: CoreState, change: MembershipChange): string | undefin
 function whyNotPromote(core: CoreState, node: NodeId): string | undefined {
   const progress = core.progress.get(node);
   if (progress === undefined || !progress.recentlyActive) return `node ${node} was not heard from`;
-  if (!progress.givesVotes) return `node ${node} is being caught up and gives no votes yet`;
+  if (!progress.grantsVotes) return `node ${node} is being caught up and gives no votes yet`;
   const needed = Math.floor((core.log.lastIndex() * CAUGHT_UP_PERCENT) / 100);
   if (progress.match >= needed) return undefined;
   return `node ${node} holds ${progress.match} of ${core.log.lastIndex()} entries, it needs ${needed}`;

@@ -1,7 +1,13 @@
 import { invariant, unreachable } from '../../lib/index.ts';
 import { entriesRead, neededByPeers } from './catching-up.ts';
 import { CoreState } from './core-state.ts';
-import { askAgain, campaign, isHeard, ownVoteDurable, whyNotCampaign } from './election.ts';
+import {
+  campaign,
+  isHeard,
+  ownVoteDurable,
+  repeatVoteRequests,
+  whyNotCampaign,
+} from './election.ts';
 import { sendSignOfLife } from './follower.ts';
 import { checkQuorum, ownAppendDurable, peerUnreachable, snapshotEnded } from './leader.ts';
 import { decodeMembershipChange, isVoter, membershipAfter } from './membership.ts';
@@ -58,7 +64,7 @@ export interface CoreStatus {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
   readonly membership: Membership;
-  /** Filled on the leader only, ascending. */
+  /** The progress of each peer, by ascending id. Empty unless this node leads. */
   readonly peers: readonly CorePeer[];
   /** The node that leadership is being transferred to. */
   readonly transferring: NodeId | undefined;
@@ -66,7 +72,7 @@ export interface CoreStatus {
   readonly removed: boolean;
   /** The leader knows entries that were acknowledged here and that this node no longer has: the disk lost them. */
   readonly logLost: boolean;
-  /** See `CoreState.isCutOff`. */
+  /** Too few voters responded when this node last needed a majority. */
   readonly isCutOff: boolean;
   /**
    * True on the leader only: a majority of the remaining voters durably knows every change that took effect, so removed
@@ -105,20 +111,20 @@ export class RaftCore {
     core.failedReads.push(...core.forwarded.tick());
     core.electionElapsed += 1;
     if (core.role === 'leader') this.#tickLeader();
-    else if (core.electionElapsed >= core.patience) {
+    else if (core.electionElapsed >= core.timeoutTicks) {
       core.electionElapsed = 0;
       if (core.role !== 'follower' && !isHeard(core)) core.isCutOff = true;
       if (mayCampaign && whyNotCampaign(core) === undefined) campaign(core, 'pre-vote');
       else if (core.leader !== undefined) becomeFollower(core, core.term, undefined);
       else if (!core.isVoter) sendSignOfLife(core);
     } else if (mayCampaign && core.electionElapsed % core.options.heartbeatTicks === 0) {
-      askAgain(core);
+      repeatVoteRequests(core);
     }
   }
 
   /** How many of the next ticks only increase counters, unless something else happens first. */
   get quietTicks(): number {
-    const { role, patience, electionElapsed, heartbeatElapsed } = this.#core;
+    const { role, timeoutTicks: patience, electionElapsed, heartbeatElapsed } = this.#core;
     const loudIn =
       role === 'leader'
         ? heartbeatEvery(this.#core) - heartbeatElapsed
@@ -170,7 +176,7 @@ export class RaftCore {
     this.#core.entriesExpected = isExpected;
   }
 
-  /** `refused` names the guard that rejects `change`. */
+  /** Proposes a change of one node. A `refused` outcome names the guard that rejected it. */
   proposeMembership(change: MembershipChange): MembershipOutcome {
     return proposeMembership(this.#core, change);
   }
@@ -193,7 +199,10 @@ export class RaftCore {
     return question;
   }
 
-  /** @param target `undefined` for the follower with the most entries. */
+  /**
+   * Starts a leadership transfer.
+   * @param target `undefined` for the follower with the most entries.
+   */
   transferLeadership(target: NodeId | undefined): TransferOutcome {
     return transferLeadership(this.#core, target);
   }
@@ -222,7 +231,7 @@ export class RaftCore {
     if (nodes.length > 0 && mayCampaign) campaign(core, 'pre-vote');
   }
 
-  /** The connection to `node` broke, so messages may have been lost. */
+  /** Reports that the connection to `node` broke, so messages may have been lost. */
   reportUnreachable(node: NodeId): void {
     peerUnreachable(this.#core, node);
   }
@@ -247,12 +256,12 @@ export class RaftCore {
   }
 
   /** Aborts this node's campaign. */
-  standBack(): void {
+  abortCampaign(): void {
     const { role, term } = this.#core;
     if (role !== 'follower' && role !== 'leader') becomeFollower(this.#core, term, undefined);
   }
 
-  /** This node has voted in `term`, but has forgotten for whom, so it votes for nobody else. */
+  /** Records that this node voted in `term` but has forgotten for whom, so that it votes for nobody else. */
   hasVotedIn(term: Term): void {
     const core = this.#core;
     if (term < core.term) return;
@@ -260,7 +269,7 @@ export class RaftCore {
     core.vote ??= core.id;
   }
 
-  /** This node again has everything that was committed while it may have acknowledged it. */
+  /** Reports that this node has recovered all committed entries that it may have acknowledged. */
   logRecovered(): void {
     this.#core.logLost = false;
   }
@@ -270,17 +279,17 @@ export class RaftCore {
     snapshotEnded(this.#core, node, outcome);
   }
 
-  /** The entries that `Ready.readBack` named for `node` can be read from the log, or never again. */
+  /** Reports whether the entries that `Ready.readBack` requested for `node` could be read from the log. */
   entriesRead(node: NodeId, outcome: 'read' | 'failed'): void {
     entriesRead(this.#core, node, outcome);
   }
 
-  /** See `neededByPeers`. */
+  /** The log must retain everything after this index for peers that are catching up. */
   get neededByPeers(): LogIndex | undefined {
     return neededByPeers(this.#core);
   }
 
-  /** The write of the `Ready` that contained `receipt`, and all writes before it, are durable. */
+  /** Reports that the write of the `Ready` with this `receipt`, and all writes before it, are durable. */
   storageAppended(receipt: StorageReceipt): void {
     const core = this.#core;
     core.storage.done(receipt);
@@ -301,7 +310,7 @@ export class RaftCore {
     }
   }
 
-  /** The state machine contains the effects of everything up to `index`. */
+  /** Reports that the state machine has applied everything up to `index`. */
   applied(index: LogIndex): void {
     const core = this.#core;
     core.unapplied.applied(index);
@@ -330,7 +339,6 @@ export class RaftCore {
     }
   }
 
-  /** @param nowMs see `ready`. */
   hasReady(nowMs?: number): boolean {
     return this.#maker.hasReady(nowMs);
   }
@@ -379,7 +387,7 @@ export class RaftCore {
     };
   }
 
-  /** See `CoreStatus`. */
+  /** Whether this node leads, and a majority of the voters durably knows the membership. */
   get settled(): boolean {
     return isSettled(this.#core);
   }

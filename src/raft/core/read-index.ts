@@ -46,7 +46,7 @@ export const READS_WAITING_MAX = 65_536;
  * attempt would release a read on a stale leader (etcd #20418).
  */
 export class ReadRounds {
-  /** Never starts again, in any term. */
+  /** The number of the last round. It is never reset, in any term. */
   #number = 0;
   #waiting: ReadRequest[] = [];
   #rounds: Round[] = [];
@@ -120,7 +120,7 @@ export class ReadRounds {
     if (round > (this.#acked.get(node) ?? 0)) this.#acked.set(node, round);
   }
 
-  /** `node` restarted, so the questions of its old process are obsolete. */
+  /** Forgets the acknowledgements and questions of `node`, because it restarted. */
   forget(node: NodeId): void {
     this.#acked.delete(node);
     this.#beats = [];
@@ -167,11 +167,11 @@ interface Forwarded {
   ticksLeft: number;
 }
 
-/** A follower's side: the reads of its callers, sent to the leader under this node's own numbers. */
+/** Tracks the reads that a follower has forwarded to its leader, under the follower's own numbers. */
 export class ForwardedReads {
   #next: number;
   #waiting: number[] = [];
-  readonly #asked = new Map<number, Forwarded>();
+  readonly #pending = new Map<number, Forwarded>();
   #count = 0;
 
   /**
@@ -198,15 +198,15 @@ export class ForwardedReads {
   ask(ticks: number): number {
     const question = this.#next;
     this.#next += 1;
-    this.#asked.set(question, { contexts: this.#waiting, ticksLeft: ticks });
+    this.#pending.set(question, { contexts: this.#waiting, ticksLeft: ticks });
     this.#waiting = [];
     return question;
   }
 
   /** @returns the callers' contexts; none for an unknown question. */
   answered(question: number): readonly number[] {
-    const contexts = this.#asked.get(question)?.contexts ?? [];
-    this.#asked.delete(question);
+    const contexts = this.#pending.get(question)?.contexts ?? [];
+    this.#pending.delete(question);
     this.#count -= contexts.length;
     return contexts;
   }
@@ -214,17 +214,17 @@ export class ForwardedReads {
   /** @returns the contexts of questions that timed out. */
   tick(): readonly number[] {
     const expired: number[] = [];
-    for (const [question, asked] of this.#asked) {
-      asked.ticksLeft -= 1;
-      if (asked.ticksLeft <= 0) expired.push(...this.answered(question));
+    for (const [question, request] of this.#pending) {
+      request.ticksLeft -= 1;
+      if (request.ticksLeft <= 0) expired.push(...this.answered(question));
     }
     return expired;
   }
 
   abandon(): readonly number[] {
-    const lost = [...this.#asked.values()].flatMap((asked) => asked.contexts);
+    const lost = [...this.#pending.values()].flatMap((request) => request.contexts);
     lost.push(...this.#waiting);
-    this.#asked.clear();
+    this.#pending.clear();
     this.#waiting = [];
     this.#count = 0;
     return lost;

@@ -31,7 +31,7 @@ export function handleReadIndexResponse(
   if (isStanding(message)) core.standingAnswer = { context, index };
   else
     core.reads.push(
-      ...core.forwarded.answered(context).map((asked) => ({ context: asked, index })),
+      ...core.forwarded.answered(context).map((request) => ({ context: request, index })),
     );
 }
 
@@ -57,7 +57,7 @@ export function beat(core: CoreState): void {
     const round = answered.answered.get(to);
     if (round === undefined) continue;
     const context = STANDING_QUESTIONS + round;
-    core.say({ kind: 'read-index-response', from, to, term, context, index });
+    core.send({ kind: 'read-index-response', from, to, term, context, index });
   }
 }
 
@@ -83,7 +83,7 @@ export function flushReads(core: CoreState, nowMs: number | undefined): void {
   if (core.forwarded.hasWaiting && core.leader !== undefined) {
     const context = core.forwarded.ask(core.options.electionTicks);
     const { id: from, leader: to, term } = core;
-    core.say({ kind: 'read-index', from, to, term, context });
+    core.send({ kind: 'read-index', from, to, term, context });
   }
 }
 
@@ -97,7 +97,7 @@ function release(core: CoreState, { from: to, context, index }: ConfirmedRead): 
     core.reads.push({ context, index });
     return;
   }
-  core.say({ kind: 'read-index-response', from, to, term, context, index });
+  core.send({ kind: 'read-index-response', from, to, term, context, index });
   const progress = core.progress.get(to);
   if (progress === undefined || progress.commitSent >= index) return;
   progress.readIndex = index;

@@ -19,7 +19,7 @@ export class ReadyMaker {
     this.#role = core.role;
   }
 
-  /** The effective membership changed on a leader. */
+  /** Rechecks the commit index after the effective membership has changed on a leader. */
   membershipChanged(): void {
     maybeCommit(this.#core);
     this.#core.replicationDue = true;
@@ -110,13 +110,13 @@ export class ReadyMaker {
   }
 
   /**
-   * Names the last entry of the present log, even if an earlier `Ready` contained it. That one's write comes first, and
-   * its own receipt may be from a term that is over.
+   * Creates the storage receipt. It names the last entry of the present log even if an earlier `Ready` contained that
+   * entry, because the earlier receipt may be from a term that is over.
    */
   #receipt(snapshotIndex: LogIndex | undefined, mustSync: boolean): StorageReceipt {
     const { log, term, storage, durableCommit } = this.#core;
     const commit = mustSync ? this.#core.commit : undefined;
-    if (commit !== undefined) durableCommit.asked(commit);
+    if (commit !== undefined) durableCommit.requested(commit);
     const lastIndex = log.lastIndex();
     const receipt = { term, lastIndex, lastTerm: log.lastTerm(), snapshotIndex, commit };
     storage.handedOut(receipt);

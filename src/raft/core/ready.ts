@@ -59,7 +59,7 @@ export interface ReadState {
 export interface Ready {
   readonly soft: { readonly leader: NodeId | undefined; readonly role: Role } | undefined;
   readonly hard: HardState | undefined;
-  /** Replaces everything from `entries[0].index` on. */
+  /** Entries to store. They replace everything from the first one's index on. */
   readonly append: readonly Entry[];
   readonly snapshot: SnapshotMeta | undefined;
   /** For each peer, the first entry that it needs next and that is no longer in memory. */
@@ -68,8 +68,8 @@ export interface Ready {
   readonly afterPersist: readonly Message[];
   readonly receipt: StorageReceipt | undefined;
   /**
-   * Committed and durable here; for a membership change, its commit index is durable, too. Pass these to the state
-   * machine in order, then call `applied(index)`.
+   * Entries that are committed and durable here; for a membership change, its commit index is durable, too. Pass these
+   * to the state machine in order, then call `applied(index)`.
    */
   readonly apply: readonly Entry[];
   readonly reads: readonly ReadState[];
@@ -110,6 +110,6 @@ export interface InitialState {
   readonly hard: HardState;
   readonly membership: Membership;
   readonly applied: LogIndex;
-  /** This node must give no vote for this many ticks, because an earlier process of it may have promised that. */
+  /** This node must grant no vote for this many ticks, because an earlier process of it may have promised that. */
   readonly silentTicks?: number;
 }

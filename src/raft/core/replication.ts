@@ -82,10 +82,10 @@ function isCommitIndexDue(core: CoreState, progress: Progress): boolean {
   const change = core.pendingChangeIndex;
   // A removed node must learn of it before the leader forgets the node, because no entries follow that the commit index
   // could travel with.
-  const tellsChange = progress.commitSent < change && change <= core.announcedCommit;
+  const announcesChange = progress.commitSent < change && change <= core.announcedCommit;
   const canWait = core.entriesExpected && progress.commitSent >= progress.readIndex;
   const isBusy = progress.state === 'replicate' && (progress.inflights.count > 0 || canWait);
-  if (isBusy && !tellsChange) return false;
+  if (isBusy && !announcesChange) return false;
   return core.announcedCommit > progress.commitSent && progress.commitSent < progress.next - 1;
 }
 
@@ -107,7 +107,7 @@ function sendAppend(
   if (entries.length === 0 && !evenIfEmpty && !isHeldBack) return false;
   const last = (prevIndex + entries.length) as LogIndex;
   const commit = Math.min(core.announcedCommit, last) as LogIndex;
-  core.say({
+  core.send({
     kind: 'append',
     from: core.id,
     to: node,
@@ -127,7 +127,7 @@ function sendAppend(
  */
 const PROBE_BYTES_MAX = 16 * 1024;
 
-/** `undefined` if the log no longer has them, so that only a snapshot helps. */
+/** The entries for a peer's next append; `undefined` if the log no longer has them, so that a snapshot is needed. */
 function nextEntries(
   core: CoreState,
   node: NodeId,
@@ -157,13 +157,16 @@ function nextEntries(
   }
 }
 
-/** @returns false, because a peer that waits for a snapshot receives nothing else. */
+/**
+ * Starts a snapshot transfer to a peer.
+ * @returns false, because a peer that waits for a snapshot receives nothing else.
+ */
 function sendSnapshot(core: CoreState, node: NodeId, progress: Progress): false {
-  // For a silent peer, a large transfer would only stay open.
+  // No snapshot is sent to a silent peer, because the transfer would only hang.
   if (!progress.recentlyActive) return false;
   const meta = core.log.snapshotMeta();
   if (meta === undefined || meta.index < core.log.firstIndex() - 1) return false;
-  core.say({ kind: 'snapshot', from: core.id, to: node, term: core.term, meta });
+  core.send({ kind: 'snapshot', from: core.id, to: node, term: core.term, meta });
   progress.becomeSnapshot(meta.index);
   return false;
 }
@@ -192,6 +195,6 @@ export function sendHeartbeats(core: CoreState): void {
     // Not beyond the entries that the peer is known to have, because later ones may be from another leader.
     const commit = Math.min(progress.match, core.announcedCommit) as LogIndex;
     const context = core.rounds.number;
-    core.say({ kind: 'heartbeat', from: core.id, to: node, term: core.term, commit, context });
+    core.send({ kind: 'heartbeat', from: core.id, to: node, term: core.term, commit, context });
   }
 }

@@ -1,7 +1,7 @@
 import type { CoreState } from './core-state.ts';
 import type { Entry, Message, Term } from './message.ts';
 
-/** A message that no member can send while it follows Raft. */
+/** A protocol violation: a message that no member can send while it follows Raft. */
 export interface Breach {
   readonly rule: string;
   readonly facts: Readonly<Record<string, number>>;
@@ -40,7 +40,7 @@ export function breachOf(core: CoreState, message: Message): Breach | undefined 
   }
 }
 
-/** Two leaders in one term would break everything built on it (Raft 5.2), so the first one stays. */
+/** Detects a second leader in one term, which Raft forbids (5.2). The first leader stays. */
 function secondLeader(core: CoreState, { term, from }: Message): Breach | undefined {
   const first = core.leaderOf(term);
   if (first === undefined || first === from) return undefined;

@@ -25,16 +25,16 @@ export function step(core: CoreState, message: Message): Breach | undefined {
     return undefined;
   }
   if (core.membership.removed.includes(message.from)) {
-    core.say({ kind: 'removed', from: core.id, to: message.from, term: core.term });
+    core.send({ kind: 'removed', from: core.id, to: message.from, term: core.term });
     return undefined;
   }
   if (core.removed) return undefined;
   const breach = breachOf(core, message);
-  if (breach === undefined) heed(core, message);
+  if (breach === undefined) handleMessage(core, message);
   return breach;
 }
 
-function heed(core: CoreState, message: Message): void {
+function handleMessage(core: CoreState, message: Message): void {
   core.traceMessage('Receive', message);
   if ('commitTerm' in message) learnCommit(core, message);
   if (message.term < core.term) {
@@ -83,7 +83,7 @@ function answerStale(core: CoreState, message: Message): void {
     case 'snapshot':
       // Without a response, a leader of an older term would never learn that its term is over, and a node that was cut
       // off in a later term could never return.
-      core.sayAfterPersist({
+      core.sendAfterPersist({
         kind: 'append-response',
         from,
         to,
@@ -95,8 +95,9 @@ function answerStale(core: CoreState, message: Message): void {
       });
       return;
     case 'pre-vote':
-      // Not dropped, because silence would cause a deadlock while PreVote is being rolled out (3c7359d).
-      core.sayAfterPersist({
+      // A stale pre-vote is rejected and not dropped, because silence would cause a deadlock while PreVote is being
+      // rolled out (3c7359d).
+      core.sendAfterPersist({
         kind: 'pre-vote-response',
         from,
         to,

@@ -17,7 +17,7 @@ export class StorageWatch {
     this.#outstanding.push(receipt);
   }
 
-  /** Writes end in the order in which they were handed out, so earlier ones are done as well. */
+  /** Marks a write as done, together with all earlier ones, because writes end in order. */
   done(receipt: StorageReceipt): void {
     const at = this.#outstanding.findIndex(
       (other) =>

@@ -19,7 +19,7 @@ export type TraceName =
   | 'ChangeConf'
   | 'ApplyConfChange'
   | 'Commit'
-  /** An addition, because the specification has no such step: a vote or its response contained a new commit index. */
+  /** Not in etcd's specification: a vote or its response contained a new commit index. */
   | 'LearnCommit'
   | 'Ready';
 

@@ -35,7 +35,7 @@ export function transferLeadership(core: CoreState, target: NodeId | undefined):
 export function requestLeadership(core: CoreState): void {
   const { id, leader, term } = core;
   if (leader === undefined || leader === id || !isVoter(core.membership, id)) return;
-  core.say({ kind: 'transfer-leader', from: id, to: leader, term, target: id });
+  core.send({ kind: 'transfer-leader', from: id, to: leader, term, target: id });
 }
 
 const refused = (because: string): TransferOutcome => ({ kind: 'refused', because });
@@ -62,7 +62,7 @@ export function targetCaughtUp(core: CoreState, node: NodeId): void {
   if (core.progress.get(node)?.match !== core.log.lastIndex()) return;
   core.timeoutNowSent = true;
   core.lease.bar();
-  core.say({ kind: 'timeout-now', from: core.id, to: node, term: core.term });
+  core.send({ kind: 'timeout-now', from: core.id, to: node, term: core.term });
 }
 
 /** Accepts proposals again. The target may still win; then this node follows it. */

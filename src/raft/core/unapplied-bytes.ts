@@ -19,8 +19,11 @@ export class UnappliedBytes {
     return this.#bytes;
   }
 
-  /** If nothing is outstanding, even a batch over the limit is accepted, because it never could be otherwise. */
-  hasRoomFor(bytes: number): boolean {
+  /**
+   * Whether a batch fits the limit. If nothing is outstanding, even a larger one is accepted, because it could never
+   * fit.
+   */
+  hasCapacityFor(bytes: number): boolean {
     return this.#bytes === 0 || bytes === 0 || this.#bytes + bytes <= this.#bytesMax;
   }
 

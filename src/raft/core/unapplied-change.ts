@@ -15,7 +15,7 @@ export function hasUnappliedChange(core: CoreState): boolean {
   const to = (core.commit + 1) as LogIndex;
   while (from < to) {
     const entries = core.log.slice(from, to, SCAN_BYTES_MAX);
-    // Entries that cannot be read may contain one.
+    // Entries that cannot be read may contain a membership change.
     if (entries === undefined || entries.length === 0) return true;
     if (entries.some((entry) => entry.kind === 'membership')) return true;
     from = (from + entries.length) as LogIndex;

@@ -14,21 +14,21 @@ export class Applier {
   #applied: LogIndex;
   #membership: Membership;
   #paused = false;
-  /** The state machine has too much to write to its disk already. */
-  #waitsForRoom = false;
-  readonly #onRoom: () => void;
+  /** Applying is paused, because the state machine has too much to write to its disk already. */
+  #waitsForCapacity = false;
+  readonly #onCapacity: () => void;
 
   constructor(
     stateMachine: StateMachine,
     start: { readonly applied: LogIndex; readonly membership: Membership },
     onApplied: (entry: Entry, result: unknown) => void,
-    onRoom: () => void = () => undefined,
+    onCapacity: () => void = () => undefined,
   ) {
     this.#stateMachine = stateMachine;
     this.#applied = start.applied;
     this.#membership = start.membership;
     this.#onApplied = onApplied;
-    this.#onRoom = onRoom;
+    this.#onCapacity = onCapacity;
   }
 
   get applied(): LogIndex {
@@ -44,7 +44,7 @@ export class Applier {
   }
 
   get hasWork(): boolean {
-    return !this.#paused && !this.#waitsForRoom && this.#queue.length > 0;
+    return !this.#paused && !this.#waitsForCapacity && this.#queue.length > 0;
   }
 
   /** Stops applying while a snapshot replaces the state. */
@@ -88,15 +88,15 @@ export class Applier {
 
   /** Waits until the state machine has written enough to its disk, which limits the data that it holds unwritten. */
   #waitForCapacity(): void {
-    const room = this.#stateMachine.whenWritable?.();
-    if (room === undefined) return;
-    this.#waitsForRoom = true;
+    const writable = this.#stateMachine.whenWritable?.();
+    if (writable === undefined) return;
+    this.#waitsForCapacity = true;
     const proceed = (): void => {
-      this.#waitsForRoom = false;
-      this.#onRoom();
+      this.#waitsForCapacity = false;
+      this.#onCapacity();
     };
     // The next `apply` fails as well, which stops the node.
-    room.then(proceed, proceed);
+    writable.then(proceed, proceed);
   }
 
   #takeSlice(): readonly Entry[] {

@@ -1,8 +1,8 @@
-/** A busy processor brings more proposals with each turn of the loop, so the turns are limited. */
+/** The most event loop turns for which a batch stays open. On a busy processor, every turn brings more proposals. */
 const TURNS_MAX = 4;
-/** A slower write is not waited for, because the other nodes may form a majority without it. */
+/** How long a batch waits for the previous write. After that, the other nodes may form a majority without this disk. */
 const WRITE_MS_MAX = 20;
-/** The same for a distant majority. */
+/** How long a batch waits for the results of the previous one, because the majority may be far away. */
 const RESULTS_MS_MAX = 20;
 /** Above this load of the event loop, the processor is the limit. */
 const BUSY_LOAD = 0.6;
@@ -45,7 +45,7 @@ export class BatchTiming {
   #turns = 0;
   #countBefore = 0;
   #load = 0;
-  /** Since the last tick. */
+  /** Whether a batch was sent since the last tick. */
   #hasSent = false;
 
   constructor(bytesMax: number) {

@@ -21,9 +21,8 @@ export class CommittedLog {
   }
 
   /**
-   * Two facts must be known about an entry before readers receive it. The state alone does not prove that the log is
-   * right: a snapshot can advance the state past entries that were never committed and are still in the log.
-   *
+   * Advances to the lower of the applied and the committed index. The applied index alone is not enough, because a
+   * snapshot can advance the state past entries that were never committed and are still in the log.
    * @param applied the last entry that the state includes
    * @param committed the last entry that the log is known to share with the leader's committed log
    */

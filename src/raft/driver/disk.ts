@@ -33,7 +33,7 @@ export interface Disk {
   /** Opens a file for overwriting; a new file needs `syncDirectory`, too. */
   openOverwrite(name: string): Promise<OverwriteFile>;
   read(name: string): Promise<Uint8Array>;
-  /** At most `length` bytes; fewer at the end of the file. */
+  /** Reads at most `length` bytes; fewer at the end of the file. */
   readRange(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Writes a small file from its start, and syncs it. Not atomic. */
   overwrite(name: string, bytes: Uint8Array): Promise<void>;
@@ -41,7 +41,7 @@ export interface Disk {
   truncate(name: string, size: number): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   remove(name: string): Promise<void>;
-  /** Names, sorted. */
+  /** Returns the names of all files, sorted. */
   list(): Promise<readonly string[]>;
   syncDirectory(): Promise<void>;
 }
@@ -130,7 +130,10 @@ async function openForOverwrite(path: string): Promise<FileHandle> {
 
 const SYNCED_FLAGS = constants.O_WRONLY | constants.O_CREAT | SYNCED_WRITES;
 
-/** Uses callbacks, because each call of a `FileHandle` creates several promises, and this runs for each batch. */
+/**
+ * A file whose writes are synced. It uses callbacks, because it runs for each batch and `FileHandle` creates several
+ * promises per call.
+ */
 class SyncedFile implements AppendFile, OverwriteFile {
   readonly #descriptor: number;
   #writing: Promise<void> | undefined;
@@ -148,7 +151,7 @@ class SyncedFile implements AppendFile, OverwriteFile {
   }
 
   async close(): Promise<void> {
-    // The next open file may reuse the descriptor, so a write that is still in progress would go there.
+    // Waits for the write in progress, which could otherwise go to the next file that reuses this descriptor.
     await this.#writing?.catch(() => undefined);
     await closeDescriptor(this.#descriptor);
   }

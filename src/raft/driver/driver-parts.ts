@@ -6,7 +6,7 @@ import { BatchTiming } from './batch-timing.ts';
 import { CommittedLog } from './committed-stream.ts';
 import type { DriverMetrics } from './driver-metrics.ts';
 import { IgnoredPeers } from './ignored-peers.ts';
-import { type Hindrances, LeadWatch } from './lead-watch.ts';
+import { LeadWatch, type StallCounters } from './lead-watch.ts';
 import { LeaderRequests } from './leader-requests.ts';
 import { LogRetention } from './log-retention.ts';
 import { MessageFilter } from './message-filter.ts';
@@ -39,7 +39,7 @@ export interface RaftDriverOptions {
   readonly soon: (callback: () => void) => void;
   /** The share of the time since the last call, 0 to 1, in which the event loop was busy. */
   readonly loopLoad: () => number;
-  readonly hindrances: Hindrances | undefined;
+  readonly stallCounters: StallCounters | undefined;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;
   readonly log: Logger;
@@ -81,7 +81,7 @@ export function driverParts(options: RaftDriverOptions, hooks: DriverHooks) {
       clock,
       metrics,
       markLagMs,
-      keep: () => retention.keep(),
+      retentionLimits: () => retention.limits(),
       onDurable: hooks.onDurable,
       onFailure,
     },
@@ -93,7 +93,7 @@ export function driverParts(options: RaftDriverOptions, hooks: DriverHooks) {
     entryBytesMax: tuning.entryBytesMax,
     batchBytesMax: tuning.appendBytesMax,
     countMax: tuning.proposalsMax,
-    patienceMs: 2 * electionMs,
+    timeoutMs: 2 * electionMs,
   });
   const batchTiming = new BatchTiming(tuning.appendBytesMax);
   const reads = new ReadRounds(clock, 2 * electionMs, readersMax);
@@ -176,8 +176,8 @@ export function driverParts(options: RaftDriverOptions, hooks: DriverHooks) {
   const pledgeSharing = new PledgeSharing({ id, incarnation, core, pledges });
   const standbyConnections = new StandbyConnections(id, tuning.electionTicks);
   const requests = new LeaderRequests({ core, raftLog, listeners, status, wake, electionMs });
-  const { hindrances } = options;
-  const leadWatch = new LeadWatch({ clock, tickMs, log, hindrances });
+  const { stallCounters } = options;
+  const leadWatch = new LeadWatch({ clock, tickMs, log, stallCounters });
   const ticker = new Ticker({ clock, soon: options.soon, tickMs, onTick: hooks.onTick });
   return {
     listeners,

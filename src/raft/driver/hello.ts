@@ -17,7 +17,7 @@ const CLUSTER_ID = /^[0-9a-f]{32}$/;
 
 /** How this process identifies itself to its peers. */
 export interface SelfIdentity {
-  /** 32 lower-case hex digits. */
+  /** The cluster's id: 32 lower-case hex digits. */
   readonly clusterId: string;
   readonly node: NodeId;
   /** Increases with each start of this node: see `nextIncarnation`. */
@@ -128,7 +128,7 @@ export function refusalStatus(error: unknown): {
   return { code: status[error.traits.grpc], details: error.message, metadata };
 }
 
-/** A decoder may return 64-bit numbers as objects with a conversion method (protobufjs, Long). */
+/** Converts a 64-bit number, which a decoder may return as an object (protobufjs, Long). */
 function plainNumber(value: number | { toNumber(): number } | null | undefined): number {
   if (typeof value === 'object' && value !== null) return value.toNumber();
   return value ?? 0;
@@ -140,7 +140,10 @@ function certificateNames(call: PeerCall, uri: string): boolean {
   return alternativeNames(certificate?.subjectaltname ?? '').includes(`URI:${uri}`);
 }
 
-/** Node quotes a name that contains a separator, so text inside quotes is never a separate name. */
+/**
+ * Splits a certificate's alternative names. Node quotes a name that contains a separator, so quoted text is never
+ * split.
+ */
 export function alternativeNames(names: string): readonly string[] {
   return (names.match(/(?:[^,"]|"(?:[^"\\]|\\.)*")+/g) ?? []).map((name) => name.trim());
 }

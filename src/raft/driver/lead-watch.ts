@@ -2,17 +2,17 @@ import type { Clock } from '../../lib/index.ts';
 import type { Logger } from '../../telemetry/index.ts';
 import type { CoreStatus, Term } from '../core/index.ts';
 
-/** Shorter pauses do not cost a leader its leadership. */
+/** The shortest pause of the event loop that can cost a leader its leadership. */
 const LONG_MS = 150;
-/** A pause that ended longer ago than this did not cause the loss either. */
+/** A pause that ended longer ago than this is not blamed for a lost leadership. */
 const RECENT_MS = 5_000;
 /** How often this process reads its waiting time from the system's file. It also does so after each long pause. */
 const WAITED_MS = 1_000;
 
 /** Totals of the time that this process could not run its event loop. In milliseconds. */
-export interface Hindrances {
+export interface StallCounters {
   readonly collectingMs: () => number;
-  /** Waiting for a processor that others were using. */
+  /** The time spent waiting for a processor that other processes were using. */
   readonly waitingMs: () => number;
   readonly stop: () => void;
 }
@@ -21,10 +21,10 @@ export interface LeadWatchOptions {
   readonly clock: Clock;
   readonly tickMs: number;
   readonly log: Logger;
-  readonly hindrances: Hindrances | undefined;
+  readonly stallCounters: StallCounters | undefined;
 }
 
-interface StandStill {
+interface Stall {
   readonly ms: number;
   readonly overAtMs: number;
   readonly applyingMs: number;
@@ -43,8 +43,8 @@ export class LeadWatch {
   #waitedMs = 0;
   #waitedAtMs = Number.NEGATIVE_INFINITY;
   #applyingMs = 0;
-  #longest: StandStill | undefined;
-  #leadsIn: Term | undefined;
+  #longest: Stall | undefined;
+  #leadingTerm: Term | undefined;
   #lostIn: Term | undefined;
   #isHandingOver = false;
 
@@ -67,11 +67,11 @@ export class LeadWatch {
    * @param ticks the number of ticks since the last call.
    */
   tick(status: CoreStatus, ticks = 1): void {
-    const { clock, tickMs, hindrances } = this.#options;
+    const { clock, tickMs, stallCounters } = this.#options;
     const nowMs = clock.monotonicMs();
     const ms = nowMs - this.#tickedAtMs - ticks * tickMs;
     const isKnown = ms < LONG_MS && nowMs - this.#waitedAtMs < WAITED_MS;
-    const waitedMs = isKnown ? this.#waitedMs : (hindrances?.waitingMs() ?? 0);
+    const waitedMs = isKnown ? this.#waitedMs : (stallCounters?.waitingMs() ?? 0);
     if (!isKnown) this.#waitedAtMs = nowMs;
     const before = this.#longest;
     const isOver = before !== undefined && nowMs - before.overAtMs > RECENT_MS;
@@ -86,27 +86,27 @@ export class LeadWatch {
       };
     // Logged one tick later, because the runtime reports a garbage collection only after some turns of the loop.
     if (this.#lostIn !== undefined) this.#logLeadEnd(this.#lostIn, status);
-    const leadsIn = status.role === 'leader' ? status.term : undefined;
-    this.#lostIn = leadsIn === this.#leadsIn ? undefined : this.#leadsIn;
-    this.#leadsIn = leadsIn;
-    if (leadsIn !== undefined) this.#isHandingOver = status.transferring !== undefined;
+    const leadingTerm = status.role === 'leader' ? status.term : undefined;
+    this.#lostIn = leadingTerm === this.#leadingTerm ? undefined : this.#leadingTerm;
+    this.#leadingTerm = leadingTerm;
+    if (leadingTerm !== undefined) this.#isHandingOver = status.transferring !== undefined;
     this.#tickedAtMs = nowMs;
     this.#applyingMs = 0;
     this.#waitedMs = waitedMs;
-    this.#collectedMs = hindrances?.collectingMs() ?? 0;
+    this.#collectedMs = stallCounters?.collectingMs() ?? 0;
   }
 
-  /** This node is transferring its leadership from now on. */
+  /** Records that this node has begun to transfer its leadership. */
   handsOver(): void {
     this.#isHandingOver = true;
   }
 
   stop(): void {
-    this.#options.hindrances?.stop();
+    this.#options.stallCounters?.stop();
   }
 
   #logLeadEnd(term: Term, status: CoreStatus): void {
-    const { log, hindrances } = this.#options;
+    const { log, stallCounters } = this.#options;
     const { leader } = status;
     if (this.#isHandingOver) {
       log.info({ term, leader }, 'Handed over leadership');
@@ -117,16 +117,16 @@ export class LeadWatch {
       : status.term > term
         ? 'others have elected, or ask to'
         : 'its disk did not answer in time, or it is no voter any more';
-    const stood = this.#longest;
+    const stall = this.#longest;
     const doing =
-      stood === undefined
+      stall === undefined
         ? {}
         : {
-            stoodStillMs: Math.round(stood.ms),
-            waitingForProcessorMs: Math.round(stood.waitingMs),
-            applyingMs: Math.round(stood.applyingMs),
+            stoodStillMs: Math.round(stall.ms),
+            waitingForProcessorMs: Math.round(stall.waitingMs),
+            applyingMs: Math.round(stall.applyingMs),
             collectingGarbageMs: Math.round(
-              (hindrances?.collectingMs() ?? 0) - stood.collectedBeforeMs,
+              (stallCounters?.collectingMs() ?? 0) - stall.collectedBeforeMs,
             ),
           };
     log.warn({ term, leader, because, ...doing }, 'Lost leadership');

@@ -34,7 +34,7 @@ export class LeaderRequests {
     wake();
     if (outcome.kind !== 'accepted') throw membershipFailed(change, outcome);
     await this.#applied(outcome.last, outcome.term);
-    // By then, a change that removed a voter is sealed: see `sealChange`.
+    // Waits until the membership is settled, which means that the removal of a voter is sealed (see `sealChange`).
     const { status, listeners } = this.#options;
     const settled = (now: RaftStatus) => now.settled || now.role !== 'leader';
     if (!settled(status())) await listeners.when(settled);

@@ -1,5 +1,5 @@
 import type { LogIndex, RaftCore } from '../core/index.ts';
-import type { LogKeep, RaftLog } from './log/raft-log.ts';
+import type { RaftLog, RetentionLimits } from './log/raft-log.ts';
 import type { StateMachine } from './state-machine.ts';
 import type { StorageWriter } from './storage-writer.ts';
 
@@ -43,12 +43,12 @@ export class LogRetention {
     this.#appliedBytes += bytes;
   }
 
-  /** The core knows that everything up to `index` is applied. */
+  /** Reports that the core has seen everything up to `index` applied. */
   coreApplied(index: LogIndex): void {
     this.#coreApplied = index;
   }
 
-  /** For a node that is catching up and is not a peer: see `LogHold`. */
+  /** Retains the log after `after` for a node that is catching up and is not a peer (see `LogHold`). */
   hold(after: LogIndex): LogHold {
     const hold = { after, release: () => void this.#holds.delete(hold) };
     this.#holds.add(hold);
@@ -56,7 +56,7 @@ export class LogRetention {
   }
 
   /** The part of the log that a compaction must leave now. */
-  keep(): LogKeep {
+  limits(): RetentionLimits {
     const { core, logKeepBytes, catchUpKeepBytes } = this.#options;
     const needed = [...this.#holds].map(({ after }) => after);
     if (core.neededByPeers !== undefined) needed.push(core.neededByPeers);

@@ -38,11 +38,11 @@ export class MessageFilter {
     if (recovery.active) rollbackCheck.met(message.from);
     if (!rollbackCheck.isOver || ignoredPeers.has(message.from) || !recovery.hears(message))
       return false;
-    return rollbackCheck.mayElect || !asksForVote(message);
+    return rollbackCheck.mayElect || !isVoteRequest(message);
   }
 
   /** Records how the core handled a message. */
-  heeded(message: Message, breach: Breach | undefined): void {
+  handled(message: Message, breach: Breach | undefined): void {
     if (breach === undefined) this.#parts.pledges.heard(message);
     else this.#parts.ignoredPeers.add(message.from, breach);
   }
@@ -66,7 +66,10 @@ export class MessageFilter {
     this.#parts.recovery.reminded();
   }
 
-  /** The facts that this node reminds `node` of. */
+  /**
+   * Handles a greeting from `node`.
+   * @returns the reminder of what that node has promised.
+   */
   greeted(node: NodeId, incarnation: number): Reminder {
     const { pledges, raftLog, core } = this.#parts;
     const pledge = pledges.greeted(node, incarnation);
@@ -75,8 +78,8 @@ export class MessageFilter {
     return { pledge, lastIndex, lastTerm, voters: core.electorate };
   }
 
-  /** Only the leader that this node follows can know them. */
-  told(node: NodeId, pledges: readonly PeerPledge[]): void {
+  /** Stores the pledges of other voters, but only if they come from the leader that this node follows. */
+  receivePledges(node: NodeId, pledges: readonly PeerPledge[]): void {
     const { id, core, pledges: own } = this.#parts;
     if (core.status().leader !== node) return;
     for (const pledge of pledges) if (pledge.node !== id) own.learned(pledge);
@@ -93,7 +96,7 @@ export class MessageFilter {
     if (rollbackCheck.mayElect && !recovery.active) return [];
     const { term } = core.status();
     rollbackCheck.tick(core.electorate);
-    return rollbackCheck.toAsk.map((to) => ({
+    return rollbackCheck.toQuery.map((to) => ({
       kind: 'read-index',
       from,
       to,
@@ -103,6 +106,6 @@ export class MessageFilter {
   }
 }
 
-function asksForVote({ kind }: Message): boolean {
+function isVoteRequest({ kind }: Message): boolean {
   return kind === 'vote' || kind === 'pre-vote' || kind === 'timeout-now';
 }

@@ -3,7 +3,7 @@ import type { Logger } from '../../telemetry/index.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** A node that restarts has more urgent work first. */
+/** The delay before the older segments are read, because a node that restarts has more urgent work first. */
 const FIRST_REST_MS = 2_000;
 /** The work per turn of the event loop. */
 const WORK_MS = 5;

@@ -34,7 +34,7 @@ export interface OpenState {
   readonly initial: InitialState;
   /** Some promises may be lost, so the node does not vote until it has caught up with the leader's log. */
   readonly recovering: HighWater['recovering'];
-  /** The first start of a founder, which cannot have forgotten anything. */
+  /** Whether this is the first start of a founder, which cannot have forgotten anything. */
   readonly begins: boolean;
   readonly incarnation: number;
 }
@@ -92,7 +92,7 @@ async function open(options: OpenStateOptions): Promise<OpenState> {
     );
   }
   const firstStart = opened.empty && mark === undefined;
-  const begun = !firstStart && !(lost === undefined && brokeOffAtFirst(mark, opened));
+  const begun = !firstStart && !(lost === undefined && wasFoundingInterrupted(mark, opened));
   const bootstraps = !begun && options.bootstrap !== undefined;
   // A node without any earlier state joins. It cannot know yet what a previous disk with this id promised.
   const joins = firstStart && options.bootstrap === undefined;
@@ -145,7 +145,7 @@ async function open(options: OpenStateOptions): Promise<OpenState> {
  * Whether the first start ended after writing the mark and before writing the log. Then nothing was promised, and the
  * founders are not stored anywhere. Called only if nothing is lost, because a later mark would not match an empty log.
  */
-function brokeOffAtFirst(
+function wasFoundingInterrupted(
   mark: HighWater | undefined,
   opened: { readonly log: RaftLog; readonly origin: SnapshotMeta | undefined },
 ): boolean {
@@ -168,7 +168,7 @@ function whatIsLost(found: {
   return `the log ends at entry ${raftLog.lastIndex()} in term ${found.hard.term}, but this node had reached entry ${mark.lastIndex} in term ${mark.term}: the disk was replaced, cut or rolled back`;
 }
 
-/** The log and the mark store the term and vote separately; the later of the two is the promise. */
+/** Returns the later term and vote of those in the log and in the high-water mark, which store them separately. */
 function strongest(hard: HardState, mark: HighWater | undefined): HardState {
   if (mark === undefined || mark.term < hard.term) return hard;
   const vote: NodeId | undefined = mark.term > hard.term ? mark.vote : (mark.vote ?? hard.vote);
@@ -176,8 +176,8 @@ function strongest(hard: HardState, mark: HighWater | undefined): HardState {
 }
 
 /**
- * A snapshot may have been installed just before the crash, without storing its term. In that case, no vote was given
- * in that term.
+ * Raises the term to that of the snapshot, which may have been installed just before a crash. No vote was cast in that
+ * term.
  */
 function atLeast(term: Term, hard: HardState): HardState {
   return term > hard.term ? { term, vote: undefined, commit: hard.commit } : hard;

@@ -2,7 +2,7 @@ import type { NodeId, RaftCore, Term } from '../core/index.ts';
 import type { PeerPledge, Pledges } from './pledges.ts';
 import type { TransportLink } from './transport/transport.ts';
 
-/** The same interval as for writes of the high-water mark. */
+/** The interval at which pledges are shared, in ticks: the same as for writes of the high-water mark. */
 const TICKS = 4;
 /** The interval if nothing has changed, for nodes that were offline or missed the message. */
 const REPEAT_TICKS = 20;
@@ -21,7 +21,7 @@ export interface PledgeSharingOptions {
 export class PledgeSharing {
   readonly #options: PledgeSharingOptions;
   #ticks = 0;
-  #toldIndex = 0;
+  #sharedIndex = 0;
 
   constructor(options: PledgeSharingOptions) {
     this.#options = options;
@@ -33,8 +33,8 @@ export class PledgeSharing {
     const term = core.leadingTerm;
     if (term === undefined || this.#ticks % TICKS !== 0) return;
     const isRepeated = this.#ticks % REPEAT_TICKS === 0;
-    if (core.secured === this.#toldIndex && !isRepeated) return;
-    this.#toldIndex = core.secured;
+    if (core.secured === this.#sharedIndex && !isRepeated) return;
+    this.#sharedIndex = core.secured;
     const { voters } = core.status().membership;
     const all = [...pledges.all(), this.#own(term)].filter(({ node }) => voters.includes(node));
     for (const to of voters) {

@@ -1,10 +1,10 @@
 import type { LogIndex, Message, NodeId, Term } from '../core/index.ts';
 
-/** The promises that a node has made. It may have lost them itself. */
+/** The promises (votes and acknowledgements) that a node has made, which it may have lost itself. */
 export interface Pledge {
-  /** The last term in which it voted, for any candidate. */
+  /** The last term in which the node voted, for any candidate. */
   readonly votedIn: Term;
-  /** It acknowledged everything up to `index`, to the leader of `ackedIn`. */
+  /** The node acknowledged everything up to `index` to the leader of this term. */
   readonly ackedIn: Term;
   readonly index: LogIndex;
 }
@@ -13,10 +13,10 @@ export interface Pledge {
 export interface Reminder {
   /** The known promises of the other node's earlier processes. */
   readonly pledge: Pledge;
-  /** Where its own log ends. It contains everything that the other node ever acknowledged to it. */
+  /** The end of the sender's log, which contains everything that the other node ever acknowledged to the sender. */
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** The voters that it knows of; empty from older versions. */
+  /** The voters that the sender knows of; empty from older versions. */
   readonly voters: readonly NodeId[];
 }
 
@@ -30,9 +30,9 @@ export interface PeerPledge extends Pledge {
 interface PeerPledges {
   /** The incarnation of the current process. */
   incarnation: number;
-  /** The promises of its earlier processes. */
+  /** The promises of the peer's earlier processes. */
   former: Pledge;
-  /** Mutable, because every acknowledgement updates it. */
+  /** The promises of the peer's current process. Mutable, because every acknowledgement updates them. */
   readonly present: { -readonly [Field in keyof Pledge]: Pledge[Field] };
 }
 
@@ -54,13 +54,16 @@ export class Pledges {
   readonly #onChange: () => void;
   #isWritten = true;
 
-  /** @param onNews called if there are changes to store; not called again until they are stored. */
-  constructor(written: string, onNews: () => void) {
-    this.#onChange = onNews;
+  /** @param onChange called if there are changes to store; not called again until they are stored. */
+  constructor(written: string, onChange: () => void) {
+    this.#onChange = onChange;
     for (const [node, known] of decode(written)) this.#known.set(node, known);
   }
 
-  /** `node` greets this one. @returns the promises of its earlier processes. */
+  /**
+   * Handles a greeting from `node`.
+   * @returns the promises of its earlier processes.
+   */
   greeted(node: NodeId, incarnation: number): Pledge {
     const known = this.#of(node);
     replace(known, incarnation);
@@ -113,7 +116,9 @@ export class Pledges {
     }
   }
 
-  /** Encodes them for the mark, in at most `charactersMax` characters. The newest acknowledgements come first. */
+  /**
+   * Encodes the pledges for the high-water mark, in at most `charactersMax` characters, newest acknowledgements first.
+   */
   written(charactersMax: number): string {
     this.#isWritten = true;
     const peers = [...this.#known]

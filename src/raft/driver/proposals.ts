@@ -37,9 +37,9 @@ export class Proposals {
   #queued: Waiting[] = [];
   #queuedBytes = 0;
   readonly #sent = new NumberMap<Sent>();
-  /** Monotonic time at which the newest of them was appended to the log. */
+  /** The monotonic time at which the newest proposal was appended to the log. */
   #sentAtMs = 0;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   /**
    * Proposals sent up to this term fail at this monotonic time, unless the next leader's log shows their outcome
    * earlier.
@@ -53,17 +53,16 @@ export class Proposals {
     readonly batchBytesMax: number;
     readonly countMax: number;
     /** How long to wait for the next leader's log to show the outcome of pending proposals. */
-    readonly patienceMs: number;
+    readonly timeoutMs: number;
   }) {
     this.#clock = options.clock;
     this.#metrics = options.metrics;
     this.#entryBytesMax = options.entryBytesMax;
     this.#batchBytesMax = options.batchBytesMax;
     this.#countMax = options.countMax;
-    this.#patienceMs = options.patienceMs;
+    this.#timeoutMs = options.timeoutMs;
   }
 
-  /** @throws StrongroomError `raft.proposal-too-large`, `raft.overloaded` */
   add(data: Uint8Array, signal: Cancellation | undefined): Promise<Proposed> {
     if (data.length > this.#entryBytesMax) {
       return Promise.reject(
@@ -141,17 +140,16 @@ export class Proposals {
   }
 
   /**
-   * The next leader may or may not commit entries from the log of the previous one. This node finds out when it applies
-   * the entries at those indexes. Most are committed if leadership was transferred.
-   *
+   * Handles the loss of leadership. The next leader may or may not commit the pending proposals, and this node finds
+   * out when it applies the entries at their indexes. Most are committed if leadership was transferred.
    * @param isCutOff the outcome will not be known soon.
    */
   leadershipLost(term: Term, isCutOff: boolean): void {
-    this.#lost = { term, untilMs: this.#clock.monotonicMs() + (isCutOff ? 0 : this.#patienceMs) };
+    this.#lost = { term, untilMs: this.#clock.monotonicMs() + (isCutOff ? 0 : this.#timeoutMs) };
     this.tick();
   }
 
-  /** Call this regularly. */
+  /** Fails the proposals of a lost leadership once their deadline has passed. Call it regularly. */
   tick(): void {
     if (this.#lost === undefined || this.#clock.monotonicMs() < this.#lost.untilMs) return;
     const { term } = this.#lost;
@@ -177,9 +175,9 @@ export class Proposals {
         batch.forEach((waiting, at) => {
           waiting.state = 'sent';
           const index = outcome.first + at;
-          const former = this.#sent.get(index);
+          const previous = this.#sent.get(index);
           // The old entry was removed from this log, but may be in that of the next leader.
-          if (former !== undefined) this.#fail(former.waiting, leadershipLost(), 'unknown');
+          if (previous !== undefined) this.#fail(previous.waiting, leadershipLost(), 'unknown');
           this.#sent.set(index, { waiting, term: outcome.term });
         });
         return;

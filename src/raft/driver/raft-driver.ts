@@ -77,7 +77,7 @@ export class RaftDriver implements RaftNode {
   #state: 'running' | 'stopping' | 'ended' = 'running';
   #turnDue = false;
   /** Something other than a heartbeat has happened since the last tick. */
-  #isStirred = true;
+  #isActive = true;
   /** Ticks that only the core has counted so far. */
   #quietTicks = 0;
   #isInTurn = false;
@@ -137,7 +137,7 @@ export class RaftDriver implements RaftNode {
       restarted: (node) => this.#input(() => this.#messageFilter.restarted(node)),
       greeted: (node, incarnation) => this.#messageFilter.greeted(node, incarnation),
       reminded: (node, reminder) => this.#input(() => this.#messageFilter.reminded(node, reminder)),
-      told: (node, pledges) => this.#guard(() => this.#messageFilter.told(node, pledges)),
+      told: (node, pledges) => this.#guard(() => this.#messageFilter.receivePledges(node, pledges)),
       unreachable: (node) => this.#input(() => core.reportUnreachable(node)),
     });
     this.#offerSnapshot();
@@ -182,7 +182,7 @@ export class RaftDriver implements RaftNode {
     data: Uint8Array,
     options: { readonly signal?: Cancellation } = {},
   ): Promise<Proposed> {
-    this.#stir();
+    this.#endQuietTicks();
     this.#requireRunning();
     const proposed = this.#proposals.add(data, options.signal);
     this.#wake();
@@ -190,7 +190,7 @@ export class RaftDriver implements RaftNode {
   }
 
   async readIndex(options: { readonly signal?: Cancellation } = {}): Promise<LogIndex> {
-    this.#stir();
+    this.#endQuietTicks();
     this.#requireRunning();
     if (this.#recovery.active) throw noLeader('read from a node that is being caught up');
     const index = this.#reads.add(options.signal);
@@ -203,13 +203,13 @@ export class RaftDriver implements RaftNode {
   }
 
   async changeMembership(change: MembershipChange): Promise<void> {
-    this.#stir();
+    this.#endQuietTicks();
     this.#requireRunning();
     await this.#requests.changeMembership(change);
   }
 
   async transferLeadership(target?: NodeId): Promise<void> {
-    this.#stir();
+    this.#endQuietTicks();
     this.#requireRunning();
     this.#leadWatch.handsOver();
     await this.#requests.transferLeadership(target);
@@ -228,7 +228,7 @@ export class RaftDriver implements RaftNode {
   setReluctant(isReluctant: boolean): void {
     this.#guard(() => {
       this.#core.setReluctant(isReluctant);
-      this.#keepPace();
+      this.#checkQuietTicks();
     });
   }
 
@@ -269,7 +269,7 @@ export class RaftDriver implements RaftNode {
     await this.stop();
   }
 
-  // Input. Each handler is guarded, because a broken invariant stops the node.
+  // Handlers of input. Each is guarded, because a broken invariant stops the node.
 
   #receive(message: Message): void {
     if (!this.#messageFilter.hears(message)) return;
@@ -280,12 +280,12 @@ export class RaftDriver implements RaftNode {
   }
 
   #step(message: Message): void {
-    this.#input(() => this.#messageFilter.heeded(message, this.#core.step(message)));
+    this.#input(() => this.#messageFilter.handled(message, this.#core.step(message)));
   }
 
   /**
-   * Entries that are not applied stay in memory. While the state waits for its disk, entries beyond a limit are dropped
-   * as if the network had lost them. The leader sends them again, from its own disk if necessary.
+   * Whether too many unapplied entries are in memory. Further entries are then dropped as if the network had lost them,
+   * and the leader sends them again.
    */
   get #isFull(): boolean {
     const { windowBytesMax, unappliedBytesMax } = this.#options.tuning;
@@ -307,21 +307,21 @@ export class RaftDriver implements RaftNode {
   #heardFrom(message: Message): void {
     this.#guard(() => {
       this.#countQuiet(this.#ticker.takePassed());
-      this.#asking(() => this.#messageFilter.heeded(message, this.#core.step(message)));
-      this.#keepPace();
+      this.#trackQuestions(() => this.#messageFilter.handled(message, this.#core.step(message)));
+      this.#checkQuietTicks();
       this.#wake();
     });
   }
 
-  /** Reports every tick separately from now on. */
-  #stir(): void {
-    this.#isStirred = true;
+  /** Ends the quiet ticks, so that every tick is reported separately from now on. */
+  #endQuietTicks(): void {
+    this.#isActive = true;
     if (this.#ticker.quietTicks > 0) this.#guard(() => this.#countQuiet(this.#ticker.hurry()));
   }
 
   /** Ends the quiet ticks if the core has something to do before they are over. */
-  #keepPace(): void {
-    if (this.#ticker.quietTicks > this.#core.quietTicks) this.#stir();
+  #checkQuietTicks(): void {
+    if (this.#ticker.quietTicks > this.#core.quietTicks) this.#endQuietTicks();
   }
 
   #countQuiet(ticks: number): void {
@@ -330,11 +330,11 @@ export class RaftDriver implements RaftNode {
   }
 
   #tickCore(): void {
-    this.#asking(() => this.#core.tick(this.#messageFilter.mayCampaign));
+    this.#trackQuestions(() => this.#core.tick(this.#messageFilter.mayCampaign));
   }
 
-  /** Heartbeats and their responses contain standing questions for the commit index. */
-  #asking(action: () => void): void {
+  /** Runs `action`, and records the time of any standing question for the commit index that it sends. */
+  #trackQuestions(action: () => void): void {
     const beforeMs = this.#options.clock.monotonicMs();
     action();
     this.#standing.ask(this.#core.takeQuestion(), beforeMs);
@@ -368,7 +368,7 @@ export class RaftDriver implements RaftNode {
     );
     if (this.#isEnded()) return;
     this.#ticker.arm(this.#isIdle ? this.#core.quietTicks : 0);
-    this.#isStirred = false;
+    this.#isActive = false;
     // Runs immediately, because a separate turn would wake the loop once more.
     if (!this.#turnDue) this.#turn();
   }
@@ -376,7 +376,7 @@ export class RaftDriver implements RaftNode {
   /** Whether nothing needs attention soon. */
   get #isIdle(): boolean {
     return (
-      !this.#isStirred &&
+      !this.#isActive &&
       !this.#isCutOff &&
       !this.#reads.hasReaders &&
       this.#proposals.queued.count === 0 &&
@@ -385,11 +385,9 @@ export class RaftDriver implements RaftNode {
     );
   }
 
-  // Processing.
-
   #input(action: () => void): void {
     this.#guard(() => {
-      this.#stir();
+      this.#endQuietTicks();
       action();
       this.#wake();
     });
@@ -445,7 +443,7 @@ export class RaftDriver implements RaftNode {
     );
   }
 
-  /** Leases need the exact present time, because the process may have been paused since the last reading. */
+  /** Reads the clock for leases. An earlier reading would not do, because the process may have been paused since. */
   #nowMs(): number | undefined {
     const { tuning, clock } = this.#options;
     return tuning.leaseReads ? clock.monotonicMs() : undefined;
@@ -490,10 +488,10 @@ export class RaftDriver implements RaftNode {
   #send(messages: readonly Message[]): void {
     if (messages.length === 0) return;
     const snapshots = messages.filter((message) => message.kind === 'snapshot');
-    const said = this.#recovery.marked(messages);
+    const outgoing = this.#recovery.marked(messages);
     for (const message of snapshots) this.#snapshots.send(message, this.#link);
     this.#link.send(
-      snapshots.length === 0 ? said : said.filter((message) => message.kind !== 'snapshot'),
+      snapshots.length === 0 ? outgoing : outgoing.filter((message) => message.kind !== 'snapshot'),
     );
   }
 
@@ -532,10 +530,8 @@ export class RaftDriver implements RaftNode {
 
   #publishStatus(): void {
     this.#statusDue = false;
-    this.#listeners.tell(this.status());
+    this.#listeners.notify(this.status());
   }
-
-  // Shutdown.
 
   #guard(action: () => void): void {
     if (this.#state === 'ended' || this.#state === 'stopping') return;
@@ -555,7 +551,7 @@ export class RaftDriver implements RaftNode {
     if (!isStopping) this.#release();
     this.#writer.abandon();
     void this.#raftLog.close().catch(() => {
-      // The file itself may have failed; the node has stopped either way.
+      // An error on closing is ignored, because the node has stopped either way.
     });
     this.#publishStatus();
     this.#resolveStopped({ because });
@@ -581,7 +577,7 @@ export class RaftDriver implements RaftNode {
   }
 }
 
-/** Heartbeats, their responses, and answers to standing questions, which travel with them. */
+/** Whether a message is a heartbeat, its response, or an answer to a standing question, which travels with them. */
 function isSignOfLife(message: Message): boolean {
   const { kind } = message;
   return kind === 'heartbeat' || kind === 'heartbeat-response' || isStanding(message);

@@ -38,7 +38,7 @@ export interface RaftStatus {
   /** The term of the last entry. */
   readonly lastTerm: Term;
   readonly membership: Membership;
-  /** Filled on the leader only. */
+  /** The status of each peer. Empty unless this node leads. */
   readonly peers: readonly PeerStatus[];
   /**
    * Too few voters responded when this node last led or campaigned. It will know no leader until it reaches more of

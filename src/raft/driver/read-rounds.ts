@@ -30,7 +30,7 @@ const SHARING_MS = 20;
  */
 export class ReadRounds {
   readonly #clock: Clock;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #readersMax: number;
   readonly #rounds = new NumberMap<readonly Reader[]>();
   #waiting: Reader[] = [];
@@ -42,9 +42,9 @@ export class ReadRounds {
   /** Monotonic time at which the latest round began. */
   #beganAtMs = 0;
 
-  constructor(clock: Clock, patienceMs: number, readersMax: number) {
+  constructor(clock: Clock, timeoutMs: number, readersMax: number) {
     this.#clock = clock;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
     this.#readersMax = readersMax;
   }
 
@@ -53,7 +53,7 @@ export class ReadRounds {
     if (signal?.aborted === true) return Promise.reject(cancelled('the read'));
     const reader: Reader = {
       outcome: deferred(),
-      deadlineMs: this.#clock.monotonicMs() + this.#patienceMs,
+      deadlineMs: this.#clock.monotonicMs() + this.#timeoutMs,
       signal,
     };
     if (signal !== undefined) {
@@ -67,7 +67,6 @@ export class ReadRounds {
     return reader.outcome.promise;
   }
 
-  /** Whether any reader is waiting. */
   get hasReaders(): boolean {
     return this.#readers > 0;
   }
@@ -119,9 +118,9 @@ export class ReadRounds {
     this.#paused = false;
     if (isCutOff) this.#endAll(() => noLeader('answer a linearizable read'));
     const now = this.#clock.monotonicMs();
-    this.#waiting = this.#keepPatient(this.#waiting, now);
+    this.#waiting = this.#expireReaders(this.#waiting, now);
     for (const [context, readers] of this.#rounds.entries()) {
-      const stored = this.#keepPatient(readers, now);
+      const stored = this.#expireReaders(readers, now);
       if (stored.length === 0) this.#rounds.delete(context);
       else if (stored.length < readers.length) this.#rounds.set(context, stored);
     }
@@ -141,7 +140,7 @@ export class ReadRounds {
     this.#readers = 0;
   }
 
-  #keepPatient(readers: readonly Reader[], now: number): Reader[] {
+  #expireReaders(readers: readonly Reader[], now: number): Reader[] {
     const stored: Reader[] = [];
     for (const reader of readers) {
       if (reader.signal?.aborted === true) this.#readers -= 1;

@@ -38,7 +38,7 @@ export class Recovery {
   #isForgetful: boolean;
   /** The entry that the log must reach before this node votes again, according to a leader. */
   #target: LogIndex | undefined;
-  #asked = false;
+  #requested = false;
   #isLeaving = false;
 
   constructor(options: RecoveryOptions, found: HighWater['recovering']) {
@@ -52,21 +52,24 @@ export class Recovery {
   }
 
   /**
-   * This node may have acknowledged entries to a later leader than the one that it hears now. Until it knows better, it
-   * must not help the present one to commit other entries in their place, or to prove that it leads.
+   * Whether this node may have acknowledged entries to a later leader than the present one. If so, it must not help the
+   * present one to commit other entries in their place, or to prove that it leads.
    */
   get isBound(): boolean {
     return this.#active && this.#isForgetful && !this.#options.isReminded();
   }
 
-  /** Another node has reported what it knows. */
+  /** Handles a reminder, in which another node reports what it knows of this one's promises. */
   reminded(): void {
     const { core, latestTerm } = this.#options;
     // This node must no longer support a leader from before that term.
     if (this.#active && this.#isForgetful) core.hasVotedIn(latestTerm());
   }
 
-  /** @param because the reason, as a sentence for the log. */
+  /**
+   * Starts the recovery.
+   * @param because the reason, as a sentence for the log.
+   */
   begin(because: string): void {
     this.#isForgetful = true;
     if (this.#active) return;
@@ -76,16 +79,17 @@ export class Recovery {
       'Part of what this node acknowledged is lost; it does not vote until it has caught up',
     );
     this.#active = true;
-    core.standBack();
+    core.abortCampaign();
     this.reminded();
     onChange();
     void writer.setRecovering('forgetful');
   }
 
   /**
-   * The node has caught up once its log contains everything that a leader had committed after it heard of this process.
-   * That leader ignores acknowledgements of earlier processes (`peerRestarted`), and has everything that was ever
-   * committed (Raft 5.4.3). A majority confirmed it while it responded.
+   * Ends the recovery if the node has caught up. It has caught up once its log contains everything that a leader had
+   * committed after it heard of this process. That leader ignores acknowledgements of earlier processes
+   * (`peerRestarted`), and has everything that was ever committed (Raft 5.4.3). A majority confirmed it while it
+   * responded.
    *
    * The log counts, and not the state, because votes depend on the log. The state from a snapshot can be far ahead of a
    * log that does not begin after it yet, because the term changed during the transfer.
@@ -93,14 +97,14 @@ export class Recovery {
   check(): void {
     if (!this.#active) return;
     const target = this.#target;
-    if (target === undefined) this.#askTarget();
+    if (target === undefined) this.#requestTarget();
     else if (this.#options.core.secured >= target && !this.#isLeaving) this.#leave(target);
   }
 
-  #askTarget(): void {
+  #requestTarget(): void {
     const { core, reads, wake } = this.#options;
-    if (this.#asked || core.status().leader === undefined) return;
-    this.#asked = true;
+    if (this.#requested || core.status().leader === undefined) return;
+    this.#requested = true;
     reads.add(undefined).then(
       (index) => {
         this.#target = index;
@@ -108,7 +112,7 @@ export class Recovery {
       },
       () => {
         // No leader is known yet, or it does not count this node. The next turn tries again.
-        this.#asked = false;
+        this.#requested = false;
       },
     );
   }
@@ -121,7 +125,7 @@ export class Recovery {
       this.#isLeaving = false;
       this.#active = false;
       this.#target = undefined;
-      this.#asked = false;
+      this.#requested = false;
       core.logRecovered();
       onChange();
       log.info({ index: target }, 'Caught up with the leader: may vote again');
@@ -130,9 +134,9 @@ export class Recovery {
   }
 
   /**
-   * While promises may be lost, this node does not vote and does not campaign. But it may vote for a candidate whose
-   * log contains everything that this node can have acknowledged. Otherwise no node could lead after a majority was
-   * rolled back at the same time.
+   * Whether to handle a message. While promises may be lost, this node neither votes nor campaigns. But it may vote for
+   * a candidate whose log contains everything that this node can have acknowledged, or no node could lead after a
+   * majority was rolled back at the same time.
    */
   hears(message: Message): boolean {
     if (!this.#active) return true;
@@ -147,7 +151,7 @@ export class Recovery {
     }
   }
 
-  /** Marks this node's responses, because a leader must not promote a node that gives no votes. */
+  /** Marks this node's responses as recovering, because a leader must not promote a node that grants no votes. */
   marked(messages: readonly Message[]): readonly Message[] {
     if (!this.#active) return messages;
     if (!this.isBound) return messages.map(markRecovering);

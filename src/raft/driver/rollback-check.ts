@@ -12,17 +12,17 @@ export interface RollbackCheckOptions {
   readonly id: NodeId;
   /** The voters that this node knows of at its start. */
   readonly voters: readonly NodeId[];
-  /** This node cannot have forgotten anything, or its transport does not support reminders. */
+  /** Skips the check, because this node cannot have forgotten anything, or its transport does not support reminders. */
   readonly isNeedless: boolean;
-  /** The state on its disks at the start. */
+  /** This node's stored term, vote and commit index at its start. */
   readonly hard: HardState;
   readonly lastIndex: LogIndex;
   /** An election timeout: how long to wait for nodes that do not respond. */
   readonly ticks: number;
   readonly log: Logger;
-  /** This node voted in `term`, but has no record of it. */
+  /** Called if this node voted in `term` but has no record of it. */
   readonly onForgottenVote: (term: Term) => void;
-  /** This node acknowledged entries, but no longer has them. */
+  /** Called if this node acknowledged entries but no longer has them. */
   readonly onForgottenEntries: (because: string) => void;
 }
 
@@ -46,7 +46,10 @@ export class RollbackCheck {
   readonly #answered = new Set<NodeId>();
   readonly #met = new Set<NodeId>();
   #ticks = 0;
-  /** Once true, it stays so: a change of the voters does not repeat the check. */
+  /**
+   * Whether this node may take part in elections. It stays true, because a change of the voters does not repeat the
+   * check.
+   */
   #mayElect = false;
   /** The reminder with the longest log among the responses. */
   #furthest: Reminder | undefined;
@@ -76,13 +79,13 @@ export class RollbackCheck {
     return this.#voters.filter((voter) => voter !== id && !this.#answered.has(voter));
   }
 
-  /** `node` has contacted this one, which may not know any voters itself. */
+  /** Records that `node` has contacted this node, which may not know any voters itself. */
   met(node: NodeId): void {
     this.#met.add(node);
   }
 
   /** The nodes to greet, because a greeted node responds with a reminder. */
-  get toAsk(): readonly NodeId[] {
+  get toQuery(): readonly NodeId[] {
     const met = [...this.#met].filter((node) => !this.#answered.has(node));
     return [...new Set([...this.missing, ...met])];
   }
@@ -156,13 +159,13 @@ export class RollbackCheck {
    * mattered is also in another node's log. False until all nodes have responded.
    */
   reaches(end: LogEnd): boolean {
-    const hasAsked = this.#voters.includes(this.#options.id) && this.missing.length === 0;
-    if (!hasAsked || this.#isPartial || this.#furthest === undefined) return false;
+    const hasQueried = this.#voters.includes(this.#options.id) && this.missing.length === 0;
+    if (!hasQueried || this.#isPartial || this.#furthest === undefined) return false;
     return isUpTo(end, this.#furthest);
   }
 }
 
-/** Raft 5.4.1. */
+/** Whether the first log is at least as up to date as the other (Raft 5.4.1). */
 function isUpTo(end: LogEnd, other: LogEnd): boolean {
   return (
     end.lastTerm > other.lastTerm ||

@@ -9,9 +9,9 @@ export interface SnapshotIntakeOptions {
   readonly stateMachine: StateMachine;
   readonly applier: Applier;
   readonly metrics: DriverMetrics;
-  /** The attempt to replace the state has ended. */
+  /** Called when the attempt to replace the state has ended. */
   readonly onInstalled: () => void;
-  /** The state machine failed, so the state is unknown. */
+  /** Called if the state machine failed, so that the state is unknown. */
   readonly onFailure: (error: unknown) => void;
 }
 

@@ -2,8 +2,8 @@ import type { NodeId } from '../core/index.ts';
 import type { TransportLink } from './transport/transport.ts';
 
 /**
- * Voters normally communicate only with their leader. If it fails, they need connections to each other immediately, and
- * on a busy machine or over a long distance, opening one takes longer than an election allows.
+ * Holds connections open between all voters. They normally talk only to their leader, but if it fails they need each
+ * other at once, and opening a connection can take longer than an election allows.
  */
 export class StandbyConnections {
   readonly #self: NodeId;

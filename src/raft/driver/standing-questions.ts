@@ -19,11 +19,11 @@ const APART_MS = 20;
 const QUESTIONS_MAX = 64;
 
 /**
- * Heartbeats ask for the commit index and answer with it, on the leader, too. This class stores when each question was
- * asked, because the answer describes that moment.
+ * Stores when each standing question for the commit index was sent, because its answer describes that moment. Questions
+ * and answers travel with heartbeats.
  */
 export class StandingQuestions {
-  #asked: SentQuestion[] = [];
+  #sent: SentQuestion[] = [];
   #latest = 0;
   readonly #listeners = new Set<OnConfirmed>();
 
@@ -36,21 +36,21 @@ export class StandingQuestions {
     // A heartbeat that arrives late contains no new question.
     if (question === undefined || question <= this.#latest) return;
     this.#latest = question;
-    const last = this.#asked.at(-1);
+    const last = this.#sent.at(-1);
     if (last !== undefined && atMs - last.atMs < APART_MS) return;
-    this.#asked.push({ question, atMs });
-    if (this.#asked.length > QUESTIONS_MAX) this.#asked.shift();
+    this.#sent.push({ question, atMs });
+    if (this.#sent.length > QUESTIONS_MAX) this.#sent.shift();
   }
 
   answered({ context, index }: ReadState): void {
     // The answer to a question also answers all earlier ones.
-    const asked = this.#asked.findLast(({ question }) => question <= context);
-    if (asked !== undefined) for (const tell of this.#listeners) tell(index, asked.atMs);
+    const sent = this.#sent.findLast(({ question }) => question <= context);
+    if (sent !== undefined) for (const listener of this.#listeners) listener(index, sent.atMs);
   }
 
-  /** Another leader uses different numbers. */
+  /** Drops the stored questions, because a new leader uses different numbers. */
   forget(): void {
-    this.#asked = [];
+    this.#sent = [];
     this.#latest = 0;
   }
 }

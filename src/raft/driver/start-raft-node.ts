@@ -4,7 +4,7 @@ import type { Logger, Metrics } from '../../telemetry/index.ts';
 import { type Membership, type NodeId, RaftCore, type TraceEvent } from '../core/index.ts';
 import type { Disk } from './disk.ts';
 import { driverMetrics } from './driver-metrics.ts';
-import type { Hindrances } from './lead-watch.ts';
+import type { StallCounters } from './lead-watch.ts';
 import { openState } from './open-state.ts';
 import { RaftDriver } from './raft-driver.ts';
 import type { RaftNode } from './raft-node.ts';
@@ -14,9 +14,9 @@ import { DEFAULT_TUNING, leaseOptions, type RaftTuning, restingHeartbeatTicks } 
 
 export interface RaftNodeOptions {
   readonly id: NodeId;
-  /** 32 hex digits. */
+  /** The cluster's id: 32 hex digits. */
   readonly clusterId: string;
-  /** Several groups may share one transport. */
+  /** The id of the Raft group. Several groups may share one transport. */
   readonly groupId: number;
   /** The result of `nextIncarnation`, if the transport needed it earlier; otherwise it is computed here. */
   readonly incarnation?: number;
@@ -92,7 +92,7 @@ export async function startRaftNode(options: RaftNodeOptions): Promise<RaftNode>
     soon: options.soon ?? ((callback) => void setImmediate(callback)),
     loopLoad: options.loopLoad ?? measuredLoad(),
     // If the caller measures another event loop, this process's own activity is irrelevant.
-    hindrances: options.loopLoad === undefined ? measuredHindrances() : undefined,
+    stallCounters: options.loopLoad === undefined ? measuredStalls() : undefined,
     transport: options.transport,
     stateMachine,
     log,
@@ -112,7 +112,7 @@ function measuredLoad(): () => number {
   };
 }
 
-function measuredHindrances(): Hindrances {
+function measuredStalls(): StallCounters {
   let ms = 0;
   const observer = new PerformanceObserver((collections) => {
     for (const { duration } of collections.getEntries()) ms += duration;
@@ -130,8 +130,8 @@ function measuredHindrances(): Hindrances {
 }
 
 /**
- * The time that this thread waited for a processor, as Linux counts it: in nanoseconds, after the time that it ran; 0
- * on other systems.
+ * Measures how long this thread waited for a processor. Linux reports it in nanoseconds, after the time that it ran;
+ * other systems give 0.
  */
 function waitedForProcessor(): { readonly ms: () => number; readonly stop: () => void } {
   let file: number;

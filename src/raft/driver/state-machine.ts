@@ -21,10 +21,7 @@ export interface StateMachine {
    */
   apply(entries: readonly Entry[], membershipAfter: Membership): readonly unknown[];
 
-  /**
-   * Undefined if more entries may be applied now; otherwise a promise to await before the next `apply`, which limits
-   * the data that waits for the disk.
-   */
+  /** Returns a promise to await before the next `apply` if too much data waits for the disk; otherwise undefined. */
   whenWritable?(): Promise<void> | undefined;
 
   /** Resolves when everything up to `index` would survive a power cut, so that the log up to there can be deleted. */

@@ -10,7 +10,6 @@ export class StatusListeners {
     this.#clock = clock;
   }
 
-  /** @returns unsubscribe */
   add(listener: (status: RaftStatus) => void): () => void {
     this.#listeners.add(listener);
     return () => {
@@ -18,7 +17,7 @@ export class StatusListeners {
     };
   }
 
-  tell(status: RaftStatus): void {
+  notify(status: RaftStatus): void {
     for (const listener of this.#listeners) listener(status);
   }
 

@@ -3,7 +3,7 @@ import { InvariantError, StrongroomError } from '../../lib/index.ts';
 import type { LogIndex, Message, Ready, StorageReceipt, Term } from '../core/index.ts';
 import type { DriverMetrics } from './driver-metrics.ts';
 import { type HighWater, type HighWaterFile, PLEDGES_CHARACTERS_MAX } from './log/high-water.ts';
-import type { LogChange, LogKeep, RaftLog } from './log/raft-log.ts';
+import type { LogChange, RaftLog, RetentionLimits } from './log/raft-log.ts';
 import type { Pledges } from './pledges.ts';
 
 /** A durable write: the messages to send now, and the receipt for the core. */
@@ -15,15 +15,15 @@ export interface Durable {
 export interface StorageWriterOptions {
   readonly raftLog: RaftLog;
   readonly highWater: HighWaterFile;
-  /** Stored with the mark; absent without peers. */
+  /** The pledges of peers, which are stored with the high-water mark; absent without peers. */
   readonly pledges?: Pick<Pledges, 'written'>;
   readonly clock: Clock;
   readonly metrics: DriverMetrics;
   readonly markLagMs: number;
-  /** Called when it is time to compact the log. */
-  readonly keep: () => LogKeep;
+  /** Returns how much of the log a compaction must leave. */
+  readonly retentionLimits: () => RetentionLimits;
   readonly onDurable: (done: readonly Durable[]) => void;
-  /** Called once; nothing is written or acknowledged afterwards. */
+  /** Called once if a write fails. Nothing is written or acknowledged afterwards. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -109,7 +109,7 @@ export class StorageWriter {
     await this.idle();
   }
 
-  /** The promises of other nodes have changed. The next mark includes them, but it need not be written soon. */
+  /** Reports that the pledges of peers have changed. The next mark includes them, but it need not be written soon. */
   pledged(): void {
     this.#hasPledges = true;
     if (!this.#busy && !this.#ended) this.#armMarkTimer();
@@ -142,7 +142,7 @@ export class StorageWriter {
     this.#markTimer?.cancel();
     if (!this.#busy)
       void this.#options.highWater.close().catch(() => {
-        // The file itself may have failed; nothing is written to it any more.
+        // An error on closing is ignored, because nothing is written to the file any more.
       });
     this.#wakeIdle();
   }
@@ -160,7 +160,7 @@ export class StorageWriter {
         this.#run(() => this.#write(batch));
         return;
       }
-      // A commit index alone may be lost, so it is written with the next entries.
+      // A change of only the commit index is safe to lose, so it is written with the next entries.
       for (const { changes } of batch) {
         for (const change of changes) {
           if (change.kind === 'hard') this.#options.raftLog.carry(change.hard);
@@ -173,7 +173,7 @@ export class StorageWriter {
     if (compactTo !== undefined) {
       this.#compactTo = undefined;
       this.#isCompactionLate = false;
-      this.#run(() => this.#options.raftLog.compact(compactTo, this.#options.keep()));
+      this.#run(() => this.#options.raftLog.compact(compactTo, this.#options.retentionLimits()));
       return;
     }
     this.#armMarkTimer();

@@ -22,7 +22,7 @@ export class Ticker {
     /** Runs a callback in a later turn of the event loop, after pending input was read. */
     readonly soon: (callback: () => void) => void;
     readonly tickMs: number;
-    /** Must call `arm` for the next tick. */
+    /** Called at each reported tick. It must call `arm` for the next one. */
     readonly onTick: () => void;
   }) {
     this.#clock = options.clock;
@@ -78,8 +78,8 @@ export class Ticker {
   }
 
   /**
-   * Timers run before sockets are read. So after a stall of the loop, the waiting heartbeats are handled first, and a
-   * late tick counts once (etcd #9939).
+   * Sets the timer for the next tick. Timers run before sockets are read, so the tick is deferred: after a stall,
+   * waiting heartbeats are handled first, and a late tick counts once (etcd #9939).
    */
   #wait(ms: number): void {
     this.#isDue = false;

@@ -10,7 +10,7 @@ export interface RaftTuning {
   readonly inflightMax: number;
   /** Bytes proposed to a leader and not applied there. Beyond this limit, writers are rejected and can retry. */
   readonly unappliedBytesMax: number;
-  /** The size of one proposal. */
+  /** The maximum size of one proposal. */
   readonly entryBytesMax: number;
   /** The most proposals of this node that wait for their result. */
   readonly proposalsMax: number;
@@ -68,7 +68,7 @@ export const DEFAULT_TUNING: RaftTuning = {
 /** An election timeout must include at least this many missed heartbeats, however rare they are. */
 const HEARTBEATS_MISSED_MIN = 4;
 
-/** An idle cluster needs only half as many heartbeats. */
+/** The heartbeat interval of an idle cluster, which needs only half as many heartbeats. */
 export function restingHeartbeatTicks({ heartbeatTicks, electionTicks }: RaftTuning): number {
   const seldom = Math.min(2 * heartbeatTicks, Math.floor(electionTicks / HEARTBEATS_MISSED_MIN));
   return Math.max(heartbeatTicks, seldom);
@@ -88,7 +88,7 @@ export function ticksToKeep(promisedMs: number, { tickMs }: RaftTuning): number 
   return Math.ceil(promisedMs / Math.max(tickMs - TIMER_EARLY_MS, 1));
 }
 
-/** `undefined` without leases. */
+/** The core's options for lease reads; `undefined` if they are off. */
 export function leaseOptions(tuning: RaftTuning): LeaseOptions | undefined {
   if (!tuning.leaseReads) return undefined;
   return { promiseMs: promiseMs(tuning), share: 1 - tuning.leaseDriftPercent / 100 };

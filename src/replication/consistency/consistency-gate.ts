@@ -16,7 +16,9 @@ export interface ConsistencyGateOptions {
   readonly clock: Clock;
   /** If a replica cannot prove that its state is at least this fresh, it serves nothing. */
   readonly stalenessMaxMs?: number;
-  /** For a voter: it requests a proof only when it needs one, and not regularly as a replica does. */
+  /**
+   * Set on a voter, which requests a proof of freshness only when it needs one, and not regularly as a replica does.
+   */
   readonly asksWhenStale?: boolean;
   /** How long a read may wait for its revision. */
   readonly waitMaxMs?: number;
@@ -26,7 +28,7 @@ export interface ConsistencyGateOptions {
 
 const WAIT_MAX_MS = 5000;
 
-/** Opens when the local state is fresh enough for a read. */
+/** Delays a read until the local state is fresh enough for it. */
 export class ConsistencyGate {
   readonly #options: ConsistencyGateOptions;
 
@@ -109,7 +111,7 @@ export class ConsistencyGate {
     );
   }
 
-  /** An existing proof is sufficient; otherwise a read index provides one now. */
+  /** Waits until the state is within a staleness bound. It requests a read index unless an existing proof is enough. */
   async #bounded(stalenessMs: number, signal: Cancellation): Promise<void> {
     const { freshness, stalenessMaxMs } = this.#options;
     const boundMs = Math.min(stalenessMs, stalenessMaxMs ?? Number.POSITIVE_INFINITY);
@@ -130,8 +132,8 @@ export class ConsistencyGate {
   }
 
   /**
-   * Also applies to reads that accept any age, because tokens that were revoked meanwhile must not stay valid
-   * indefinitely.
+   * Enforces the node's own staleness limit, even for reads that accept any age, so that revoked tokens do not stay
+   * valid indefinitely.
    */
   async #withinOwnBound(signal: Cancellation): Promise<void> {
     const { stalenessMaxMs, asksWhenStale } = this.#options;
@@ -147,7 +149,7 @@ export class ConsistencyGate {
   ): Promise<void> {
     const { clock, store } = this.#options;
     const waitMaxMs = this.#options.waitMaxMs ?? WAIT_MAX_MS;
-    // Not with `using`, which is compiled to lists of resources, because every read runs this code.
+    // Avoids `using`, which compiles to slow lists of resources, because every read runs this code.
     const limit = new LinkedCancel(signal);
     const timer = clock.after(waitMaxMs, () =>
       limit.abort(

@@ -41,7 +41,7 @@ export class Freshness implements AsyncDisposable {
 
   constructor(options: FreshnessOptions) {
     this.#options = options;
-    this.#round = new SharedRound(() => this.#ask());
+    this.#round = new SharedRound(() => this.#query());
     if (options.probeIntervalMs !== undefined) this.#scheduleProbe(0);
   }
 
@@ -94,7 +94,7 @@ export class Freshness implements AsyncDisposable {
     this.#round.join(this.#stop).then(done, done);
   }
 
-  /** The state was replaced or found to be wrong, so earlier proofs are void. */
+  /** Drops all proofs of freshness, because the state was replaced or found to be wrong. */
   forget(): void {
     this.#asOfMs = Number.NEGATIVE_INFINITY;
     this.#confirmed.length = 0;
@@ -105,7 +105,7 @@ export class Freshness implements AsyncDisposable {
     this.#stop.abort(new StrongroomError('node.stopping', 'The node is stopping'));
   }
 
-  async #ask(): Promise<number> {
+  async #query(): Promise<number> {
     const { requestReadIndex, clock } = this.#options;
     const startMs = clock.monotonicMs();
     using timeout = new LinkedCancel(this.#stop);

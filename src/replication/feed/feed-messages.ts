@@ -21,7 +21,6 @@ export function encodeEntry(entry: Entry): FeedEntry {
   return { index, term, kind: entryKinds.indexOf(kind) + 1, data };
 }
 
-/** @throws StrongroomError `request.invalid` */
 export function decodeEntry(entry: FeedEntry): Entry {
   return {
     index: (entry.index ?? 0) as LogIndex,
@@ -64,7 +63,7 @@ export function* feedBatches(entries: readonly Entry[]): Generator<readonly Entr
   if (batch.length > 0) yield batch;
 }
 
-/** 0 means that the entry has no kind. */
+/** Decodes the kind of an entry. 0 means that it has none. */
 function kindOf(number: number): Entry['kind'] {
   const kind = entryKinds[number - 1];
   if (kind !== undefined) return kind;

@@ -38,12 +38,12 @@ export interface FeedServerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** Set to false only where connections are not encrypted: in tests. */
+  /** Whether a replica must present a certificate. False only in tests without TLS. */
   readonly requirePeerCertificate: boolean;
   /** Proves to a replica that this node is unsealed; undefined while it is sealed. */
   readonly showKeys?: (to: NodeId, challenge: string) => Uint8Array | undefined;
   readonly incarnations?: Incarnations;
-  /** Called repeatedly, so that the feed of a removed replica ends. */
+  /** Whether a node is still a member. It is called repeatedly, so that the feed of a removed replica ends. */
   readonly isMember?: (node: NodeId) => boolean;
   readonly progressMs?: number;
   readonly followersMax?: number;
@@ -126,7 +126,7 @@ export class FeedServer {
   }
 }
 
-/** Checked, because the label of a metric must come from a small set. */
+/** Validates the replica's region, because a metric label must come from a small set. */
 function regionOf(message: FollowRequestMessage): string {
   const region = message.region ?? '';
   if (/^[A-Za-z0-9._-]{1,64}$/.test(region)) return region;
@@ -248,13 +248,13 @@ class FeedSession {
     await this.#write({ snapshotEnd: true });
   }
 
-  async #answerReadIndex(ask: number): Promise<void> {
+  async #answerReadIndex(queryId: number): Promise<void> {
     try {
       const index = await this.#options.readIndex(this.#signal);
-      await this.#write({ readIndex: { ask, index } });
+      await this.#write({ readIndex: { ask: queryId, index } });
     } catch (error) {
       if (this.#signal.aborted) return;
-      this.#call.write({ readIndex: { ask, failure: encodeFailure(error) } });
+      this.#call.write({ readIndex: { ask: queryId, failure: encodeFailure(error) } });
     }
   }
 

@@ -41,7 +41,7 @@ export interface FollowedSourceOptions {
   readonly clock: Clock;
   /** A source that is silent for this long is abandoned. */
   readonly idleMs: number;
-  /** The same before its first message, including the time to connect. */
+  /** The timeout for the source's first message, including the time to connect. */
   readonly greetingMs: number;
   readonly stalenessMs: () => number;
   /** The challenge with which the source must prove that it is unsealed. */
@@ -57,11 +57,11 @@ export interface ShownBySource {
   /** The role in its certificate. */
   readonly role: string | undefined;
   readonly challenge: string;
-  /** Empty while the source is sealed. */
+  /** The source's proof that it is unsealed; empty while it is sealed. */
   readonly keyProof: Uint8Array;
 }
 
-const ASKS_MAX = 64;
+const QUERIES_MAX = 64;
 const STALENESS_UNKNOWN_MS = 2 ** 31;
 
 type Frames = AsyncIterator<FollowResponseMessage>;
@@ -71,9 +71,12 @@ export class FollowedSource {
   readonly #options: FollowedSourceOptions;
   readonly #client: Client;
   readonly #stream: ClientDuplexStream<FollowRequestMessage, FollowResponseMessage>;
-  readonly #asks = new NumberMap<Deferred<number>>();
-  #lastAsk = 0;
-  /** Undefined while this replica processes received data, because the source is not responsible for that time. */
+  readonly #queries = new NumberMap<Deferred<number>>();
+  #lastQueryId = 0;
+  /**
+   * Since when this replica has waited for the source. Undefined while it processes received data, which is not the
+   * source's fault.
+   */
   #awaitsSinceMs: number | undefined;
   #idleTimer: Timer | undefined;
   #hasSpoken = false;
@@ -123,24 +126,24 @@ export class FollowedSource {
 
   /** Requests an index from the source that was committed after this call. */
   async readIndex(signal: Cancellation): Promise<number> {
-    if (this.#closed || this.#asks.size >= ASKS_MAX) {
+    if (this.#closed || this.#queries.size >= QUERIES_MAX) {
       throw this.#lost('no read index can be asked for');
     }
-    const ask = ++this.#lastAsk;
+    const queryId = ++this.#lastQueryId;
     const answer = deferred<number>();
     answer.promise.catch(() => undefined);
-    this.#asks.set(ask, answer);
-    this.#stream.write({ ...this.#state(), readIndexAsk: ask });
+    this.#queries.set(queryId, answer);
+    this.#stream.write({ ...this.#state(), readIndexAsk: queryId });
     try {
       return await raceAbort(answer.promise, signal);
     } finally {
-      this.#asks.delete(ask);
+      this.#queries.delete(queryId);
     }
   }
 
   /**
-   * Whether it may feed this node, according to its proofs. True before its first message, because nothing is known
-   * yet.
+   * Whether the source may feed this node, according to its proofs. True before its first message, because nothing is
+   * known yet.
    */
   get mayFeed(): boolean {
     return this.#shown === undefined || this.#options.mayFeed(this.#shown);
@@ -156,8 +159,8 @@ export class FollowedSource {
     this.#left = this.#isRunning;
     this.#closed = true;
     this.#idleTimer?.cancel();
-    for (const answer of this.#asks.values()) answer.reject(this.#lost('the stream ended'));
-    this.#asks.clear();
+    for (const answer of this.#queries.values()) answer.reject(this.#lost('the stream ended'));
+    this.#queries.clear();
     this.#stream.cancel();
     this.#client.close();
   }
@@ -193,7 +196,7 @@ export class FollowedSource {
   #receiveSmall(message: FollowResponseMessage): void {
     if (message.readIndex) {
       const { ask, index, failure } = message.readIndex;
-      const answer = this.#asks.get(ask ?? 0);
+      const answer = this.#queries.get(ask ?? 0);
       if (failure) answer?.reject(reportedError(failure));
       else answer?.resolve(index ?? 0);
     }
@@ -275,8 +278,8 @@ export class FollowedSource {
     const { clock, idleMs, greetingMs } = this.#options;
     this.#idleTimer = clock.after(idleMs / 2, () => {
       const nowMs = clock.monotonicMs();
-      const patienceMs = this.#hasSpoken ? idleMs : greetingMs;
-      if (nowMs - (this.#awaitsSinceMs ?? nowMs) >= patienceMs) this.#stream.cancel();
+      const timeoutMs = this.#hasSpoken ? idleMs : greetingMs;
+      if (nowMs - (this.#awaitsSinceMs ?? nowMs) >= timeoutMs) this.#stream.cancel();
       else this.#watchIdle();
     });
   }

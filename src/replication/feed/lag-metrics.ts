@@ -1,11 +1,11 @@
 import type { Metrics } from '../../telemetry/index.ts';
 
 export interface ReplicaLagMetrics {
-  /** `stalenessMs`: the greatest possible age of the replica's state, as far as it can prove. */
+  /** Records a replica's lag. `stalenessMs` is the greatest age that its state can have. */
   observe(region: string, entries: number, stalenessMs: number): void;
 }
 
-/** By region, on the node that feeds a replica and on the replica itself. */
+/** Metrics of replica lag by region, both on the node that feeds a replica and on the replica itself. */
 export function replicaLagMetrics(metrics: Metrics): ReplicaLagMetrics {
   const entries = metrics.gauge({
     name: 'strongroom_replication_lag_entries',

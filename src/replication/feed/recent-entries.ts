@@ -44,7 +44,7 @@ export class RecentEntries implements EntrySource {
     this.#wake();
   }
 
-  /** A snapshot was installed, and the stored entries do not connect to it. */
+  /** Drops all entries, because a snapshot was installed and they do not connect to it. */
   reset(applied: number): void {
     this.#entries = [];
     this.#first = 0;

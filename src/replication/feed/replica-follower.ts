@@ -25,7 +25,7 @@ import { RecentEntries } from './recent-entries.ts';
 
 export interface Source {
   readonly node: NodeId;
-  /** "host:port" of its server for other nodes. */
+  /** The "host:port" of the source's server for other nodes. */
   readonly address: string;
 }
 
@@ -33,9 +33,9 @@ export interface ReplicaFollowerOptions {
   readonly self: SelfIdentity;
   readonly region: string;
   readonly store: Store;
-  /** In order of preference: near ones first. */
+  /** The possible sources in order of preference: near ones first. */
   readonly sources: () => readonly Source[];
-  /** Called for each connection, because certificates are renewed while the node runs. */
+  /** Returns the credentials for a new connection, because certificates are renewed while the node runs. */
   readonly credentials: (peer: NodeId) => ChannelCredentials;
   readonly channelOptions?: (node: NodeId) => Readonly<Record<string, string | number>>;
   readonly clock: Clock;
@@ -75,19 +75,19 @@ export interface ReplicaLag {
 
 const PROBE_INTERVAL_MS = 250;
 const IDLE_MS = 3000;
-/** If every handshake takes longer than the first attempt allows, later ones get more time. */
+/** The longest greeting timeout. Later attempts get more time, in case every handshake is slow. */
 const GREETING_MS_MAX = 60_000;
-/** Short, so that a reconnected region is fresh soon afterwards; until then, each attempt costs one handshake. */
+/** The pause between connection attempts. It is short, so that a reconnected region is soon fresh again. */
 const BACKOFF = { minMs: 100, maxMs: 1_000 };
 /** A source that was lost or stale is the last choice for this long, and for longer each time. */
-const SHUN = { minMs: 5_000, maxMs: 300_000 };
+const SOURCE_BACKOFF = { minMs: 5_000, maxMs: 300_000 };
 /** How often a replica that follows a worse source looks for a better one. */
 const BETTER_MS = 10_000;
 const CHALLENGE_BYTES = 16;
 
 /** Feeds a replica's store from one source at a time, and changes to the next one if it is lost. */
 export class ReplicaFollower implements AsyncDisposable {
-  /** For replicas that follow this one. */
+  /** The entries received last, for replicas that follow this one. */
   readonly recent: RecentEntries;
   readonly freshness: Freshness;
   readonly #options: ReplicaFollowerOptions;
@@ -105,7 +105,7 @@ export class ReplicaFollower implements AsyncDisposable {
   /** Ends the current pause. */
   #wake: () => void = () => undefined;
   readonly #onBack = new Map<NodeId, OnBack>();
-  readonly #shunned = new Map<NodeId, { readonly untilMs: number; readonly losses: number }>();
+  readonly #avoided = new Map<NodeId, { readonly untilMs: number; readonly losses: number }>();
 
   constructor(options: ReplicaFollowerOptions) {
     this.#options = options;
@@ -148,12 +148,12 @@ export class ReplicaFollower implements AsyncDisposable {
     return { entries, ms, fresh };
   }
 
-  /** For the gate: the reason why this replica may serve nothing. */
+  /** The reason why this replica may serve nothing, if any. */
   failure(): StrongroomError | undefined {
     return this.#failure;
   }
 
-  /** Call this when the set of sources that may feed this replica has changed. */
+  /** Leaves the source if it may no longer feed this replica. Call it when the allowed sources change. */
   recheck(): void {
     if (this.#session?.mayFeed === false) this.#session.close();
   }
@@ -184,7 +184,7 @@ export class ReplicaFollower implements AsyncDisposable {
       else failures++;
       // Every source is tried once before the first pause.
       const [next] = this.#inOrder();
-      if (next === undefined || this.#isShunned(next)) await this.#pause(failures);
+      if (next === undefined || this.#isAvoided(next)) await this.#pause(failures);
     }
     if (this.#failure === undefined) this.#state = 'stopped';
   }
@@ -192,24 +192,28 @@ export class ReplicaFollower implements AsyncDisposable {
   /** The best source first. Recently lost ones come last, starting with the one that was lost the longest time ago. */
   #inOrder(): readonly Source[] {
     const { sources, self } = this.#options;
-    const shunnedUntil = (source: Source) =>
-      this.#isShunned(source) ? (this.#shunned.get(source.node)?.untilMs ?? 0) : 0;
+    const avoidedUntil = (source: Source) =>
+      this.#isAvoided(source) ? (this.#avoided.get(source.node)?.untilMs ?? 0) : 0;
     return sources()
       .filter(({ node }) => node !== self.node)
-      .sort((a, b) => shunnedUntil(a) - shunnedUntil(b));
+      .sort((a, b) => avoidedUntil(a) - avoidedUntil(b));
   }
 
-  #isShunned({ node }: Source): boolean {
-    return (this.#shunned.get(node)?.untilMs ?? 0) > this.#options.clock.monotonicMs();
+  #isAvoided({ node }: Source): boolean {
+    return (this.#avoided.get(node)?.untilMs ?? 0) > this.#options.clock.monotonicMs();
   }
 
-  /** The time doubles if a source is lost again soon after this replica returned to it. */
-  #shun(node: NodeId): void {
+  /**
+   * Makes a source the last choice for a while. The time doubles if it is lost again soon after this replica returned
+   * to it.
+   */
+  #avoid(node: NodeId): void {
     const nowMs = this.#options.clock.monotonicMs();
-    const before = this.#shunned.get(node);
-    const isSoon = before !== undefined && nowMs - before.untilMs < backoffMs(SHUN, before.losses);
+    const before = this.#avoided.get(node);
+    const isSoon =
+      before !== undefined && nowMs - before.untilMs < backoffMs(SOURCE_BACKOFF, before.losses);
     const losses = isSoon ? before.losses + 1 : 1;
-    this.#shunned.set(node, { untilMs: nowMs + backoffMs(SHUN, losses), losses });
+    this.#avoided.set(node, { untilMs: nowMs + backoffMs(SOURCE_BACKOFF, losses), losses });
   }
 
   /**
@@ -220,7 +224,7 @@ export class ReplicaFollower implements AsyncDisposable {
     const { clock, log, stalenessMaxMs, idleMs = IDLE_MS } = this.#options;
     const staleMs = stalenessMaxMs / 2;
     const betterMs = this.#options.betterMs ?? BETTER_MS;
-    let lookedMs = clock.monotonicMs();
+    let checkedAtMs = clock.monotonicMs();
     // Counts only from the first message, because over a long distance, connecting alone takes a while, and missed
     // entries must arrive before any proof.
     let followingMs: number | undefined;
@@ -230,7 +234,7 @@ export class ReplicaFollower implements AsyncDisposable {
       isOver = true;
       timer?.cancel();
     };
-    const look = () => {
+    const check = () => {
       const nowMs = clock.monotonicMs();
       const isFollowing = this.#state === 'following';
       if (isFollowing) followingMs ??= nowMs;
@@ -241,13 +245,13 @@ export class ReplicaFollower implements AsyncDisposable {
       const hadTime = followingMs !== undefined && nowMs - followingMs > staleMs;
       if (isFollowing && hadTime && this.freshness.stalenessMs() > staleMs) {
         log.warn({ source: source.node }, 'The source cannot prove to be fresh, turns to the next');
-        this.#shun(source.node);
+        this.#avoid(source.node);
         session.close();
         cancel();
         return;
       }
-      if (isFollowing && nowMs - lookedMs >= betterMs) {
-        lookedMs = nowMs;
+      if (isFollowing && nowMs - checkedAtMs >= betterMs) {
+        checkedAtMs = nowMs;
         const [best] = this.#inOrder();
         if (best !== undefined && best.node !== source.node) {
           log.info({ source: source.node, better: best.node }, 'Turns to a better source');
@@ -259,7 +263,7 @@ export class ReplicaFollower implements AsyncDisposable {
     const round = () => {
       if (isOver) return;
       timer = clock.after(Math.min(staleMs, betterMs) / 4, round);
-      void runGuarded(this.#options, 'replica-source', look);
+      void runGuarded(this.#options, 'replica-source', check);
     };
     round();
     return { cancel };
@@ -294,7 +298,9 @@ export class ReplicaFollower implements AsyncDisposable {
     return heard;
   }
 
-  /** Call this repeatedly, because the probes continue only for some seconds after the last call. */
+  /**
+   * Probes a silent source. Call it repeatedly, because the probes continue only for some seconds after the last call.
+   */
   #silent({ node, address }: Source): void {
     this.#options.probes?.silent(address, this.#onBackOf(node));
   }
@@ -302,18 +308,18 @@ export class ReplicaFollower implements AsyncDisposable {
   #onBackOf(node: NodeId): OnBack {
     const known = this.#onBack.get(node);
     if (known !== undefined) return known;
-    const onBack = (knockedAtMs: number) => this.#back(node, knockedAtMs);
+    const onBack = (probedAtMs: number) => this.#back(node, probedAtMs);
     this.#onBack.set(node, onBack);
     return onBack;
   }
 
   /**
-   * The source is reachable again, so it is as good as any other, and better than a connection attempt that began
-   * earlier.
+   * Handles a source that is reachable again: it is no longer avoided, and is preferred to a connection attempt that
+   * began earlier.
    */
-  #back(node: NodeId, knockedAtMs: number): void {
-    this.#shunned.delete(node);
-    const isLost = this.#state === 'connecting' && this.#connectingSinceMs < knockedAtMs;
+  #back(node: NodeId, probedAtMs: number): void {
+    this.#avoided.delete(node);
+    const isLost = this.#state === 'connecting' && this.#connectingSinceMs < probedAtMs;
     if (isLost) this.#session?.close();
     this.#wake();
   }
@@ -357,8 +363,8 @@ export class ReplicaFollower implements AsyncDisposable {
       error instanceof InvariantError ||
       hasCode(error, 'store.diverged', 'store.disk-failed', 'store.corrupt');
     if (!fatal) {
-      this.#shun(source.node);
-      // This is normal whenever a voter restarts. Staleness is what shows a real problem.
+      this.#avoid(source.node);
+      // A lost source is normal whenever a voter restarts. Only staleness shows a real problem.
       const why = error instanceof Error ? error.message : String(error);
       log.info({ source: source.node, why }, 'Lost the source, turns to the next');
       return;
@@ -374,7 +380,7 @@ export class ReplicaFollower implements AsyncDisposable {
     onFailed?.(error);
   }
 
-  /** The pause grows and is randomized, so that many replicas do not return at once. */
+  /** Pauses before the next attempt, with a randomized backoff, so that many replicas do not return at once. */
   async #pause(failures: number): Promise<void> {
     const { clock, random } = this.#options;
     const woken = deferred<void>();

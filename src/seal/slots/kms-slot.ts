@@ -5,7 +5,7 @@ import type { KmsSlotConfig } from '../slot-config.ts';
 import type { KekFacts, SlotKey } from './slot-key.ts';
 
 const ANSWER_MS_MAX = 10_000;
-/** Encrypted once, because the answer says which key an alias points to. */
+/** A test value that is encrypted once, because the response says which key an alias points to. */
 const PROBE = new Uint8Array(32);
 const MECHANISMS = {
   awskms: 'aws-kms',
@@ -60,7 +60,7 @@ export class KmsSlot implements SlotKey {
     );
   }
 
-  /** Undefined, so that a node needs no right to ask the service for random bytes. */
+  /** Returns undefined, so that a node needs no permission to request random bytes from the service. */
   async randomBytes(): Promise<undefined> {
     return undefined;
   }

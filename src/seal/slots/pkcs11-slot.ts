@@ -58,7 +58,7 @@ export class Pkcs11Slot implements SlotKey {
     const kek = await (fingerprint === undefined
       ? this.#makeKek(generation)
       : this.#takeKek(generation, fingerprint));
-    // Checked in the login that created the key; from here on, the fingerprint identifies it.
+    // The serial is checked in the login that created the key. From here on, the fingerprint identifies the key.
     const { info } = this.#token;
     if (serial === undefined || serial === info.serial) return kek;
     await this.discardKek(kek);
@@ -152,7 +152,9 @@ export class Pkcs11Slot implements SlotKey {
     await this.#token[Symbol.asyncDispose]();
   }
 
-  /** Best effort, because the previous error may mean that the connection is dead. */
+  /**
+   * Tries to destroy a key and only logs a failure, because the previous error may mean that the connection is dead.
+   */
   async #discard(kek: KekInfo): Promise<void> {
     if (!this.#made.delete(kek.label)) return;
     try {
@@ -165,7 +167,10 @@ export class Pkcs11Slot implements SlotKey {
     }
   }
 
-  /** Attributes are only claims, so a token that reveals the key is rejected before anything is sealed. */
+  /**
+   * Probes a new key before anything is sealed, because its attributes are only claims. A token that reveals the key is
+   * rejected.
+   */
   async #requireSound(kek: KekInfo): Promise<void> {
     const findings = await this.#token.probeKek(kek).catch(async (error: unknown) => {
       await this.#discard(kek);

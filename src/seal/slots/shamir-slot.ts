@@ -66,7 +66,6 @@ export function resealForShares(
   return encodeEnvelope(sealEnvelope(context, new Uint8Array(0), secret, root.secret, random));
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` */
 export function shareSetOf(envelope: Envelope): ShareSet {
   try {
     return decodeShareSet(envelope.context.parameters);

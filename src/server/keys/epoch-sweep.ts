@@ -63,7 +63,10 @@ export class EpochSweep {
     return rewrapSweeper({
       view: () => store.view(),
       barrier,
-      elsewhere: sealedRecords.map(({ name, place }) => ({ key: systemKey(name), place })),
+      elsewhere: sealedRecords.map(({ name, place }) => ({
+        key: systemKey(name),
+        location: place,
+      })),
       // A restore brings another keyring, which cannot open what is sealed under this one's epochs.
       guards: () =>
         [KEYRING_RECORD, RESTORING_RECORD].map((name) => ({

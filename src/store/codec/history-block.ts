@@ -21,7 +21,7 @@ export const BLOCK_REVISIONS = 32;
 
 const NOTHING = new Uint8Array();
 const FORMAT = 2;
-/** In this format, each transaction had its own record. */
+/** The old history format, in which each transaction had its own record. */
 const LEGACY_FORMAT = 1;
 const FORMATS = [LEGACY_FORMAT, FORMAT];
 /** The maximum size of the revision difference and the record length. */
@@ -41,7 +41,7 @@ export function encodeHistory(record: HistoryRecord, out = new ByteWriter()): Ui
   return out.finish();
 }
 
-/** The same record without keys and ranges, because a retry needs only the rest. */
+/** Strips the keys and ranges from an encoded record, because a retry needs only the rest. */
 export function withoutChange(encoded: Uint8Array): Uint8Array {
   const source = new ByteReader(encoded);
   source.bytes(limits.requestIdBytesMax, 'request id');
@@ -69,17 +69,17 @@ export function decodeHistory(encoded: Uint8Array): HistoryRecord {
   return { requestId, receipt: hasReceipt ? receipt : undefined, keys, ranges };
 }
 
-/** `physicalKey` is the key of the first entry. */
+/** Encodes a block of history with its checksum. `physicalKey` is the key of its first entry. */
 export function sealHistoryBlock(
   physicalKey: Uint8Array,
   entries: readonly HistoryEntry[],
 ): Uint8Array {
   const bytes = entries.reduce((sum, { encoded }) => sum + ENTRY_BYTES + encoded.length, 32);
   const out = new ByteWriter(bytes).u8(FORMAT).varint(entries.length);
-  let former = entries[0]?.revision ?? 0;
+  let previous = entries[0]?.revision ?? 0;
   for (const { revision, encoded } of entries) {
-    out.varint(revision - former).bytes(encoded);
-    former = revision;
+    out.varint(revision - previous).bytes(encoded);
+    previous = revision;
   }
   return sealRecord(physicalKey, out);
 }
@@ -119,15 +119,15 @@ export function requestIdsIn(
   physicalKey: Uint8Array,
   first: number,
   bytes: Uint8Array,
-  tell: (revision: number, requestId: Uint8Array) => void,
+  onId: (revision: number, requestId: Uint8Array) => void,
 ): boolean {
   return openRecord(physicalKey, bytes, (source) => {
     let hasChange = false;
     let revision = first;
-    const isFormer = readFormat(source, FORMATS) === LEGACY_FORMAT;
-    for (let left = isFormer ? 1 : source.count(BLOCK_REVISIONS, 'records'); left > 0; left--) {
-      if (!isFormer) revision += source.varint();
-      const length = isFormer ? source.left : source.count(RECORD_BYTES_MAX, 'bytes of record');
+    const isLegacy = readFormat(source, FORMATS) === LEGACY_FORMAT;
+    for (let left = isLegacy ? 1 : source.count(BLOCK_REVISIONS, 'records'); left > 0; left--) {
+      if (!isLegacy) revision += source.varint();
+      const length = isLegacy ? source.left : source.count(RECORD_BYTES_MAX, 'bytes of record');
       const after = source.left - length;
       const requestId = source.bytes(limits.requestIdBytesMax, 'request id');
       source.u8();
@@ -136,7 +136,7 @@ export function requestIdsIn(
       if (changeBytes < NO_CHANGE_BYTES) throw new CodecError('A record is longer than it says');
       source.pass(changeBytes);
       hasChange ||= changeBytes > NO_CHANGE_BYTES;
-      tell(revision, requestId);
+      onId(revision, requestId);
     }
     source.end();
     return hasChange;

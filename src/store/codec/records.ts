@@ -37,7 +37,7 @@ const MEMBERS_MAX = 10_000;
 const CRC_BYTES = 4;
 /** The checksum of a data record's key starts with this value, which covers the key space byte. */
 const DATA_CHECKSUM = crc32(Buffer.from([keySpaces.data]));
-/** Reused, because most records are data records, and their bytes are copied immediately. */
+/** A reused buffer for data records, which are the most frequent kind and are copied immediately. */
 const dataWriter = new ByteWriter();
 
 /**
@@ -75,7 +75,7 @@ export function encodeData(physicalKey: Uint8Array, record: DataRecord): Buffer 
   return encodeDataUnder(crc32(physicalKey), record, new ByteWriter());
 }
 
-/** The same for a key as callers know it. The next call overwrites the returned buffer. */
+/** Encodes a data record for a user key. The next call overwrites the returned buffer. */
 export function encodeDataOf(key: Uint8Array, record: DataRecord): Buffer {
   return encodeDataUnder(crc32(key, DATA_CHECKSUM), record, dataWriter.rewind());
 }
@@ -90,7 +90,7 @@ export function decodeData(physicalKey: Uint8Array, bytes: Uint8Array): DataReco
   return openRecord(physicalKey, bytes, (source) => dataIn(source, 0));
 }
 
-/** The same for bytes that were written by this process, or were checked when they were read from the disk. */
+/** Decodes a data record without its checksum, for bytes that this process wrote or has already checked. */
 export function decodeCheckedData(bytes: Uint8Array): DataRecord {
   return dataIn(new ByteReader(bytes), CRC_BYTES);
 }

@@ -13,7 +13,7 @@ import type { RangeRead, Read, Revision, Transaction, Write } from '../transacti
 const VERSION = 1;
 const writeKinds = { put: 1, putExpiring: 2, delete: 3, deleteRange: 4, rewrap: 5 } as const;
 
-/** The result is copied to a slab, because the log holds it for some seconds. */
+/** A reused buffer. Each encoded transaction is copied to a slab, because the log holds it for some seconds. */
 const writer = new ByteWriter();
 const slab = new ByteSlab(64 * 1024);
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { diskRefused, failureOf } from './disk-failure.ts';
 
-/** Small, because nothing is ever stored in this database. */
+/** LevelDB options with small buffers, because nothing is ever stored in the lock's database. */
 const SMALL = { writeBufferSize: 64 * 1024, cacheSize: 8 * 1024, maxOpenFiles: 74 } as const;
 
 /**

@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../lib/index.ts';
 
-/** LevelDB reports errors of its synchronous calls and of the system only as text. */
+/** Matches LevelDB's messages about corruption, because its synchronous calls report errors only as text. */
 const DAMAGED = /^Corruption\b|^IO error: .*: Invalid argument$/;
 const HELD = /^IO error: lock .*: (?:already held by process|Resource temporarily unavailable)$/;
 

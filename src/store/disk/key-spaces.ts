@@ -21,13 +21,16 @@ export function dataKey(key: Uint8Array): Buffer {
   return prefixed(keySpaces.data, key);
 }
 
-/** The same as text, see `keyText`. It uses a shared buffer, because it runs for each key that a transaction names. */
+/**
+ * Returns the physical key of a data record as text (see `keyText`). It runs for each key of a transaction, so it
+ * reuses a buffer.
+ */
 export function dataText(key: Uint8Array): string {
   dataKeyBuffer.set(key, 1);
   return dataKeyBuffer.toString('latin1', 0, 1 + key.length);
 }
 
-/** A copy of the key as callers know it. */
+/** Copies the user key out of a physical key. */
 export function userKey(physicalKey: Uint8Array): Uint8Array {
   return new Uint8Array(physicalKey.subarray(1));
 }
@@ -61,27 +64,27 @@ export function journalKey(slot: number): Buffer {
   return numbered(keySpaces.journal, slot);
 }
 
-/** The number after the first byte. */
+/** Reads the number that follows the key space byte. */
 export function numberIn(physicalKey: Uint8Array): number {
   invariant(physicalKey.length >= 9, 'The key holds no number', { length: physicalKey.length });
   return readU64(physicalKey, 1);
 }
 
 /** The range of all keys in one key space. */
-export function wholeKeySpace(place: KeySpace): { start: Buffer; end: Buffer } {
-  return { start: Buffer.from([place]), end: Buffer.from([place + 1]) };
+export function wholeKeySpace(space: KeySpace): { start: Buffer; end: Buffer } {
+  return { start: Buffer.from([space]), end: Buffer.from([space + 1]) };
 }
 
-function prefixed(place: KeySpace, key: Uint8Array): Buffer {
+function prefixed(space: KeySpace, key: Uint8Array): Buffer {
   const out = Buffer.allocUnsafe(1 + key.length);
-  out[0] = place;
+  out[0] = space;
   out.set(key, 1);
   return out;
 }
 
-function numbered(place: KeySpace, value: number): Buffer {
+function numbered(space: KeySpace, value: number): Buffer {
   const out = Buffer.allocUnsafe(9);
-  out[0] = place;
+  out[0] = space;
   writeU64(out, value, 1);
   return out;
 }

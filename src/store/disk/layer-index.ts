@@ -12,9 +12,9 @@ const WORDS = 4;
 export class LayerIndex {
   /** The number of a key plus one, 0 for a free slot. */
   #slots = new Int32Array(SLOTS_MIN);
-  /** Indexed by the number of a key. */
+  /** The four hash words of each key, indexed by the key's number. */
   #words = new Int32Array(SLOTS_MIN * LOAD_MAX * WORDS);
-  #places = new Float64Array(SLOTS_MIN * LOAD_MAX);
+  #positions = new Float64Array(SLOTS_MIN * LOAD_MAX);
   #count = 0;
 
   get count(): number {
@@ -34,26 +34,26 @@ export class LayerIndex {
     }
   }
 
-  placeAt(number: number): number {
-    return this.#places[number] ?? 0;
+  positionAt(number: number): number {
+    return this.#positions[number] ?? 0;
   }
 
-  move(number: number, place: number): void {
-    this.#places[number] = place;
+  move(number: number, position: number): void {
+    this.#positions[number] = position;
   }
 
   /** Adds a key that is not in the index yet. */
-  add({ a, b, c, d }: HashWords, place: number): void {
-    if (this.#count === this.#places.length) this.#grow();
+  add({ a, b, c, d }: HashWords, position: number): void {
+    if (this.#count === this.#positions.length) this.#grow();
     const number = this.#count++;
     this.#words.set([a, b, c, d], number * WORDS);
-    this.#places[number] = place;
+    this.#positions[number] = position;
     this.#take(a, number);
   }
 
   /** The positions, in the order in which their keys were added. */
-  places(): Float64Array {
-    return this.#places.subarray(0, this.#count);
+  positions(): Float64Array {
+    return this.#positions.subarray(0, this.#count);
   }
 
   #take(a: number, number: number): void {
@@ -64,12 +64,12 @@ export class LayerIndex {
   }
 
   #grow(): void {
-    const [words, places] = [this.#words, this.#places];
+    const [words, positions] = [this.#words, this.#positions];
     this.#slots = new Int32Array(this.#slots.length * 2);
     this.#words = new Int32Array(words.length * 2);
     this.#words.set(words);
-    this.#places = new Float64Array(places.length * 2);
-    this.#places.set(places);
+    this.#positions = new Float64Array(positions.length * 2);
+    this.#positions.set(positions);
     for (let number = 0; number < this.#count; number++)
       this.#take(words[number * WORDS] ?? 0, number);
   }

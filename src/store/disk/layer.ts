@@ -16,7 +16,7 @@ export interface Version {
 interface Part {
   /** The position of one version of each key. */
   readonly keys: number[];
-  /** Created once ranges are read often, because sorting 20,000 names takes some 30 ms. */
+  /** The sorted keys. They are sorted only once ranges are read often, because 20,000 names take some 30 ms. */
   names: OrderedNames | undefined;
   /** How many ranges were read. */
   ranges: number;
@@ -32,12 +32,12 @@ interface Newest {
 const BLOCK_BYTES = { min: 4 * 1024, max: 256 * 1024 } as const;
 /** The most blocks that are retained for later layers. */
 const SPARES_MAX = 80;
-/** The number of range reads that check each key, which costs a tenth of sorting them. */
-const LOOKS_THROUGH = 10;
+/** How many range reads scan all keys before the keys are sorted. A scan costs a tenth of sorting. */
+const SCANS_MAX = 10;
 /** The keys checked in one step: about a millisecond. */
-const LOOKS_AT_ONCE = 8_192;
+const SCAN_BATCH = 8_192;
 /** A position consists of the number of a block, and the offset in it. */
-const BLOCK_PLACES = 2 ** 32;
+const BLOCK_POSITIONS = 2 ** 32;
 const NONE = -1;
 /** The header before key and value: the position of the older version, the revision, and both lengths. */
 const HEADER_BYTES = 24;
@@ -55,11 +55,11 @@ export class Layer {
   readonly #index = new LayerIndex();
   readonly #blocks: Buffer[] = [];
   #used = 0;
-  /** By first byte; only those from which ranges were read. */
+  /** The keys grouped by their first byte. A part exists only once a range was read from it. */
   readonly #parts = new Map<number, Part>();
   #bytes = 0;
   readonly #spares: Buffer[];
-  /** Counts the tables that filled the layer, and each view. */
+  /** The reference count: one for the tables that filled the layer, and one for each view. */
   #users = 1;
 
   /**
@@ -97,19 +97,24 @@ export class Layer {
   put(text: string, revision: number, bytes: Uint8Array | undefined): void {
     this.#hash.takeText(text);
     const found = this.#index.find(this.#hash);
-    const former = found < 0 ? NONE : this.#index.placeAt(found);
+    const previous = found < 0 ? NONE : this.#index.positionAt(found);
     // The same transaction changed the key before, and no view can see the step in between.
-    const isSame = former !== NONE && this.#revisionAt(former) === revision;
-    const place = this.#write(text, revision, bytes, isSame ? this.#olderAt(former) : former);
+    const isSame = previous !== NONE && this.#revisionAt(previous) === revision;
+    const position = this.#write(
+      text,
+      revision,
+      bytes,
+      isSame ? this.#olderAt(previous) : previous,
+    );
     this.#bytes += text.length + (bytes?.length ?? 0);
     if (found >= 0) {
-      this.#index.move(found, place);
+      this.#index.move(found, position);
       return;
     }
-    this.#index.add(this.#hash, place);
+    this.#index.add(this.#hash, position);
     if (this.#parts.size === 0) return;
     const part = this.#parts.get(text.charCodeAt(0));
-    part?.keys.push(place);
+    part?.keys.push(position);
     part?.names?.add(text);
   }
 
@@ -121,16 +126,17 @@ export class Layer {
     if (this.#index.count === 0) return undefined;
     this.#hash.takeText(text);
     const found = this.#index.find(this.#hash);
-    let place = found < 0 ? NONE : this.#index.placeAt(found);
-    while (place !== NONE && this.#revisionAt(place) > revision) place = this.#olderAt(place);
-    if (place === NONE) return undefined;
-    const { bytes } = this.#at(place);
-    return { text, revision: this.#revisionAt(place), bytes: bytes && Buffer.from(bytes) };
+    let position = found < 0 ? NONE : this.#index.positionAt(found);
+    while (position !== NONE && this.#revisionAt(position) > revision)
+      position = this.#olderAt(position);
+    if (position === NONE) return undefined;
+    const { bytes } = this.#at(position);
+    return { text, revision: this.#revisionAt(position), bytes: bytes && Buffer.from(bytes) };
   }
 
   /** The newest version of each key, as views of this layer's memory. */
   *newest(): IterableIterator<Newest> {
-    for (const place of this.#index.places()) yield this.#at(place);
+    for (const position of this.#index.positions()) yield this.#at(position);
   }
 
   /**
@@ -140,21 +146,22 @@ export class Layer {
   *namesIn(start: string, end: string): Generator<void, readonly string[]> {
     const first = start.charCodeAt(0);
     const isOfOne = end.charCodeAt(0) === first || end === String.fromCharCode(first + 1);
-    // Such a range is rarely read.
-    if (!isOfOne) return yield* this.#lookThrough(this.#index.places(), start, end);
+    // A range that spans several parts is rare, so it is simply scanned.
+    if (!isOfOne) return yield* this.#scan(this.#index.positions(), start, end);
     const part = this.#parts.get(first) ?? (yield* this.#makePart(first));
     part.ranges++;
-    if (part.ranges > LOOKS_THROUGH) part.names ??= yield* this.#orderedNames(part);
-    return part.names?.between(start, end) ?? (yield* this.#lookThrough(part.keys, start, end));
+    if (part.ranges > SCANS_MAX) part.names ??= yield* this.#orderedNames(part);
+    return part.names?.between(start, end) ?? (yield* this.#scan(part.keys, start, end));
   }
 
   *#makePart(first: number): Generator<void, Part> {
     const keys: number[] = [];
-    // Keys may be added while it pauses.
+    // The count is read on each pass, because keys may be added while the generator pauses.
     for (let at = 0; at < this.#index.count; at++) {
-      if (at % LOOKS_AT_ONCE === LOOKS_AT_ONCE - 1) yield;
-      const place = this.#index.placeAt(at);
-      if (this.#blockOf(place)[(place % BLOCK_PLACES) + HEADER_BYTES] === first) keys.push(place);
+      if (at % SCAN_BATCH === SCAN_BATCH - 1) yield;
+      const position = this.#index.positionAt(at);
+      if (this.#blockOf(position)[(position % BLOCK_POSITIONS) + HEADER_BYTES] === first)
+        keys.push(position);
     }
     const part = this.#parts.get(first) ?? { keys, names: undefined, ranges: 0 };
     this.#parts.set(first, part);
@@ -165,7 +172,7 @@ export class Layer {
     const texts: string[] = [];
     const nameAt = (at: number) => keyText(this.#at(keys[at] ?? NONE).key);
     for (let at = 0; at < keys.length; at++) {
-      if (at % LOOKS_AT_ONCE === LOOKS_AT_ONCE - 1) yield;
+      if (at % SCAN_BATCH === SCAN_BATCH - 1) yield;
       texts.push(nameAt(at));
     }
     const names = new OrderedNames(yield* inOrder(texts));
@@ -173,18 +180,14 @@ export class Layer {
     return names;
   }
 
-  *#lookThrough(
-    keys: ArrayLike<number>,
-    start: string,
-    end: string,
-  ): Generator<void, readonly string[]> {
+  *#scan(keys: ArrayLike<number>, start: string, end: string): Generator<void, readonly string[]> {
     const found: string[] = [];
     const [first, last] = [keyBytes(start), keyBytes(end)];
     for (let number = 0; number < keys.length; number++) {
-      if (number % LOOKS_AT_ONCE === LOOKS_AT_ONCE - 1) yield;
-      const place = keys[number] ?? NONE;
-      const block = this.#blockOf(place);
-      const at = place % BLOCK_PLACES;
+      if (number % SCAN_BATCH === SCAN_BATCH - 1) yield;
+      const position = keys[number] ?? NONE;
+      const block = this.#blockOf(position);
+      const at = position % BLOCK_POSITIONS;
       const from = at + HEADER_BYTES;
       const to = from + block.readInt32LE(at + 16);
       if (block.compare(first, 0, first.length, from, to) < 0) continue;
@@ -194,7 +197,6 @@ export class Layer {
     return found;
   }
 
-  /** @returns its position */
   #write(text: string, revision: number, bytes: Uint8Array | undefined, older: number): number {
     const size = HEADER_BYTES + text.length + (bytes?.length ?? 0);
     let block = this.#blocks.at(-1);
@@ -213,20 +215,20 @@ export class Layer {
     block.writeInt32LE(bytes?.length ?? NONE, at + 20);
     block.write(text, at + HEADER_BYTES, 'latin1');
     if (bytes !== undefined) block.set(bytes, at + HEADER_BYTES + text.length);
-    return (this.#blocks.length - 1) * BLOCK_PLACES + at;
+    return (this.#blocks.length - 1) * BLOCK_POSITIONS + at;
   }
 
-  #olderAt(place: number): number {
-    return this.#blockOf(place).readDoubleLE(place % BLOCK_PLACES);
+  #olderAt(position: number): number {
+    return this.#blockOf(position).readDoubleLE(position % BLOCK_POSITIONS);
   }
 
-  #revisionAt(place: number): number {
-    return this.#blockOf(place).readDoubleLE((place % BLOCK_PLACES) + 8);
+  #revisionAt(position: number): number {
+    return this.#blockOf(position).readDoubleLE((position % BLOCK_POSITIONS) + 8);
   }
 
-  #at(place: number): Newest {
-    const block = this.#blockOf(place);
-    const at = place % BLOCK_PLACES;
+  #at(position: number): Newest {
+    const block = this.#blockOf(position);
+    const at = position % BLOCK_POSITIONS;
     const start = at + HEADER_BYTES;
     const end = start + block.readInt32LE(at + 16);
     const length = block.readInt32LE(at + 20);
@@ -234,12 +236,12 @@ export class Layer {
     return { key: block.subarray(start, end), bytes };
   }
 
-  #blockOf(place: number): Buffer {
-    return this.#blocks[Math.floor(place / BLOCK_PLACES)] as Buffer;
+  #blockOf(position: number): Buffer {
+    return this.#blocks[Math.floor(position / BLOCK_POSITIONS)] as Buffer;
   }
 }
 
-/** One character per byte: cheap to hash, and in the same order as the bytes. */
+/** Converts a key to text with one character per byte, which is cheap to hash and sorts like the bytes. */
 export function keyText(key: Uint8Array): string {
   return latin1Text(key);
 }

@@ -12,7 +12,7 @@ import {
 import { diskRefused, failureOf, isGone } from './disk-failure.ts';
 import { journalKey, keySpaces, metaKey, wholeKeySpace } from './key-spaces.ts';
 import type { Layer } from './layer.ts';
-import { partByChance } from './part-by-chance.ts';
+import { randomPart } from './random-part.ts';
 import { skippedWriteBytes } from './skipped-writes.ts';
 
 type Db = ClassicLevel<Buffer, Buffer>;
@@ -22,8 +22,8 @@ export type DiskEntry = readonly [key: Buffer, value: Buffer];
 /** Operations built per turn of the event loop: about 2 ms. */
 const OPERATIONS_A_SLICE = 256;
 /**
- * Twice LevelDB's default. At the next start, LevelDB sorts the content of the buffer, which takes some 25 ms per
- * megabyte. A larger buffer saves some disk writes, but no processor time.
+ * LevelDB's write buffer, twice the default. The next start sorts its content, at some 25 ms per megabyte. A larger
+ * buffer saves some disk writes, but no processor time.
  */
 const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
 /**
@@ -31,25 +31,28 @@ const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
  * start would need for it.
  */
 const UNSORTED_MAX = 2 * 1024 * 1024;
-/** Sorts after all keys, so that LevelDB sorts its write buffer without touching any of its tables. */
+/** A key after all others. Compacting at this key makes LevelDB sort its write buffer without touching any table. */
 const AFTER_ALL = Buffer.of(0xff);
 const CACHE_BYTES = 32 * 1024 * 1024;
-/** Eight times LevelDB's default, because it writes each block separately, and reads only the needed part of one. */
+/**
+ * LevelDB's block size, eight times the default, because it writes each block separately and reads only the part it
+ * needs.
+ */
 const BLOCK_BYTES = 32 * 1024;
-/** The numbers of this many batches are stored, to detect a lost one. Stored states depend on this value. */
+/** How many batch numbers the journal stores, to detect a lost batch. Stored states depend on this value. */
 const JOURNAL_SLOTS = 65_536;
 /**
- * A write-ahead file must contain fewer batches than that, and two files may be in use. LevelDB starts a new one when
- * the write buffer is full, which small batches may not achieve for days.
+ * The most batches in one write-ahead file. It is well below the journal's size, because two files may be in use.
+ * LevelDB itself starts a new file only when its buffer is full, which small batches may not achieve for days.
  */
 const FILE_BATCHES_MAX = JOURNAL_SLOTS / 4;
-/** Large pages, because a starting node reads nothing else meanwhile. */
+/** The journal is read in large pages, because a starting node reads nothing else meanwhile. */
 const JOURNAL_PAGE = { count: 8192, bytes: 1024 * 1024 };
-/** LevelDB's binding has the same limit: some thirty secrets. */
+/** The default size of a page of a range read, as in LevelDB's binding: some thirty secrets. */
 const PAGE_BYTES = 16 * 1024;
 /**
- * An iterator keeps all files that existed when it was opened, even those that were merged into others since. LevelDB
- * deletes all of these at once, and blocks reads meanwhile. So a long read uses several iterators in turn.
+ * An iterator holds on to all files that existed when it was opened, even those that were merged into others since.
+ * LevelDB deletes all of these at once, and blocks reads meanwhile. So a long read uses several iterators in turn.
  */
 const PAGES_AN_ITERATOR = 128;
 
@@ -59,8 +62,7 @@ export interface DiskRange {
   readonly reverse: boolean;
   readonly pageSize: number;
   /**
-   * A page ends when it is larger than this, however few entries it has. If set, the caller reads the whole range, so
-   * the next page is read ahead while the caller processes one.
+   * The byte limit of a page. Setting it means that the caller reads the whole range, so the next page is read ahead.
    */
   readonly pageBytes?: number | undefined;
 }
@@ -72,7 +74,6 @@ export interface DiskSnapshot {
   release(): void;
 }
 
-/** The interface of the database below the store. */
 export type Disk = Pick<LevelDisk, keyof LevelDisk>;
 
 /** Opens or creates the database at a location, as `LevelDisk.open` does. */
@@ -119,13 +120,13 @@ export class LevelDisk {
     readonly meta: MetaRecord | undefined;
     readonly skippedBytes: number;
   }> {
-    const isThere = await hasDatabase(location);
+    const exists = await hasDatabase(location);
     const db = new ClassicLevel<Buffer, Buffer>(location, {
-      createIfMissing: !isThere,
+      createIfMissing: !exists,
       keyEncoding: 'buffer',
       valueEncoding: 'buffer',
       compression: false,
-      writeBufferSize: Math.round(WRITE_BUFFER_BYTES * partByChance(0.75)),
+      writeBufferSize: Math.round(WRITE_BUFFER_BYTES * randomPart(0.75)),
       cacheSize: CACHE_BYTES,
       blockSize: BLOCK_BYTES,
     }) as Db;
@@ -136,7 +137,7 @@ export class LevelDisk {
     }
     try {
       const meta = await readMeta(db, location);
-      const skippedBytes = isThere ? await skippedWriteBytes(location) : 0;
+      const skippedBytes = exists ? await skippedWriteBytes(location) : 0;
       return { disk: new LevelDisk(db, meta?.batch ?? 0, fileBatchesMax), meta, skippedBytes };
     } catch (error) {
       await db.close();
@@ -222,7 +223,7 @@ class SharedSnapshot implements DiskSnapshot {
   readonly #db: Db;
   readonly #snapshot: Snapshot;
   readonly #onClosed: () => void;
-  /** Includes the disk itself, until the snapshot is outdated. */
+  /** The snapshot's reference count. The disk itself holds one reference until the snapshot is outdated. */
   #holders = 1;
 
   constructor(db: Db, onClosed: () => void) {
@@ -248,7 +249,10 @@ class SharedSnapshot implements DiskSnapshot {
       left = yield* this.#iteratePart(left);
   }
 
-  /** @returns the rest of the range */
+  /**
+   * Reads a limited number of pages with one iterator.
+   * @returns the rest of the range
+   */
   async *#iteratePart(
     range: DiskRange,
   ): AsyncGenerator<readonly DiskEntry[], DiskRange | undefined> {
@@ -300,7 +304,7 @@ async function* pagesAhead(read: ReadPage): AsyncGenerator<readonly DiskEntry[]>
   let next = read();
   for (let page = await next; page.length > 0; page = await next) {
     next = read();
-    // It may fail before the caller awaits it, or after the caller has stopped reading.
+    // Avoids an unhandled rejection: the read may fail before the caller awaits it, or after the caller has stopped.
     next.catch(() => undefined);
     yield page;
   }
@@ -389,7 +393,10 @@ function readFailed(key: Uint8Array, error: unknown): unknown {
   return isLevelFailure(error) ? diskRefused('read the state', error) : error;
 }
 
-/** Other errors are mistakes of the caller, such as using a closed database. */
+/**
+ * Whether an error is a failure of LevelDB or the disk, and not a mistake of the caller such as using a closed
+ * database.
+ */
 function isLevelFailure(error: unknown): boolean {
   return error instanceof Error && error.message.startsWith('IO error');
 }

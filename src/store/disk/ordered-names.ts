@@ -26,9 +26,9 @@ export function* inOrder(names: readonly string[]): Generator<void, string[]> {
   }
 }
 
-/** Returns ranges of names while more are added. */
+/** A growing set of names that can be read by range. */
 export class OrderedNames {
-  /** Sorted up to `#orderedCount`. */
+  /** All names. The first `#orderedCount` are sorted. */
   readonly #names: string[];
   #orderedCount: number;
 
@@ -38,7 +38,7 @@ export class OrderedNames {
     this.#orderedCount = names.length;
   }
 
-  /** @param name must not be there yet */
+  /** Adds a name, which must not be in the set yet. */
   add(name: string): void {
     this.#names.push(name);
   }
@@ -55,7 +55,7 @@ export class OrderedNames {
     return found;
   }
 
-  /** Fast, because most names are sorted already. */
+  /** Sorts all names. This is fast, because most are sorted already. */
   #order(): void {
     this.#names.sort();
     this.#orderedCount = this.#names.length;

@@ -20,7 +20,7 @@ export interface PhysicalRange {
   readonly onDisk?: boolean;
 }
 
-/** False only if no view of `revision` contains a record under this data key. */
+/** Returns false only if a view of `revision` certainly has no record under this data key. */
 export type MayHold = (physicalKey: Uint8Array, revision: number) => boolean;
 
 /**
@@ -29,7 +29,7 @@ export type MayHold = (physicalKey: Uint8Array, revision: number) => boolean;
  */
 export class PhysicalView implements Disposable {
   readonly revision: number;
-  /** Newest first. */
+  /** The in-memory layers, newest first. */
   readonly #layers: readonly Layer[];
   readonly #values: ValueCache;
   readonly #writesBefore: number;
@@ -62,8 +62,8 @@ export class PhysicalView implements Disposable {
   }
 
   /**
-   * The record under a key as callers know it. Its checksum is verified when it is read from the disk, but not each
-   * time that it is found in memory.
+   * Reads the record under a user key. Its checksum is verified when it comes from the disk, but not when it comes from
+   * memory.
    * @throws StrongroomError `store.corrupt`
    */
   data(userKey: Uint8Array): DataRecord | undefined {
@@ -74,7 +74,7 @@ export class PhysicalView implements Disposable {
     return bytes === undefined ? undefined : decodeCheckedData(bytes);
   }
 
-  /** The value of a key in memory; undefined if only the disk can show it. */
+  /** Looks a key up in memory; undefined if the disk has to be read. */
   #held(text: string): { readonly bytes: Uint8Array | undefined } | undefined {
     const version = this.#inLayers(text);
     if (version !== undefined) return version;
@@ -96,7 +96,7 @@ export class PhysicalView implements Disposable {
     const isAbsent = this.#mayHold?.(key, this.revision) === false;
     const bytes = isAbsent ? undefined : this.#snapshot.get(key);
     if (bytes !== undefined) decodeData(key, bytes);
-    this.#values.keepRead(text, this.revision, bytes, this.#writesBefore);
+    this.#values.cacheRead(text, this.revision, bytes, this.#writesBefore);
     return bytes;
   }
 

@@ -40,7 +40,7 @@ export class StateDirectory {
     const names = await statesIn(directory);
     const last = Math.max(0, ...names.map(numberOf));
     const pointer = await readPointer(directory);
-    // With a damaged name, an empty state would be created under it, and the existing one would be deleted.
+    // A damaged pointer is an error, because following it would create an empty state and delete the existing one.
     if (names.length > 0 && !names.includes(pointer ?? '')) throw noPointer(directory);
     const states = new StateDirectory(directory, pointer ?? 'state-1', Math.max(last, 1));
     if (pointer === undefined) await states.switchTo(states.#live);

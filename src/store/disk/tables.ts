@@ -4,18 +4,18 @@ import { KeyHash } from '../key-hash.ts';
 import { keySpaces } from './key-spaces.ts';
 import { keyBytes, Layer } from './layer.ts';
 import type { Disk } from './level-disk.ts';
-import { partByChance } from './part-by-chance.ts';
 import { type MayHold, PhysicalView } from './physical-view.ts';
+import { randomPart } from './random-part.ts';
 import { ValueCache } from './value-cache.ts';
 
 export interface FlushLimits {
-  /** A layer is sealed when it has this many bytes, */
+  /** A layer is sealed when it has this many bytes. */
   readonly layerBytes: number;
-  /** or this many keys, */
+  /** A layer is sealed when it has this many keys. */
   readonly layerKeys: number;
-  /** or this age. After a crash, newer changes are replayed from the log. */
+  /** A layer is sealed at this age. After a crash, newer changes are replayed from the log. */
   readonly layerAgeMs: number;
-  /** Above this size, `room()` makes its caller wait. */
+  /** With more unflushed bytes than this, `whenWritable` makes its caller wait. */
   readonly unflushedBytesMax: number;
 }
 
@@ -38,10 +38,10 @@ interface TablesOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly limits: FlushLimits;
-  /** For the newest data records. */
+  /** The size of the cache of the newest data records. */
   readonly cacheBytes: number;
   readonly mayHold?: MayHold;
-  /** Records that are put only when needed, so that many of them share one record. */
+  /** Records whose writing is delayed, so that many of them can share one database record. */
   readonly late?: { readonly bytes: () => number; readonly put: () => void };
   /** Returns the meta record to write with the layer that is being sealed. */
   readonly meta: () => Omit<MetaRecord, 'batch'>;
@@ -56,7 +56,7 @@ export class Tables implements AsyncDisposable {
   readonly #values: ValueCache;
   readonly #spares: Buffer[] = [];
   #active = new Layer(this.#hash, this.#spares);
-  #part = partByChance(PART_MIN);
+  #part = randomPart(PART_MIN);
   #sealed: Layer | undefined;
   #durable: number;
   #flushing: Promise<void> | undefined;
@@ -82,7 +82,7 @@ export class Tables implements AsyncDisposable {
     return this.#active.bytes + (this.#options.late?.bytes() ?? 0);
   }
 
-  /** Keys of tables are passed as text, see `keyText`. */
+  /** Reads a physical key, given as text (see `keyText`). */
   get(text: string): Uint8Array | undefined {
     const version =
       this.#active.read(text, Number.MAX_SAFE_INTEGER) ??
@@ -126,7 +126,7 @@ export class Tables implements AsyncDisposable {
     }
   }
 
-  /** Undefined if more may be applied now; otherwise resolves when it may. */
+  /** Returns undefined if more entries may be applied now; otherwise a promise that resolves when they may. */
   whenWritable(): Promise<void> | undefined {
     if (this.unflushedBytes < this.#options.limits.unflushedBytesMax) return undefined;
     this.#startFlush();
@@ -174,11 +174,12 @@ export class Tables implements AsyncDisposable {
     const state = meta();
     this.#sealed = this.#active;
     this.#active = new Layer(this.#hash, this.#spares);
-    this.#part = partByChance(PART_MIN);
+    this.#part = randomPart(PART_MIN);
     try {
       await disk.write(this.#sealed, state);
     } catch (cause) {
-      // The layers stay, so reads are still right. New changes are rejected, and no write is repeated.
+      // After a failed flush the layers stay in memory, so reads are still right. New changes are rejected, and the
+      // write is not retried.
       this.#failure = new StrongroomError(
         'store.disk-failed',
         `Cannot write the state at index ${state.index} to disk; the node must stop. See the cause`,

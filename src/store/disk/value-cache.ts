@@ -15,7 +15,7 @@ const TABLE_SHARE = 1 / 8;
 /** The header before each value: the four words of its key's hash, its capacity, and its length. */
 const HEADER_BYTES = 24;
 const NOTHING = -1;
-/** The newest share of all blocks. Values in them are not moved. */
+/** The share of the newest blocks whose values are not moved when they are read. */
 const STILL_YOUNG = 3 / 4;
 /** Values have some spare capacity, because a new value of a key usually has about the same length. */
 const CAPACITY_STEP = 16;
@@ -37,13 +37,13 @@ export class ValueCache {
   readonly #slabs: Buffer[] = [];
   /** How many bytes of each block are used. */
   readonly #ends: number[] = [];
-  /** Increases with each new block; positions keep counting with it. */
+  /** The running number of the current block. Positions are counted from it, so they never repeat. */
   #turn = 0;
   #used = 0;
   #writes = 0;
   #holdsAny = false;
 
-  /** @param hash shared by all objects that look up the same keys in turn */
+  /** @param hash shared with the other tables that look up the same key, so that it is hashed once */
   constructor(bytesMax: number, hash = new KeyHash()) {
     this.#hash = hash;
     this.#table = new KeyTable(bytesMax * TABLE_SHARE);
@@ -57,16 +57,15 @@ export class ValueCache {
     return this.#writes;
   }
 
-  /** @param text the key, see `keyText` */
   get(text: string): CachedValue | undefined {
     if (!this.#holdsAny) return undefined;
     this.#hash.takeText(text);
     if (!this.#table.find(this.#hash)) return undefined;
-    const { first: place, second: revision } = this.#table;
-    const bytes = this.#read(place);
+    const { first: position, second: revision } = this.#table;
+    const bytes = this.#read(position);
     // A value that is still in use shortly before its block is reused moves to the newest block.
     const isFull = this.#turn >= this.#slabsMax - 1;
-    const turns = this.#turn - Math.floor(place / this.#slabBytes);
+    const turns = this.#turn - Math.floor(position / this.#slabBytes);
     if (isFull && turns > this.#slabsMax * STILL_YOUNG) this.#append(revision, bytes);
     return { revision, bytes };
   }
@@ -80,14 +79,14 @@ export class ValueCache {
     if (!this.#holdsAny) return;
     this.#hash.takeText(text);
     if (!this.#table.find(this.#hash)) return;
-    const { first: place } = this.#table;
-    const { slab, at } = this.#at(place);
+    const { first: position } = this.#table;
+    const { slab, at } = this.#at(position);
     if ((bytes?.length ?? 0) > slab.readInt32LE(at + 16)) {
       this.#append(revision, bytes);
       return;
     }
     writeValue(slab, at, bytes);
-    this.#table.set(this.#hash, place, revision);
+    this.#table.set(this.#hash, position, revision);
   }
 
   /**
@@ -96,7 +95,7 @@ export class ValueCache {
    *
    * @param writesBefore the value of `writes` when the view was opened.
    */
-  keepRead(
+  cacheRead(
     text: string,
     revision: number,
     bytes: Uint8Array | undefined,
@@ -109,26 +108,26 @@ export class ValueCache {
 
   /** Appends the value of the last hashed key after all others. */
   #append(revision: number, bytes: Uint8Array | undefined): void {
-    const room = Math.ceil((bytes?.length ?? 0) / CAPACITY_STEP) * CAPACITY_STEP;
-    const size = HEADER_BYTES + room;
+    const capacity = Math.ceil((bytes?.length ?? 0) / CAPACITY_STEP) * CAPACITY_STEP;
+    const size = HEADER_BYTES + capacity;
     if (size * 2 > this.#slabBytes) {
       this.#table.delete(this.#hash);
       return;
     }
     if (this.#used + size > this.#slabBytes) this.#beginSlab();
     const at = this.#used;
-    const place = this.#turn * this.#slabBytes + at;
-    const { slab } = this.#at(place);
+    const position = this.#turn * this.#slabBytes + at;
+    const { slab } = this.#at(position);
     const { a, b, c, d } = this.#hash;
     slab.writeInt32LE(a, at);
     slab.writeInt32LE(b, at + 4);
     slab.writeInt32LE(c, at + 8);
     slab.writeInt32LE(d, at + 12);
-    slab.writeInt32LE(room, at + 16);
+    slab.writeInt32LE(capacity, at + 16);
     writeValue(slab, at, bytes);
     this.#used += size;
     this.#holdsAny = true;
-    this.#table.set(this.#hash, place, revision);
+    this.#table.set(this.#hash, position, revision);
   }
 
   /** Forgets everything in the oldest block, and reuses it. */
@@ -147,14 +146,14 @@ export class ValueCache {
         c: slab.readInt32LE(at + 8),
         d: slab.readInt32LE(at + 12),
       };
-      // The value may have moved elsewhere since.
+      // The key is removed only if its value has not moved to another block since.
       if (this.#table.find(key) && this.#table.first === first + at) this.#table.delete(key);
     }
   }
 
-  /** Returns a copy, because the blocks are overwritten. */
-  #read(place: number): Buffer | undefined {
-    const { slab, at } = this.#at(place);
+  /** Copies a cached value, because its block will be overwritten. */
+  #read(position: number): Buffer | undefined {
+    const { slab, at } = this.#at(position);
     const length = slab.readInt32LE(at + 20);
     if (length === NOTHING) return undefined;
     const bytes = Buffer.allocUnsafe(length);
@@ -162,10 +161,10 @@ export class ValueCache {
     return bytes;
   }
 
-  #at(place: number): { readonly slab: Buffer; readonly at: number } {
-    const number = Math.floor(place / this.#slabBytes) % this.#slabsMax;
+  #at(position: number): { readonly slab: Buffer; readonly at: number } {
+    const number = Math.floor(position / this.#slabBytes) % this.#slabsMax;
     this.#slabs[number] ??= Buffer.allocUnsafeSlow(this.#slabBytes);
-    return { slab: this.#slabs[number], at: place % this.#slabBytes };
+    return { slab: this.#slabs[number], at: position % this.#slabBytes };
   }
 }
 

@@ -22,18 +22,18 @@ import {
 } from './snapshot-format.ts';
 
 const LAYER_BYTES = 4 * 1024 * 1024;
-/** A record consists of a value, and its key, request id, receipt or list of keys. */
+/** The largest record in a snapshot: a value with its key, or a request id with its receipt and list of keys. */
 const RECORD_BYTES_MAX = 2 * limits.encodedBytesMax;
 
 type Header = Omit<MetaRecord, 'batch' | 'records'>;
 /** The destination of the records. */
 interface Target extends Pick<LevelDisk, 'write'> {
   /** Called for each data record. */
-  readonly look?: (key: Uint8Array, value: Uint8Array) => void;
+  readonly visit?: (key: Uint8Array, value: Uint8Array) => void;
 }
 
 /**
- * Reads chunks into an empty database.
+ * Reads a snapshot's chunks into an empty database.
  *
  * @throws StrongroomError `store.snapshot-invalid` if the chunks are not a complete snapshot of `meta`, and for any
  *   error of `chunks`.
@@ -55,15 +55,15 @@ export async function readSnapshot(
 /**
  * Reads chunks to their end without storing anything, and checks every checksum, record and count.
  *
- * @param look called for each data record, in the order of their keys.
+ * @param visit called for each data record, in the order of their keys.
  * @throws StrongroomError as `readSnapshot`
  */
 export async function verifySnapshot(
   meta: SnapshotMeta,
   chunks: AsyncIterable<Uint8Array>,
-  look: (key: Uint8Array, value: Uint8Array) => void = () => {},
+  visit: (key: Uint8Array, value: Uint8Array) => void = () => {},
 ): Promise<void> {
-  await readSnapshot(meta, chunks, { write: async () => {}, look });
+  await readSnapshot(meta, chunks, { write: async () => {}, visit });
 }
 
 async function read(
@@ -128,7 +128,7 @@ class RecordSink {
     if (this.#rest.length > RECORD_BYTES_MAX) throw new CodecError('a record is too large');
   }
 
-  /** Resolves when all is on disk. */
+  /** Resolves when all records are on disk. */
   async end(): Promise<void> {
     await this.#flush();
     await this.#written;
@@ -160,21 +160,21 @@ class RecordSink {
     const text = keyText(key);
     if (text <= this.#lastKey) throw new CodecError('its records are out of order');
     this.#lastKey = text;
-    this.#keep(Buffer.from(key), value.slice(), text);
+    this.#add(Buffer.from(key), value.slice(), text);
     this.records++;
     return bytes.length - source.left;
   }
 
-  #keep(key: Buffer, value: Uint8Array, text: string): void {
+  #add(key: Buffer, value: Uint8Array, text: string): void {
     if (key[0] === keySpaces.history) {
       openBlock(key, value);
     } else if (key[0] === keySpaces.data) {
       const record = decodeData(key, value);
       this.dataRecords++;
-      this.#disk.look?.(key.subarray(1), record.value);
+      this.#disk.visit?.(key.subarray(1), record.value);
       if (record.expiresAtMs !== undefined) {
-        const place = expiryKey(record.expiresAtMs, userKey(key));
-        this.#layer.put(keyText(place), 0, new Uint8Array());
+        const diskKey = expiryKey(record.expiresAtMs, userKey(key));
+        this.#layer.put(keyText(diskKey), 0, new Uint8Array());
       }
     } else {
       throw new CodecError(`a record has the unknown kind ${key[0] ?? 'none'}`);

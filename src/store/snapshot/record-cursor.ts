@@ -7,7 +7,7 @@ const RECORD_BYTES_MAX = 16 * 1024 * 1024;
 export interface FoundRecord {
   readonly key: Buffer;
   readonly value: Buffer;
-  /** Both with their lengths, as in the stream. */
+  /** The record's key and value with their lengths, as in the stream. */
   readonly bytes: Buffer;
 }
 
@@ -16,7 +16,7 @@ export class RecordCursor {
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
 
-  /** Existing views of earlier data stay valid. */
+  /** Appends the payload of a chunk. Existing views of earlier data stay valid. */
   push(payload: Uint8Array): void {
     const rest = this.#bytes.subarray(this.#at);
     this.#bytes = rest.length === 0 ? Buffer.from(payload) : Buffer.concat([rest, payload]);
@@ -63,8 +63,8 @@ export class RecordCursor {
   #length(at: number): number {
     let value = 0;
     let scale = 1;
-    for (let place = at; ; place++) {
-      const byte = this.#bytes[place] ?? 0;
+    for (let position = at; ; position++) {
+      const byte = this.#bytes[position] ?? 0;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
       scale *= 0x80;
@@ -76,7 +76,6 @@ export function damaged(why: string, cause: unknown = new CodecError(why)) {
   return snapshotInvalid(why, cause);
 }
 
-/** @throws StrongroomError `store.snapshot-invalid` */
 export function openChunk(opener: ChunkOpener, chunk: Uint8Array) {
   try {
     return opener.open(chunk);

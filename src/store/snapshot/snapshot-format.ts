@@ -12,15 +12,14 @@ export type ChunkKind = (typeof chunkKinds)[keyof typeof chunkKinds];
 
 export const SNAPSHOT_FORMAT = 2;
 /**
- * This format had a separate record for each transaction. It can still be read, because a block may contain a single
- * one.
+ * The old snapshot format, with a separate history record for each transaction. It can still be read, as blocks of one.
  */
 export const LEGACY_SNAPSHOT_FORMAT = 1;
 export const CHUNK_BYTES_MAX = 256 * 1024;
 const PREFIX_BYTES = 9;
 export const PAYLOAD_BYTES_MAX = CHUNK_BYTES_MAX - PREFIX_BYTES;
 
-/** Packs payloads in order, and hashes them all. */
+/** Frames payloads as consecutive chunks, and hashes them all. */
 export class ChunkPacker {
   readonly #hash: Hash = createHash('sha256');
   #number = 0;

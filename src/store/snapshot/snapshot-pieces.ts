@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { damaged, openChunk, RecordCursor } from './record-cursor.ts';
 import { ChunkOpener, ChunkPacker, chunkKinds, PAYLOAD_BYTES_MAX } from './snapshot-format.ts';
 
-/** A piece has at least this many bytes, and then ends after one in this many records. */
+/** The minimum size of a piece. Beyond it, a piece ends at a record that is selected by its key. */
 const PIECE_BYTES_MIN = 1024;
 const RECORDS_AFTER = 4;
 const PIECE_BYTES_MAX = 64 * 1024;
@@ -16,7 +16,6 @@ export type SnapshotPart =
   | { readonly kind: 'start' | 'end'; readonly bytes: Uint8Array }
   | { readonly kind: 'pieces'; readonly pieces: readonly Uint8Array[] };
 
-/** @throws StrongroomError `store.snapshot-invalid` */
 export async function* snapshotParts(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<SnapshotPart> {

@@ -45,7 +45,6 @@ export class SnapshotReader {
     }
   }
 
-  /** Closes the source of the chunks. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#chunks.return?.();
   }

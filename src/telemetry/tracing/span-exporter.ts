@@ -10,12 +10,12 @@ const BATCH_MAX = 512;
 const GATHER_MS = 1_000;
 const TRIES_MAX = 5;
 const PAUSE = { minMs: 1_000, maxMs: 30_000 };
-/** Temporary errors. All other errors would occur again. */
+/** The HTTP statuses that are worth a retry. All other errors would occur again. */
 const PASSING: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 
 /** Sends spans to a collector, as long as it accepts them. */
 export class SpanExporter implements Disposable {
-  /** Its error has the `status` of a response, or a `code`. */
+  /** Sends one batch of spans. Its error has the `status` of a response, or a `code`. */
   readonly #send: (body: Uint8Array) => Promise<void>;
   readonly #source: () => SpanSource;
   readonly #clock: Clock;
@@ -48,9 +48,9 @@ export class SpanExporter implements Disposable {
 
   add(spans: readonly Span[]): void {
     if (this.#isClosed) return;
-    const room = WAITING_MAX - this.#waiting.length;
-    for (const span of spans.slice(0, room)) this.#waiting.push(span);
-    if (spans.length > room) this.#spans.add(spans.length - room, { outcome: 'dropped' });
+    const capacity = WAITING_MAX - this.#waiting.length;
+    for (const span of spans.slice(0, capacity)) this.#waiting.push(span);
+    if (spans.length > capacity) this.#spans.add(spans.length - capacity, { outcome: 'dropped' });
     this.#sendIn(GATHER_MS);
   }
 
@@ -98,7 +98,10 @@ export class SpanExporter implements Disposable {
     return 'dropped';
   }
 
-  /** Logged once, until it works again. @param why the status of a response, or the code of an error. */
+  /**
+   * Logs a failed export once, until it works again.
+   * @param why the status of a response, or the code of an error.
+   */
   #logFailure(why: unknown): void {
     if (this.#isFailing) return;
     this.#isFailing = true;

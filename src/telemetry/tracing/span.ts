@@ -5,7 +5,7 @@
 export interface Span {
   readonly traceId: string;
   readonly spanId: string;
-  /** "" for the first span of a trace. */
+  /** The id of the parent span; "" for the first span of a trace. */
   readonly parentId: string;
   /** The name of an operation, or of a step that the program defines. Never a text from a client. */
   readonly name: string;
@@ -17,6 +17,6 @@ export interface Span {
   readonly error: string;
 }
 
-/** With their numbers in OpenTelemetry. */
+/** The kinds of spans, with their numbers in OpenTelemetry. */
 export const spanKinds = { internal: 1, server: 2, client: 3 } as const;
 export type SpanKind = keyof typeof spanKinds;

@@ -3,7 +3,7 @@ import type { Trace } from './trace.ts';
 /** How long a request may continue on the node that received it after this node has done its part. */
 const HELD_MS = 5_000;
 const HELD_MAX = 8_192;
-/** The limit per trace, because a program may use one trace id for everything. */
+/** The most parts per trace, because a program may use one trace id for everything. */
 const PARTS_MAX = 64;
 /** How long later parts of an exported trace are still exported. */
 const WANTED_MS = 60_000;

@@ -13,13 +13,13 @@ export class Step {
   readonly name: string;
   readonly kind: SpanKind;
   readonly startMs: number;
-  /** 0 while it is in progress. */
+  /** When the step ended; 0 while it is in progress. */
   endMs = 0;
-  /** The code of its error. The error itself is not stored, because it may contain a path. */
+  /** The code of the step's error. The error itself is not stored, because it may contain a path. */
   error = '';
   /** The disk sync on this node that a commit waited for. */
   sync: Sync | undefined;
-  /** "" until it is needed. */
+  /** The step's span id; "" until it is needed. */
   #id = '';
 
   constructor(name: string, kind: SpanKind, startMs: number) {
@@ -37,15 +37,15 @@ export class Step {
 /** The part of one request that runs on this node. */
 export class Trace {
   readonly id: string;
-  /** The span on another system that started it. */
+  /** The span on another system that started this trace. */
   readonly parent: TraceParent | undefined;
-  /** Whether it is exported whatever its outcome. */
+  /** Whether the trace is exported whatever its outcome. */
   readonly isSampled: boolean;
   readonly root: Step;
   readonly steps: Step[] = [];
-  /** Whether it failed because of the vault. */
+  /** Whether the request failed because of the vault. */
   hasFailed = false;
-  /** Other nodes that processed a part of it. */
+  /** Other nodes that processed a part of the request. */
   nodes: Set<number> | undefined;
 
   constructor(id: string, parent: TraceParent | undefined, isSampled: boolean, root: Step) {

@@ -12,7 +12,7 @@ const NO_SPAN = '0'.repeat(16);
 const SAMPLED = 1;
 const CHARS_MAX = 128;
 
-/** Undefined for an invalid header, because the standard demands that the request is processed anyway. */
+/** Parses a `traceparent` header; undefined if it is invalid, because the request must be processed anyway. */
 export function readTraceParent(text: string | undefined): TraceParent | undefined {
   if (text === undefined || text.length > CHARS_MAX || text.startsWith('ff')) return undefined;
   const [, traceId = NO_TRACE, spanId = NO_SPAN, flags = ''] = FORM.exec(text) ?? [];

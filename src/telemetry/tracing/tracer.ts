@@ -9,7 +9,10 @@ import { readTraceParent } from './traceparent.ts';
 const SPANS_MAX = 128;
 /** The limit of exported traces per node, even if all of them should be exported. */
 const EXPORTS_PER_SECOND_MAX = 100;
-/** Higher, because this node gets parts from every node that forwards requests. */
+/**
+ * The limit of exported parts per node. It is higher, because this node gets parts from every node that forwards
+ * requests.
+ */
 const PARTS_PER_SECOND_MAX = 500;
 const SYNCS_MAX = 64;
 
@@ -92,7 +95,7 @@ export class Tracer {
   keepParts(traceIds: readonly string[]): void {
     for (const id of traceIds)
       for (const part of this.#held.take(id, this.#nowMs()))
-        if (this.#mayKeep('parts')) this.#keep(part);
+        if (this.#mayRetain('parts')) this.#retain(part);
   }
 
   /** Records a step of the current request, which ends with its promise. */
@@ -108,7 +111,8 @@ export class Tracer {
   }
 
   /**
-   * The same for work on another node. @param work receives the header that links the other node's part to this step.
+   * Records a step that runs on another node.
+   * @param work receives the header that links the other node's part to this step.
    */
   async handOn<T>(name: string, work: (parent: string | undefined) => Promise<T>): Promise<T> {
     const trace = this.#current.getStore();
@@ -155,13 +159,13 @@ export class Tracer {
     const { startMs, endMs } = trace.root;
     const isSlow = endMs - startMs >= this.#options.slowMs;
     const isOwn = trace.isSampled || isSlow || trace.hasFailed;
-    if (isOwn && this.#mayKeep('kept')) this.#keep(trace);
-    else if (isPart && this.#held.isWanted(trace.id, endMs) && this.#mayKeep('parts'))
-      this.#keep(trace);
+    if (isOwn && this.#mayRetain('kept')) this.#retain(trace);
+    else if (isPart && this.#held.isWanted(trace.id, endMs) && this.#mayRetain('parts'))
+      this.#retain(trace);
     else if (isPart) this.#held.hold(trace, endMs);
   }
 
-  #keep(trace: Trace): void {
+  #retain(trace: Trace): void {
     const { id, root, steps, parent, nodes } = trace;
     if (nodes !== undefined) this.#options.notifyNodes?.(nodes, id);
     const rootId = root.id(this.#options.random);
@@ -191,14 +195,14 @@ export class Tracer {
     );
   }
 
-  #mayKeep(which: 'kept' | 'parts'): boolean {
+  #mayRetain(which: 'kept' | 'parts'): boolean {
     const nowMs = this.#nowMs();
     if (nowMs - this.#second.startMs >= 1_000) this.#second = { startMs: nowMs, kept: 0, parts: 0 };
     const max = which === 'kept' ? EXPORTS_PER_SECOND_MAX : PARTS_PER_SECOND_MAX;
     return this.#second[which]++ < max;
   }
 
-  /** Based on the monotonic clock, so that no step ends before it began. */
+  /** The wall time, advanced by the monotonic clock, so that no step ends before it began. */
   #nowMs(): number {
     return this.#offsetMs + this.#options.clock.monotonicMs();
   }

@@ -1,6 +1,6 @@
 /** One line of the audit log before it is chained. */
 export interface AuditRecord {
-  /** `refusals` counts requests that have no records of their own. */
+  /** The kind of record. One of type `refusals` counts requests that have no records of their own. */
   readonly type: 'request' | 'response' | 'refusals';
   /**
    * The record's fields: a JSON object on one line, without its braces and with sensitive values already hashed. It is

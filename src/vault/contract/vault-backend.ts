@@ -8,7 +8,7 @@ import type { Consistency, VaultAnswer, VaultRequest } from './vault.ts';
 export interface VaultBackend {
   /** The local replicated state. */
   readonly store: Store;
-  /** Undefined while sealed. Each unseal creates a new object, so that caches notice it. */
+  /** The current barrier; undefined while sealed. Each unseal creates a new object, so that caches notice it. */
   barrier(): Barrier | undefined;
   /**
    * Whether this node leads and has applied an entry of its own term. Before that a new leader's
@@ -16,7 +16,7 @@ export interface VaultBackend {
    */
   isLeader(): boolean;
   /**
-   * Called before anything that adds data. If absent, free disk space isn't checked.
+   * Checks the free disk space before a write that adds data. If absent, it isn't checked.
    * @throws StrongroomError `store.disk-full`
    */
   requireRoom?(): void;

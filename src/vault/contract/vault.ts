@@ -20,12 +20,12 @@ export type Consistency = KnownConsistency & {
 /** A decoded request from the API. Nothing in it has been checked yet. */
 export interface VaultRequest {
   readonly operation: string;
-  /** "" is the root namespace; "team-a/db" a nested one. */
+  /** The namespace's path: "" is the root namespace, "team-a/db" a nested one. */
   readonly namespace: string;
   readonly token: string | undefined;
   /** The request message as a plain object (see `FieldSpec`). */
   readonly payload: Payload;
-  /** Makes a write safe to retry. */
+  /** A client-chosen id that makes a write safe to retry. */
   readonly requestId: Uint8Array | undefined;
   /** Time since the client's first attempt; 0 for the first attempt, or if unknown. */
   readonly requestAgeMs?: number;
@@ -36,13 +36,13 @@ export interface VaultRequest {
    */
   readonly wrapMs?: number | undefined;
   readonly correlationId: string;
-  /** The header of that name, as it was sent. It says to which trace the request belongs. */
+  /** The `traceparent` header as it was sent, which identifies the request's trace. */
   readonly traceparent?: string | undefined;
-  /** Set by another node that forwards the request. */
+  /** Whether another node that forwards the request is tracing it. */
   readonly isTracedByNode?: boolean | undefined;
   /** The id of the trace that this node records, for the audit log. */
   readonly traceId?: string | undefined;
-  /** The name that the client gives itself. Only its format is checked, so it must not give any rights. */
+  /** The name that the client reports for itself. Only its format is checked, so it must not grant any rights. */
   readonly consumer?: string | undefined;
   /** The peer's address, for the audit record. */
   readonly remoteAddress: string;
@@ -74,7 +74,7 @@ export interface VaultRequest {
 export interface ApprovedRun {
   /** The person who made the request. @throws StrongroomError if their token has ended */
   readonly caller: () => Caller;
-  /** Whether the required people have approved it. */
+  /** Whether the required people have approved the request. */
   readonly isApproved: (factors: readonly Factor[]) => boolean;
 }
 
@@ -86,7 +86,6 @@ export interface VaultAnswer {
 /** The vault, as the API uses it. It works the same on every node, because requests for other nodes are forwarded. */
 export interface Vault {
   readonly operations: ReadonlyMap<string, OperationFace>;
-  /** @throws StrongroomError */
   handle(request: VaultRequest): Promise<VaultAnswer>;
   /** The policy rule that a request needs, whoever sends it; undefined if it needs none. */
   ruleFor(operation: string, request: Payload): NeededRule | undefined;
@@ -138,11 +137,14 @@ export interface Vault {
   /** Whether this node accepts the token now. This is not a request, and isn't recorded. */
   knows(token: string): boolean;
   /**
-   * The same, but first waits for tokens that another node may have just created, and verifies signed ones.
+   * Like `knows`, but first waits for tokens that another node may have just created, and verifies signed ones.
    * @throws StrongroomError if that fails
    */
   learnsOf(token: string, signal: Cancellation, namespace: string): Promise<boolean>;
-  /** Waits until an operation may return a different response, or until the signal fires. It doesn't say which. */
+  /**
+   * Waits until an operation may return a different response, or until the signal fires. The caller can't see which
+   * happened.
+   */
   untilChanged(answer: KnownAnswer): Promise<void>;
   /**
    * All changes below a path, in order. `revision` says up to which revision they are complete.

@@ -19,7 +19,7 @@ export interface Throttling {
   readonly leftAt: (lateMs: number) => number;
 }
 
-/** For records whose end has an effect outside the vault, or may have one. */
+/** Throttling for expired records whose removal may have an effect outside the vault. */
 export const promptly: Throttling = {
   restMax: 30,
   pauseMsMax: 100,
@@ -27,7 +27,8 @@ export const promptly: Throttling = {
 };
 
 /**
- * For records that only take up space. The pause halves every 30 seconds, so the backlog stays at a few minutes' worth.
+ * Throttling for expired records that only take up space. The pause halves every 30 seconds, so the backlog stays at a
+ * few minutes' worth.
  */
 export const patiently: Throttling = {
   restMax: 100,
@@ -47,10 +48,10 @@ export interface LoopTime {
  */
 export class Pace {
   readonly #clock: Clock;
-  /** Monotonic. */
+  /** The monotonic time at which the current pause ends. */
   #restsUntilMs = 0;
   #lateMs = 0;
-  readonly #patience: Throttling;
+  readonly #throttling: Throttling;
   readonly #loop: () => LoopTime;
   #before: LoopTime;
   /** Recent share of this node's time that other work took. */
@@ -61,11 +62,11 @@ export class Pace {
 
   constructor(
     clock: Clock,
-    patience: Throttling,
+    throttling: Throttling,
     loop: () => LoopTime = () => performance.eventLoopUtilization(),
   ) {
     this.#clock = clock;
-    this.#patience = patience;
+    this.#throttling = throttling;
     this.#loop = loop;
     this.#before = loop();
   }
@@ -89,25 +90,25 @@ export class Pace {
     while (this.#hasWorkedEnough()) await new Promise((resolve) => setImmediate(resolve));
   }
 
-  /** The same for a long search, which may have any number of parts. */
+  /** Like `goOn`, but with longer pauses, for a search that may have any number of parts. */
   async goOnSlowly(): Promise<void> {
     while (this.#hasWorkedEnough())
-      // A real timer, so that the event loop gets time even if deadlines use another clock.
+      // Uses a real timer, so that the event loop gets time even if deadlines use another clock.
       await new Promise((resolve) => setTimeout(resolve, BETWEEN_MS));
   }
 
   /**
-   * The same before each of many jobs that start together. Each checks again after the previous ones have done their
-   * first part.
+   * Like `goOn`, before each of many jobs that start together. Each checks again after the previous ones have done
+   * their first part.
    */
   begin(): Promise<void> {
     return new Promise((resolve) => {
       // Node runs all promise callbacks of one `setImmediate` before it calls the next.
-      const ask = () => {
-        if (this.#hasWorkedEnough()) setImmediate(ask);
+      const check = () => {
+        if (this.#hasWorkedEnough()) setImmediate(check);
         else resolve();
       };
-      setImmediate(ask);
+      setImmediate(check);
     });
   }
 
@@ -129,7 +130,10 @@ export class Pace {
     return this.#isTurnOver;
   }
 
-  /** @param ms the time that it took to prepare a transaction. */
+  /**
+   * Accounts for finished work, which lengthens the next pause.
+   * @param ms the time that it took to prepare a transaction.
+   */
   took(ms: number): void {
     const costMs = ms * WHOLE_COST;
     const now = this.#loop();
@@ -138,7 +142,7 @@ export class Pace {
     this.#before = now;
     const share = Math.max(0, active - costMs) / Math.max(1, active + idle);
     this.#othersShare += (Math.min(1, share) - this.#othersShare) * WEIGHT;
-    const { restMax, pauseMsMax, leftAt } = this.#patience;
+    const { restMax, pauseMsMax, leftAt } = this.#throttling;
     const rest = 1 + (restMax - 1) * this.#othersShare * leftAt(this.#lateMs);
     const fromMs = Math.max(this.#clock.monotonicMs(), this.#restsUntilMs);
     this.#restsUntilMs = fromMs + Math.min(pauseMsMax, costMs * rest);

@@ -9,24 +9,24 @@ import { Pace, promptly } from './duty-pacing.ts';
 import { Lane } from './lane.ts';
 import { AT_ONCE_MS, LeftoverKinds, Leftovers } from './leftovers.ts';
 import { type FoundKind, findKind } from './record-kinds.ts';
+import { type DutyParts, runDuty } from './run-duty.ts';
 import { SharedTransactions } from './shared-transactions.ts';
 import { transactAlone } from './transact.ts';
-import { type DutyParts, workOff } from './work-off.ts';
 
 const PASS_MS = 1_000;
 const JOB = 'expiry';
-/** Interval while more records are due than one search returns. */
+/** The interval between searches while more records are due than one search returns. */
 const LONG_PASS_MS = 250;
-const KEYS_A_LOOK = 1_000;
+const KEYS_PER_SCAN = 1_000;
 /** A deadline may already have passed when it is written. If it is older than this, the next full search finds it. */
 const LATE_WRITE_MS = 5_000;
 /** Interval between full searches, which start at the earliest deadline. */
-const WHOLE_LOOK_MS = 30_000;
+const FULL_SCAN_MS = 30_000;
 /** Smaller backward steps of the clock are ordinary corrections. */
 const SET_BACK_MS = 5_000;
 /** Interval between attempts to reach a server that doesn't respond. */
 const TRIED_EVERY_MS = 60_000;
-/** Limit for each pass on records that can wait. If there are only a few, they are removed one by one. */
+/** How many records that can wait each pass removes one by one. */
 const FEW = 16;
 
 /**
@@ -37,28 +37,28 @@ const FEW = 16;
 export class DutyWorker {
   readonly #parts: DutyParts;
   readonly #failing: Gauge;
-  /** By the part of the key that all records of one kind and mount share. */
+  /** The lanes, by the key prefix that all records of one kind and mount share. */
   readonly #lanes = new Map<string, Lane>();
   /** Background jobs that are running. */
   readonly #onDuty = new Map<string, Promise<void>>();
   #isStopped = true;
   /** Aborted when this node stops leading, and when the worker stops. */
   #lead = new CancelSource();
-  /** Searches run one after another. */
-  #looks: Promise<unknown> = Promise.resolve();
+  /** The queue of searches, which run one after another. */
+  #scans: Promise<unknown> = Promise.resolve();
   /** Where the next search continues, while more is due than the first search returns. */
   #further: ExpiredKey | undefined;
   /**
-   * Only revoked records are due before this time. The index still has traces of recently removed records there, and
-   * skipping 100,000 of them takes long.
+   * Searches start at this time, because only revoked records are due before it, and skipping the traces of removed
+   * records there is slow.
    */
   #floorMs = 0;
-  #wholeLookAtMs = 0;
+  #fullScanAtMs = 0;
   /** Difference between the wall clock and the monotonic clock. */
   #wallLeadMs: number | undefined;
   /** Searches to make after the clock was set back, for deadlines that were written before that. */
-  #looksAfterSetBack: readonly { readonly atSteadyMs: number; readonly upToMs: number }[] = [];
-  /** Shared by all lanes. */
+  #scansAfterSetBack: readonly { readonly atSteadyMs: number; readonly upToMs: number }[] = [];
+  /** The pace that all lanes share. */
   readonly #pace: Pace;
   readonly #leftoverKinds: LeftoverKinds;
   #leftovers: Leftovers | undefined;
@@ -91,12 +91,12 @@ export class DutyWorker {
     this.#job?.stop();
     this.#job = undefined;
     await this.#dropLanes();
-    await this.#looks;
+    await this.#scans;
     await this.#dropLanes();
     await Promise.all(this.#onDuty.values());
   }
 
-  /** Call this when a record has just become due, or when this node has just become the leader. */
+  /** Starts a search now. Call it when a record has just become due, or when this node has just become the leader. */
   wake(): void {
     this.#job?.wake();
   }
@@ -106,17 +106,17 @@ export class DutyWorker {
     return this.#further === undefined ? 'again' : LONG_PASS_MS;
   }
 
-  /** Never rejects, because the next search waits for it. Records that it didn't reach stay due. */
-  #enqueue(look: () => Promise<void>): Promise<void> {
-    const done = this.#looks.then(async () => {
+  /** Queues a search. It never rejects, because the next search waits for it. Records that it didn't reach stay due. */
+  #enqueue(scan: () => Promise<void>): Promise<void> {
+    const done = this.#scans.then(async () => {
       if (this.#isStopped) return;
       const isDone = await runGuarded(this.#parts, JOB, async () => {
-        await look();
+        await scan();
         return true;
       });
       if (isDone !== true) this.#further = undefined;
     });
-    this.#looks = done;
+    this.#scans = done;
     return done;
   }
 
@@ -130,9 +130,9 @@ export class DutyWorker {
     }
     this.#goRound();
     this.#fewLeft = FEW;
-    await this.#lookAfterSetBack();
-    const last = await this.#lookFromFloor();
-    this.#further = last === undefined ? undefined : await this.#look(this.#further ?? last);
+    await this.#scanAfterSetBack();
+    const last = await this.#scanFromFloor();
+    this.#further = last === undefined ? undefined : await this.#scan(this.#further ?? last);
     let failing = 0;
     for (const [id, lane] of this.#lanes) {
       failing += lane.tidy();
@@ -148,7 +148,7 @@ export class DutyWorker {
     this.#leftovers.goOn();
   }
 
-  /** Each job runs by itself, so a slow one doesn't delay the others. */
+  /** Starts the recurring jobs of the plug-ins. Each runs by itself, so a slow one doesn't delay the others. */
   #goRound(): void {
     for (const { duties = [] } of this.#parts.plugins) {
       for (const { name, run } of duties) {
@@ -159,16 +159,16 @@ export class DutyWorker {
     }
   }
 
-  async #lookFromFloor(): Promise<ExpiredKey | undefined> {
+  async #scanFromFloor(): Promise<ExpiredKey | undefined> {
     const { clock } = this.#parts;
     const nowMs = clock.wallMs();
-    if (clock.monotonicMs() >= this.#wholeLookAtMs) {
-      this.#wholeLookAtMs = clock.monotonicMs() + WHOLE_LOOK_MS;
+    if (clock.monotonicMs() >= this.#fullScanAtMs) {
+      this.#fullScanAtMs = clock.monotonicMs() + FULL_SCAN_MS;
       this.#floorMs = 0;
     }
-    if (this.#floorMs > AT_ONCE_MS) await this.#look(undefined, AT_ONCE_MS);
+    if (this.#floorMs > AT_ONCE_MS) await this.#scan(undefined, AT_ONCE_MS);
     const from = { expiresAtMs: this.#floorMs, key: new Uint8Array() };
-    return await this.#look(from, nowMs, (firstMs = nowMs) => {
+    return await this.#scan(from, nowMs, (firstMs = nowMs) => {
       this.#floorMs = Math.min(firstMs, nowMs - LATE_WRITE_MS);
       this.#pace.isLate(firstMs > AT_ONCE_MS ? nowMs - firstMs : 0);
     });
@@ -178,25 +178,25 @@ export class DutyWorker {
    * Finds retries that were scheduled while the clock was ahead. After the clock is set back, they would be far in the
    * future, and so would everything that waits for these servers.
    */
-  async #lookAfterSetBack(): Promise<void> {
+  async #scanAfterSetBack(): Promise<void> {
     const { clock } = this.#parts;
     const [nowMs, steadyMs] = [clock.wallMs(), clock.monotonicMs()];
     const leadMs = nowMs - steadyMs;
     const backMs = (this.#wallLeadMs ?? leadMs) - leadMs;
     this.#wallLeadMs = leadMs;
     if (backMs >= SET_BACK_MS) {
-      const furthest = this.#looksAfterSetBack.map((look) => look.upToMs);
+      const furthest = this.#scansAfterSetBack.map((scan) => scan.upToMs);
       const upToMs = Math.max(nowMs + backMs + TRIED_EVERY_MS, ...furthest);
       // Work that had already begun may still write such a deadline a little later.
-      this.#looksAfterSetBack = [0, LATE_WRITE_MS, TRIED_EVERY_MS].map((afterMs) => ({
+      this.#scansAfterSetBack = [0, LATE_WRITE_MS, TRIED_EVERY_MS].map((afterMs) => ({
         atSteadyMs: steadyMs + afterMs,
         upToMs,
       }));
     }
-    const [look, ...later] = this.#looksAfterSetBack;
-    if (look === undefined || steadyMs < look.atSteadyMs) return;
-    this.#looksAfterSetBack = later;
-    const due = await this.#parts.backend.store.expired(look.upToMs, KEYS_A_LOOK, {
+    const [scan, ...later] = this.#scansAfterSetBack;
+    if (scan === undefined || steadyMs < scan.atSteadyMs) return;
+    this.#scansAfterSetBack = later;
+    const due = await this.#parts.backend.store.expired(scan.upToMs, KEYS_PER_SCAN, {
       after: { expiresAtMs: nowMs, key: new Uint8Array() },
       isMeant: ({ key }) => kindOfKey(key) === mountedKind.awayServer,
       goOn: () => this.#pace.goOnSlowly(),
@@ -204,15 +204,18 @@ export class DutyWorker {
     for (const one of due) (await this.#laneOf(one.key))?.offer(one, undefined);
   }
 
-  /** @returns the last record found, if there may be more after it. */
-  async #look(
+  /**
+   * Searches for expired records and hands them to their lanes.
+   * @returns the last record found, if there may be more after it.
+   */
+  async #scan(
     from: ExpiredKey | undefined,
     untilMs = this.#parts.clock.wallMs(),
     onFirst?: (expiresAtMs: number | undefined) => void,
   ): Promise<ExpiredKey | undefined> {
-    for (const lane of this.#lanes.values()) lane.lookBegins();
+    for (const lane of this.#lanes.values()) lane.beginScan();
     const isLeftover = (one: ExpiredKey) => this.#leftoverKinds.of(one) !== undefined;
-    const due = await this.#parts.backend.store.expired(untilMs, KEYS_A_LOOK, {
+    const due = await this.#parts.backend.store.expired(untilMs, KEYS_PER_SCAN, {
       after: from,
       isMeant: (one) => !isLeftover(one) || this.#fewLeft-- > 0,
       goOn: () => this.#pace.goOnSlowly(),
@@ -225,7 +228,7 @@ export class DutyWorker {
       lane?.offer(one, before);
       before = one;
     }
-    return due.length === KEYS_A_LOOK ? before : undefined;
+    return due.length === KEYS_PER_SCAN ? before : undefined;
   }
 
   async #laneOf(key: Uint8Array): Promise<Lane | undefined> {
@@ -247,17 +250,17 @@ export class DutyWorker {
       work: async (one, failures) => {
         await this.#pace.begin();
         const transact = failures === 0 ? shared.transact : alone;
-        return await workOff(this.#parts, one, found, { stopping, transact });
+        return await runDuty(this.#parts, one, found, { stopping, transact });
       },
       triesItself: found.kind.leftover !== undefined,
-      fairTurns: atOnce && {
+      fairness: atOnce && {
         ...atOnce,
         folderOf(one) {
-          const place = unlessDamaged(() => storage.locationOf(one));
-          return place === DAMAGED ? '' : place.path.slice(0, -1).join('/');
+          const location = unlessDamaged(() => storage.locationOf(one));
+          return location === DAMAGED ? '' : location.path.slice(0, -1).join('/');
         },
       },
-      onRoom: (from) => void this.#enqueue(async () => void (await this.#look(from))),
+      onCapacity: (from) => void this.#enqueue(async () => void (await this.#scan(from))),
     });
     this.#lanes.set(id, lane);
     return lane;
@@ -266,10 +269,10 @@ export class DutyWorker {
   async #kindOf(key: Uint8Array): Promise<FoundKind | undefined> {
     const { backend, storage, plugins } = this.#parts;
     try {
-      const place = backend.barrier()?.openLocation(key);
-      if (place === undefined) return undefined;
+      const location = backend.barrier()?.openLocation(key);
+      if (location === undefined) return undefined;
       using view = storage.view();
-      return await findKind(view, plugins, place);
+      return await findKind(view, plugins, location);
     } catch (error) {
       // If a namespace has just been deleted, its records go with it and their names can't be decrypted. Neither these
       // nor damaged names may block other records.

@@ -14,7 +14,8 @@ const PAUSE = { minMs: 1_000, maxMs: 10 * 60_000 };
 const FORGET_MS = 60_000;
 
 /**
- * For records that wait for external servers. The limits prevent one client with many records from blocking the others.
+ * Concurrency limits for records that wait for external servers, so that one client with many records can't block the
+ * others.
  */
 export interface FairnessLimits {
   /** Limit on records processed at once. */
@@ -26,7 +27,7 @@ export interface FairnessLimits {
 
 interface FailedRecord {
   readonly key: Uint8Array;
-  /** "" if all records share one queue. */
+  /** The record's folder, for fair scheduling; "" if all records share one queue. */
   readonly folder: string;
   failures: number;
   /** Monotonic time of the next attempt. Undefined while the record is queued or being processed. */
@@ -43,7 +44,7 @@ export type Outcome = 'done' | 'again';
 export class Lane {
   readonly #work: (key: Uint8Array, failures: number) => Promise<Outcome>;
   readonly #clock: Clock;
-  readonly #onRoom: (from: ExpiredKey | undefined) => void;
+  readonly #onCapacity: (from: ExpiredKey | undefined) => void;
   readonly #triesItself: boolean;
   readonly #known = new Map<string, FailedRecord>();
   /**
@@ -53,7 +54,7 @@ export class Lane {
   readonly #justDone = new Set<string>();
   readonly #waiting: FailedRecord[] = [];
   readonly #running = new Set<Promise<void>>();
-  readonly #fairTurns: FairnessLimits | undefined;
+  readonly #fairness: FairnessLimits | undefined;
   /** Records being processed in each folder. */
   readonly #inFolder = new Map<string, number>();
   readonly #limits: { readonly min: number; readonly max: number };
@@ -66,23 +67,23 @@ export class Lane {
     readonly work: (key: Uint8Array, failures: number) => Promise<Outcome>;
     readonly clock: Clock;
     /** Called when the lane has processed everything that it accepted, and there is more after `from`. */
-    readonly onRoom: (from: ExpiredKey | undefined) => void;
+    readonly onCapacity: (from: ExpiredKey | undefined) => void;
     /** Whether the lane retries failed records by itself, without another offer. */
     readonly triesItself?: boolean;
-    readonly fairTurns?: FairnessLimits | undefined;
+    readonly fairness?: FairnessLimits | undefined;
   }) {
     this.#work = parts.work;
     this.#clock = parts.clock;
-    this.#onRoom = parts.onRoom;
+    this.#onCapacity = parts.onCapacity;
     this.#triesItself = parts.triesItself ?? false;
-    this.#fairTurns = parts.fairTurns;
-    const { all } = parts.fairTurns ?? {};
+    this.#fairness = parts.fairness;
+    const { all } = parts.fairness ?? {};
     this.#limits = all === undefined ? AT_ONCE : { min: all, max: all };
     this.#atOnce = this.#limits.min;
   }
 
-  /** Call this before a search, whose results are then offered. */
-  lookBegins(): void {
+  /** Forgets the recently finished records. Call it before a search whose results are then offered. */
+  beginScan(): void {
     this.#justDone.clear();
   }
 
@@ -103,7 +104,7 @@ export class Lane {
         this.#rest ??= { from: before };
         return;
       }
-      const folder = this.#fairTurns?.folderOf(key) ?? '';
+      const folder = this.#fairness?.folderOf(key) ?? '';
       const one = { key, folder, failures: 0, againAtMs: undefined };
       this.#known.set(id, one);
       this.#waiting.push(one);
@@ -111,7 +112,10 @@ export class Lane {
     this.#begin();
   }
 
-  /** @returns the number of failed records that will be tried again. */
+  /**
+   * Forgets failed records that are no longer due.
+   * @returns the number of failed records that will be tried again.
+   */
   tidy(): number {
     const nowMs = this.#clock.monotonicMs();
     let failing = 0;
@@ -130,7 +134,7 @@ export class Lane {
   }
 
   /** Whether another record would be processed soon. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#waiting.length < AT_ONCE.max;
   }
 
@@ -168,13 +172,13 @@ export class Lane {
     const rest = this.#rest;
     if (rest === undefined || this.#waiting.length > 0) return;
     this.#rest = undefined;
-    this.#onRoom(rest.from);
+    this.#onCapacity(rest.from);
   }
 
-  /** The first record in the queue. With fair turns, it comes from the folder with the fewest records in progress. */
+  /** The next record to process. With fairness limits, it comes from the folder with the fewest records in progress. */
   #next(): FailedRecord | undefined {
-    if (this.#fairTurns === undefined) return this.#waiting.shift();
-    let fewest = this.#fairTurns.inFolder;
+    if (this.#fairness === undefined) return this.#waiting.shift();
+    let fewest = this.#fairness.inFolder;
     let next = -1;
     for (const [at, { folder }] of this.#waiting.entries()) {
       const running = this.#runningIn(folder);

@@ -9,8 +9,8 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import { areLeasesBounded } from '../system/quotas/stored-quotas.ts';
 import { Pace, patiently } from './duty-pacing.ts';
 import type { Lane } from './lane.ts';
+import type { DutyParts } from './run-duty.ts';
 import { HANDOVER_CODES, type Transact, transactAlone } from './transact.ts';
-import type { DutyParts } from './work-off.ts';
 
 /** Deadline of revoked and used-up records, which makes them due immediately. */
 export const AT_ONCE_MS = 1;
@@ -18,10 +18,10 @@ export const AT_ONCE_MS = 1;
  * Records removed in one transaction. A transaction is applied without a break, so a larger one would delay requests.
  */
 const REMOVED_AT_ONCE = 8;
-const KEYS_A_LOOK = 1_024;
+const KEYS_PER_SCAN = 1_024;
 /**
- * More recent expirations may not be on disk yet. The delay also keeps the traces of removed records away from searches
- * for records that expire now.
+ * Removal lags by this long, because more recent expirations may not be on disk yet. It also keeps the traces of
+ * removed records away from searches for records that expire now.
  */
 const SETTLED_MS = 10_000;
 /** If removal is later than this, a second search looks ahead for records that can't wait. */
@@ -35,7 +35,7 @@ const FULL_LANE_MS = 250;
 
 /** The kinds of records that may stay for a while after they expire. */
 export class LeftoverKinds {
-  /** By number. All of them are kinds of the vault's own records. */
+  /** The kinds by number. All of them are kinds of the vault's own records. */
   readonly #kinds = new Map<number, Leftover>();
 
   constructor(plugins: readonly Plugin[]) {
@@ -66,12 +66,13 @@ interface LeftoverParts {
 export class Leftovers {
   readonly #parts: DutyParts;
   readonly #own: LeftoverParts;
-  readonly #patient: Pace;
-  /** The patient pace, or the one for records that can't wait. */
+  readonly #backgroundPace: Pace;
+  /** The current pace: the slow one, or the one for records that can't wait. */
   #pace: Pace;
   readonly #transact: Transact;
   /**
-   * Reads past the cache, because each record is needed only once or twice and shouldn't displace what requests use.
+   * Storage that bypasses the cache, because each record is needed only once or twice and shouldn't displace what
+   * requests use.
    */
   readonly #storage: StorageAccess;
   #found: readonly ExpiredKey[] = [];
@@ -87,8 +88,8 @@ export class Leftovers {
   constructor(parts: DutyParts, own: LeftoverParts) {
     this.#parts = parts;
     this.#own = own;
-    this.#patient = new Pace(parts.clock, patiently);
-    this.#pace = this.#patient;
+    this.#backgroundPace = new Pace(parts.clock, patiently);
+    this.#pace = this.#backgroundPace;
     this.#transact = transactAlone(parts.runner, own.lead);
     this.#storage = parts.storage.aside();
   }
@@ -97,9 +98,9 @@ export class Leftovers {
   goOn(): void {
     using view = this.#parts.storage.view();
     // With lease quotas, records count until they are removed, so they can't wait.
-    this.#pace = areLeasesBounded(view) ? this.#own.prompt : this.#patient;
+    this.#pace = areLeasesBounded(view) ? this.#own.prompt : this.#backgroundPace;
     this.#begin('removal', () => this.#removeAll());
-    if (this.#lateMs > AHEAD_MS) this.#begin('preview', () => this.#lookAhead());
+    if (this.#lateMs > AHEAD_MS) this.#begin('preview', () => this.#scanAhead());
   }
 
   /** Call this after the node has stopped leading. Resolves when no write is in progress. */
@@ -125,7 +126,7 @@ export class Leftovers {
     const { lead } = this.#own;
     for (;;) {
       if (this.#found.length === 0) await this.#find();
-      this.#patient.isLate(this.#lateMs);
+      this.#backgroundPace.isLate(this.#lateMs);
       await this.#pace.turn();
       const some = this.#found.slice(0, REMOVED_AT_ONCE);
       if (some.length === 0 || lead.aborted) return;
@@ -143,14 +144,14 @@ export class Leftovers {
       this.#roundAtMs = clock.monotonicMs() + ROUND_MS;
       this.#last = undefined;
     }
-    this.#found = await this.#look(this.#last);
+    this.#found = await this.#scan(this.#last);
     this.#last = this.#found.at(-1) ?? this.#last;
   }
 
-  #look(after: ExpiredKey | undefined): Promise<readonly ExpiredKey[]> {
+  #scan(after: ExpiredKey | undefined): Promise<readonly ExpiredKey[]> {
     const { backend, clock } = this.#parts;
-    const onDisk = this.#pace === this.#patient;
-    return backend.store.expired(clock.wallMs() - (onDisk ? SETTLED_MS : 0), KEYS_A_LOOK, {
+    const onDisk = this.#pace === this.#backgroundPace;
+    return backend.store.expired(clock.wallMs() - (onDisk ? SETTLED_MS : 0), KEYS_PER_SCAN, {
       after,
       isMeant: (one) => this.#own.kinds.of(one) !== undefined,
       onDisk,
@@ -158,7 +159,10 @@ export class Leftovers {
     });
   }
 
-  /** @returns the records that must be ended one by one. */
+  /**
+   * Removes expired records in one transaction.
+   * @returns the records that must be ended one by one.
+   */
   async #remove(some: readonly ExpiredKey[]): Promise<readonly ExpiredKey[]> {
     const { clock } = this.#parts;
     try {
@@ -176,7 +180,7 @@ export class Leftovers {
       });
     } catch (error) {
       if (hasCode(error, ...HANDOVER_CODES)) throw error;
-      // One of them can't be read or written. Ended one by one, it doesn't block the others.
+      // One of the records can't be read or written, so they are ended one by one, and it doesn't block the others.
       return some;
     }
   }
@@ -198,11 +202,11 @@ export class Leftovers {
    * Finds records whose end affects others, such as leases of a token, so that those end in time even if removal is
    * late.
    */
-  async #lookAhead(): Promise<void> {
+  async #scanAhead(): Promise<void> {
     for (;;) {
       // Earlier records have been removed by now, and everything that had to end with them was found.
       if (isBefore(this.#seen, this.#found[0])) this.#seen = this.#found[0];
-      const found = await this.#look(this.#seen);
+      const found = await this.#scan(this.#seen);
       if (found.length === 0) return;
       for (const one of found) {
         await this.#own.prompt.goOnSlowly();
@@ -219,17 +223,17 @@ export class Leftovers {
       using view = this.#storage.view();
       return this.#own.kinds.of(one)?.isAlone(view, namespace, path) ?? true;
     } catch (error) {
-      // The removal will find and handle the error.
+      // The error is ignored here, because the removal will find and handle it.
       if (hasCode(error, 'barrier.no-namespace-key', 'barrier.tampered')) return true;
       throw error;
     }
   }
 
-  /** Waits while the record's lane is full. */
+  /** Hands a record over to its lane, and waits while the lane is full. */
   async #handOver(one: ExpiredKey): Promise<void> {
     const { clock } = this.#parts;
     const lane = await this.#own.laneOf(one.key);
-    while (lane?.hasRoom === false && !this.#own.lead.aborted)
+    while (lane?.hasCapacity === false && !this.#own.lead.aborted)
       await new Promise<void>((resolve) => clock.after(FULL_LANE_MS, resolve));
     if (!this.#own.lead.aborted) lane?.offer(one, undefined);
   }

@@ -13,7 +13,7 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 export interface FoundKind {
   readonly mount: MountRef;
   readonly kind: RecordKind;
-  /** For logs and metrics, such as "token.token". */
+  /** The kind's name in logs and metrics, such as "token.token". */
   readonly name: string;
 }
 

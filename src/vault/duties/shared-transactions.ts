@@ -54,7 +54,7 @@ export class SharedTransactions {
     this.#isRunning = false;
   }
 
-  /** Never rejects. */
+  /** Runs a group of jobs and settles their promises. It never rejects. */
   async #settle(group: readonly Waiting[]): Promise<void> {
     try {
       const results = await this.#together(group);

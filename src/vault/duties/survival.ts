@@ -24,7 +24,7 @@ interface MountedPlugin {
   readonly plugin: Plugin;
 }
 
-/** Limit on reported changes. Nobody would read more. */
+/** The most changes that are reported, because nobody would read more. */
 const REPORTED_MAX = 1_000;
 
 /**

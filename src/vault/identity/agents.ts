@@ -33,7 +33,7 @@ export function agentById(
   return found?.agent.id === id ? found : undefined;
 }
 
-/** The same by name, in any case. */
+/** The agent that is registered under a name, ignoring case. */
 export function agentByName(
   storage: StorageView,
   namespace: Uuid,

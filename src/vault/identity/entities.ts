@@ -52,12 +52,12 @@ export function newEntityRecord(random: Random, nowMs: number): EntityRecord {
   };
 }
 
-/** Writes an entity and its name index. @param former the previous record, whose name may differ. */
+/** Writes an entity and its name index. @param previous the previous record, whose name may differ. */
 export function putEntity(
   storage: StorageTransaction,
   namespace: Uuid,
   record: EntityRecord,
-  former?: EntityRecord,
+  previous?: EntityRecord,
 ): void {
   // Memberships that an auth method reported are removed together with their alias.
   const groups = record.groups.filter((one) => isOfAlias(record.aliases, one));
@@ -66,11 +66,11 @@ export function putEntity(
     if (!groups.includes(one)) storage.delete(members, [one.group, record.id]);
   const stored = encodeRecord({ ...record, groups });
   storage.put(identityArea(namespace, identityKind.entity), [record.id], stored);
-  // Older aliases lack a key for any case. They get one here, so that disabling a person applies to every spelling.
+  // Older aliases lack a case-insensitive key. They get one here, so that disabling a person applies to every spelling.
   for (const alias of record.aliases) putAnyCase(storage, namespace, alias, record.id);
   const names = identityArea(namespace, identityKind.entityName);
   const name = foldedName(record.name);
-  const before = former === undefined ? undefined : foldedName(former.name);
+  const before = previous === undefined ? undefined : foldedName(previous.name);
   if (before === name) return;
   if (before !== undefined) storage.delete(names, [before]);
   storage.put(names, [name], encodeRecord({ id: record.id }));
@@ -89,7 +89,7 @@ export function putAliasIndex(
   putAnyCase(storage, namespace, { id, mount, name }, entity);
 }
 
-/** Makes an alias findable in any case, if its auth method ignores the case of such names. */
+/** Indexes an alias case-insensitively, if its auth method ignores the case of such names. */
 export function putAnyCase(
   storage: StorageTransaction,
   namespace: Uuid,

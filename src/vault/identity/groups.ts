@@ -44,17 +44,17 @@ export function newGroupRecord(
   };
 }
 
-/** Writes a group and its name index. @param former the previous record, whose name may differ. */
+/** Writes a group and its name index. @param previous the previous record, whose name may differ. */
 export function putGroup(
   storage: StorageTransaction,
   namespace: Uuid,
   record: GroupRecord,
-  former?: GroupRecord,
+  previous?: GroupRecord,
 ): void {
   storage.put(identityArea(namespace, identityKind.group), [record.id], encodeRecord(record));
   const names = identityArea(namespace, identityKind.groupName);
   const name = foldedName(record.name);
-  const before = former === undefined ? undefined : foldedName(former.name);
+  const before = previous === undefined ? undefined : foldedName(previous.name);
   if (before === name) return;
   if (before !== undefined) storage.delete(names, [before]);
   storage.put(names, [name], encodeRecord({ id: record.id }));

@@ -6,27 +6,27 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 
 /** Kinds of identity records, which are among the vault's own records. On disk: never renumber. */
 export const identityKind = {
-  /** By id. A merged entity refers to the one that it was merged into. */
+  /** Entities by id. A merged entity refers to the one that it was merged into. */
   entity: 30,
-  /** Folded name, to the id. */
+  /** Maps an entity's normalised name to its id. */
   entityName: 31,
-  /** Id of an alias, to the id of its entity. */
+  /** Maps an alias's id to the id of its entity. */
   alias: 32,
-  /** Mount, then the hash of a name there, to the id of its entity. Each name belongs to one entity. */
+  /** Maps a mount and the hash of a name there to the id of an entity. Each name belongs to one entity. */
   aliasName: 33,
   group: 34,
   groupName: 35,
-  /** Id of a group's alias, to the id of the group. */
+  /** Maps the id of a group's alias to the id of the group. */
   groupAlias: 36,
-  /** Mount, then the hash of a group's name there, to the id of the group. */
+  /** Maps a mount and the hash of a group's name there to the id of the group. */
   groupAliasName: 37,
-  /** Group, then entity, for direct members. */
+  /** The direct members of groups, keyed by group and entity. */
   member: 38,
   /** Second-factor methods, by id. */
   factorMethod: 39,
   /** All rules that require a second factor. They share one record, because they are few and each login checks them. */
   factorRules: 40,
-  /** Method, then entity, to the person's key. */
+  /** People's second-factor keys, keyed by method and entity. */
   factorSecret: 41,
   /** Logins that wait for their second factor, by the hash of their id. */
   waitingLogin: 42,
@@ -43,19 +43,19 @@ export const identityKind = {
   scope: 48,
   assignment: 49,
   application: 51,
-  /** Hash of a client id, to the name of the application. */
+  /** Maps the hash of a client id to the name of the application. */
   applicationId: 52,
   /** Authorization codes that browsers bring to applications, by hash. */
   loginCode: 53,
-  /** Method, then entity, to a key that becomes active once its person has entered a code. */
+  /** Second-factor keys that become active once their owner has entered a code, keyed by method and entity. */
   offeredFactor: 54,
   /** The secrets that somebody has opened or marked, by their entity, or by the hash of a token without one. */
   bookmarks: 55,
-  /** Id of an agent's registration, to the id of its entity. */
+  /** Maps the id of an agent's registration to the id of its entity. */
   agent: 56,
-  /** Folded name of an agent, to the id of its entity. */
+  /** Maps an agent's normalised name to the id of its entity. */
   agentName: 57,
-  /** Trusted OAuth issuers, by the name of their profile, and the hash of an issuer, to that name. */
+  /** Trusted OAuth issuers by profile name. The next kind maps the hash of an issuer to that name. */
   oauthProfile: 58,
   oauthIssuer: 59,
 } as const;
@@ -69,12 +69,12 @@ export function identityArea(namespace: Uuid, kind: IdentityKind): RecordArea {
 /** The name of an entity at one auth method. */
 export interface AliasRecord {
   readonly id: string;
-  /** In the auth method's normalised spelling. */
+  /** The alias's name, in the auth method's normalised spelling. */
   readonly name: string;
   readonly mount: AliasMount;
-  /** Reported by the auth method at the last login. */
+  /** Metadata that the auth method reported at the last login. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** Set by people. */
+  /** Metadata that operators have set. */
   readonly customMetadata: Readonly<Record<string, string>>;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
@@ -84,7 +84,7 @@ export interface AliasRecord {
 
 /** The auth method of an alias, as it was when the alias was created or last used. */
 export interface AliasMount {
-  /** Hex. Never reused. */
+  /** The mount's id in hex, which is never reused. */
   readonly uuid: string;
   readonly type: string;
   readonly path: string;
@@ -92,7 +92,7 @@ export interface AliasMount {
   readonly accessor: string;
 }
 
-/** Used for tokens that are created directly for an entity, because no auth method is mounted there. */
+/** A stand-in mount for tokens that are created directly for an entity, without an auth method. */
 export const TOKEN_MOUNT: AliasMount = {
   uuid: 'token',
   type: 'token',
@@ -134,9 +134,12 @@ export interface EntityRecord {
   readonly groups: readonly Membership[];
   /** Entities that were merged into this one. */
   readonly mergedIds: readonly string[];
-  /** Set if it is registered as an agent. */
+  /** Set if the entity is registered as an agent. */
   readonly agent?: AgentRecord;
-  /** When it was last unregistered. Its older tokens are refused, because their ceiling would be gone. */
+  /**
+   * When the entity was last unregistered as an agent. Its older tokens are refused, because their ceiling would be
+   * gone.
+   */
   readonly agentUntilMs?: number;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
@@ -150,7 +153,7 @@ export interface AgentRecord {
   readonly displayName: string;
   readonly description: string;
   readonly owner: string;
-  /** Without the default ones. */
+  /** The policies that limit the agent, without the default ones. */
   readonly ceilingPolicies: readonly string[];
   readonly noDefaultCeilingPolicy: boolean;
   readonly optionalAuthorizationDetails: boolean;
@@ -158,7 +161,7 @@ export interface AgentRecord {
   readonly updatedAtMs: number;
 }
 
-/** Replaces an entity that was merged into another. */
+/** The record that remains of an entity that was merged into another. */
 export interface MergedEntity {
   readonly mergedInto: string;
 }
@@ -184,7 +187,7 @@ export interface GroupRecord {
   /** The reverse: groups to which members of this one also belong. */
   readonly parents: readonly string[];
   readonly alias?: GroupAlias;
-  /** Number of changes. */
+  /** How often the group has been changed. */
   readonly changes: number;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;

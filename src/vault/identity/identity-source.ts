@@ -21,7 +21,7 @@ interface Kinds {
 export class IdentitySource {
   readonly #records: RecordCache;
   readonly #kinds = new WeakMap<NamespaceRef, Kinds>();
-  /** By decoded record, because a changed record is decoded into a new object. */
+  /** Identities cached by their decoded record, because a changed record is decoded into a new object. */
   #known = new WeakMap<EntityRecord, KnownIdentity>();
   #generation = -1;
 
@@ -29,13 +29,13 @@ export class IdentitySource {
     this.#records = records;
   }
 
-  /** Undefined if the entity is disabled or deleted, so that its tokens stop working. */
+  /** The identity of an entity; undefined if it is disabled or deleted, so that its tokens stop working. */
   find(namespace: NamespaceRef, id: string): KnownIdentity | undefined {
     const kinds = this.#kindsOf(namespace);
     const record = this.#entityOf(kinds, id);
     if (record === undefined || record.disabled) return undefined;
     if (this.#generation !== this.#records.groups) this.#known = new WeakMap();
-    // Stored before the groups are read, for the same reason as in `AclSource`.
+    // The generation is noted before the groups are read, so that a change in between invalidates the cache.
     this.#generation = this.#records.groups;
     let known = this.#known.get(record);
     if (known === undefined) {

@@ -41,7 +41,10 @@ export function identityOf(
   };
 }
 
-/** Without policies of its own, the ceiling has only the default ones, which an agent that acts for nobody can't use. */
+/**
+ * Describes an agent and its ceiling. Without policies of its own, the ceiling has only the default ones, which an
+ * agent that acts for nobody can't use.
+ */
 function knownAgent(agent: AgentRecord): KnownAgent {
   return {
     id: agent.id,

@@ -19,10 +19,10 @@ import { type AliasMount, type AliasRecord, type EntityRecord } from './identity
 import { GROUPS_OF_ONE_MAX, identityOf } from './known-identity.ts';
 import { groupAliasKey } from './names.ts';
 
-/** The full alias name is stored once, and returned in lookups. */
+/** The longest alias name. The full name is stored once, and returned in lookups. */
 const ALIAS_NAME_CHARS_MAX = 4096;
 
-export interface LoginPlace {
+export interface LoginScope {
   readonly namespace: Uuid;
   readonly mount: AliasMount;
   readonly random: Random;
@@ -37,21 +37,21 @@ export interface LoginPlace {
  */
 export function entityOfLogin(
   storage: StorageTransaction,
-  place: LoginPlace,
+  scope: LoginScope,
   alias: LoginAlias,
   groups: readonly string[] = [],
 ): KnownIdentity {
-  const { namespace, mount, nowMs } = place;
+  const { namespace, mount, nowMs } = scope;
   if (alias.name === '' || alias.name.length > ALIAS_NAME_CHARS_MAX)
     throw wrongCredentials('The auth method provides no name for an entity');
   const id = entityIdOfAlias(storage, namespace, mount, alias.name);
   const known = id === undefined ? undefined : readEntity(storage, namespace, id);
   if (known?.disabled === true) throw wrongCredentials(`Its entity ${known.id} is disabled`);
-  const before = known ?? newEntity(storage, place, alias);
+  const before = known ?? newEntity(storage, scope, alias);
   const own = aliasAt(before, mount, alias.name);
-  // Older aliases lack a key for any case.
+  // Older aliases lack a case-insensitive key, so it is added here.
   if (known !== undefined && own !== undefined) putAnyCase(storage, namespace, own, before.id);
-  const shown = withGroupsOf(storage, place, withFactsOf(place, before, alias), alias, groups);
+  const shown = withGroupsOf(storage, scope, withFactsOf(scope, before, alias), alias, groups);
   // Most logins change nothing in the entity, so they write nothing.
   if (known === undefined || shown !== before)
     putEntity(
@@ -65,7 +65,7 @@ export function entityOfLogin(
 
 function newEntity(
   storage: StorageTransaction,
-  { namespace, mount, random, nowMs }: LoginPlace,
+  { namespace, mount, random, nowMs }: LoginScope,
   { name, metadata = {} }: LoginAlias,
 ): EntityRecord {
   const alias: AliasRecord = {
@@ -84,7 +84,7 @@ function newEntity(
 
 /** Updates the alias with what the auth method reports. Returns the same object if nothing changed. */
 function withFactsOf(
-  { mount, nowMs }: Pick<LoginPlace, 'mount' | 'nowMs'>,
+  { mount, nowMs }: Pick<LoginScope, 'mount' | 'nowMs'>,
   entity: EntityRecord,
   { name, metadata = {} }: LoginAlias,
 ): EntityRecord {
@@ -105,21 +105,24 @@ function withFactsOf(
  */
 export function learnOfRenewal(
   storage: StorageTransaction,
-  place: Omit<LoginPlace, 'random'>,
+  scope: Omit<LoginScope, 'random'>,
   id: string,
   { alias, groups }: { readonly alias: LoginAlias; readonly groups: readonly string[] },
 ): void {
-  const { namespace, nowMs } = place;
+  const { namespace, nowMs } = scope;
   const before = readEntity(storage, namespace, id);
   if (before === undefined) return;
-  const shown = withGroupsOf(storage, place, withFactsOf(place, before, alias), alias, groups);
+  const shown = withGroupsOf(storage, scope, withFactsOf(scope, before, alias), alias, groups);
   if (shown !== before) putEntity(storage, namespace, { ...shown, updatedAtMs: nowMs }, before);
 }
 
-/** Among the groups that follow this auth method, the entity joins those that it names and leaves all others. */
+/**
+ * Updates the entity's external groups of this auth method: it joins those that the method names, and leaves the
+ * others.
+ */
 function withGroupsOf(
   storage: StorageTransaction,
-  { namespace, mount }: Pick<LoginPlace, 'namespace' | 'mount'>,
+  { namespace, mount }: Pick<LoginScope, 'namespace' | 'mount'>,
   entity: EntityRecord,
   { name: aliasName }: LoginAlias,
   named: readonly string[],

@@ -19,7 +19,7 @@ const MERGED_MAX = 1000;
 interface Merge {
   readonly into: EntityRecord;
   readonly others: readonly EntityRecord[];
-  /** If two aliases are at the same auth method, these are retained. */
+  /** The aliases to retain where two entities each have one at the same auth method. */
   readonly keptAliasIds: readonly string[];
 }
 
@@ -59,9 +59,9 @@ export function mergeEntities(
   };
   for (const other of others) {
     dropEntity(storage, namespace, other);
-    const former = [other.id, ...other.mergedIds];
+    const previous = [other.id, ...other.mergedIds];
     const here: MergedEntity = { mergedInto: into.id };
-    for (const id of former)
+    for (const id of previous)
       storage.put(identityArea(namespace, identityKind.entity), [id], encodeRecord(here));
     const moved = staying(other.aliases).map((alias) => ({
       ...alias,
@@ -75,7 +75,7 @@ export function mergeEntities(
     merged = {
       ...withMemberships(storage, namespace, merged, [...merged.groups, ...joined]),
       aliases: [...merged.aliases, ...moved],
-      mergedIds: [...merged.mergedIds, ...former],
+      mergedIds: [...merged.mergedIds, ...previous],
     };
   }
   if (merged.mergedIds.length > MERGED_MAX) throw refused(`over ${MERGED_MAX} would be one`);

@@ -5,7 +5,7 @@ export function foldedName(name: string): string {
   return name.trim().normalize('NFC').toLowerCase();
 }
 
-/** Aliases are found by hash, because names may be anything, such as a URL, and of any length. */
+/** Hashes an alias name for the index, because names may be anything, such as a URL, and of any length. */
 export function aliasKey(name: string): string {
   return createHash('sha256').update(name).digest('base64url');
 }
@@ -16,19 +16,22 @@ const FOLDING: ReadonlySet<string> = new Set(['userpass', 'ldap']);
 const OF_ADDRESSES: ReadonlySet<string> = new Set(['jwt', 'oidc']);
 
 /** Converts a name to its auth method's normalised spelling, so that nobody is stored twice. */
-export function aliasName(type: string, given: string): string {
-  const name = given.trim().normalize('NFC');
-  return FOLDING.has(type) ? name.toLowerCase() : given;
+export function aliasName(type: string, input: string): string {
+  const name = input.trim().normalize('NFC');
+  return FOLDING.has(type) ? name.toLowerCase() : input;
 }
 
-/** The key that finds a name in any case; undefined if case matters. It never equals the key of an exact name. */
+/** The key that finds a name whatever its case; undefined if case matters. It never equals the key of an exact name. */
 export function anyCaseKey(type: string, name: string): string | undefined {
   return OF_ADDRESSES.has(type) && name.includes('@')
     ? aliasKey(`any case\0${foldedName(name)}`)
     : undefined;
 }
 
-/** Ignores case and Unicode composition, because auth methods report group names as someone once typed them. */
+/**
+ * The index key of a group's alias. It ignores case and Unicode composition, because auth methods report group names as
+ * someone typed them.
+ */
 export function groupAliasKey(name: string): string {
   return aliasKey(foldedName(name));
 }

@@ -15,7 +15,7 @@ export const profileArea = (namespace: Uuid): RecordArea =>
 /** The path of the index record that leads from an issuer to its profile. */
 export const issuerPath = (issuer: string): readonly string[] => [aliasKey(issuerKey(issuer))];
 
-/** A profile as the place of aliases: each name in its tokens belongs to one entity. */
+/** Presents an OAuth profile as a mount for aliases, so that each name in its tokens belongs to one entity. */
 export function mountOfProfile({
   configId,
   profileName,

@@ -1,7 +1,7 @@
-/** Browsers execute such addresses, or show them as if they came from this site. */
+/** URL schemes that browsers execute, or show as if they came from this site. */
 const ACTIVE = /^(?:javascript|data|vbscript|blob|file|about):$/i;
 
-/** Whether a browser may be redirected there with the result of a login (RFC 6749 3.1.2). */
+/** Whether a browser may be redirected to this address with the result of a login (RFC 6749 3.1.2). */
 export function isRedirectAddress(text: string): boolean {
   if (!URL.canParse(text) || text.includes('#')) return false;
   const { protocol, username, password } = new URL(text);
@@ -12,10 +12,10 @@ export function isRedirectAddress(text: string): boolean {
  * Whether the addresses are equal. Only the port of a loopback address may differ, because programs get a new one each
  * time (RFC 8252 7.3).
  */
-export function isSameRedirect(allowed: string, asked: string): boolean {
-  if (allowed === asked) return true;
-  if (!URL.canParse(allowed) || !URL.canParse(asked)) return false;
-  const [one, other] = [new URL(allowed), new URL(asked)];
+export function isSameRedirect(allowed: string, requested: string): boolean {
+  if (allowed === requested) return true;
+  if (!URL.canParse(allowed) || !URL.canParse(requested)) return false;
+  const [one, other] = [new URL(allowed), new URL(requested)];
   if (!['localhost', '127.0.0.1', '[::1]'].includes(other.hostname)) return false;
   one.port = '';
   other.port = '';

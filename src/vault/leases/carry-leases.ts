@@ -12,7 +12,9 @@ import { dropLease, putLease, readSoundLease } from './lease-store.ts';
 import { noteLost } from './lost-leases.ts';
 
 const AT_ONCE = 128;
-/** Longer than the whole move takes. If this node fails in the meantime, the deletion is retried. */
+/**
+ * The time allowed for moving leases, far more than it takes. If this node fails meanwhile, the deletion is retried.
+ */
 const CARRYING_MS = 3_600_000;
 
 /**

@@ -8,14 +8,14 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import { readSoundToken, replaceDamaged } from '../tokens/damaged-token.ts';
 import { putToken } from '../tokens/token-uses.ts';
-import type { Stretch } from './find-leases.ts';
+import type { LeaseRange } from './find-leases.ts';
 import type { How } from './lease-ender.ts';
 import type { LeaseParts } from './lease-parts.ts';
-import { type LeasePlace, markEnding, readSoundLease } from './lease-store.ts';
+import { type LeaseLocation, markEnding, readSoundLease } from './lease-store.ts';
 import { noteLost } from './lost-leases.ts';
 import { whyLeft } from './stuck-leases.ts';
 
-/** Records in one transaction. More would delay other requests. */
+/** The most records in one transaction. More would delay other requests. */
 const AT_ONCE = 128;
 /** While an engine is being removed, this many failures show that its leases can't be revoked now. */
 const FAILED_ENOUGH = 64;
@@ -26,11 +26,11 @@ type Context = Omit<LeaseContext, 'mount'>;
 
 /** The leases that haven't ended yet. */
 interface Left {
-  /** These are retried. */
+  /** The number of leases whose revocation failed and is retried. */
   readonly failed: number;
-  /** These have unreadable records. */
+  /** The number of leases whose records are unreadable. */
   readonly lost: number;
-  /** Why the first of them couldn't end. */
+  /** Why the first of these leases couldn't end. */
   readonly why?: string | undefined;
 }
 
@@ -42,8 +42,8 @@ interface Left {
 export async function markAll(
   c: Context,
   storage: StorageAccess,
-  { area, folder, mount, loginName }: Stretch,
-  /** Hex. Only tokens that this auth method issued. */
+  { area, folder, mount, loginName }: LeaseRange,
+  /** Restricts this to tokens of one auth method, by its id in hex. */
   issuer?: string,
 ): Promise<number> {
   let lost = 0;
@@ -60,8 +60,11 @@ export async function markAll(
   return lost;
 }
 
-/** @returns false if the record can't be read. */
-function markOne(tx: StorageTransaction, at: LeasePlace): boolean {
+/**
+ * Marks one lease as ending.
+ * @returns false if its record can't be read.
+ */
+function markOne(tx: StorageTransaction, at: LeaseLocation): boolean {
   const record = readSoundLease(tx, at);
   if (record === DAMAGED) noteLost(tx, at.mount.area(mountedKind.lease), at.path);
   else if (record !== undefined && record.state !== 'ending') markEnding(tx, at, record);
@@ -72,18 +75,18 @@ function markOne(tx: StorageTransaction, at: LeasePlace): boolean {
  * Revokes all leases in the given ranges.
  * @throws StrongroomError `lease.not-ended` if some can't be revoked yet.
  */
-export async function takeAllBack(
+export async function revokeAll(
   c: Context,
   parts: Pick<LeaseParts, 'storage' | 'ender' | 'wake'>,
-  stretches: readonly Stretch[],
+  ranges: readonly LeaseRange[],
   how: 'now' | 'by-force' = 'now',
 ): Promise<void> {
   // All leases are marked before the first is revoked, because the caller may disconnect in the meantime.
-  for (const one of stretches) await markAll(c, parts.storage, one);
+  for (const one of ranges) await markAll(c, parts.storage, one);
   parts.wake();
   let [failed, lost] = [0, 0];
   let why: string | undefined;
-  for (const one of stretches) {
+  for (const one of ranges) {
     const left = await endAll(c, parts, one, how);
     failed += left.failed;
     lost += left.lost;
@@ -96,22 +99,22 @@ export async function takeAllBack(
  * Revokes as many leases as possible before an engine is removed. The others are retried later. After enough failures,
  * it stops trying.
  */
-export async function takeBackWhatGoes(
+export async function revokeWherePossible(
   c: Context,
   parts: Pick<LeaseParts, 'storage' | 'ender' | 'wake'>,
-  stretches: readonly Stretch[],
+  ranges: readonly LeaseRange[],
 ): Promise<void> {
-  for (const one of stretches) await markAll(c, parts.storage, one);
+  for (const one of ranges) await markAll(c, parts.storage, one);
   parts.wake();
-  for (const one of stretches) await endAll(c, parts, one, 'with-engine', FAILED_ENOUGH);
+  for (const one of ranges) await endAll(c, parts, one, 'with-engine', FAILED_ENOUGH);
 }
 
 /** Whether there are leases or tokens in the given ranges. */
 export async function isAnyIn(
   storage: StorageAccess,
-  stretches: readonly Stretch[],
+  ranges: readonly LeaseRange[],
 ): Promise<boolean> {
-  for (const { area, folder, loginName } of stretches)
+  for (const { area, folder, loginName } of ranges)
     for await (const page of pages(storage, { area, folder })) {
       using view = storage.view();
       const isOne = (path: readonly string[]) =>
@@ -147,7 +150,7 @@ function leases(count: number): string {
 async function endAll(
   c: Context,
   { storage, ender }: Pick<LeaseParts, 'storage' | 'ender'>,
-  { area, folder, mount }: Stretch,
+  { area, folder, mount }: LeaseRange,
   how: How,
   failedMax = Number.POSITIVE_INFINITY,
 ): Promise<Left> {
@@ -174,7 +177,7 @@ async function endAll(
 /** The paths of all records below a folder, in pages, because there may be a million. */
 async function* pages(
   storage: StorageAccess,
-  { area, folder }: Pick<Stretch, 'area' | 'folder'>,
+  { area, folder }: Pick<LeaseRange, 'area' | 'folder'>,
   isWanted: (value: Uint8Array | undefined) => boolean = () => true,
 ): AsyncIterable<readonly (readonly string[])[]> {
   // A complete lease id is also accepted as a prefix, as in Vault.
@@ -199,7 +202,10 @@ async function* pages(
   }
 }
 
-/** Entries of tokens have no value and always count, and so do unreadable records. */
+/**
+ * Whether a record still counts as a live lease. Entries of tokens, which have no value, and unreadable records always
+ * do.
+ */
 function isLive(value: Uint8Array | undefined): boolean {
   if (value === undefined || value.length === 0) return true;
   return decodeRecord<LeaseRecord>(value).state !== 'ending';

@@ -9,23 +9,23 @@ import { DAMAGED } from '../storage/damaged.ts';
 import { folderSegments, pathSegments } from '../storage/paths.ts';
 import type { RecordArea, StorageView } from '../storage/storage.ts';
 import type { TokenLocation } from '../tokens/token-store.ts';
-import { type LeasePlace, readSoundLease } from './lease-store.ts';
+import { type LeaseLocation, readSoundLease } from './lease-store.ts';
 
 const AUTH = authMountPath('');
 
 /** The meaning of a lease id: the lease of an engine, or a token, because tokens are listed among the leases. */
 export type FoundLease =
   | { readonly kind: 'given'; readonly at: MountedLease; readonly record: LeaseRecord }
-  /** Its record can't be read. */
+  /** A lease whose record can't be read. */
   | { readonly kind: 'lost'; readonly at: MountedLease }
-  | { readonly kind: 'token'; readonly place: TokenLocation };
+  | { readonly kind: 'token'; readonly location: TokenLocation };
 
-export interface MountedLease extends LeasePlace {
+export interface MountedLease extends LeaseLocation {
   readonly mount: MountRef;
 }
 
 /** A range of lease paths that are stored in one area. */
-export interface Stretch {
+export interface LeaseRange {
   readonly area: RecordArea;
   readonly folder: readonly string[];
   /** The engine's mount; undefined for tokens. */
@@ -37,7 +37,7 @@ export interface Stretch {
 }
 
 /**
- * Searches only the caller's namespace, because ids from other namespaces aren't valid here.
+ * Finds a lease by id, in the caller's namespace only.
  * @throws StrongroomError `request.invalid`, `lease.not-found`
  */
 export async function findLease(
@@ -47,13 +47,13 @@ export async function findLease(
 ): Promise<FoundLease> {
   const path = pathSegments(id, 'leaseId');
   const last = path.at(-1) ?? '';
-  for (const { area, folder, mount } of await stretchesOf(storage, namespace, path)) {
+  for (const { area, folder, mount } of await rangesOf(storage, namespace, path)) {
     if (mount !== undefined) {
       const at = { mount, path: folder };
       const found = foundAt(storage, at);
       if (found !== undefined) return found;
     } else if (folder.length > 0 && storage.has(area, folder)) {
-      return { kind: 'token', place: { namespace, hash: last.slice(1) } };
+      return { kind: 'token', location: { namespace, hash: last.slice(1) } };
     }
   }
   const moved = await findMoved(storage, namespace, path);
@@ -69,11 +69,11 @@ async function findMoved(
 ): Promise<FoundLease | undefined> {
   for await (const one of storage.walk(systemArea(namespace, systemKind.mount), [])) {
     const mount = decodeRecord<MountRecord>(one.value);
-    const former = mount.movedFrom?.split('/') ?? [];
-    if (former.length === 0 || !former.every((part, at) => path[at] === part)) continue;
+    const previous = mount.movedFrom?.split('/') ?? [];
+    if (previous.length === 0 || !previous.every((part, at) => path[at] === part)) continue;
     const at = {
       mount: mountRef(namespace, one.path.join('/'), mount),
-      path: path.slice(former.length),
+      path: path.slice(previous.length),
     };
     const found = foundAt(storage, at);
     if (found !== undefined) return found;
@@ -88,20 +88,20 @@ function foundAt(storage: StorageView, at: MountedLease): FoundLease | undefined
 }
 
 /** The ranges of all paths with this prefix, which matches whole segments. @throws StrongroomError `request.invalid` */
-export async function stretchesBelow(
+export async function rangesBelow(
   storage: StorageView,
   namespace: Uuid,
   prefix: string,
-): Promise<readonly Stretch[]> {
-  return await stretchesOf(storage, namespace, folderSegments(prefix, 'prefix'));
+): Promise<readonly LeaseRange[]> {
+  return await rangesOf(storage, namespace, folderSegments(prefix, 'prefix'));
 }
 
-async function stretchesOf(
+async function rangesOf(
   storage: StorageView,
   namespace: Uuid,
   path: readonly string[],
-): Promise<readonly Stretch[]> {
-  const found: Stretch[] = [];
+): Promise<readonly LeaseRange[]> {
+  const found: LeaseRange[] = [];
   const mounts = systemArea(namespace, systemKind.mount);
   for await (const { path: at, value } of storage.walk(mounts, [])) {
     const isAround = at.every((part, index) => path[index] === part);

@@ -18,7 +18,7 @@ import { readToken } from '../tokens/token-store.ts';
 import {
   enterUnderToken,
   idOf,
-  type LeasePlace,
+  type LeaseLocation,
   leaseWithin,
   markEnding,
   putLease,
@@ -27,10 +27,13 @@ import {
 
 /** A lease that isn't complete after this time is revoked. */
 const MAKING_MS = 60_000;
-/** Less than the 30 s that callers wait by default, so that they learn why it failed. */
+/**
+ * The time limit for creating the leased resource: less than the 30 s that callers wait by default, so that they learn
+ * why it failed.
+ */
 const MAKE_MS = 25_000;
 const LETTERS_IN_ID = 24;
-/** The end of the year 9999, which is the last that all formats of times have. */
+/** The end of the year 9999, the latest time that every time format can express. */
 const NEVER_MS = 253_402_300_799_000;
 
 /**
@@ -55,44 +58,44 @@ export async function issueLease<Made extends object>(
   const path = [...pathSegments(grant.path, 'path'), randomLetters(random, LETTERS_IN_ID)];
   const at = { mount, path };
   const record = decideLease(c, grant);
-  const given = { id: idOf(at), data: grant.data, endsAtMs: record.endsAtMs };
+  const issued = { id: idOf(at), data: grant.data, endsAtMs: record.endsAtMs };
   await c.transact((storage) => {
     requireServed(storage, c);
     requireAlive(storage, c);
     putLease(storage, at, record, c.nowMs + MAKING_MS);
     if (record.token !== undefined) enterUnderToken(storage, at, record.token);
-    grant.noted?.(storage, given);
+    grant.noted?.(storage, issued);
   });
   try {
-    const made = await make(given, AbortSignal.timeout(MAKE_MS));
+    const created = await make(issued, AbortSignal.timeout(MAKE_MS));
     const answer = {
-      ...made,
-      leaseId: given.id,
+      ...created,
+      leaseId: issued.id,
       leaseTtlMs: record.ttlMs,
       leaseRenewable: record.renewable,
       warnings: [
-        ...('warnings' in made ? (made.warnings as readonly string[]) : []),
+        ...('warnings' in created ? (created.warnings as readonly string[]) : []),
         ...cutWarnings(grant.ttlMs, record.ttlMs),
       ],
     };
     await c.transact((storage) => goLive(storage, at, c), { answer: () => answer });
     return answer;
   } catch (error) {
-    await takeBack(c, at, record);
+    await revokeIssued(c, at, record);
     throw error;
   }
 }
 
 /**
- * The same for something that belongs to the engine and not to a caller, such as the account of a role. Its lease ends
- * with the mount, or when the engine ends it with `endOwnLease`.
- * @param made runs in the transaction with which it becomes valid. So it is either stored with this, or removed again.
+ * Like `issueLease`, for something that belongs to the engine and not to a caller, such as the account of a role. Its
+ * lease ends with the mount, or when the engine calls `endOwnLease`.
+ * @param onLive runs in the transaction that makes the lease valid, so its writes are stored exactly if the lease is.
  */
 export async function holdLease<Made>(
   c: ProcedureContext,
   grant: Pick<LeaseGrant, 'kind' | 'path' | 'data' | 'noted'>,
   make: (signal: AbortSignal) => Promise<Made>,
-  made: (storage: StorageTransaction, made: Made, leaseId: string) => void,
+  onLive: (storage: StorageTransaction, created: Made, leaseId: string) => void,
 ): Promise<void> {
   const { mount, random, nowMs } = c;
   const path = [...pathSegments(grant.path, 'path'), randomLetters(random, LETTERS_IN_ID)];
@@ -117,10 +120,10 @@ export async function holdLease<Made>(
     const found = await make(AbortSignal.timeout(MAKE_MS));
     await c.transact((storage) => {
       goLive(storage, at, c);
-      made(storage, found, idOf(at));
+      onLive(storage, found, idOf(at));
     });
   } catch (error) {
-    await takeBack(c, at, record);
+    await revokeIssued(c, at, record);
     throw error;
   }
 }
@@ -160,8 +163,8 @@ function decideLease(c: ProcedureContext, grant: LeaseGrant): LeaseRecord {
   };
 }
 
-function cutWarnings(wantedMs = 0, givenMs: number): readonly string[] {
-  return wantedMs > givenMs ? [cutWarning(wantedMs, givenMs)] : [];
+function cutWarnings(wantedMs = 0, grantedMs: number): readonly string[] {
+  return wantedMs > grantedMs ? [cutWarning(wantedMs, grantedMs)] : [];
 }
 
 /** The token that a lease ends with. Batch tokens aren't stored, so their parent is used, if there is one. */
@@ -169,13 +172,13 @@ function holderOf({ record, namespace, hash }: Caller): LeaseRecord['token'] {
   return record.type === 'batch' ? record.parent : { namespace: hex(namespace.uuid), hash };
 }
 
-/** Lets the lease end when everything is revoked that this person holds, or the agent that acts for them. */
+/** Records the entity and agent that own a lease, so that it ends when all their access is revoked. */
 function ownerOf({ record, actor }: Caller): Pick<LeaseRecord, 'entityId' | 'actorId'> {
   if (record.entityId === undefined) return {};
   return { entityId: record.entityId, ...(actor === undefined ? {} : { actorId: actor.id }) };
 }
 
-/** This read causes a conflict if the token is revoked at the same time. */
+/** Checks that the caller's token still exists. The read causes a conflict if the token is revoked at the same time. */
 function requireAlive(storage: StorageTransaction, { caller }: ProcedureContext): void {
   const holder = holderOf(caller);
   if (holder === undefined) return;
@@ -184,7 +187,8 @@ function requireAlive(storage: StorageTransaction, { caller }: ProcedureContext)
 }
 
 /**
- * These reads cause a conflict if the engine or namespace is removed at the same time, so that no lease is left behind.
+ * Checks that the engine and namespace still exist. The reads cause a conflict if either is being removed, so that no
+ * lease is left behind.
  */
 function requireServed(storage: StorageTransaction, { namespace, mount }: ProcedureContext): void {
   const mounts = systemArea(namespace.uuid, systemKind.mount);
@@ -199,7 +203,7 @@ function requireServed(storage: StorageTransaction, { namespace, mount }: Proced
     throw namespaceNotFound();
 }
 
-function goLive(storage: StorageTransaction, at: LeasePlace, c: ProcedureContext): void {
+function goLive(storage: StorageTransaction, at: LeaseLocation, c: ProcedureContext): void {
   requireAlive(storage, c);
   const stored = readLease(storage, at);
   if (stored?.state !== 'making') {
@@ -216,7 +220,11 @@ function goLive(storage: StorageTransaction, at: LeasePlace, c: ProcedureContext
  * expires within a minute. A lease that was deleted in the meantime is written again, because something may have been
  * created after its revocation.
  */
-async function takeBack(c: ProcedureContext, at: LeasePlace, record: LeaseRecord): Promise<void> {
+async function revokeIssued(
+  c: ProcedureContext,
+  at: LeaseLocation,
+  record: LeaseRecord,
+): Promise<void> {
   try {
     await c.transact((storage) => {
       const stored = readLease(storage, at);

@@ -8,24 +8,27 @@ import type { StorageTransaction } from '../storage/storage.ts';
 import {
   dropLease,
   idOf,
-  type LeasePlace,
+  type LeaseLocation,
   putLease,
   readLease,
   readSoundLease,
 } from './lease-store.ts';
 import { dropLost, noteLost } from './lost-leases.ts';
-import { haveWait, putAway, readAway, waitsNoMore } from './waiting-leases.ts';
+import { putUnreachable, readUnreachable, stopWaiting, waitForServer } from './waiting-leases.ts';
 
 const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
 /** A lease is reported as stuck after this many attempts, or as soon as its server refuses. It is still retried. */
 const STUCK_AFTER = 6;
 
-/** `waits`: its server doesn't respond. The lease ends when the server is back. */
+/**
+ * The outcome of ending a lease. `waits` means that its server doesn't respond, so the lease ends when the server is
+ * back.
+ */
 export type Ended = 'ended' | 'not-due' | 'failed' | 'lost' | 'waits';
 
 /**
- * `when-due` respects a renewal in the meantime. The others end the lease now, whatever its deadline. `by-force` drops
- * leases that can't be revoked or read, and `with-engine` only those that can't be read.
+ * How to end a lease. `when-due` respects a renewal in the meantime. The others end the lease now, whatever its
+ * deadline. `by-force` drops leases that can't be revoked or read, and `with-engine` only those that can't be read.
  */
 export type How = 'when-due' | 'now' | 'by-force' | 'with-engine';
 
@@ -74,8 +77,8 @@ export class LeaseEnder {
     return engine?.leases?.[kind];
   }
 
-  async #end(c: LeaseContext, at: LeasePlace, how: How): Promise<Ended> {
-    const { record, outcome } = await c.transact((storage) => this.#look(storage, c, at, how));
+  async #end(c: LeaseContext, at: LeaseLocation, how: How): Promise<Ended> {
+    const { record, outcome } = await c.transact((storage) => this.#inspect(storage, c, at, how));
     if (outcome !== undefined) return outcome;
     if (record === DAMAGED) return await this.#setAside(c, at, how);
     const lease = { id: idOf(at), data: record.data, endsAtMs: record.endsAtMs };
@@ -99,20 +102,20 @@ export class LeaseEnder {
   }
 
   /** Returns the lease to revoke, or the outcome if there is nothing to do. */
-  #look(storage: StorageTransaction, c: LeaseContext, at: LeasePlace, how: How): Looked {
+  #inspect(storage: StorageTransaction, c: LeaseContext, at: LeaseLocation, how: How): Inspection {
     const record = readSoundLease(storage, at);
     if (record === undefined) return { outcome: 'ended' };
     if (record === DAMAGED || how !== 'when-due') return { record };
     if (record.state === 'live' && record.endsAtMs > c.nowMs) return { outcome: 'not-due' };
     const server = this.#find(c.mount.type, record.kind)?.server?.(record.data);
-    if (server === undefined || readAway(storage, at.mount, server) === undefined)
+    if (server === undefined || readUnreachable(storage, at.mount, server) === undefined)
       return { record };
-    haveWait(storage, at, record, { server, nowMs: c.nowMs });
+    waitForServer(storage, at, record, { server, nowMs: c.nowMs });
     return { outcome: 'waits' };
   }
 
   /** Handles an unreadable lease, for which the engine can't know what to revoke. */
-  async #setAside(c: LeaseContext, at: LeasePlace, how: How): Promise<Ended> {
+  async #setAside(c: LeaseContext, at: LeaseLocation, how: How): Promise<Ended> {
     const isForgotten = how === 'by-force' || how === 'with-engine';
     await c.transact((storage) => {
       if (isForgotten) dropLost(storage, at.mount, at.path);
@@ -129,7 +132,7 @@ export class LeaseEnder {
 
   async #again(
     c: LeaseContext,
-    at: LeasePlace,
+    at: LeaseLocation,
     record: LeaseRecord,
     error: unknown,
   ): Promise<Ended> {
@@ -151,7 +154,7 @@ export class LeaseEnder {
       const stored = readLease(storage, at);
       if (stored === undefined) return;
       const left: LeaseRecord = {
-        ...waitsNoMore(storage, at, stored),
+        ...stopWaiting(storage, at, stored),
         state: 'ending',
         failures: tries,
         why,
@@ -165,21 +168,26 @@ export class LeaseEnder {
 
   async #wait(
     c: LeaseContext,
-    at: LeasePlace,
+    at: LeaseLocation,
     { server, why }: { readonly server: string; readonly why: string },
   ): Promise<Ended> {
-    const isNews = await c.transact((storage) => {
+    const isNew = await c.transact((storage) => {
       const stored = readLease(storage, at);
       if (stored === undefined) return false;
       if (stored.waitsFor !== server)
-        haveWait(storage, at, waitsNoMore(storage, at, stored), { server, nowMs: c.nowMs });
-      const away = readAway(storage, at.mount, server);
+        waitForServer(storage, at, stopWaiting(storage, at, stored), { server, nowMs: c.nowMs });
+      const away = readUnreachable(storage, at.mount, server);
       if (away !== undefined) return false;
       const { nowMs } = c;
-      putAway(storage, at.mount, server, { sinceMs: nowMs, why, tries: 1, triedAtMs: nowMs });
+      putUnreachable(storage, at.mount, server, {
+        sinceMs: nowMs,
+        why,
+        tries: 1,
+        triedAtMs: nowMs,
+      });
       return true;
     });
-    if (isNews)
+    if (isNew)
       c.log.warn(
         { why, mount: at.mount.path },
         'A server does not answer: leases wait until it does',
@@ -188,13 +196,13 @@ export class LeaseEnder {
   }
 }
 
-type Looked =
+type Inspection =
   | { readonly record: LeaseRecord | typeof DAMAGED; readonly outcome?: undefined }
   | { readonly record?: undefined; readonly outcome: Ended };
 
 /**
- * Includes only messages that an engine wrote on purpose, because the errors of database drivers may contain whole
- * statements.
+ * The reason for a failed revocation. It includes only messages that an engine wrote on purpose, because the errors of
+ * database drivers may contain whole statements.
  */
 function reasonOf(error: unknown): string {
   if (error instanceof StrongroomError) return error.message;

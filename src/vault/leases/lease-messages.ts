@@ -91,7 +91,7 @@ const stuck = message('StuckLease', {
   why: { type: 'string', about: 'Why the last attempt failed' },
   waits: { type: 'bool', about: 'It is revoked as soon as its server answers' },
 });
-const awayServer = message('AwayServer', {
+const unreachableServer = message('AwayServer', {
   mount: { type: 'string', about: "Path of the engine's mount" },
   why: { type: 'string', about: 'The last attempt, and why it failed' },
   sinceMs: { type: 'uint64', about: "Since when it hasn't answered" },
@@ -106,7 +106,7 @@ export const stuckResponse = {
   leases: { type: { list: { message: stuck } }, about: 'Sorted by mount' },
   more: { type: 'bool', about: 'Whether there are more' },
   servers: {
-    type: { list: { message: awayServer } },
+    type: { list: { message: unreachableServer } },
     about: "Servers that don't answer, with the number of waiting leases",
   },
 } as const;

@@ -4,7 +4,6 @@ import type { StorageAccess } from '../storage/storage-access.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
 import type { LeaseEnder } from './lease-ender.ts';
 
-/** Dependencies of the lease operations. */
 export interface LeaseParts {
   readonly ender: LeaseEnder;
   readonly storage: StorageAccess;

@@ -8,7 +8,7 @@ import { markAll, notEnded } from './end-many.ts';
 import * as messages from './lease-messages.ts';
 import type { LeaseParts } from './lease-parts.ts';
 import { findLost } from './lost-leases.ts';
-import { lookOperations } from './operations/look.ts';
+import { lookupOperations } from './operations/lookup.ts';
 import { renewOperation } from './operations/renew.ts';
 import { revokeOperations } from './operations/revoke.ts';
 import { overdueLeases } from './overdue-leases.ts';
@@ -22,7 +22,7 @@ export function leasePlugin(parts: LeaseParts): Plugin {
     type: 'lease',
     about: 'Leases of what engines issue for a limited time: look them up, renew and revoke them.',
     operations: [
-      ...lookOperations(parts),
+      ...lookupOperations(parts),
       renewOperation(parts),
       ...revokeOperations(parts),
       tidy(parts),
@@ -46,7 +46,7 @@ export function leasePlugin(parts: LeaseParts): Plugin {
       },
       lostLease: {
         number: systemKind.lostLease,
-        ended: (c, note) => lookAgain(parts, c, note),
+        ended: (c, note) => recheck(parts, c, note),
       },
       leftTokens: {
         number: systemKind.leftTokens,
@@ -58,7 +58,7 @@ export function leasePlugin(parts: LeaseParts): Plugin {
 }
 
 /** Tries again to read a lost lease, because the current leader may have an intact record. */
-async function lookAgain(
+async function recheck(
   { ender }: LeaseParts,
   c: DutyContext,
   note: readonly string[],

@@ -12,7 +12,7 @@ import { noteLost } from './lost-leases.ts';
 export const CUBBYHOLE = 'cubbyhole';
 
 /** The location of a lease. It is in the engine's mount, so that a slow engine doesn't delay others. */
-export interface LeasePlace {
+export interface LeaseLocation {
   readonly mount: Pick<MountRef, 'area' | 'path' | 'uuid'>;
   readonly path: readonly string[];
 }
@@ -24,19 +24,19 @@ interface LeaseOfToken {
   readonly path: readonly string[];
 }
 
-export function idOf({ mount, path }: LeasePlace): string {
+export function idOf({ mount, path }: LeaseLocation): string {
   return `${mount.path}/${path.join('/')}`;
 }
 
-export function readLease(storage: StorageView, at: LeasePlace): LeaseRecord | undefined {
+export function readLease(storage: StorageView, at: LeaseLocation): LeaseRecord | undefined {
   const bytes = storage.get(at.mount.area(mountedKind.lease), at.path);
   return bytes === undefined ? undefined : decodeRecord<LeaseRecord>(bytes);
 }
 
-/** For callers that continue with other leases if this one can't be read. */
+/** Reads a lease without throwing if it is damaged, for callers that continue with other leases. */
 export function readSoundLease(
   storage: StorageView,
-  at: LeasePlace,
+  at: LeaseLocation,
 ): LeaseRecord | typeof DAMAGED | undefined {
   return unlessDamaged(() => readLease(storage, at));
 }
@@ -61,10 +61,13 @@ export function leaseWithin(
   return undefined;
 }
 
-/** @param dueAtMs when the lease must be ended, or the next attempt is due. */
+/**
+ * Writes a lease.
+ * @param dueAtMs when it must be ended, or the next attempt is due.
+ */
 export function putLease(
   storage: StorageTransaction,
-  at: LeasePlace,
+  at: LeaseLocation,
   record: LeaseRecord,
   dueAtMs: number,
 ): void {
@@ -82,14 +85,18 @@ function putAt(
 }
 
 /** Makes a lease due immediately. If it waits for its server, it ends when the server is back. */
-export function markEnding(storage: StorageTransaction, at: LeasePlace, record: LeaseRecord): void {
+export function markEnding(
+  storage: StorageTransaction,
+  at: LeaseLocation,
+  record: LeaseRecord,
+): void {
   if (record.waitsFor === undefined) putLease(storage, at, { ...record, state: 'ending' }, 1);
 }
 
 /** Adds a lease to the token that it ends with. */
 export function enterUnderToken(
   storage: StorageTransaction,
-  { mount, path }: LeasePlace,
+  { mount, path }: LeaseLocation,
   token: NonNullable<LeaseRecord['token']>,
 ): void {
   const entry: LeaseOfToken = {
@@ -103,7 +110,7 @@ export function enterUnderToken(
 /** Deletes all records of a lease that has ended. */
 export function dropLease(
   storage: StorageTransaction,
-  { mount, path }: LeasePlace,
+  { mount, path }: LeaseLocation,
   { token, failures = 0, waitsFor }: LeaseRecord,
 ): void {
   storage.delete(mount.area(mountedKind.lease), path);
@@ -117,7 +124,7 @@ export function dropLease(
  * Ends up to `limit` leases of a token that has ended, and deletes the contents of its cubbyhole.
  * @returns the number of records found.
  */
-export async function endWhatIsOf(
+export async function endLeasesOf(
   storage: StorageTransaction,
   token: { readonly namespace: Uint8Array; readonly hash: string },
   limit: number,
@@ -144,7 +151,7 @@ export async function endWhatIsOf(
   return found;
 }
 
-/** Deletes the records one by one, because deleting a range would clear the caches of all nodes. */
+/** Deletes a cubbyhole's records one by one, because deleting a range would clear the caches of all nodes. */
 async function emptyCubbyhole(
   storage: StorageTransaction,
   held: RecordArea,
@@ -159,7 +166,10 @@ async function emptyCubbyhole(
   return found;
 }
 
-/** Returns undefined for a deleted namespace, because its leases ended or moved before its key was destroyed. */
+/**
+ * Reads a lease; undefined if its namespace was deleted, because the leases ended or moved before the key was
+ * destroyed.
+ */
 function readIfKeyed(
   storage: StorageView,
   area: RecordArea,
@@ -178,7 +188,9 @@ function areaOfToken(namespace: string): RecordArea {
   return systemArea(fromHex(namespace), systemKind.ofToken);
 }
 
-/** The last part of a lease's path is random and unique. */
+/**
+ * The path of a lease's entry under its token. It uses the last part of the lease's path, which is random and unique.
+ */
 function entryOf({ hash }: { readonly hash: string }, path: readonly string[]): readonly string[] {
   return [hash, path.at(-1) ?? ''];
 }

@@ -3,7 +3,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 
 /**
- * Warns people who delete something that its existing leases continue.
+ * The warning that the existing leases of something deleted continue.
  * @param folder the folder of these leases, below the mount.
  */
 export async function leasesLeft(

@@ -16,16 +16,18 @@ export const CANNOT_BE_READ =
  */
 interface LostLease {
   readonly path: readonly string[];
-  /** The path of its engine before that was removed. Absent while the engine exists, even if it was moved. */
+  /**
+   * The path that the lease's engine had before it was removed. Absent while the engine exists, even if it was moved.
+   */
   readonly removedFrom?: string;
 }
 
 export interface FoundLost {
   readonly note: readonly string[];
   readonly path: readonly string[];
-  /** The current or last path of its engine. */
+  /** The current or last path of the lease's engine. */
   readonly mountPath: string;
-  /** Absent if the engine was removed, together with the lease's record. */
+  /** The engine's mount; absent if the engine was removed, together with the lease's record. */
   readonly mount?: MountRef;
 }
 
@@ -123,7 +125,7 @@ async function mountsOf(
   return mounts;
 }
 
-/** The last part of a lease's path is random and unique. */
+/** The path of the note about a lost lease. It uses the last part of the lease's path, which is random and unique. */
 function noteOf(mount: Uint8Array, path: readonly string[]): readonly string[] {
   return [hex(mount), path.at(-1) ?? ''];
 }

@@ -12,8 +12,8 @@ export function endOfLease(
   { token, endsAtMs }: LeaseRecord,
 ): number {
   if (token === undefined) return endsAtMs;
-  const place = { namespace: fromHex(token.namespace), hash: token.hash };
-  const record = readSoundToken(storage, place);
+  const location = { namespace: fromHex(token.namespace), hash: token.hash };
+  const record = readSoundToken(storage, location);
   const isRead = record !== undefined && record !== DAMAGED;
   const tokenEndsAtMs = isRead ? authenticator.endOf(record) : 0;
   return tokenEndsAtMs === 0 ? endsAtMs : Math.min(endsAtMs, tokenEndsAtMs);

@@ -5,10 +5,10 @@ import { decodeRecord } from '../records/record-areas.ts';
 import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageView } from '../storage/storage.ts';
 import type { SoundView } from '../storage/storage-view.ts';
-import { stretchesBelow } from './find-leases.ts';
-import { type LeasePlace, readSoundLease } from './lease-store.ts';
+import { rangesBelow } from './find-leases.ts';
+import { type LeaseLocation, readSoundLease } from './lease-store.ts';
 import { CANNOT_BE_READ, lostLeases } from './lost-leases.ts';
-import { type AwayServer, readAway } from './waiting-leases.ts';
+import { readUnreachable, type UnreachableServer } from './waiting-leases.ts';
 
 /** A lease that should have ended. */
 export interface StuckLease {
@@ -17,7 +17,7 @@ export interface StuckLease {
   readonly waits?: boolean;
 }
 
-export interface AwayServerOfMount {
+export interface UnreachableServerOfMount {
   readonly mount: string;
   readonly why: string;
   readonly sinceMs: number;
@@ -26,12 +26,12 @@ export interface AwayServerOfMount {
 }
 
 /** Servers that don't respond, although leases must end there. */
-export async function* awayServers(
+export async function* unreachableServers(
   storage: StorageView,
   mount: MountRef,
-): AsyncIterable<AwayServerOfMount> {
+): AsyncIterable<UnreachableServerOfMount> {
   for await (const { path, value } of storage.walk(mount.area(mountedKind.awayServer), [])) {
-    const { why, sinceMs, triedAtMs } = decodeRecord<AwayServer>(value);
+    const { why, sinceMs, triedAtMs } = decodeRecord<UnreachableServer>(value);
     const leases = await storage.count(mount.area(mountedKind.waitingLease), path);
     if (leases > 0) yield { mount: mount.path, why, sinceMs, triedAtMs, leases };
   }
@@ -39,18 +39,18 @@ export async function* awayServers(
 
 /** Overdue leases with the reason. Unreadable ones come last. */
 export async function* stuckLeases(storage: SoundView, namespace: Uuid): AsyncIterable<StuckLease> {
-  for (const { mount, isLeft } of await stretchesBelow(storage, namespace, ''))
+  for (const { mount, isLeft } of await rangesBelow(storage, namespace, ''))
     if (mount !== undefined) yield* isLeft ? leftIn(storage, mount) : stuckIn(storage, mount);
   for await (const { mountPath, path } of lostLeases(storage, namespace))
     yield { leaseId: [mountPath, ...path].join('/'), why: CANNOT_BE_READ };
 }
 
 /** Why the last attempt to end a lease failed. */
-export function whyLeft(storage: StorageView, at: LeasePlace): string | undefined {
+export function whyLeft(storage: StorageView, at: LeaseLocation): string | undefined {
   const record = readSoundLease(storage, at);
   if (record === undefined || record === DAMAGED) return undefined;
   const { waitsFor, why } = record;
-  return waitsFor === undefined ? why : readAway(storage, at.mount, waitsFor)?.why;
+  return waitsFor === undefined ? why : readUnreachable(storage, at.mount, waitsFor)?.why;
 }
 
 async function* stuckIn(storage: StorageView, mount: MountRef): AsyncIterable<StuckLease> {
@@ -64,7 +64,7 @@ async function* stuckIn(storage: StorageView, mount: MountRef): AsyncIterable<St
   }
 }
 
-/** If an engine was removed, all of its remaining leases are overdue. */
+/** The remaining leases of a removed engine, all of which are overdue. */
 async function* leftIn(storage: SoundView, mount: MountRef): AsyncIterable<StuckLease> {
   for await (const { path, value } of storage.walkPast(mount.area(mountedKind.lease), [])) {
     if (value === undefined) continue;
@@ -76,5 +76,5 @@ async function* leftIn(storage: SoundView, mount: MountRef): AsyncIterable<Stuck
 }
 
 function whyOf(storage: StorageView, mount: MountRef, server: string) {
-  return { why: readAway(storage, mount, server)?.why ?? '', waits: true };
+  return { why: readUnreachable(storage, mount, server)?.why ?? '', waits: true };
 }

@@ -7,7 +7,7 @@ import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { leaseWithin, markEnding, readSoundLease } from './lease-store.ts';
 
-/** Limit for each server in one request. */
+/** The most accounts that one request reports for each server. */
 const FOUND_MAX = 1_000;
 const REMOVED_AT_ONCE = 8;
 /** Time limit for each server. */
@@ -18,7 +18,7 @@ export interface RegisteredAccount {
   readonly account: string;
   /** The id of its lease. */
   readonly lease: string;
-  /** False if another connection of the mount created it, which may lead to the same server. */
+  /** False if another connection of the mount created the account. That connection may lead to the same server. */
   readonly isHere: boolean;
 }
 
@@ -75,13 +75,13 @@ export function sweepOperation(
         const servers = [];
         for (const one of await serversOf(c, name)) servers.push(await sweep(c, one, remove));
         const isAny = !remove && servers.some((one) => 'unknown' in one && one.unknown.length > 0);
-        return { servers, warnings: isAny ? [LOOK_FIRST] : [] };
+        return { servers, warnings: isAny ? [DRY_RUN_ADVICE] : [] };
       },
     },
   });
 }
 
-const LOOK_FIRST =
+const DRY_RUN_ADVICE =
   'Before you remove accounts that no lease has, make sure that nobody else makes some with such names: another mount, or another vault';
 
 async function sweep(c: ProcedureContext, server: SweptServer, isRemoving: boolean) {
@@ -126,7 +126,7 @@ async function sweep(c: ProcedureContext, server: SweptServer, isRemoving: boole
 
 interface LeaseOfAccount {
   readonly path: readonly string[];
-  /** Whether it was created on this server and isn't being revoked. */
+  /** Whether the account was created on this server and isn't being revoked. */
   readonly isLive: boolean;
 }
 

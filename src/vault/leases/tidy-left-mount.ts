@@ -7,7 +7,7 @@ import { systemArea, systemKind } from '../records/record-areas.ts';
 import { markAll } from './end-many.ts';
 import type { LeaseParts } from './lease-parts.ts';
 
-const LOOK_AGAIN_MS = 60_000;
+const RECHECK_MS = 60_000;
 
 /** Deletes the remaining records of a removed engine once its last lease has ended. */
 export async function tidyLeftMount(
@@ -25,7 +25,7 @@ export async function tidyLeftMount(
   await c.transact(async (tx) => {
     if (await hasLeases(tx, mount)) {
       const seenAtMs = Math.max(clock.wallMs(), left.seenAtMs + 1);
-      putLeftMount(tx, namespace, { ...left, seenAtMs }, seenAtMs + LOOK_AGAIN_MS);
+      putLeftMount(tx, namespace, { ...left, seenAtMs }, seenAtMs + RECHECK_MS);
       return;
     }
     tx.deleteAll({ namespace, mount: mount.uuid });

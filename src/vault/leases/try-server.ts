@@ -3,7 +3,7 @@ import type { DutyContext } from '../plugin/duty-context.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 import type { LeaseEnder } from './lease-ender.ts';
-import { putAway, readAway } from './waiting-leases.ts';
+import { putUnreachable, readUnreachable } from './waiting-leases.ts';
 
 /** Limit on leases that are revoked together. The number starts at one, and doubles each time the server responds. */
 const TOGETHER_MAX = 16;
@@ -21,11 +21,11 @@ interface Parts {
  * This node may fail after any step, because the next leader finds the server still due, with the remaining leases.
  */
 export async function tryServer(parts: Parts, c: DutyContext, server: string): Promise<void> {
-  const away = await c.transact((storage) => readAway(storage, c.mount, server));
+  const away = await c.transact((storage) => readUnreachable(storage, c.mount, server));
   if (away === undefined) return;
   const { found, triedBy } = await endWaiting(parts, c, { server, triedBy: away.triedBy });
   await c.transact(async (storage) => {
-    const stored = readAway(storage, c.mount, server);
+    const stored = readUnreachable(storage, c.mount, server);
     if (stored === undefined) return;
     const waiting = c.mount.area(mountedKind.waitingLease);
     // Reading the list causes a conflict if another lease starts to wait at the same time.
@@ -35,7 +35,7 @@ export async function tryServer(parts: Parts, c: DutyContext, server: string): P
       return;
     }
     const { triedBy: _, ...rest } = stored;
-    putAway(storage, c.mount, server, {
+    putUnreachable(storage, c.mount, server, {
       ...rest,
       tries: triesAfter[found] ?? stored.tries + 1,
       triedAtMs: parts.clock.wallMs(),
@@ -44,7 +44,10 @@ export async function tryServer(parts: Parts, c: DutyContext, server: string): P
   });
 }
 
-/** `away`: it didn't respond. `back`: it responded, and all leases were tried. `more`: some leases remain. */
+/**
+ * The result of trying a server. `away`: it didn't respond. `back`: it responded, and all leases were tried. `more`:
+ * some leases remain.
+ */
 type ServerState = 'away' | 'back' | 'more';
 const triesAfter: Readonly<Record<ServerState, number | undefined>> = {
   away: undefined,
@@ -99,7 +102,10 @@ async function waitingBehind(
   return found;
 }
 
-/** Usually, the lease has already deleted its entry. If it was gone before or can't be read, the entry remains. */
+/**
+ * Deletes a lease's entry in a server's waiting list. This matters only if the lease was gone or unreadable, because it
+ * otherwise does so itself.
+ */
 async function forget(
   { transact, mount }: DutyContext,
   server: string,

@@ -2,7 +2,7 @@ import { backoffMs } from '../../lib/index.ts';
 import { type LeaseRecord, mountedKind } from '../records/lease-record.ts';
 import { decodeRecord, encodeRecord } from '../records/record-areas.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-import { type LeasePlace, putLease } from './lease-store.ts';
+import { type LeaseLocation, putLease } from './lease-store.ts';
 
 /** Pause between attempts to reach a server. */
 const PAUSE = { minMs: 5_000, maxMs: 60_000 };
@@ -10,11 +10,11 @@ const PAUSE = { minMs: 5_000, maxMs: 60_000 };
  * A waiting lease is tried again after this time, even if its server was never seen to return, so that none is
  * forgotten.
  */
-const LOOK_AGAIN_MS = 86_400_000;
+const RECHECK_MS = 86_400_000;
 const NOTHING = encodeRecord({});
 
 /** A server that didn't respond when something had to be revoked there. */
-export interface AwayServer {
+export interface UnreachableServer {
   readonly sinceMs: number;
   readonly why: string;
   /** Number of failed attempts in a row. */
@@ -24,22 +24,22 @@ export interface AwayServer {
   readonly triedBy?: readonly string[];
 }
 
-type Mount = Pick<LeasePlace['mount'], 'area'>;
+type Mount = Pick<LeaseLocation['mount'], 'area'>;
 
-export function readAway(
+export function readUnreachable(
   storage: Pick<StorageView, 'get'>,
   mount: Mount,
   server: string,
-): AwayServer | undefined {
+): UnreachableServer | undefined {
   const bytes = storage.get(mount.area(mountedKind.awayServer), [server]);
-  return bytes === undefined ? undefined : decodeRecord<AwayServer>(bytes);
+  return bytes === undefined ? undefined : decodeRecord<UnreachableServer>(bytes);
 }
 
-export function putAway(
+export function putUnreachable(
   storage: StorageTransaction,
   mount: Mount,
   server: string,
-  away: AwayServer,
+  away: UnreachableServer,
 ): void {
   // After a success, the remaining leases are due immediately.
   const dueAtMs = away.tries === 0 ? 1 : away.triedAtMs + backoffMs(PAUSE, away.tries);
@@ -49,22 +49,22 @@ export function putAway(
 }
 
 /** Lets a lease wait until its server is back. This writes the lease only once, however long it takes. */
-export function haveWait(
+export function waitForServer(
   storage: StorageTransaction,
-  at: LeasePlace,
+  at: LeaseLocation,
   record: LeaseRecord,
   waiting: { readonly server: string; readonly nowMs: number },
 ): void {
   const { server, nowMs } = waiting;
   const ending: LeaseRecord = { ...record, state: 'ending', waitsFor: server };
-  putLease(storage, at, ending, nowMs + LOOK_AGAIN_MS);
+  putLease(storage, at, ending, nowMs + RECHECK_MS);
   storage.put(at.mount.area(mountedKind.waitingLease), [server, ...at.path], NOTHING);
 }
 
 /** Returns a lease to normal retries, because its server responds but refuses. */
-export function waitsNoMore(
+export function stopWaiting(
   storage: StorageTransaction,
-  { mount, path }: LeasePlace,
+  { mount, path }: LeaseLocation,
   { waitsFor, ...record }: LeaseRecord,
 ): LeaseRecord {
   if (waitsFor !== undefined)

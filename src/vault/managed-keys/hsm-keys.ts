@@ -8,7 +8,7 @@ export interface HsmKeyPair {
   /** CKA_ID; empty for none. */
   readonly id: Uint8Array;
   readonly type: KeyPairType;
-  /** DER (SubjectPublicKeyInfo). */
+  /** The public key as DER (SubjectPublicKeyInfo). */
   readonly publicKey: Uint8Array;
 }
 
@@ -20,9 +20,12 @@ export interface NamedKeyPair {
 
 /** The HSMs in a node's configuration. API requests can't reach any others. */
 export interface HsmKeys {
-  /** The label of its token; undefined for an HSM that the configuration does not name. */
+  /** The label of an HSM's token; undefined for an HSM that the configuration does not name. */
   tokenOf(hsm: string): string | undefined;
-  /** Undefined if the HSM has no such key. @throws StrongroomError `hsm.*` */
+  /**
+   * Finds a key pair; undefined if the HSM has no such key.
+   * @throws StrongroomError `hsm.*`
+   */
   find(hsm: string, named: NamedKeyPair): Promise<HsmKeyPair | undefined>;
   /** Creates a key pair that can't be exported. It has a single use, as recommended by SP 800-57 5.2. */
   generate(
@@ -32,7 +35,8 @@ export interface HsmKeys {
     use: 'sign' | 'decrypt',
   ): Promise<HsmKeyPair>;
   /**
-   * Doesn't contact the HSM. If something is missing, `sign` and `decrypt` report it.
+   * Returns a private key that works through the HSM, without contacting it yet. If something is missing, `sign` and
+   * `decrypt` report it.
    * @param signal of the request that uses the key. If it is cancelled, the call stops waiting for the HSM.
    */
   use(hsm: string, pair: HsmKeyPair, signal?: Cancellation): PrivateKey;

@@ -34,7 +34,7 @@ const request = {
   },
 } as const;
 
-const place = {
+const nameFields = {
   library: { type: 'string', max: 64, about: 'The HSM: its name in `hsms` of the configuration' },
   tokenLabel: { type: 'string', max: 32, about: 'The label of its token' },
   keyLabel: { type: 'string', max: 128, about: "The key's label in the HSM" },
@@ -55,8 +55,8 @@ const rights = {
   anyMount: { type: 'bool', about: 'Every mount may use it, not only those that name it' },
 } as const;
 
-const given = {
-  ...place,
+const settingFields = {
+  ...nameFields,
   ...rights,
   pin: { type: 'string', max: 255, sensitive: true, about: 'Not used: each node has its own PIN' },
   slot: { type: 'string', max: 32, about: 'Not used: tokens are found by their labels' },
@@ -71,8 +71,8 @@ const shown = {
     about: 'The id, which is derived from the key and never changes',
   },
   name: request.name,
-  ...place,
-  mechanism: { ...place.mechanism, toHttp: (text: string) => Number(text) },
+  ...nameFields,
+  mechanism: { ...nameFields.mechanism, toHttp: (text: string) => Number(text) },
   ...rights,
   publicKey: { type: 'string', about: 'In PEM' },
 } as const;
@@ -117,9 +117,9 @@ export function managedKeyPlugin(hsms: HsmKeys): Plugin {
         rootNamespaceOnly: true,
         addsData: true,
         http,
-        request: { ...request, ...given },
+        request: { ...request, ...settingFields },
         response: { revision, warnings },
-        run: { kind: 'procedure', handle: (c, asked) => putKey(c, hsms, asked) },
+        run: { kind: 'procedure', handle: (c, requested) => putKey(c, hsms, requested) },
       }),
       ...keys.others({
         delete: 'Removes a managed key from the vault, if it exists; the key stays in the HSM',
@@ -149,31 +149,32 @@ export function managedKeyPlugin(hsms: HsmKeys): Plugin {
   };
 }
 
-type KeyRequest = MessageOf<typeof request & typeof given>;
+type KeyRequest = MessageOf<typeof request & typeof settingFields>;
 
-async function putKey(c: ProcedureContext, hsms: HsmKeys, asked: KeyRequest) {
-  const name = keys.spelled(asked.name);
+async function putKey(c: ProcedureContext, hsms: HsmKeys, requested: KeyRequest) {
+  const name = keys.spelled(requested.name);
   if (managedKeyIdIn(name) !== undefined) throw refused('its name looks like an id');
-  const type = wantedType(asked);
+  const type = wantedType(requested);
   const { result: before } = await c.transact((storage) => keys.read({ ...c, storage }, name));
-  const hsm = asked.library || (before?.hsm ?? '');
+  const hsm = requested.library || (before?.hsm ?? '');
   const label = hsms.tokenOf(hsm);
   if (label === undefined)
     throw refused('library has to be the name of an HSM in the configuration of the nodes');
-  if (asked.tokenLabel !== '' && asked.tokenLabel !== label)
+  if (requested.tokenLabel !== '' && requested.tokenLabel !== label)
     throw refused(`HSM "${hsm}" is token "${label}" in the configuration`);
-  const pair = await pairFor(hsms, { ...asked, hsm, type, before });
+  const pair = await pairFor(hsms, { ...requested, hsm, type, before });
   if (type !== undefined && type !== pair.type)
     throw refused(`the key in the HSM is of type ${pair.type}`);
   const publicKey = Buffer.from(pair.publicKey).toString('base64');
-  if (before !== undefined && before.publicKey !== publicKey && !asked.allowReplaceKey) {
+  if (before !== undefined && before.publicKey !== publicKey && !requested.allowReplaceKey) {
     throw new StrongroomError(
       'hsm.key-mismatch',
       `Cannot take the managed key: HSM "${hsm}" has another key there than "${name}" was until now; allow_replace_key takes it`,
       { details: { hsm } },
     );
   }
-  const isKnown = before?.publicKey === publicKey && before.hsm === hsm && !asked.allowReplaceKey;
+  const isKnown =
+    before?.publicKey === publicKey && before.hsm === hsm && !requested.allowReplaceKey;
   const uses = isKnown
     ? before.uses
     : await triedUses(hsms.use(hsm, pair), c.random.bytes(TEST_BYTES));
@@ -186,13 +187,13 @@ async function putKey(c: ProcedureContext, hsms: HsmKeys, asked: KeyRequest) {
     type: pair.type,
     publicKey,
     uses,
-    mechanism: asked.mechanism,
-    allowsGenerating: asked.allowGenerateKey,
-    allowsReplacing: asked.allowReplaceKey,
-    isForAnyMount: asked.anyMount,
+    mechanism: requested.mechanism,
+    allowsGenerating: requested.allowGenerateKey,
+    allowsReplacing: requested.allowReplaceKey,
+    isForAnyMount: requested.anyMount,
     createdAtMs: before?.createdAtMs ?? c.nowMs,
   };
-  const warnings = warningsOf(asked, record);
+  const warnings = warningsOf(requested, record);
   await c.transact(
     (storage) => {
       writeKeyById(storage, c.namespace.uuid, name, record);
@@ -206,33 +207,33 @@ async function putKey(c: ProcedureContext, hsms: HsmKeys, asked: KeyRequest) {
 /** Finds the requested key, or creates it if that is allowed. */
 async function pairFor(
   hsms: HsmKeys,
-  asked: KeyRequest & {
+  requested: KeyRequest & {
     readonly hsm: string;
     readonly type: HsmKeyPair['type'] | undefined;
     readonly before: ManagedKeyRecord | undefined;
   },
 ): Promise<HsmKeyPair> {
-  const { hsm, type, before } = asked;
-  const isNamed = asked.keyLabel !== '' || asked.keyId !== '';
-  const label = isNamed ? asked.keyLabel : (before?.label ?? '');
-  const id = isNamed ? asked.keyId.replace(/^0x/i, '') : (before?.keyId ?? '');
+  const { hsm, type, before } = requested;
+  const isNamed = requested.keyLabel !== '' || requested.keyId !== '';
+  const label = isNamed ? requested.keyLabel : (before?.label ?? '');
+  const id = isNamed ? requested.keyId.replace(/^0x/i, '') : (before?.keyId ?? '');
   if (label === '' && id === '') throw refused('key_label or key_id has to name a key of the HSM');
   if (!/^(?:[0-9a-f]{2})*$/i.test(id)) throw refused('key_id is not hex');
   // Changing only who may use the key doesn't need the HSM.
   const isSame =
     before?.hsm === hsm && before.label === label && (id === '' || before.keyId === id);
-  if (before !== undefined && isSame && !asked.allowReplaceKey) return pairOf(before);
+  if (before !== undefined && isSame && !requested.allowReplaceKey) return pairOf(before);
   const found = await hsms.find(hsm, {
     ...(label === '' ? {} : { label }),
     ...(id === '' ? {} : { id: new Uint8Array(Buffer.from(id, 'hex')) }),
   });
   if (found !== undefined) return found;
-  if (!asked.allowGenerateKey)
+  if (!requested.allowGenerateKey)
     throw refused(`HSM "${hsm}" has no such key; allow_generate_key has it made`);
   if (id !== '')
     throw refused(`HSM "${hsm}" has no such key, and gives the keys that it makes ids`);
   if (type === undefined) throw refused('curve or key_bits has to say what key is to be made');
-  const use = isToDecrypt(asked.mechanism) ? 'decrypt' : 'sign';
+  const use = isToDecrypt(requested.mechanism) ? 'decrypt' : 'sign';
   return await hsms.generate(hsm, label, type, use);
 }
 
@@ -250,7 +251,6 @@ function warningsOf(
   ];
 }
 
-/** @throws StrongroomError `hsm.*`, also if the HSM's signature doesn't match the key. */
 async function testKey(hsms: HsmKeys, record: ManagedKeyRecord, data: Uint8Array): Promise<void> {
   const key = hsms.use(record.hsm, pairOf(record));
   const hash = key.type === 'ed25519' ? undefined : 'sha256';
@@ -293,7 +293,10 @@ function shownKey(stored: ManagedKeyRecord, _: unknown, name: string) {
   };
 }
 
-/** @throws StrongroomError `request.invalid` while a mount's settings name the key. */
+/**
+ * Deletes the name of a managed key.
+ * @throws StrongroomError `request.invalid` while a mount's settings name the key.
+ */
 async function forgetKey(c: WriteContext, name: string): Promise<void> {
   const mounts = systemArea(c.namespace.uuid, systemKind.mount);
   for await (const { path, value } of c.storage.walk(mounts, [])) {

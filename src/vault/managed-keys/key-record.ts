@@ -9,11 +9,11 @@ import type { KeyUse } from './key-uses.ts';
 
 /** A managed key as stored, under its name. */
 export interface ManagedKeyRecord {
-  /** See `managedKeyIdOf`. */
+  /** The key's id, which is derived from its public key. */
   readonly id: string;
   /** The HSM's name in the configuration of the nodes. */
   readonly hsm: string;
-  /** The label of its token. */
+  /** The label of the HSM's token. */
   readonly token: string;
   readonly label: string;
   /** CKA_ID, in hex. */
@@ -23,7 +23,7 @@ export interface ManagedKeyRecord {
   readonly publicKey: string;
   /** The operations that the HSM performed in a test. */
   readonly uses: readonly KeyUse[];
-  /** As provided, for tools that read it back. */
+  /** The mechanism as it was provided, for tools that read it back. */
   readonly mechanism: string;
   readonly allowsGenerating: boolean;
   readonly allowsReplacing: boolean;
@@ -50,7 +50,7 @@ export interface KeyByIdRecord
   readonly names: readonly string[];
 }
 
-/** Derived from the public key, so that the same key has the same id wherever and whenever it is registered. */
+/** Derives a managed key's id from its public key, so that the same key always has the same id. */
 export function managedKeyIdOf(publicKey: Uint8Array): string {
   return createHash('sha256').update(publicKey).digest('hex').slice(0, 32);
 }

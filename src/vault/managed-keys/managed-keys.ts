@@ -52,14 +52,17 @@ export function bindManagedKey(
 ): ManagedKey {
   const rights = new CallerRights({ caller, namespace: rootNamespace, wrapMs });
   rights.demand(`sys/managed-keys/pkcs11/${key.name}`, 'update');
-  const isFit = use === undefined ? key.uses.length > 0 : key.uses.includes(use);
-  if (isFit) return key;
+  const isValid = use === undefined ? key.uses.length > 0 : key.uses.includes(use);
+  if (isValid) return key;
   throw invalidRequest(
     `Cannot use managed key "${key.name}" here: its HSM does not ${use ?? 'sign or decrypt'} with it; name a key that was made for it, or register this one again with allow_replace_key if the HSM has learned it since`,
   );
 }
 
-/** @param name in lower case. */
+/**
+ * Whether a mount's settings allow a managed key.
+ * @param name in lower case.
+ */
 export function allowsKey({ tuning }: Pick<MountRef, 'tuning'>, name: string): boolean {
   const allowed = tuning?.lists?.['allowedManagedKeys'] ?? [];
   return allowed.some((one) => one.toLowerCase() === name);

@@ -5,23 +5,22 @@ import { type MountRecord, mountRef } from '../records/mount-record.ts';
 import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { isReserved, pathSegments } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
-import { describedMount, type Mountable, mountPath } from './mount-place.ts';
+import { describedMount, type Mountable, mountPath } from './mount-path.ts';
 import { type TuningRequest, tuned } from './tuning.ts';
 
 const MOUNTS_MAX = 1000;
 /** This name below `auth/` is reserved for the vault itself. */
 const TOKENS = 'token';
 
-/** @throws StrongroomError `mount.in-use`, `mount.unknown-type`, `request.invalid` */
 export async function addMount(
   storage: StorageTransaction,
-  asked: {
+  request: {
     readonly kind: Mountable;
     readonly path: string;
     readonly type: string;
     readonly description: string;
     readonly options: Readonly<Record<string, string>>;
-    /** Whether its values can only be decrypted with an HSM of the seal. This never changes. */
+    /** Whether the mount's values can only be decrypted with an HSM of the seal. This never changes. */
     readonly sealWrap?: boolean;
     /**
      * Prepares the key for such a mount. Called only when the mount can be created, because the first call changes the
@@ -35,50 +34,50 @@ export async function addMount(
     readonly random: Random;
   },
 ) {
-  const plugin = pluginFor(asked);
-  checkOptions(plugin, asked.options);
-  const tuning = tuned({}, asked.tuning ?? {}, asked.kind);
-  const path = await freePlace(storage, asked.namespace, asked.kind, asked.path);
-  if (asked.sealWrap === true) await asked.prepareSealWrap?.();
+  const plugin = pluginFor(request);
+  checkOptions(plugin, request.options);
+  const tuning = tuned({}, request.tuning ?? {}, request.kind);
+  const path = await requireFreePath(storage, request.namespace, request.kind, request.path);
+  if (request.sealWrap === true) await request.prepareSealWrap?.();
   const record: MountRecord = {
-    uuid: hex(newMountId(asked.random, asked.sealWrap === true)),
+    uuid: hex(newMountId(request.random, request.sealWrap === true)),
     type: plugin.type,
-    description: asked.description,
-    options: asked.options,
-    createdAtMs: asked.nowMs,
+    description: request.description,
+    options: request.options,
+    createdAtMs: request.nowMs,
     ...(Object.keys(tuning).length === 0 ? {} : { tuning }),
   };
-  const area = systemArea(asked.namespace, systemKind.mount);
+  const area = systemArea(request.namespace, systemKind.mount);
   storage.put(area, pathSegments(path, 'path'), encodeRecord(record));
-  plugin.mounted?.(storage, mountRef(asked.namespace, path, record), asked.nowMs);
-  return describedMount(asked.kind, asked.path, record);
+  plugin.mounted?.(storage, mountRef(request.namespace, path, record), request.nowMs);
+  return describedMount(request.kind, request.path, record);
 }
 
 /**
  * Returns the path under which a mount is stored, if it is free.
  * @throws StrongroomError `request.invalid`, `mount.in-use`
  */
-export async function freePlace(
+export async function requireFreePath(
   storage: StorageTransaction,
   namespace: Uuid,
   kind: Mountable,
-  asked: string,
+  request: string,
 ): Promise<string> {
-  const [first = ''] = pathSegments(asked, 'path');
+  const [first = ''] = pathSegments(request, 'path');
   if (kind === 'auth' ? first === TOKENS : isReserved(first))
     throw inUse('paths that begin so are reserved');
-  const path = mountPath(kind, asked);
+  const path = mountPath(kind, request);
   await refuseOverlap(storage, systemArea(namespace, systemKind.mount), pathSegments(path, 'path'));
   return path;
 }
 
 export function pluginFor(
-  asked: Pick<Parameters<typeof addMount>[1], 'kind' | 'type' | 'plugins'>,
+  request: Pick<Parameters<typeof addMount>[1], 'kind' | 'type' | 'plugins'>,
 ) {
-  const fitting = asked.plugins.filter((one) => one.kind === asked.kind);
-  const plugin = fitting.find(({ type, mountedAs }) => [type, mountedAs].includes(asked.type));
+  const fitting = request.plugins.filter((one) => one.kind === request.kind);
+  const plugin = fitting.find(({ type, mountedAs }) => [type, mountedAs].includes(request.type));
   if (plugin !== undefined) return plugin;
-  const what = asked.kind === 'auth' ? 'auth method' : 'engine';
+  const what = request.kind === 'auth' ? 'auth method' : 'engine';
   const known = fitting.map(({ type, mountedAs = type }) => mountedAs).join(', ');
   throw new StrongroomError(
     'mount.unknown-type',
@@ -86,28 +85,31 @@ export function pluginFor(
   );
 }
 
-/** A type that declares no options accepts any, as in Vault, because tools write them and read them back. */
-export function checkOptions(plugin: Plugin, given: Readonly<Record<string, string>>): void {
+/**
+ * Validates a mount's options. A type that declares none accepts any, as in Vault, because tools write them and read
+ * them back.
+ */
+export function checkOptions(plugin: Plugin, input: Readonly<Record<string, string>>): void {
   const known = plugin.mountOptions;
   if (known === undefined) return;
-  for (const [name, value] of Object.entries(given)) {
+  for (const [name, value] of Object.entries(input)) {
     const option = Object.hasOwn(known, name) ? known[name] : undefined;
-    if (option !== undefined && isFit(option, value)) continue;
-    const said = Object.entries(known).map(([one, { values }]) =>
+    if (option !== undefined && isValid(option, value)) continue;
+    const choices = Object.entries(known).map(([one, { values }]) =>
       values === undefined ? one : `${one}=${values.join('|')}`,
     );
     throw invalidRequest(
-      `Cannot mount the engine: it knows no option${said.length === 0 ? '' : ` but ${said.join(', ')}`}`,
+      `Cannot mount the engine: it knows no option${choices.length === 0 ? '' : ` but ${choices.join(', ')}`}`,
       { details: { option: name } },
     );
   }
 }
 
-function isFit({ values, form }: MountOption, value: string): boolean {
+function isValid({ values, form }: MountOption, value: string): boolean {
   return values?.includes(value) !== false && form?.test(value) !== false;
 }
 
-/** Two mounts never share a path, and none is inside another. */
+/** Rejects a mount whose path equals, contains or lies inside that of another. */
 async function refuseOverlap(
   storage: StorageTransaction,
   area: ReturnType<typeof systemArea>,

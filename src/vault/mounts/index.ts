@@ -1,3 +1,3 @@
 export { mountResponse, placeRequest } from './mount-messages.ts';
-export { describedMounts, describedOwnMounts, mountPath } from './mount-place.ts';
+export { describedMounts, describedOwnMounts, mountPath } from './mount-path.ts';
 export { OperationPaths } from './operation-paths.ts';

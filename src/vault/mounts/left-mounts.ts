@@ -8,10 +8,10 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
  * leases remain, until the last one has ended.
  */
 interface LeftMount extends MountRecord {
-  /** Its last path, which is still part of its lease ids. */
+  /** The engine's last path, which is still part of its lease ids. */
   readonly path: string;
   readonly removedAtMs: number;
-  /** When it was last checked for remaining leases. */
+  /** When the engine was last checked for remaining leases. */
   readonly seenAtMs: number;
 }
 

@@ -46,24 +46,24 @@ export function lifeTimesOfTokens(
  * Stores the lifetimes from a node's configuration for the whole cluster, so that they still apply if the next leader
  * isn't configured with them. Runs on the leader.
  */
-export async function keepLifeTimes(
+export async function storeLifeTimes(
   wanted: LifeTimes,
   storage: StorageAccess,
   runner: Pick<TransactionRunner, 'run'>,
 ): Promise<void> {
-  const isKept = (view: Pick<StorageView, 'get'>) => {
+  const isStored = (view: Pick<StorageView, 'get'>) => {
     const { defaultMs, maxMs } = setting.read(view) ?? lifeTimes({});
     return defaultMs === wanted.defaultMs && maxMs === wanted.maxMs;
   };
   using view = storage.view();
-  if (isKept(view)) return;
-  const signal = AbortSignal.timeout(KEEP_MS);
+  if (isStored(view)) return;
+  const signal = AbortSignal.timeout(STORE_TIMEOUT_MS);
   await runner.run(
     (tx) => {
-      if (!isKept(tx)) setting.put(tx, wanted);
+      if (!isStored(tx)) setting.put(tx, wanted);
     },
     { signal },
   );
 }
 
-const KEEP_MS = 30_000;
+const STORE_TIMEOUT_MS = 30_000;

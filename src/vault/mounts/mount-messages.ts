@@ -48,8 +48,8 @@ const lockout = {
 } as const;
 
 /**
- * Only the last one has an effect. The others are stored for tools that read them back, because secrets are always
- * hashed in the audit log.
+ * The tuning settings that are lists. Only the last has an effect, because secrets are always hashed in the audit log.
+ * The others are stored for tools that read them back.
  */
 export const listNames = [
   'auditNonHmacRequestKeys',

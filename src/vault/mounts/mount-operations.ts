@@ -3,7 +3,7 @@ import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import type { Plugin } from '../plugin/plugin.ts';
 import { addMount } from './add-mount.ts';
 import * as messages from './mount-messages.ts';
-import { describedMounts, type Mountable, policyPaths } from './mount-place.ts';
+import { describedMounts, type Mountable, policyPaths } from './mount-path.ts';
 import { refuseNameOfNamespace } from './name-of-namespace.ts';
 import { remountOperations } from './remount.ts';
 import { tuneOperations } from './tune-operations.ts';
@@ -77,8 +77,8 @@ function mountOperation(
     response: messages.mountResponse,
     run: {
       kind: 'write',
-      async handle({ storage, namespace, nowMs, random, signal }, asked) {
-        const { path, type, description, options, sealWrap, ...tuning } = asked;
+      async handle({ storage, namespace, nowMs, random, signal }, request) {
+        const { path, type, description, options, sealWrap, ...tuning } = request;
         if (kind === 'secrets') refuseNameOfNamespace(storage, namespace, path);
         return addMount(storage, {
           path,

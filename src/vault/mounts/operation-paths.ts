@@ -14,7 +14,7 @@ interface Entry {
   readonly operation: Operation;
   /** Matches a whole path, or for engines what follows the mount's path. */
   readonly pattern: RegExp;
-  /** The same if the last field contains "/". */
+  /** Like `pattern`, but allows "/" in the last field. */
   readonly loose: RegExp;
   /** Whether this is the operation's own path, and not another one that does the same. */
   readonly isOwn: boolean;
@@ -26,7 +26,7 @@ interface Entry {
  */
 export class OperationPaths {
   readonly #operations: () => Iterable<Operation>;
-  /** By type of the engine; "" for the vault's own operations. */
+  /** The operations by type of engine; "" for the vault's own. */
   #byEngine: ReadonlyMap<string, readonly Entry[]> | undefined;
 
   /** @param operations called once, when a path is first looked up. */
@@ -34,7 +34,10 @@ export class OperationPaths {
     this.#operations = operations;
   }
 
-  /** @param path in `namespace`. @param before what policies put before it, such as "team-a/". */
+  /**
+   * Finds the operations at a path of `namespace`.
+   * @param before the prefix that policies put before the path, such as "team-a/".
+   */
   at(
     { storage, namespace }: { readonly storage: StorageView; readonly namespace: NamespaceRef },
     path: string,
@@ -42,17 +45,17 @@ export class OperationPaths {
   ): readonly PathUse[] {
     this.#byEngine ??= entriesOf(this.#operations());
     const bare = path.replace(/\/$/, '');
-    // Nothing can be requested at a path that isn't one.
+    // An invalid path matches no operation.
     if (!isPath(bare)) return [];
     const found = mountAt(storage, namespace.uuid, bare);
     const entries = this.#byEngine.get(found?.mount.type ?? '') ?? [];
     const tail = found === undefined ? bare : bare.slice(found.mount.path.length);
-    const place = { storage, namespace, mount: found?.mount };
+    const scope = { storage, namespace, mount: found?.mount };
     return matching(entries, tail).map(({ operation, fields }) => {
       const request = requestWith(operation, fields, found?.mount);
       const named = (one: string) =>
         before + (isOfFolder(operation.capability) ? folderPath(one) : one);
-      const others = operation.otherPaths?.find(request, place);
+      const others = operation.otherPaths?.find(request, scope);
       return {
         capabilities: capabilitiesOf(operation),
         alsoAllowedAt: others && [operation.policyPath(request), ...others.allowing].map(named),
@@ -65,8 +68,8 @@ export class OperationPaths {
 type Fields = Readonly<Record<string, string>>;
 
 /**
- * Names can contain "/", but an operation whose template has these segments comes first. An operation with another path
- * only counts if no other operation has that path as its own.
+ * Selects the operations for a path. Names can contain "/", but a template with exactly these segments wins. An
+ * alternative path counts only if no operation has it as its own.
  */
 function matching(entries: readonly Entry[], tail: string) {
   const strict = entries.flatMap((entry) => matchOf(entry, entry.pattern, tail));
@@ -124,11 +127,11 @@ function requestWith({ request }: Operation, fields: Fields, mount: MountRef | u
   return Object.fromEntries(
     Object.entries(request).map(([name, field]) => {
       if (name === 'mount') return [name, mount?.path.replace(/^auth\//, '') ?? ''];
-      const given = fields[name];
-      if (given === undefined) return [name, absent(field)];
+      const input = fields[name];
+      if (input === undefined) return [name, absent(field)];
       return [
         name,
-        typeof field.type === 'string' && field.type.startsWith('uint') ? Number(given) : given,
+        typeof field.type === 'string' && field.type.startsWith('uint') ? Number(input) : input,
       ];
     }),
   );

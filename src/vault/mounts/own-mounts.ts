@@ -15,7 +15,7 @@ export function isOwnMount(path: string): boolean {
   return Object.hasOwn(OWN, path);
 }
 
-/** Undefined if the path isn't a built-in mount. */
+/** The built-in mount at a path, if there is one. */
 export function ownMountOf(
   storage: Pick<StorageView, 'get'>,
   namespace: Uuid,

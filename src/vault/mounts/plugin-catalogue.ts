@@ -10,8 +10,8 @@ const plugin = message('KnownPlugin', {
 });
 
 /**
- * All plug-ins are part of the program. None can be added through the API, because its callers could then run code on
- * the host.
+ * Lists the plug-ins, all of which are built in. None can be added through the API, because its callers could then run
+ * code on the host.
  */
 export function catalogueOperation(plugins: readonly Plugin[]): Operation {
   return defineOperation({

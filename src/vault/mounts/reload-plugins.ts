@@ -2,7 +2,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import { revision } from '../plugin/common-fields.ts';
 import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 
-/** Tools reload plug-ins after an update. Ours are part of the node, so there is nothing to do. */
+/** Accepts a request to reload plug-ins and does nothing, because ours are part of the node. */
 export function reloadOperation(): Operation {
   return defineOperation({
     name: 'namespace.reloadPlugins',

@@ -3,9 +3,9 @@ import { defineOperation, type Operation } from '../plugin/define-operation.ts';
 import type { MountRecord } from '../records/mount-record.ts';
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';
-import { freePlace } from './add-mount.ts';
+import { requireFreePath } from './add-mount.ts';
 import * as messages from './mount-messages.ts';
-import { kindOfPath, mountPath, readMount } from './mount-place.ts';
+import { kindOfPath, mountPath, readMount } from './mount-path.ts';
 import { moveQuotas } from './moved-quotas.ts';
 import { refuseNameOfNamespace } from './name-of-namespace.ts';
 import { leaveTokens } from './unmount.ts';
@@ -26,8 +26,8 @@ export function remountOperations(): readonly Operation[] {
       response: messages.remountResponse,
       run: {
         kind: 'write',
-        async handle({ storage, namespace }, asked) {
-          const [from, to] = [bare(asked.from), bare(asked.to)];
+        async handle({ storage, namespace }, request) {
+          const [from, to] = [bare(request.from), bare(request.to)];
           const kind = kindOfPath(from);
           if (kindOfPath(to) !== kind)
             throw refused('an engine stays an engine, and an auth method below "auth/"');
@@ -37,13 +37,13 @@ export function remountOperations(): readonly Operation[] {
           // The old path must be free first, because the new one may be below or above it.
           storage.delete(area, pathSegments(from, 'from'));
           if (kind === 'secrets') refuseNameOfNamespace(storage, namespace, to);
-          const place = await freePlace(storage, namespace.uuid, kind, named(to));
+          const location = await requireFreePath(storage, namespace.uuid, kind, named(to));
           storage.put(
             area,
-            pathSegments(place, 'to'),
+            pathSegments(location, 'to'),
             encodeRecord({ ...record, movedFrom: mountPath(kind, named(from)) }),
           );
-          moveQuotas(storage, namespace, from, place);
+          moveQuotas(storage, namespace, from, location);
           if (kind === 'auth') leaveTokens(storage, namespace.uuid, from, record);
           return { id: record.uuid, from, to };
         },
@@ -72,7 +72,7 @@ export function remountOperations(): readonly Operation[] {
   ];
 }
 
-/** Clients write the paths of mounts with a final "/". */
+/** Strips the slashes around a mount's path, because clients write it with a final "/". */
 function bare(path: string): string {
   return path.replace(/^\//, '').replace(/\/$/, '');
 }

@@ -7,7 +7,7 @@ import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts
 import { pathSegments } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { checkOptions, pluginFor } from './add-mount.ts';
-import { convertIfRequested } from './grow.ts';
+import { convertIfRequested } from './convert-mount.ts';
 import { lifeTimesOf } from './life-times.ts';
 import * as messages from './mount-messages.ts';
 import {
@@ -17,7 +17,7 @@ import {
   namedMount,
   policyPaths,
   readMount,
-} from './mount-place.ts';
+} from './mount-path.ts';
 import { isOwnMount, ownMountOf, putOwnMount } from './own-mounts.ts';
 import { catalogueOperation } from './plugin-catalogue.ts';
 import { reloadOperation } from './reload-plugins.ts';
@@ -64,8 +64,8 @@ function readOperation(
     response: messages.mountResponse,
     run: {
       kind: 'read',
-      handle({ storage, namespace }, asked) {
-        const { kind, path } = namedMount(base, asked.path);
+      handle({ storage, namespace }, request) {
+        const { kind, path } = namedMount(base, request.path);
         const at = mountPath(kind, path);
         const own = ownMountOf(storage, namespace.uuid, at);
         const record = own ?? readMount(storage, namespace.uuid, kind, path);
@@ -95,7 +95,7 @@ function tuneOperation(
     response: messages.mountResponse,
     run: {
       kind: 'procedure',
-      async handle(c, { path: named, description, options, ...asked }) {
+      async handle(c, { path: named, description, options, ...request }) {
         const { uuid: namespace } = c.namespace;
         const { kind, path } = namedMount(base, named);
         const at = mountPath(kind, path);
@@ -103,16 +103,16 @@ function tuneOperation(
           await convertIfRequested(c, path, options, plugins);
         const tune = (storage: StorageTransaction) => {
           const own = ownMountOf(storage, namespace, at);
-          const former = own ?? readMount(storage, namespace, kind, path);
-          const { type } = former;
-          const wanted = withOptions(former.options, options);
+          const previous = own ?? readMount(storage, namespace, kind, path);
+          const { type } = previous;
+          const wanted = withOptions(previous.options, options);
           if (own === undefined) checkOptions(pluginFor({ kind, type, plugins }), wanted);
-          else refuseOfLogins(asked, wanted);
+          else refuseOfLogins(request, wanted);
           const record: MountRecord = {
-            ...former,
-            description: description ?? former.description,
+            ...previous,
+            description: description ?? previous.description,
             options: wanted,
-            tuning: tuned(former.tuning ?? {}, asked, kind),
+            tuning: tuned(previous.tuning ?? {}, request, kind),
           };
           const segments = pathSegments(at, 'path');
           if (own !== undefined) putOwnMount(storage, namespace, at, record);
@@ -125,19 +125,19 @@ function tuneOperation(
   });
 }
 
-/** An empty value removes an option. */
+/** Merges changed options into a mount's. An empty value removes an option. */
 function withOptions(
-  former: Readonly<Record<string, string>>,
-  asked: Readonly<Record<string, string>>,
+  previous: Readonly<Record<string, string>>,
+  request: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
   return Object.fromEntries(
-    Object.entries({ ...former, ...asked }).filter(([, value]) => value !== ''),
+    Object.entries({ ...previous, ...request }).filter(([, value]) => value !== ''),
   );
 }
 
-/** Built-in mounts have no logins and no options. */
-function refuseOfLogins(asked: TuningRequest, options: object): void {
-  const { tokenType = '', lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff } = asked;
+/** Rejects login settings and options for a built-in mount, which has neither. */
+function refuseOfLogins(request: TuningRequest, options: object): void {
+  const { tokenType = '', lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff } = request;
   const isOfLogins = [lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff].some(Boolean);
   if (tokenType === '' && !isOfLogins && Object.keys(options).length === 0) return;
   throw invalidRequest(

@@ -2,7 +2,7 @@ import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import type { MountTuning } from '../records/mount-record.ts';
 import { TOKEN_TTL_DEFAULT_MS, TOKEN_TTL_MAX_MS } from '../records/token-record.ts';
 import { listNames } from './mount-messages.ts';
-import type { Mountable } from './mount-place.ts';
+import type { Mountable } from './mount-path.ts';
 
 const VISIBILITIES: readonly string[] = ['', 'hidden', 'unauth'];
 const TOKEN_TYPES: readonly string[] = ['default-service', 'default-batch', 'service', 'batch'];
@@ -22,17 +22,16 @@ export interface TuningRequest
   readonly lockoutOff?: boolean | undefined;
 }
 
-/** @throws StrongroomError `request.invalid` */
-export function tuned(former: MountTuning, asked: TuningRequest, kind: Mountable): MountTuning {
+export function tuned(previous: MountTuning, request: TuningRequest, kind: Mountable): MountTuning {
   const wanted = {
-    defaultTtlMs: asked.defaultTtlMs ?? former.defaultTtlMs ?? 0,
-    maxTtlMs: asked.maxTtlMs ?? former.maxTtlMs ?? 0,
-    listingVisibility: asked.listingVisibility ?? former.listingVisibility ?? '',
-    tokenType: asked.tokenType ?? former.tokenType ?? '',
-    lockoutFailures: asked.lockoutFailures ?? former.lockoutFailures ?? 0,
-    lockoutMs: asked.lockoutMs ?? former.lockoutMs ?? 0,
-    lockoutForgottenMs: asked.lockoutForgottenMs ?? former.lockoutForgottenMs ?? 0,
-    lockoutOff: asked.lockoutOff ?? former.lockoutOff ?? false,
+    defaultTtlMs: request.defaultTtlMs ?? previous.defaultTtlMs ?? 0,
+    maxTtlMs: request.maxTtlMs ?? previous.maxTtlMs ?? 0,
+    listingVisibility: request.listingVisibility ?? previous.listingVisibility ?? '',
+    tokenType: request.tokenType ?? previous.tokenType ?? '',
+    lockoutFailures: request.lockoutFailures ?? previous.lockoutFailures ?? 0,
+    lockoutMs: request.lockoutMs ?? previous.lockoutMs ?? 0,
+    lockoutForgottenMs: request.lockoutForgottenMs ?? previous.lockoutForgottenMs ?? 0,
+    lockoutOff: request.lockoutOff ?? previous.lockoutOff ?? false,
   };
   // Lifetimes above the vault's maximum are accepted here, and cut when something is issued.
   const { defaultTtlMs, maxTtlMs } = wanted;
@@ -51,7 +50,7 @@ export function tuned(former: MountTuning, asked: TuningRequest, kind: Mountable
     throw refused('only auth methods lock names out');
   const lists = Object.fromEntries(
     listNames.flatMap((name) => {
-      const items = asked[name]?.items ?? former.lists?.[name] ?? [];
+      const items = request[name]?.items ?? previous.lists?.[name] ?? [];
       return items.length === 0 ? [] : [[name, items]];
     }),
   );

@@ -8,23 +8,26 @@ import { type MountRecord, type MountRef, mountRef } from '../records/mount-reco
 import { encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-import { dropGrowth } from './grow.ts';
+import { dropConversion } from './convert-mount.ts';
 import { putLeftMount } from './left-mounts.ts';
-import { type Mountable, mountPath, readMount } from './mount-place.ts';
+import { type Mountable, mountPath, readMount } from './mount-path.ts';
 
 /**
  * Revokes what engines have issued before they are removed. Anything that can't be revoked immediately is revoked
  * later.
  */
 export interface IssuedByMounts {
-  takeBack(c: ProcedureContext, mount: MountRef): Promise<void>;
+  revoke(c: ProcedureContext, mount: MountRef): Promise<void>;
   /**
-   * The same for all engines of a namespace. Remaining leases move to the namespace above, with the records for
-   * revoking them.
+   * Revokes the leases of all engines of a namespace. Remaining leases move to the namespace above, with the records
+   * for revoking them.
    * @returns whether any leases remain.
    */
-  takeAllBack(c: ProcedureContext, namespace: Uuid, above: LeftTo): Promise<boolean>;
-  /** Call it in the transaction that ends them. @throws StrongroomError `lease.not-ended` if any leases remain. */
+  revokeAll(c: ProcedureContext, namespace: Uuid, above: LeftTo): Promise<boolean>;
+  /**
+   * Checks that a namespace has no leases. Call it in the transaction that deletes the namespace.
+   * @throws StrongroomError `lease.not-ended` if any leases remain.
+   */
   requireNone(storage: StorageTransaction, namespace: Uuid): Promise<void>;
   /** The kinds of records that an engine of this type needs to revoke its leases. */
   needsOf(type: string): readonly number[];
@@ -49,7 +52,7 @@ export type EndOfNamespace = (
 export const LEFT_WARNING =
   'Some of what was given for a time could not be taken back yet: it is tried until it succeeds, and "strongroom lease list --stuck" shows it meanwhile';
 
-/** Notes that the tokens of an auth method must end. */
+/** A note that the tokens of an auth method must end. */
 export interface LeftTokens {
   readonly path: string;
 }
@@ -62,21 +65,21 @@ interface Unmounting {
 }
 
 /** Removes a mount with all its data, except for leases that can't be revoked yet and the records that they need. */
-export async function unmount(c: ProcedureContext, asked: Unmounting): Promise<Payload> {
+export async function unmount(c: ProcedureContext, request: Unmounting): Promise<Payload> {
   const namespace = c.namespace.uuid;
-  if (asked.kind === 'secrets') {
+  if (request.kind === 'secrets') {
     const { result: mount } = await c.transact((storage) =>
-      mountRef(namespace, asked.path, readMount(storage, namespace, asked.kind, asked.path)),
+      mountRef(namespace, request.path, readMount(storage, namespace, request.kind, request.path)),
     );
-    await asked.leases.takeBack(c, mount);
+    await request.leases.revoke(c, mount);
   }
-  if (asked.kind === 'auth') await forgetGroups(c, asked.path);
+  if (request.kind === 'auth') await forgetGroups(c, request.path);
   const answer = (isLeft: boolean) => (isLeft ? { warnings: [LEFT_WARNING] } : {});
-  const { result } = await c.transact((storage) => remove(storage, c, asked), { answer });
+  const { result } = await c.transact((storage) => remove(storage, c, request), { answer });
   return answer(result);
 }
 
-/** Groups that followed the auth method lose their members, because nothing reports them any longer. */
+/** Empties the external groups of an auth method, because nothing reports their members any longer. */
 async function forgetGroups(c: ProcedureContext, path: string): Promise<void> {
   const namespace = c.namespace.uuid;
   const forget = (storage: StorageTransaction) => {
@@ -86,7 +89,10 @@ async function forgetGroups(c: ProcedureContext, path: string): Promise<void> {
   for (let more = true; more; ) more = (await c.transact(forget)).result;
 }
 
-/** @returns whether any leases remain. */
+/**
+ * Deletes a mount and its data.
+ * @returns whether any leases remain.
+ */
 async function remove(
   storage: StorageTransaction,
   { namespace: { uuid: namespace }, nowMs }: ProcedureContext,
@@ -97,7 +103,7 @@ async function remove(
   const mount = mountRef(namespace, path, record);
   const isLeft = await hasLeases(storage, mount);
   const plugin = plugins.find((one) => one.type === record.type);
-  dropGrowth(storage, namespace, mount, plugin?.successor);
+  dropConversion(storage, namespace, mount, plugin?.successor);
   const needs = isLeft ? leases.needsOf(record.type) : [];
   for (const { number } of Object.values(plugin?.records ?? {}))
     if (!needs.includes(number)) storage.deleteBelow(mount.area(number), []);
@@ -111,7 +117,7 @@ async function remove(
   return isLeft;
 }
 
-/** Reading the range causes a conflict if a lease is issued at the same time. */
+/** Whether a mount has leases. Reading the range causes a conflict if a lease is issued at the same time. */
 export async function hasLeases(storage: StorageView, mount: MountRef): Promise<boolean> {
   const { names } = await storage.list(mount.area(mountedKind.lease), [], { limit: 1 });
   return names.length > 0;

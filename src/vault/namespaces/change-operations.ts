@@ -44,8 +44,8 @@ export function changeOperations(): readonly Operation[] {
         kind: 'write',
         handle({ storage, namespace }, { path, customMetadata, remove }) {
           const full = stored.fullPath(namespace, path);
-          const kept = Object.entries(there(storage, full).customMetadata ?? {});
-          const all = { ...Object.fromEntries(kept), ...customMetadata };
+          const retained = Object.entries(there(storage, full).customMetadata ?? {});
+          const all = { ...Object.fromEntries(retained), ...customMetadata };
           for (const name of remove) delete all[name];
           return changed(storage, full, { customMetadata: stored.checkedMetadata(all) });
         },
@@ -56,7 +56,7 @@ export function changeOperations(): readonly Operation[] {
       summary: 'Locks a namespace and everything in it',
       pathTemplate: `${LOCK}/lock/{path}`,
       http: { alsoAt: [`${LOCK}/lock`] },
-      policyPath: (asked) => placeOf('lock', asked.path),
+      policyPath: (request) => policyPathOf('lock', request.path),
       capability: 'update',
       request: { path },
       response: { revision, unlockKey },
@@ -77,7 +77,7 @@ export function changeOperations(): readonly Operation[] {
       summary: 'Unlocks a namespace; a root token needs no key',
       pathTemplate: `${LOCK}/unlock/{path}`,
       http: { alsoAt: [`${LOCK}/unlock`] },
-      policyPath: (asked) => placeOf('unlock', asked.path),
+      policyPath: (request) => policyPathOf('unlock', request.path),
       capability: 'update',
       runsWhenLocked: true,
       request: { path, unlockKey: { ...unlockKey, about: 'The key from locking it' } },
@@ -120,11 +120,11 @@ function lockable(namespace: NamespaceRef, path: string): readonly string[] {
   return full;
 }
 
-function placeOf(what: 'lock' | 'unlock', path: string): string {
+function policyPathOf(what: 'lock' | 'unlock', path: string): string {
   return path === '' ? `${LOCK}/${what}` : `${LOCK}/${what}/${path}`;
 }
 
-/** A plain hash reveals nothing, because the key is random. */
+/** Hashes a namespace's unlock key. It needs no salt, because the key is random. */
 function hashOf(key: string): Buffer {
   return createHash('sha256').update(key).digest();
 }

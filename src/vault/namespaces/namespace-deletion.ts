@@ -28,8 +28,8 @@ export class NamespaceDeletion {
   }
 
   /**
-   * Has its own timeout instead of the caller's, because an unfinished deletion is useless.
-   * @param uuid hex.
+   * Finishes one deletion, with its own timeout instead of the caller's, because an unfinished deletion is useless.
+   * @param uuid the namespace's id in hex.
    */
   async finish(uuid: string, path: string): Promise<void> {
     const signal = AbortSignal.timeout(FINISH_MS);

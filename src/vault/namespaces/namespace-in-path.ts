@@ -5,17 +5,17 @@ import { isReserved } from '../storage/paths.ts';
 import type { NamespaceRegistry } from './namespace-registry.ts';
 
 /**
- * Clients can name a namespace separately or at the beginning of the path: "team/db/kv/data/x" is "kv/data/x" in
- * "team/db". An engine that is mounted at such a path takes precedence.
- * @param given the separately named namespace, to which the path is relative.
+ * Splits a path into namespace and rest. Clients can name a namespace separately or at the beginning of the path:
+ * "team/db/kv/data/x" is "kv/data/x" in "team/db". An engine that is mounted at such a path takes precedence.
+ * @param input the separately named namespace, to which the path is relative.
  * @throws StrongroomError `seal.sealed`
  */
-export function placeOfPath(
+export function resolvePath(
   { namespaces, mounts }: { readonly namespaces: NamespaceRegistry; readonly mounts: MountTable },
-  given: string,
+  input: string,
   whole: string,
 ): ReturnType<Vault['placeOf']> {
-  let [namespace, path] = [given, whole];
+  let [namespace, path] = [input, whole];
   for (;;) {
     const here = namespaces.find(namespace);
     if (here.isAbsent === true) return { namespace, path, mounted: undefined };

@@ -64,7 +64,7 @@ export function namespaceOperations(
   backend: VaultBackend,
   deletion: NamespaceDeletion,
   namespacesBelowMax: number,
-  given: IssuedByMounts & Ending,
+  issued: IssuedByMounts & Ending,
 ): readonly Operation[] {
   return [
     defineOperation({
@@ -131,17 +131,14 @@ export function namespaceOperations(
       run: {
         kind: 'procedure',
         handle: (context, { path }) =>
-          remove({ deletion, given }, context, fullPath(context.namespace, path)),
+          remove({ deletion, issued }, context, fullPath(context.namespace, path)),
       },
     }),
     ...changeOperations(),
   ];
 }
 
-/**
- * In policies of the parent, `name/...` could mean the inside of the namespace or of a mount with that name. Rules for
- * one of them would then also apply to the other.
- */
+/** Rejects a namespace that has the name of a mount, because a policy rule for `name/...` would then apply to both. */
 async function refuseNameOfMount(
   storage: StorageView,
   parent: NamespaceRecord | undefined,
@@ -160,10 +157,7 @@ async function refuseNameOfMount(
   }
 }
 
-/**
- * Each namespace needs a key in the keyring, whose size is limited for all tenants. The limit prevents one tenant from
- * using up the space of the others.
- */
+/** Limits the namespaces of one tenant. Each needs a key in the keyring, whose limited size all tenants share. */
 async function requireCapacity(
   storage: StorageView,
   [tenant = '', ...below]: readonly string[],
@@ -240,8 +234,8 @@ async function create(
       { answer: () => answer },
     );
   } catch (error) {
-    // Only if it is certain that no namespace was created. A namespace without its key would be lost, while a key
-    // without a namespace costs only a few bytes.
+    // The key is destroyed only if it is certain that no namespace was created. A namespace without its key would be
+    // lost, while a spare key costs a few bytes.
     if (hasCode(error, ...NOTHING_MADE)) {
       await backend.namespaceKeys.destroy(uuid);
     }
@@ -260,8 +254,8 @@ const ROUNDS_MAX = 5;
 async function remove(
   {
     deletion,
-    given,
-  }: { readonly deletion: NamespaceDeletion; readonly given: IssuedByMounts & Ending },
+    issued,
+  }: { readonly deletion: NamespaceDeletion; readonly issued: IssuedByMounts & Ending },
   context: ProcedureContext,
   full: readonly string[],
 ) {
@@ -276,10 +270,10 @@ async function remove(
     );
     const namespace = above === undefined ? ROOT_NAMESPACE : fromHex(above.uuid);
     const left = { namespace, name: full.at(-1) ?? '' };
-    if (await given.takeAllBack(context, fromHex(found.uuid), left)) isLeft = true;
+    if (await issued.revokeAll(context, fromHex(found.uuid), left)) isLeft = true;
     try {
       // From here on, requests in the namespace are refused, and a retry gets the stored response.
-      const { result: uuid } = await context.transact((tx) => mark(tx, given, full, left), {
+      const { result: uuid } = await context.transact((tx) => mark(tx, issued, full, left), {
         answer,
       });
       await deletion.finish(uuid, full.join('/'));
@@ -290,7 +284,6 @@ async function remove(
   }
 }
 
-/** @throws StrongroomError `namespace.not-found`, `namespace.not-empty` */
 async function requireEmpty(
   storage: StorageView,
   full: readonly string[],
@@ -305,16 +298,19 @@ async function requireEmpty(
   );
 }
 
-/** @returns the namespace's id. */
+/**
+ * Marks a namespace as being deleted.
+ * @returns its id.
+ */
 async function mark(
   storage: StorageTransaction,
-  given: IssuedByMounts & Ending,
+  issued: IssuedByMounts & Ending,
   full: readonly string[],
   above: LeftTo,
 ): Promise<string> {
   const found = await requireEmpty(storage, full);
-  await given.requireNone(storage, fromHex(found.uuid));
-  await given.namespaceEnds?.(storage, fromHex(found.uuid), above);
+  await issued.requireNone(storage, fromHex(found.uuid));
+  await issued.namespaceEnds?.(storage, fromHex(found.uuid), above);
   storage.put(records, full, encodeRecord({ ...found, deleting: true }));
   storage.put(deletions, [found.uuid], encodeRecord({ path: full.join('/') }));
   return found.uuid;

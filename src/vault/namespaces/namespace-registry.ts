@@ -82,7 +82,7 @@ export class NamespaceRegistry {
     return undefined;
   }
 
-  /** Undefined if it is gone or being deleted. */
+  /** Finds a namespace by id; undefined if it is gone or being deleted. */
   byUuid(uuid: Uuid): NamespaceRef | undefined {
     if (uuid === ROOT_NAMESPACE) return rootNamespace;
     const id = hex(uuid);
@@ -98,7 +98,6 @@ export class NamespaceRegistry {
 const NO_NAMESPACE: Uuid = new Uint8Array(16).fill(0xff);
 const ROOT_ID = hex(ROOT_NAMESPACE);
 
-/** @throws StrongroomError `namespace.locked` */
 export function requireUnlocked({ lockedBy }: NamespaceRef): void {
   if (lockedBy === undefined) return;
   throw new StrongroomError(

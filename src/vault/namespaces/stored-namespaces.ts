@@ -6,7 +6,7 @@ import { decodeRecord, ROOT_NAMESPACE, systemArea, systemKind } from '../records
 import { checkName, namespaceSegments, pathSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 
-/** Limits as in Vault. */
+/** The limits of a namespace's custom metadata, as in Vault. */
 const METADATA_KEYS_MAX = 64;
 const KEY_BYTES_MAX = 128;
 const VALUE_BYTES_MAX = 512;
@@ -42,18 +42,17 @@ export function shownNamespace(
   return { id: uuid, path: full.join('/'), customMetadata, locked: unlockHash !== undefined };
 }
 
-/** @throws StrongroomError `request.invalid` */
 export function checkedMetadata(
-  given: Readonly<Record<string, string>>,
+  input: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
-  const entries = Object.entries(given);
-  const isFit = entries.every(
+  const entries = Object.entries(input);
+  const isValid = entries.every(
     ([key, value]) =>
       key !== '' &&
       Buffer.byteLength(key) <= KEY_BYTES_MAX &&
       Buffer.byteLength(value) <= VALUE_BYTES_MAX,
   );
-  if (isFit && entries.length <= METADATA_KEYS_MAX) return given;
+  if (isValid && entries.length <= METADATA_KEYS_MAX) return input;
   throw invalidRequest(
     `Cannot keep the metadata: it has at most ${METADATA_KEYS_MAX} names of up to ${KEY_BYTES_MAX} bytes, with values of up to ${VALUE_BYTES_MAX}`,
   );

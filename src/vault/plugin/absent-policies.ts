@@ -8,17 +8,20 @@ import type { WriteContext } from './contexts.ts';
 import type { MessageSpec } from './operation.ts';
 import type { BoundRun } from './operation-run.ts';
 
-/** The name of all request fields that grant policies, or limit somebody with them. */
-export const GIVING: readonly string[] = [
+/** The names of all request fields that grant policies, or limit somebody with them. */
+export const POLICY_FIELDS: readonly string[] = [
   'policies',
   'tokenPolicies',
   'allowedPolicies',
   'ceilingPolicies',
 ];
-/** These always exist, although they may not be stored. */
+/** Policies that always exist, although they may not be stored. */
 const BUILT_IN: readonly string[] = [ROOT_POLICY_NAME, DEFAULT_CEILING_POLICY_NAME];
 
-/** The policy may be written later. Until then it allows nothing, which would surprise people. */
+/**
+ * Finds granted policies that don't exist. They may be written later, but until then they allow nothing, which would
+ * surprise people.
+ */
 export function absentPolicies(
   storage: StorageView,
   { uuid }: NamespaceRef,
@@ -33,7 +36,7 @@ export function absentPolicies(
 }
 
 export function grantsPolicies(request: MessageSpec, { kind }: Pick<BoundRun, 'kind'>): boolean {
-  return kind === 'write' && GIVING.some((name) => name in request);
+  return kind === 'write' && POLICY_FIELDS.some((name) => name in request);
 }
 
 /** Warns about policies that are granted but don't exist. */
@@ -51,9 +54,9 @@ export function warningOfAbsent(run: Extract<BoundRun, { readonly kind: 'write' 
 }
 
 function policiesIn(request: Payload): readonly string[] {
-  const given = GIVING.flatMap((field) => {
+  const input = POLICY_FIELDS.flatMap((field) => {
     const value = request[field] as readonly string[] | { readonly items: readonly string[] };
     return value === undefined ? [] : 'items' in value ? value.items : value;
   });
-  return [...new Set(given.map((name) => name.trim().toLowerCase()))].filter((name) => name !== '');
+  return [...new Set(input.map((name) => name.trim().toLowerCase()))].filter((name) => name !== '');
 }

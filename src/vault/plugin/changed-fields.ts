@@ -26,7 +26,7 @@ export function changeOf<const Fields extends MessageSpec>(fields: Fields): Chan
   return Object.fromEntries(changed) as ChangeOf<Fields>;
 }
 
-/** For a plain list or map, "empty" and "not given" are the same. */
+/** Wraps a list or map in a message of its own, because a plain one can't distinguish "empty" from "not provided". */
 function withPresence(type: FieldSpec['type']): FieldSpec['type'] {
   if (type === 'map') return { message: textMap };
   return typeof type === 'object' && 'list' in type ? { message: textList } : type;
@@ -38,22 +38,22 @@ function withPresence(type: FieldSpec['type']): FieldSpec['type'] {
  */
 export function changedFields<Fields extends MessageSpec>(
   fields: Fields,
-  asked: Payload,
+  request: Payload,
   before: Partial<MessageOf<Fields>> | undefined,
   usual: Partial<MessageOf<Fields>> = {},
 ): MessageOf<Fields> {
   const names: readonly (keyof Fields & string)[] = Object.keys(fields);
   const changed = names.map((name): [string, unknown] => {
-    const given = asked[name];
-    const value = insideOf(given);
+    const input = request[name];
+    const value = insideOf(input);
     return [name, value ?? before?.[name] ?? usual[name] ?? absent(fields[name] as FieldSpec)];
   });
   return Object.fromEntries(changed) as MessageOf<Fields>;
 }
 
-/** A list or map that may be left out is in a message of its own. Returns what is in it. */
-export function insideOf(given: unknown): unknown {
-  if (typeof given !== 'object' || given === null) return given;
-  if ('items' in given) return given.items;
-  return 'entries' in given ? given.entries : given;
+/** Unwraps an optional list or map from the message that contains it. */
+export function insideOf(input: unknown): unknown {
+  if (typeof input !== 'object' || input === null) return input;
+  if ('items' in input) return input.items;
+  return 'entries' in input ? input.entries : input;
 }

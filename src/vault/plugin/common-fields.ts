@@ -13,7 +13,7 @@ export const textList = message('TextList', {
   items: { type: { list: 'string' }, about: 'The texts' },
 });
 
-/** The same for a map of texts. */
+/** An optional map of texts, which distinguishes "empty" from "not provided". */
 export const textMap = message('NamedTexts', {
   entries: { type: 'map', about: 'The texts by their names' },
 });
@@ -24,7 +24,7 @@ export const warnings = {
   about: 'Warnings',
 } as const;
 
-/** In Vault's API, paths of folders end with "/". */
+/** Appends the "/" that ends the path of a folder in Vault's API. */
 export function asFolder(path: string): string {
   return `${path}/`;
 }
@@ -42,10 +42,10 @@ export const anyOrder = {
   about: 'Return the names unsorted, which is faster in large folders',
 } as const;
 
-/** For the answer with such a page. */
+/** The response field that says whether another page follows. */
 export const moreField = { type: 'bool', about: 'More results follow' } as const;
 
-/** Names in one page of a listing. */
+/** The most names in one page of a listing. */
 export const PAGE_LIMIT_MAX = 1000;
 
 /** The requested page, limited in size. */

@@ -21,7 +21,7 @@ export interface CallContext {
   readonly token: string | undefined;
   readonly remoteAddress: string;
   readonly correlationId: string;
-  /** The same for all attempts of a request; undefined if the client sends none. */
+  /** The id that all attempts of a request share; undefined if the client sends none. */
   readonly requestId: Uint8Array | undefined;
   /** The namespace as it was sent. For an anonymous operation, it may not exist. */
   readonly namespacePath: string;
@@ -54,7 +54,6 @@ export interface LoginContext extends OperationContext<StorageTransaction> {
 
 interface AuthorisedContext<Storage extends StorageView> extends OperationContext<Storage> {
   readonly namespace: NamespaceRef;
-  /** @throws StrongroomError `node.internal` in an anonymous operation. */
   readonly caller: Caller;
   /** How long the answer will stay wrapped. Needed to check the caller's policies. */
   readonly wrapMs: number | undefined;
@@ -82,7 +81,7 @@ export interface DelegatedRequest {
   readonly operation: string;
   readonly payload: Payload;
   readonly token?: string;
-  /** As DER, the client's own first. The engine must have checked that the client has its key. */
+  /** The client's certificates as DER, its own first. The engine must have checked that the client has the key. */
   readonly clientCertificates?: readonly Uint8Array[];
 }
 
@@ -97,8 +96,8 @@ export interface ProcedureContext extends Omit<AuthorisedContext<StorageView>, '
     options?: { readonly answer: (result: T) => Payload },
   ): Promise<{ readonly result: T; readonly revision: number }>;
   /**
-   * For protocols whose messages contain the credentials, so that only the engine can read them. The request is checked,
-   * limited and audited like any other.
+   * Runs a further request with credentials that only the engine can read from its protocol's messages. The request is
+   * checked, limited and audited like any other.
    * @throws StrongroomError
    */
   delegate(request: DelegatedRequest): Promise<Payload>;

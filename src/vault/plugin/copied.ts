@@ -3,9 +3,9 @@ import type { StorageView } from '../storage/storage.ts';
 
 /** The current value of a secret. */
 export interface CopiedValue {
-  /** Grows with each change. */
+  /** The secret's version, which increases with each change. */
   readonly version: number;
-  /** A JSON object in UTF-8. It is decrypted only if somebody asks for it. */
+  /** Returns the value as a JSON object in UTF-8. It is decrypted only when this is called. */
   data(): Uint8Array | undefined;
 }
 

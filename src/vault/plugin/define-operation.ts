@@ -11,7 +11,7 @@ import { warnings } from './common-fields.ts';
 import type { AnswerOf, MessageOf } from './message.ts';
 import type { MessageSpec, OperationFace } from './operation.ts';
 import type { BoundRun, OperationRun, UndeclaredFields } from './operation-run.ts';
-import { type OtherPathFinder, otherPathFinder, type RequestPlace } from './other-paths.ts';
+import { type OtherPathFinder, otherPathFinder, type RequestScope } from './other-paths.ts';
 import { authMountPath, pathFinder, templateParts, templatesOf } from './path-template.ts';
 import { parameterFields, policyName, providedParameters } from './request-parameters.ts';
 
@@ -32,30 +32,30 @@ export interface OperationOptions<
   readonly access?: 'token' | 'anonymous';
   /** Requires `sudo` in addition to the capability: always, or for some requests. */
   needsSudo?(request: MessageOf<Request>): boolean;
-  /** The same if the handler itself checks for `sudo`, so that it can say why. */
+  /** Whether the request uses `sudo`, if the handler checks for it itself so that it can explain a refusal. */
   asksForSudo?(request: MessageOf<Request>): boolean;
-  /** The path, if a template isn't enough. */
+  /** Computes the path for policies, if a template isn't enough. */
   policyPath?(request: MessageOf<Request>): string;
   /**
-   * Templates of other paths at which the same can be requested, in addition to those in `http`. Policies that deny or
-   * limit one of them apply to all. A function replaces all templates, for requests whose fields decide.
+   * Templates of other paths for the same request, in addition to those in `http`. Policies that deny or limit one of
+   * them apply to all. A function replaces all templates, if the paths depend on the request's fields.
    */
   readonly alsoAt?: readonly string[] | ((request: MessageOf<Request>) => readonly string[]);
-  /** For fields in those templates: what the operation uses if the request leaves them out. */
+  /** The values of fields in the `alsoAt` templates that the request leaves out. */
   readonly pathDefaults?: { readonly [Name in keyof Request & string]?: string };
   /**
-   * The same if it depends on stored data. It can also return another name of the thing that a request names, or `null`
-   * if it has none.
+   * Like `pathDefaults`, but from stored data. It can also return another name of the request's target, or `null` if
+   * there is none.
    */
   knownAs?(
     request: MessageOf<Request>,
-    place: RequestPlace,
+    scope: RequestScope,
   ): { readonly [Name in keyof Request & string]?: string | null | undefined };
   /** Returns the further rights that the request needs because of stored data. @throws StrongroomError */
-  alsoNeeds?(request: MessageOf<Request>, place: RequestPlace): AlsoNeeded;
+  alsoNeeds?(request: MessageOf<Request>, scope: RequestScope): AlsoNeeded;
   /** Fields that are part of the path, in addition to those of the template. */
   readonly alsoInPath?: readonly (keyof Request & string)[];
-  /** For `create-or-update`: whether the thing exists already. */
+  /** For `create-or-update`: whether the request's target exists already. */
   exists?(
     storage: StorageView,
     mount: MountRef,
@@ -63,8 +63,8 @@ export interface OperationOptions<
     namespace: NamespaceRef,
   ): boolean;
   /**
-   * Either `create` or `update` is enough to create the thing. For writes where Vault requires the one and our first
-   * release required the other, so that policies for both work. Changing it always takes `update`.
+   * Either `create` or `update` is enough to create the target, because Vault requires one and our first release
+   * required the other. Changing the target always takes `update`.
    */
   readonly isCreatedByEither?: boolean;
   /**
@@ -79,23 +79,23 @@ export interface OperationOptions<
     request: MessageOf<Request>,
   ): string | undefined;
   /**
-   * For logins with a password: the name, in the one spelling that is counted. After several wrong passwords, the
-   * name is locked, whether it exists or not.
+   * For logins with a password: the normalised name whose wrong passwords are counted. After several, the name is
+   * locked, whether it exists or not.
    */
   guessedName?(request: MessageOf<Request>): string;
-  /** Only allowed in the root namespace. */
+  /** The operation is only allowed in the root namespace. */
   readonly rootNamespaceOnly?: boolean;
   /** For writes: an error code which means that the work was already done. The request then succeeds with `answer`. */
   readonly doneWhen?: { readonly code: ErrorCode; readonly answer: AnswerOf<Response> };
-  /** It also runs in a locked namespace. */
+  /** The operation also runs in a locked namespace. */
   readonly runsWhenLocked?: true;
   /** The type of the engine at the request's `mount`. */
   readonly engine?: string;
-  /** The same for an auth method, whose `mount` is the path below `auth/`. */
+  /** The type of the auth method at the request's `mount`, which is the path below `auth/`. */
   readonly auth?: string;
   /**
-   * It adds data, so it is refused while a disk is nearly full. All other writes are still allowed, because they free
-   * space, change existing data or take permissions away.
+   * The operation adds data, so it is refused while a disk is nearly full. Other writes are still allowed, because they
+   * free space, change existing data or take permissions away.
    */
   readonly addsData?: boolean;
   /**
@@ -106,7 +106,7 @@ export interface OperationOptions<
   /** The number of the only node that can answer the request; undefined: any node can. */
   answeredBy?(request: MessageOf<Request>): number | undefined;
   readonly streams?: Operation['streams'];
-  /** Overrides the default, which depends on the effect. */
+  /** Whether clients may retry the operation. By default, this follows from its effect. */
   readonly repeat?: Operation['repeat'];
   readonly http?: OperationFace['http'];
   readonly request: Request;
@@ -116,7 +116,7 @@ export interface OperationOptions<
 
 /** A declared operation, with how it is authorised and run. */
 export interface Operation extends OperationFace {
-  /** Whether this side sends a stream of messages. */
+  /** Which side, if any, sends a stream of messages. */
   readonly streams?: 'request' | 'response';
   /**
    * Whether a client that got no answer may retry: always, with the same request id, or never, because the operation
@@ -128,12 +128,15 @@ export interface Operation extends OperationFace {
   policyPath(request: Payload): string;
   /** Finds the other paths of a request. Undefined if it can't have any. */
   readonly otherPaths: OtherPathFinder | undefined;
-  /** Undefined if its own capability is enough. */
-  readonly alsoNeeds: ((request: Payload, place: RequestPlace) => AlsoNeeded) | undefined;
+  /** Returns the further rights that a request needs; undefined if the operation's own capability is enough. */
+  readonly alsoNeeds: ((request: Payload, scope: RequestScope) => AlsoNeeded) | undefined;
   /** The request's fields, by the names that policies use. */
   parameters(request: Payload): Payload;
   readonly parameterFields: ParameterFields;
-  /** @param mount undefined for the vault's own operations. */
+  /**
+   * Whether the request's target exists.
+   * @param mount undefined for the vault's own operations.
+   */
   exists(
     storage: StorageView,
     mount: MountRef | undefined,
@@ -145,7 +148,7 @@ export interface Operation extends OperationFace {
   readonly isReadAt: ((request: Payload) => string) | undefined;
   /** The role of a login in lower case; "" if there is none. */
   roleOf(storage: Pick<StorageView, 'get'>, mount: MountRef, request: Payload): string;
-  /** Undefined if the login has no password to guess. */
+  /** The name whose wrong passwords are counted; undefined if the login has no password. */
   guessedName(request: Payload): string | undefined;
   readonly rootNamespaceOnly: boolean;
   readonly doneWhen: { readonly code: ErrorCode; readonly answer: Payload } | undefined;
@@ -183,7 +186,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
   // The cast drops the messages' types. This is safe, because the vault checks each request against the same
   // declaration.
   const run = options.run as unknown as BoundRun;
-  const isGiving = grantsPolicies(options.request, run);
+  const isGranting = grantsPolicies(options.request, run);
   const effect = options.run.kind === 'read' || onlyReads(options) ? 'read' : 'write';
   const policyPath = (request: Payload) => {
     const found = options.policyPath?.(typed(request)) ?? fromTemplate(request);
@@ -201,7 +204,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     repeat: options.repeat ?? (effect === 'read' ? 'always' : 'by-id'),
     request: options.request,
     response:
-      isGiving && !('warnings' in options.response)
+      isGranting && !('warnings' in options.response)
         ? { ...options.response, warnings }
         : options.response,
     needsSudo: (request) => options.needsSudo?.(typed(request)) ?? false,
@@ -210,7 +213,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
     otherPaths: otherPathsOf(options, templatesOf(path), policyPath),
     alsoNeeds:
       options.alsoNeeds &&
-      ((request, place) => options.alsoNeeds?.(typed(request), place) ?? { access: [] }),
+      ((request, scope) => options.alsoNeeds?.(typed(request), scope) ?? { access: [] }),
     parameters: (request) => providedParameters(options.request, request),
     parameterFields: parameterFields(
       options.request,
@@ -241,7 +244,7 @@ export function defineOperation<Request extends MessageSpec, Response extends Me
       options.auth === undefined ? String(mount) : authMountPath(String(mount)),
     addsData: options.addsData ?? (effect === 'write' && ADDING.has(options.capability)),
     makesNew: options.makesNew ?? false,
-    run: isGiving && run.kind === 'write' ? warningOfAbsent(run) : run,
+    run: isGranting && run.kind === 'write' ? warningOfAbsent(run) : run,
   };
 }
 
@@ -262,11 +265,13 @@ function otherPathsOf<Request extends MessageSpec, Response extends MessageSpec>
     request,
     templates: [...templates],
     alsoAt:
-      typeof alsoAt === 'function' ? (asked) => alsoAt(asked as MessageOf<Request>) : undefined,
+      typeof alsoAt === 'function'
+        ? (requested) => alsoAt(requested as MessageOf<Request>)
+        : undefined,
     pathDefaults: pathDefaults as Readonly<Record<string, string>>,
     knownAs:
       options.knownAs &&
-      ((asked, place) => options.knownAs?.(asked as MessageOf<Request>, place) ?? {}),
+      ((requested, scope) => options.knownAs?.(requested as MessageOf<Request>, scope) ?? {}),
     policyPath,
   });
 }
@@ -277,7 +282,7 @@ function roleIn({ role, roleName, username, name }: Payload): string {
   return typeof found === 'string' ? found : '';
 }
 
-/** By default, these writes count as adding data. */
+/** Writes with these capabilities count as adding data by default. */
 const ADDING: ReadonlySet<string> = new Set<OperationFace['capability']>([
   'create',
   'create-or-update',

@@ -20,7 +20,7 @@ export interface Delivering<Request = Payload, Answer = Payload> {
   readonly operation: string;
   /** The version in an answer; undefined if there is none, or if an older version was requested on purpose. */
   delivered(request: Request, answer: Answer): DeliveredVersion | undefined;
-  /** The current version, and since when; undefined if there is no value at the path. */
+  /** Returns the current version and when it was written; undefined if there is no value at the path. */
   current(
     storage: StorageView,
     mount: MountRef,
@@ -30,9 +30,9 @@ export interface Delivering<Request = Payload, Answer = Payload> {
 
 /** The program that received a version. */
 export interface Recipient {
-  /** The owner of its token. */
+  /** The owner of the program's token. */
   readonly caller: Caller;
-  /** The name that the program gives itself. */
+  /** The name that the program reports for itself. */
   readonly consumer: string | undefined;
   readonly namespace: NamespaceRef;
   readonly mount: MountRef;

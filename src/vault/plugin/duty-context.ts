@@ -16,7 +16,7 @@ export interface DutyContext {
   readonly transact: <T>(run: (storage: StorageTransaction) => T | Promise<T>) => Promise<T>;
 }
 
-/** The same for a record whose deadline has passed. */
+/** The context in which a plug-in handles a record whose deadline has passed. */
 export interface EndedContext extends DutyContext {
   /**
    * Like `transact`, but only if the record hasn't changed. If an earlier attempt or a request has changed it,

@@ -14,7 +14,7 @@ export function httpNames(field: string, spec: FieldSpec): readonly string[] {
   return typeof httpName === 'string' ? [httpName] : httpName;
 }
 
-/** For `httpOff` of a duration whose 0 means the default: the shortest duration is as good as none. */
+/** The `httpOff` value of a duration whose 0 means the default. One millisecond has the same effect as none. */
 export const SWITCHED_OFF_MS = 1;
 
 /** Whether a field contains a length of time. */

@@ -9,13 +9,16 @@ export interface ValuesInForce {
   readonly current: readonly NamedValue[];
   /** Old values that still work for a while. */
   readonly previous?: readonly NamedValue[];
-  /** Grows with each change; 0 if changes aren't counted. */
+  /** The secret's version, which increases with each change; 0 if changes aren't counted. */
   readonly version: number;
   /** When the current values were written; 0: unknown. */
   readonly sinceMs: number;
 }
 
-/** Undefined if the engine doesn't store the value, so the vault can't know whether it is still in use. */
+/**
+ * Returns the values of a secret that still work; undefined if the engine doesn't store them, so that the vault can't
+ * know.
+ */
 export type InForce = (
   at: { readonly storage: StorageView; readonly mount: MountRef },
   path: string,

@@ -6,29 +6,29 @@ import type { ReadContext } from './contexts.ts';
 /** The facts by which the inventory filters and sorts secrets. They are only numbers, to save memory. */
 export interface SecretFacts {
   readonly createdAtMs: number;
-  /** When its current value was written. */
+  /** When the secret's current value was written. */
   readonly changedAtMs: number;
-  /** When that value expires; 0: never. A time in the past means that there is no value any more. */
+  /** When the current value expires; 0: never. A time in the past means that there is no value any more. */
   readonly endsAtMs: number;
-  /** Whether it has an owner; undefined if this engine has no owners. */
+  /** Whether the secret has an owner; undefined if this engine has no owners. */
   readonly isOwned: boolean | undefined;
 }
 
 /** Everything that the inventory shows about a secret, except for its readers. */
 export interface DescribedSecret extends SecretFacts {
   readonly owner: string;
-  /** The author of its current value; "" if unknown. */
+  /** The author of the secret's current value; "" if unknown. */
   readonly changedBy: string;
-  /** 0 if it has none. */
+  /** The secret's current version; 0 if it has none. */
   readonly version: number;
-  /** When the vault last rotated it; 0: never. */
+  /** When the vault last rotated the secret; 0: never. */
   readonly rotatedAtMs: number;
   /** When the next rotation is due; 0: none is planned. */
   readonly rotatesAtMs: number;
 }
 
 /** Where the inventory finds an engine's secrets. */
-export interface InventoryPlace {
+export interface InventoryScope {
   readonly storage: StorageView;
   readonly mount: MountRef;
   readonly nowMs: number;
@@ -36,14 +36,14 @@ export interface InventoryPlace {
 
 /** How an engine's secrets appear in the inventory. */
 export interface Inventoried {
-  /** @param path below the mount. @returns undefined when there is none. */
-  describe(at: InventoryPlace, path: string): DescribedSecret | undefined;
-  /** Why the vault hasn't rotated it; "" if there is no problem. Only called for secrets that are shown. */
+  /** Describes the secret at `path` below the mount; undefined if there is none. */
+  describe(at: InventoryScope, path: string): DescribedSecret | undefined;
+  /** Why the vault hasn't rotated a secret; "" if there is no problem. Only called for secrets that are shown. */
   whyUnchanged?(c: ReadContext, mount: MountRef, path: string): Promise<string>;
-  /** For engines without a search by name, which have only a few secrets: all of them. */
+  /** Lists all secrets of an engine that has only a few and no search by name. */
   readonly few?: {
-    list(at: InventoryPlace): AsyncIterable<string>;
-    /** As in `Searching`. */
+    list(at: InventoryScope): AsyncIterable<string>;
+    /** The path whose policies decide who may see a secret in the inventory. */
     policyPath(mount: MountRef, path: string): string;
   };
 }
@@ -51,9 +51,9 @@ export interface Inventoried {
 /** Something that will expire and that no program renews. */
 export interface Ending {
   readonly kind: 'secret' | 'certificate' | 'secret-id' | 'token';
-  /** Its path, including the mount. */
+  /** The full path of the expiring item, including the mount. */
   readonly path: string;
-  /** The permission that is needed to see it. */
+  /** The permission that is needed to see the item. */
   readonly seenBy: {
     readonly path: string;
     readonly capability: 'read' | 'list';
@@ -68,6 +68,6 @@ export interface Ending {
 
 /** Everything in a mount that expires before `untilMs`, sorted by time if that is cheap. */
 export type Endings = (
-  at: InventoryPlace & { readonly signal: Cancellation },
+  at: InventoryScope & { readonly signal: Cancellation },
   untilMs: number,
 ) => AsyncIterable<Ending>;

@@ -27,13 +27,13 @@ export interface LeaseKind {
    */
   readonly needs?: readonly number[];
   /**
-   * Removes it at the other server. It is called again after longer and longer pauses until it doesn't throw. So it
-   * may run twice, and must succeed if the thing is gone or was never created.
+   * Removes the leased resource at the other server. It is retried with backoff until it doesn't throw. So it may run
+   * twice, and must succeed if the resource is gone or was never created.
    */
   revoke(c: LeaseContext, lease: IssuedLease): Promise<void>;
   /**
-   * Extends it at the other server until `lease.endsAtMs`, before the vault confirms the renewal. To refuse the
-   * renewal, throw. If absent, it has no end of its own there.
+   * Extends the leased resource at the other server until `lease.endsAtMs`, before the vault confirms the renewal. To
+   * refuse the renewal, throw. Absent if the resource doesn't expire there.
    */
   renew?(c: LeaseContext, lease: IssuedLease): Promise<void>;
   /** Runs in the transaction that deletes the lease, whether it was revoked or not. Delete what `noted` has written. */
@@ -44,7 +44,6 @@ export interface LeaseKind {
   ): void | Promise<void>;
 }
 
-/** The context for both duties and requests. */
 export type LeaseContext = DutyContext;
 
 /** The lease that an engine requests for something that it issues. */
@@ -55,7 +54,7 @@ export interface LeaseGrant {
   readonly path: string;
   /** The data for `revoke` and `renew`, which is stored encrypted. */
   readonly data: object;
-  /** 0: the default. */
+  /** The lease's lifetime; 0: the default. */
   readonly ttlMs?: number;
   /** The maximum lifetime, including renewals; 0: the default. */
   readonly maxTtlMs?: number;

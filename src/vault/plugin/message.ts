@@ -33,7 +33,7 @@ export type AnswerOf<Spec extends MessageSpec> = {
   readonly [Name in Exclude<keyof Spec, 'revision'>]?: AnswerValue<Spec[Name]['type']> | undefined;
 };
 
-/** The same for other parts of the node, which may set the revision themselves. */
+/** Like `AnswerOf`, for other parts of the node, which may set the revision themselves. */
 export type ReplyOf<Spec extends MessageSpec> = Promise<
   AnswerOf<Spec> & { readonly revision?: number }
 >;
@@ -54,7 +54,7 @@ interface MessageName {
 /** Additional fields of a message in answers over Vault's API. */
 type AlsoOverHttp = (answer: Payload) => Payload;
 
-/** Found by the object itself, because a copy with more fields is another message. */
+/** The protocol names of messages, by object identity, because a copy with more fields is another message. */
 const names = new WeakMap<MessageSpec, MessageName>();
 
 /**
@@ -107,7 +107,7 @@ const olderNamesOf = new WeakMap<
   readonly (readonly [older: string, name: string])[]
 >();
 
-/** Looked up once for each message, because nearly all have none. */
+/** The fields of a message that are older names of others. It is cached, because nearly all messages have none. */
 function olderNames(spec: MessageSpec) {
   let found = olderNamesOf.get(spec);
   if (found === undefined) {
@@ -127,16 +127,16 @@ function checkFields(spec: MessageSpec, payload: Payload, within: string): Recor
   for (const name in spec) {
     const field = spec[name];
     if (field === undefined) continue;
-    const given = payload[name];
+    const input = payload[name];
     checked[name] =
-      given === undefined || given === null
+      input === undefined || input === null
         ? absent(field)
-        : checkValue(field, given, within + name);
+        : checkValue(field, input, within + name);
   }
   return checked;
 }
 
-/** Shared, because an empty object can't be changed. */
+/** The default of all `bytes` fields. It can be shared, because an empty array can't be changed. */
 const NO_BYTES = new Uint8Array(0);
 
 /** The default value of a field. */
@@ -256,7 +256,7 @@ function checkMap(value: unknown, max: number, name: string): Record<string, str
     checkString(key, STRING_BYTES_MAX, `a key of ${name}`);
     checkString(item, STRING_BYTES_MAX, `a value of ${name}`);
   }
-  // Without a prototype, so that "__proto__" is an ordinary key.
+  // The map has no prototype, so that "__proto__" is an ordinary key.
   const checked = Object.create(null) as Record<string, string>;
   return Object.assign(checked, value);
 }

@@ -32,6 +32,6 @@ export class MountRecords<Kept extends object> {
   }
 }
 
-/** The place for `NamedRecords` of a mount, by their kind. */
+/** The store for `NamedRecords` of one kind in a mount. */
 export const storeOf = <Kept extends object>(kind: number): RecordStore<Kept, 'mount'> =>
   eachAlone<Kept, 'mount'>(({ mount }) => mount.area(kind));

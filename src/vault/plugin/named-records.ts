@@ -31,9 +31,9 @@ const usualNames: NameForm = { isName, check: (input) => checkName(input, 'name'
 interface NamedRecordsOptions<Stored extends object, Owner extends OwnerKind> {
   /** Type of the plug-in. */
   readonly type: string;
-  /** Such as "Role": its operations are `TYPE.putRole`, `TYPE.listRoles` and so on. */
+  /** The kind of record, such as "Role": its operations are `TYPE.putRole`, `TYPE.listRoles` and so on. */
   readonly what: string;
-  /** The word for messages, if it differs. */
+  /** The record's noun in error messages, if it differs from `what`. */
   readonly noun?: string;
   /** The path of a record, which ends with the field for its name: "auth/{mount}/role/{name}". */
   readonly path: string;
@@ -54,13 +54,11 @@ interface NamedRecordsOptions<Stored extends object, Owner extends OwnerKind> {
   readonly answers?: { readonly put?: MessageSpec; readonly delete?: MessageSpec };
   readonly names?: NameForm;
   readonly rootNamespaceOnly?: boolean;
-  /** See `defineOperation`. */
   readonly isCreatedByEither?: boolean;
-  /** See `defineOperation`. */
   readonly isReadAt?: string;
   /** Built-in records, which always exist and can't be deleted. */
   readonly builtIn?: Readonly<Record<string, Stored>>;
-  /** The storage and mount of the request. */
+  /** How the operations differ from the default in Vault's HTTP API. */
   readonly http?: HttpForm;
   /** The error code if a record doesn't exist; by default `TYPE.not-found`. */
   readonly notFound?: string;
@@ -84,7 +82,7 @@ interface PutOptions<Stored extends object, Input extends MessageSpec> {
     name: string,
     payload: MessageOf<Input>,
   ) => readonly string[] | Promise<readonly string[]>;
-  /** See `defineOperation`; by default true. */
+  /** Whether the write is refused while a disk is nearly full; by default true. */
   readonly addsData?: boolean;
 }
 
@@ -123,7 +121,6 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
   readonly #options: NamedRecordsOptions<Stored, Owner>;
   readonly #names: NameForm;
   readonly #builtIn: ReadonlyMap<string, Stored>;
-  /** The field for the name in `path`. */
   readonly #field: string;
   readonly #noun: string;
 
@@ -145,14 +142,13 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return this.#folded(this.#names.check(name));
   }
 
-  /** Also undefined for invalid names, because a login may send anything. */
+  /** Reads a record; undefined also for an invalid name, because a login may send anything. */
   read(c: ReadIn<Owner>, name: string): Stored | undefined {
     if (!this.#names.isName(name)) return undefined;
     const folded = this.#folded(name);
     return this.#options.store.get(c, folded) ?? this.#builtIn.get(folded);
   }
 
-  /** @throws StrongroomError `TYPE.not-found` */
   require(c: ReadIn<Owner>, name: string): Stored {
     const found = this.read(c, name);
     if (found === undefined) throw this.notFound();
@@ -164,7 +160,6 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return pluginError(notFound, `Cannot find the ${this.#noun}: there is none of this name`);
   }
 
-  /** @throws StrongroomError `request.invalid` */
   write(c: WriteIn<Owner>, name: string, record: Stored): void {
     this.#options.store.put(c, this.spelled(name), record);
   }
@@ -206,7 +201,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     });
   }
 
-  /** The same for records that need another server before they can be stored. */
+  /** Like `put`, for records that need a call to another server before they can be stored. */
   putOutside<const Input extends MessageSpec>(options: PutOutsideOptions<Input>): Operation {
     const { summary, requestFields, put } = options;
     return defineOperation({
@@ -329,7 +324,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     });
   }
 
-  /** Adds the built-in names in their alphabetical places. */
+  /** Lists one page of names, with the built-in ones merged in alphabetically. */
   async #page(c: ReadContext, page: ListedPage) {
     const stored = await this.#options.store.list(this.#in(c), page);
     const { after = '', limit } = page;
@@ -372,7 +367,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
     return { name, pathTemplate: path, alsoAt: others, rootNamespaceOnly, ...owner };
   }
 
-  /** Handlers have both a namespace and a mount. */
+  /** The cast is safe, because handlers have both a namespace and a mount. */
   #in(c: object): WriteIn<Owner> {
     return c as WriteIn<Owner>;
   }
@@ -390,7 +385,7 @@ function asStored<Stored extends object>(record: Stored): object {
   return record;
 }
 
-/** Lists never contain sensitive fields, even if single records do. */
+/** Selects the fields of a record for a list, which never contains sensitive ones. */
 function only(spec: MessageSpec, fields: object): object {
   return Object.fromEntries(Object.entries(fields).filter(([field]) => field in spec));
 }

@@ -16,8 +16,8 @@ export function neededRule(operation: Operation, payload: Payload): NeededRule |
   if (operation.access === 'anonymous' || capability === 'none') return undefined;
   const request = Object.fromEntries(
     Object.entries(operation.request).map(([name, field]) => {
-      const given = payload[name] ?? absent(field);
-      return [name, Number.isNaN(given) ? '+' : given];
+      const input = payload[name] ?? absent(field);
+      return [name, Number.isNaN(input) ? '+' : input];
     }),
   );
   const wanted = capability === 'create-or-update' ? ['create', 'update'] : [capability];

@@ -34,7 +34,7 @@ export type OperationRun<Request extends MessageSpec, Response extends MessageSp
       handle(c: ReadContext, request: MessageOf<Request>): ReadAnswer<AnswerOf<Response>>;
       /** Runs instead, as a write on the leader, if the read returns `NEEDS_WRITE`. This should be rare. */
       write?(c: WriteContext, request: MessageOf<Request>): AnswerOrPromise<Response>;
-      /** The same, if it has to wait for another server. */
+      /** Runs instead of `write` if the work has to wait for another server. */
       procedure?(c: ProcedureContext, request: MessageOf<Request>): AnswerOrPromise<Response>;
     }
   | {
@@ -47,12 +47,12 @@ export type OperationRun<Request extends MessageSpec, Response extends MessageSp
       readonly kind: 'procedure';
       handle(c: ProcedureContext, request: MessageOf<Request>): AnswerOrPromise<Response>;
     }
-  /** Needs no token and issues one. It runs on the leader, as one transaction. */
+  /** A login, which needs no token and issues one. It runs on the leader, as one transaction. */
   | (Renewing & {
       readonly kind: 'login';
       handle(c: LoginContext, request: MessageOf<Request>): AnswerOrPromise<Response>;
     })
-  /** The same for logins that must ask another server first, which can't happen inside a transaction. */
+  /** A login that must query another server first, which can't happen inside a transaction. */
   | (Renewing & {
       readonly kind: 'login';
       prove(
@@ -61,8 +61,8 @@ export type OperationRun<Request extends MessageSpec, Response extends MessageSp
       ): Decision<Response> | Promise<Decision<Response>>;
     })
   /**
-   * Answered by another part of the node. `at` says whether it must be the leader. A node that is cut off can't know
-   * which tokens were revoked, so it only answers what helps to find the problem.
+   * An operation that another part of the node answers. `at` says whether that must be the leader. A node that is cut
+   * off can't know which tokens were revoked, so it only answers what helps to find the problem.
    */
   | {
       readonly kind: 'node';

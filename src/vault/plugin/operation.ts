@@ -36,9 +36,9 @@ export interface FieldSpec {
   readonly olderNameFor?: string;
   /** The default value can be distinguished from "not given" (proto3 `optional`). */
   readonly optional?: boolean;
-  /** The audit log contains only a keyed hash of it. */
+  /** The field is secret, so the audit log contains only its keyed hash. */
   readonly sensitive?: boolean;
-  /** For answers: the audit log leaves it out, because the request already contains the same. */
+  /** The audit log omits this response field, because the request already contains the same. */
   readonly unaudited?: boolean;
   /** For long values that aren't secret: if it has more characters, the audit log contains only its hash. */
   readonly hashedAbove?: number;
@@ -49,20 +49,20 @@ export interface FieldSpec {
   /** For a list of texts: the maximum number of bytes of each. */
   readonly itemMax?: number;
   /**
-   * Its name in Vault's API, if that isn't its own name in lower case, such as `max_leases` for `max`. If there are
-   * several, all are accepted and the first is used in answers. If the list is empty, the value only comes from the
+   * The field's name in Vault's API, if that isn't its own name in lower case, such as `max_leases` for `max`. If there
+   * are several, all are accepted and the first is used in answers. If the list is empty, the value only comes from the
    * path.
    */
   readonly httpName?: string | readonly string[];
   /** For a string that people type, such as a password: over HTTP, a line break at its end is left out. */
   readonly isTyped?: boolean;
-  /** Converts the JSON of a request over that API. */
+  /** Converts the field's JSON in a request over Vault's API. */
   readonly fromHttp?: (sent: unknown) => unknown;
-  /** Converts the value for an answer over that API; undefined leaves it out. */
+  /** Converts the field's value for a response over Vault's API; undefined leaves it out. */
   readonly toHttp?: (shown: never, answer: Payload) => unknown;
-  /** The value for -1 over that API. Clients send -1 to switch a setting off. */
+  /** The value that -1 means in Vault's API, where clients send it to switch a setting off. */
   readonly httpOff?: number;
-  /** How an answer over that API shows that nothing is set; by default as an empty value. */
+  /** How a response over Vault's API shows that the field is not set; by default as an empty value. */
   readonly httpUnset?: 'left-out' | 'null';
   readonly about: string;
 }
@@ -83,7 +83,7 @@ export interface OperationContext<Storage extends StorageView = StorageView> {
  * here. `vault/` extends this with the handler and the authorisation, and the APIs use only these fields.
  */
 export interface OperationFace {
-  /** "kv.put": gRPC method `KvService/Put`. */
+  /** The operation's name. "kv.put" is the gRPC method `KvService/Put`. */
   readonly name: string;
   readonly summary: string;
   /** The path for policies, such as `{mount}/data/{path}`. */
@@ -101,12 +101,12 @@ export interface OperationFace {
 
 /** An answer over HTTP without the usual envelope: a file, or a message of another protocol. */
 export interface RawAnswer {
-  /** Default: 200. */
+  /** The HTTP status; by default 200. */
   readonly status?: number;
   /** The type of the body, such as "application/pkix-cert". */
   readonly type?: string;
   readonly body?: Uint8Array | string;
-  /** By lower-case name. They replace the usual headers, such as `cache-control: no-store`. */
+  /** Headers by lower-case name. They replace the usual ones, such as `cache-control: no-store`. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -116,7 +116,7 @@ export interface HttpForm {
   readonly alsoAt?: readonly string[];
   /** For lists: the field that identifies an item. The items are then in `key_info`, beside the `keys`. */
   readonly keyedBy?: string;
-  /** For such a list whose items are identified by their whole path: use only the name in the folder. */
+  /** For a `keyedBy` list whose items have whole paths: use only their names in the folder. */
   readonly isOneFolder?: boolean;
   /**
    * Changes the form of the answer: `nothing` has no body, `begun` says that the work has started, `if-new` has
@@ -128,7 +128,7 @@ export interface HttpForm {
   readonly warnsInBody?: boolean;
   /** The field of type `bytes` that gets the whole body of the request, as it was sent. */
   readonly bodyField?: string;
-  /** The required media type of such a body. */
+  /** The media type that a body for `bodyField` must have. */
   readonly bodyType?: string;
   /** Returns an answer without the envelope; undefined means "not found". */
   rawAnswer?(answer: Payload, request: { readonly method: string }): RawAnswer | undefined;
@@ -149,7 +149,7 @@ export interface HttpForm {
 }
 
 export interface FixedSetting {
-  /** Its only value, as it is shown. */
+  /** The setting's only value, as it is shown. */
   readonly is: unknown;
   /** Other accepted values with the same meaning. */
   readonly or?: readonly unknown[];

@@ -6,7 +6,7 @@ import type { MessageSpec } from './operation.ts';
 import { compileTemplate, templateParts, text } from './path-template.ts';
 
 /** Where a request is made, to look up the names of things. */
-export interface RequestPlace {
+export interface RequestScope {
   readonly storage: StorageView;
   readonly namespace: NamespaceRef;
   readonly mount: MountRef | undefined;
@@ -25,8 +25,8 @@ export interface OtherPathFinder {
   readonly templates: readonly string[];
   /** Whether stored names matter, which may change before a write is committed. */
   readonly readsStorage: boolean;
-  /** Without a place, things are only known by the names that the request uses. */
-  find(request: Payload, place?: RequestPlace): OtherPaths;
+  /** Finds the other paths. Without a scope, only the names in the request are known. */
+  find(request: Payload, scope?: RequestScope): OtherPaths;
 }
 
 /** Names by field. `null` if the thing has no such name, so there is no path with it. */
@@ -36,14 +36,14 @@ export interface PathOptions {
   readonly request: MessageSpec;
   /** All templates of the operation's paths. */
   readonly templates: readonly string[];
-  /** Replaces the templates. */
+  /** Computes the other paths from the request, instead of the templates. */
   readonly alsoAt: ((request: Payload) => readonly string[]) | undefined;
   readonly pathDefaults: Readonly<Record<string, string>>;
-  readonly knownAs: ((request: Payload, place: RequestPlace) => KnownNames) | undefined;
+  readonly knownAs: ((request: Payload, scope: RequestScope) => KnownNames) | undefined;
   readonly policyPath: (request: Payload) => string;
 }
 
-/** Stands for a name that isn't known. Rules with wildcards match it and exact rules don't. */
+/** The placeholder for an unknown name. Rules with wildcards match it and exact rules don't. */
 const UNKNOWN = '+';
 
 /** @returns undefined if each request has only one path, as nearly all have. */
@@ -52,13 +52,13 @@ export function otherPathFinder(options: PathOptions): OtherPathFinder | undefin
   const renamed = Object.entries(spec).filter(([, field]) => field.otherNames !== undefined);
   if (templates.length < 2 && alsoAt === undefined && renamed.length === 0) return undefined;
 
-  const otherNames = (field: string, name: string, place: RequestPlace | undefined) =>
-    place?.mount === undefined
+  const otherNames = (field: string, name: string, scope: RequestScope | undefined) =>
+    scope?.mount === undefined
       ? []
-      : (spec[field]?.otherNames?.(place.storage, place.mount, name) ?? []);
-  const allowingFor = (request: Payload, place: RequestPlace | undefined) =>
+      : (spec[field]?.otherNames?.(scope.storage, scope.mount, name) ?? []);
+  const allowingFor = (request: Payload, scope: RequestScope | undefined) =>
     renamed.flatMap(([field]) =>
-      otherNames(field, text(request[field]), place).map((name) =>
+      otherNames(field, text(request[field]), scope).map((name) =>
         policyPath({ ...request, [field]: name }),
       ),
     );
@@ -77,16 +77,16 @@ export function otherPathFinder(options: PathOptions): OtherPathFinder | undefin
   return {
     templates,
     readsStorage,
-    find(request, place) {
-      const allowing = allowingFor(request, place);
-      const known = place && unlessInvalid(() => knownAs?.(request, place));
+    find(request, scope) {
+      const allowing = allowingFor(request, scope);
+      const known = scope && unlessInvalid(() => knownAs?.(request, scope));
       const namesOf = (field: string): readonly string[] => {
         const names = [textOfValue(request[field]), known?.[field] ?? ''].filter(
           (name) => name !== '',
         );
         if (names.length === 0 && known?.[field] === null) return [];
         const first = names.length === 0 ? [pathDefaults[field] ?? UNKNOWN] : names;
-        const all = first.flatMap((name) => [name, ...otherNames(field, name, place)]);
+        const all = first.flatMap((name) => [name, ...otherNames(field, name, scope)]);
         return all.map((name) => spec[field]?.folded?.(name) ?? name);
       };
       const paths = alsoAt?.(request) ?? templates.flatMap((template) => filled(template, namesOf));
@@ -95,17 +95,17 @@ export function otherPathFinder(options: PathOptions): OtherPathFinder | undefin
   };
 }
 
-/** A name that can't exist has no other names. The request is refused for it later. */
-function unlessInvalid<T>(look: () => T): T | undefined {
+/** Runs a look-up; undefined if the name is invalid, for which the request is refused later. */
+function unlessInvalid<T>(read: () => T): T | undefined {
   try {
-    return look();
+    return read();
   } catch (error) {
     if (hasCode(error, 'request.invalid')) return undefined;
     throw error;
   }
 }
 
-/** Zero is the default value of a number, so it isn't a given one. */
+/** The text of a field in a path. Zero counts as absent, because it is the default of a number. */
 function textOfValue(value: unknown): string {
   return value === 0 ? '' : text(value);
 }

@@ -8,10 +8,10 @@ import { pageOf } from './common-fields.ts';
 export async function pageOfItems<Item>(
   storage: StorageView,
   area: RecordArea,
-  asked: { readonly after: string; readonly limit: number },
+  request: { readonly after: string; readonly limit: number },
   itemOf: (name: string) => Item | undefined,
 ): Promise<{ readonly items: readonly Item[]; readonly more: boolean }> {
-  for (let page = pageOf(asked); ; ) {
+  for (let page = pageOf(request); ; ) {
     const { names, more } = await storage.list(area, [], page);
     const items = names.map(itemOf).filter((item) => item !== undefined);
     const last = names.at(-1);

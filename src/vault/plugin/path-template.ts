@@ -8,7 +8,7 @@ export function authMountPath(name: string): string {
 
 const splitTemplates = new Map<string, readonly string[]>();
 
-/** "{mount}/data/{path}" in parts: literals and names of fields alternate. Templates are few. */
+/** Splits a template such as "{mount}/data/{path}" into alternating literals and field names. The result is cached. */
 export function templateParts(template: string): readonly string[] {
   let parts = splitTemplates.get(template);
   if (parts === undefined) {
@@ -18,10 +18,10 @@ export function templateParts(template: string): readonly string[] {
   return parts;
 }
 
-type Places = Pick<OperationFace, 'pathTemplate' | 'namedBy'>;
+type PathDeclaration = Pick<OperationFace, 'pathTemplate' | 'namedBy'>;
 
 /** All possible templates of an operation's path. */
-export function templatesOf({ pathTemplate, namedBy = {} }: Places): readonly string[] {
+export function templatesOf({ pathTemplate, namedBy = {} }: PathDeclaration): readonly string[] {
   return [...new Set([pathTemplate, ...Object.values(namedBy)])];
 }
 
@@ -29,7 +29,7 @@ export function templatesOf({ pathTemplate, namedBy = {} }: Places): readonly st
  * Chooses the path template by the field with which a request names the thing.
  * @throws StrongroomError `request.invalid` if it names nothing, or uses two fields.
  */
-export function templateFor({ pathTemplate, namedBy }: Places, request: Payload): string {
+export function templateFor({ pathTemplate, namedBy }: PathDeclaration, request: Payload): string {
   if (namedBy === undefined) return pathTemplate;
   const ways = Object.keys(namedBy);
   const [first, second] = ways.filter((name) => text(request[name]) !== '');
@@ -44,7 +44,7 @@ export function templateFor({ pathTemplate, namedBy }: Places, request: Payload)
 
 /** Returns a function that computes the path for policies from a request. */
 export function pathFinder(
-  operation: Places & Pick<OperationFace, 'request'>,
+  operation: PathDeclaration & Pick<OperationFace, 'request'>,
 ): (request: Payload) => string {
   const { pathTemplate, namedBy, request: fields } = operation;
   if (namedBy === undefined) return compileTemplate(pathTemplate, fields);
@@ -65,8 +65,8 @@ export function compileTemplate(
       const part = parts[at] ?? '';
       if (at % 2 === 0) path += part;
       else {
-        const given = text(request[part]) || absent(part);
-        path += fields[part]?.folded?.(given) ?? given;
+        const input = text(request[part]) || absent(part);
+        path += fields[part]?.folded?.(input) ?? input;
       }
     }
     return path;

@@ -28,8 +28,8 @@ export interface RecordChange {
 }
 
 /**
- * For kinds of which thousands may expire within one second. Most leave only their records behind, which just take up
- * space. A busy node removes these later, many in one transaction.
+ * Cheap removal for kinds of records of which thousands may expire within a second. Most need no other cleanup, so a
+ * busy node removes them later, many in one transaction.
  */
 export interface Leftover {
   /** Whether certainly nothing else has to end with the record. All others are passed to `ended` soon. */
@@ -45,7 +45,7 @@ export interface Leftover {
 
 /** A kind of record that a plug-in stores in each of its mounts. */
 export interface RecordKind {
-  /** Part of the address of every record, so it must never be changed or reused. */
+  /** The kind's number. It is part of every record's key, so it must never be changed or reused. */
   readonly number: number;
   /** For records that decide what a login gets: the policies in the record. */
   policiesOf?(value: Uint8Array): readonly string[];
@@ -62,9 +62,9 @@ export interface RecordKind {
     path: readonly string[],
     value: Uint8Array,
   ): boolean;
-  /** The record gives access, and its `madeBy` is the id of the entity that created it. It ends when that person leaves. */
+  /** The record grants access, and ends when the person who created it (`madeBy`) is offboarded. */
   readonly endsWithMaker?: boolean;
-  /** For records that say that something has ended: what that was. Restoring an older snapshot undoes it. */
+  /** For records of a revocation: describes what was revoked, because restoring an older snapshot undoes it. */
   endingOf?(
     path: readonly string[],
     value: Uint8Array,
@@ -79,16 +79,19 @@ export interface RecordKind {
    * folder with many records doesn't delay the others.
    */
   readonly atOnce?: { readonly all: number; readonly inFolder: number };
-  /** The same for a damaged record. It counts as failed unless it is repaired or gone afterwards. */
+  /** Like `ended`, for a damaged record. The call counts as failed unless the record is repaired or gone afterwards. */
   endedDamaged?(c: DutyContext, path: readonly string[]): Promise<void>;
-  /** Only for the vault's own records. `ended` must then check itself whether a record has expired. */
+  /**
+   * Enables batched removal, for the vault's own records only. `ended` must then check itself whether a record has
+   * expired.
+   */
   readonly leftover?: Leftover;
 }
 
 /** Periodic work on the leader. Duties run independently of each other, and a new leader continues them. */
 export interface Duty {
   readonly name: string;
-  /** If it throws, it is tried again next time. */
+  /** Does the work. If it throws, it is tried again next time. */
   readonly run: () => Promise<void>;
 }
 
@@ -126,9 +129,9 @@ export interface Plugin {
   readonly mountedAs?: string;
   readonly about: string;
   readonly operations: readonly Operation[];
-  /** Its own error codes, each of which begins with its type. */
+  /** The plug-in's own error codes, each of which begins with its type. */
   readonly errors?: Readonly<Record<string, ErrorTraits>>;
-  /** All kinds of records that it stores. They are deleted with the mount. */
+  /** All kinds of records that the plug-in stores. They are deleted with the mount. */
   readonly records?: Readonly<Record<string, RecordKind>>;
   readonly mountOptions?: Readonly<Record<string, MountOption>>;
   readonly successor?: Successor;
@@ -137,19 +140,19 @@ export interface Plugin {
   /** Finds keys in HSMs for its mounts (`MountRef.managedKey`). */
   readonly managedKeys?: ManagedKeys;
   readonly duties?: readonly Duty[];
-  /** The kinds of leases that the plug-in issues, by the name that is passed to `giveLease`. */
+  /** The kinds of leases that the plug-in issues, by the name that is passed to `issueLease`. */
   readonly leases?: Readonly<Record<string, LeaseKind>>;
   /** The records that people can search by their names. */
   readonly searching?: Searching;
-  /** How its secrets appear in the inventory. */
+  /** How the engine's secrets appear in the inventory. */
   readonly inventory?: Inventoried;
   /** Finds what will expire in a mount, so that people can be warned. */
   readonly endings?: Endings;
-  /** Says which of its values can still be used. A leak is over when the leaked value isn't among them. */
+  /** Says which of the engine's values still work. A leak is over when the leaked value isn't among them. */
   readonly inForce?: InForce;
-  /** Its values that can be recognised when they leak. */
+  /** The engine's values that can be recognised when they leak. */
   readonly recognised?: Recognised;
-  /** Its secrets that can be copied to other stores. */
+  /** The engine's secrets that can be copied to other stores. */
   readonly copied?: Copied;
   readonly watching?: {
     /** The kind of record whose changes are reported. */

@@ -50,11 +50,14 @@ export interface Renewing {
    * @throws StrongroomError `auth.wrong-credentials` if the person couldn't log in any more.
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type
-  renew?(c: ProofContext, token: IssuedToken): Learnt | void | Promise<Learnt | void>;
+  renew?(
+    c: ProofContext,
+    token: IssuedToken,
+  ): RenewedIdentity | void | Promise<RenewedIdentity | void>;
 }
 
 /** The name and groups of a person in the auth method. */
-export type Learnt = Required<Pick<TokenGrant, 'alias' | 'groups'>>;
+export type RenewedIdentity = Required<Pick<TokenGrant, 'alias' | 'groups'>>;
 
 /** The context for finding the token that a request names. */
 export interface TokenFinding {

@@ -3,9 +3,9 @@ import type { StorageView } from '../storage/storage.ts';
 
 /** The values of an engine that can be recognised when they leak. */
 export interface Recognised {
-  /** The records that hold them. */
+  /** The kind of record that holds the values. */
   readonly kind: number;
-  /** The values by name. Names of public values are used to leave them out. */
+  /** The values in a record, with their names, by which public values are left out. */
   valuesOf(record: Uint8Array): Iterable<readonly [name: string, value: string]>;
   /** The name of a record for people; undefined if its value is gone. */
   describe(

@@ -29,7 +29,7 @@ export interface RecordStore<Kept, Kind extends OwnerKind> {
   list(c: ListIn<Kind>, page: ListedPage): Promise<Listing>;
 }
 
-/** One stored record for each, for kinds that can have many. */
+/** Stores each item in a record of its own, for kinds that can have many. */
 export function eachAlone<Kept extends object, Kind extends OwnerKind>(
   area: (c: OwnerOf<Kind>) => RecordArea,
   folder: readonly string[] = [],
@@ -45,7 +45,7 @@ export function eachAlone<Kept extends object, Kind extends OwnerKind>(
   };
 }
 
-/** All in one stored record, for a few that are always read together, for example at every request. */
+/** Stores all items in one record, for a few that are always read together, for example at every request. */
 export function allTogether<Kept, Kind extends OwnerKind>(one: {
   read(c: ReadIn<Kind>): Readonly<Record<string, Kept>>;
   /** @throws StrongroomError when there are too many. */

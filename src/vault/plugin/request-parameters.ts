@@ -1,6 +1,6 @@
 import type { Payload } from '../../lib/index.ts';
 import { ownNames, type ParameterField, ParameterFields } from '../policy/parameter-fields.ts';
-import { GIVING } from './absent-policies.ts';
+import { POLICY_FIELDS } from './absent-policies.ts';
 import { insideOf } from './changed-fields.ts';
 import { httpNames, isDuration } from './http-names.ts';
 import type { FieldSpec, MessageSpec } from './operation.ts';
@@ -15,16 +15,16 @@ export function policyName(name: string): string {
  * a policy may require or deny it.
  */
 export function providedParameters(spec: MessageSpec, request: Payload): Record<string, unknown> {
-  const given: Record<string, unknown> = {};
+  const input: Record<string, unknown> = {};
   for (const name in request) {
     if (name === 'mount' || name === 'path') continue;
     const value = request[name];
     if (spec[name]?.optional === true ? value === undefined : isDefault(value)) continue;
     const type = spec[name]?.type;
     const isMessage = typeof type === 'object' && 'message' in type;
-    given[policyName(name)] = isMessage ? insideOf(value) : value;
+    input[policyName(name)] = isMessage ? insideOf(value) : value;
   }
-  return given;
+  return input;
 }
 
 /** The fields of a request by every name that policies use: the protocol's, Vault's, and older ones. */
@@ -35,13 +35,13 @@ export function parameterFields(
   const fields = Object.entries(request);
   const own = fields.flatMap(([name, spec]) =>
     ownNames(policyName(name)).map(
-      ({ said, field }) => [said, fieldOf(field, name, spec)] as const,
+      ({ written, field }) => [written, fieldOf(field, name, spec)] as const,
     ),
   );
   const others = fields.flatMap(([name, spec]) =>
-    httpNames(name, spec).map((said) => {
+    httpNames(name, spec).map((httpName) => {
       const field = { name: policyName(name), isDuration: isDuration(name) };
-      return [said.toLowerCase(), fieldOf(field, name, spec)] as const;
+      return [httpName.toLowerCase(), fieldOf(field, name, spec)] as const;
     }),
   );
   // If two fields claim a name, it belongs to the one that has it in the protocol.
@@ -50,7 +50,7 @@ export function parameterFields(
 
 function fieldOf(field: ParameterField, name: string, spec: FieldSpec): ParameterField {
   const { olderNameFor, type } = spec;
-  const folded = GIVING.includes(name) ? policyText : spec.folded?.bind(spec);
+  const folded = POLICY_FIELDS.includes(name) ? policyText : spec.folded?.bind(spec);
   return {
     name: olderNameFor === undefined ? field.name : policyName(olderNameFor),
     isDuration: field.isDuration,
@@ -58,7 +58,7 @@ function fieldOf(field: ParameterField, name: string, spec: FieldSpec): Paramete
   };
 }
 
-/** Upper and lower case make no difference in names of policies. */
+/** Normalises a policy name, in which case makes no difference. */
 function policyText(text: string): string {
   return text.trim().toLowerCase();
 }

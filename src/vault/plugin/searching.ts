@@ -5,8 +5,8 @@ import type { SecretFacts } from './inventoried.ts';
 export interface Searching {
   readonly kind: number;
   /**
-   * Permission to list this path of a folder shows its contents. Permission to read this path of a secret shows its
-   * tags.
+   * The policy path of a folder or secret. Permission to list a folder shows its contents, and permission to read a
+   * secret shows its tags.
    */
   policyPath(mount: MountRef, path: string): string;
   /** The path for policies of the value itself, if it is different. */

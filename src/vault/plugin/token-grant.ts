@@ -1,5 +1,5 @@
 /** An entity, with the id of its namespace (hex). */
-export interface EntityPlace {
+export interface EntityLocation {
   readonly namespace: string;
   readonly entityId: string;
 }
@@ -7,15 +7,15 @@ export interface EntityPlace {
 /** The token that a login wants to issue. */
 export interface TokenGrant {
   readonly policies: readonly string[];
-  /** 0: the default. */
+  /** The token's lifetime; 0: the default. */
   readonly ttlMs?: number;
   /** The maximum lifetime including renewals, unless there is a period; 0: the default. */
   readonly maxTtlMs?: number;
   readonly explicitMaxTtlMs?: number;
   readonly periodMs?: number;
-  /** 0: unlimited. */
+  /** How often the token can be used; 0: unlimited. */
   readonly numUses?: number;
-  /** The networks from which it is accepted; none: all. */
+  /** The networks from which the token is accepted; if empty, all. */
   readonly boundCidrs?: readonly string[];
   readonly noDefaultPolicy?: boolean;
   /** "service", "batch", or one of these as a default; empty: as set for the mount. */
@@ -24,11 +24,11 @@ export interface TokenGrant {
   readonly displayName: string;
   /** The person's name in the auth method. Without it, the token has no entity and only the policies above. */
   readonly alias?: LoginAlias;
-  /** The owner of a token that doesn't have the owner's own permissions. It ends with the owner. */
-  readonly holder?: EntityPlace;
+  /** The owner of a token that doesn't get the owner's permissions. The token ends with the owner. */
+  readonly holder?: EntityLocation;
   /** Metadata that policies see for this token alone, in addition to that of the alias. */
   readonly aliasMetadata?: Readonly<Record<string, string>>;
-  /** The entity that created the credential, such as a secret id. The token ends when that person leaves. */
+  /** The entity that created the credential, such as a secret id. The token ends when that person is offboarded. */
   readonly credentialMadeBy?: string;
   /** Data for the checks at renewals. It is never shown, so it may contain a credential. */
   readonly subject?: string;
@@ -42,7 +42,7 @@ export interface TokenGrant {
 
 /** The name of a person in an auth method. */
 export interface LoginAlias {
-  /** Always in the same spelling, because two spellings would be two people. */
+  /** The name, always in the same spelling, because two spellings would be two people. */
   readonly name: string;
   /** Facts about the person that policies can use. */
   readonly metadata?: Readonly<Record<string, string>>;

@@ -12,7 +12,10 @@ export function wrongCredentials(check = ''): StrongroomError {
   return withCheck(refusedLogin(), check);
 }
 
-/** @param method the type of the auth method, because Vault's clients expect a different text for each. */
+/**
+ * The error for a refused login.
+ * @param method the type of the auth method, because Vault's clients expect a different text for each.
+ */
 export function refusedLogin(method?: string): StrongroomError {
   return new StrongroomError(
     'auth.wrong-credentials',
@@ -21,7 +24,7 @@ export function refusedLogin(method?: string): StrongroomError {
   );
 }
 
-/** The same error, with a sentence for operators. */
+/** Attaches the failed check to a login error, as a sentence that only operators see. */
 export function withCheck(error: StrongroomError, check: string): StrongroomError {
   if (check !== '') checks.set(error, check);
   return error;

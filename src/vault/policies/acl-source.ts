@@ -46,9 +46,12 @@ interface Prepared {
 export class AclSource {
   readonly #records: RecordCache;
   readonly #sets = new Map<string, PolicySet>();
-  /** By a token's own list of names, which stays the same object, so that its next request builds no text key. */
+  /**
+   * Prepared rules by a token's list of policy names. The list stays the same object, so the next request builds no
+   * text key.
+   */
   #prepared = new WeakMap<readonly string[], Prepared>();
-  /** By the rules of a policy, which stay the same object until the policy changes. */
+  /** Compiled policies by their rules, which stay the same object until the policy changes. */
   readonly #compiled = new WeakMap<
     readonly PolicyRule[],
     { readonly policy: CompiledPolicy; readonly uses: PolicyUses }
@@ -130,7 +133,8 @@ export class AclSource {
     identity: KnownIdentity | undefined,
     login?: Login,
   ): Acl {
-    // By the namespace's id, so that a new namespace with an old name doesn't get the previous one's rules.
+    // The cache key has the namespace's id, so that a new namespace with an old name doesn't get the previous one's
+    // rules.
     const id = `${hex(namespace.uuid)}:${policies.join(',')}`;
     let set = this.#sets.get(id);
     if (set === undefined) {
@@ -153,8 +157,8 @@ export class AclSource {
   #refresh(): void {
     // Rebuilding is cheap, because unchanged policies are still in the cache.
     if (this.#generation !== this.#records.policies) this.#restart();
-    // Stored before the rules are read. Reading them may push a policy out of the cache, which then doesn't report its
-    // changes, so the next lookup has to notice them.
+    // The generation is noted before the rules are read, because reading may evict a policy, whose later changes the
+    // next lookup must notice.
     this.#generation = this.#records.policies;
   }
 
@@ -193,7 +197,10 @@ export class AclSource {
 
 type Login = Pick<TokenRecord, 'issuer' | 'aliasMetadata'>;
 
-/** A role of AppRole has one alias, but each of its secret ids can have its own metadata. */
+/**
+ * Adds the metadata of this login to an identity. An AppRole role has one alias, but each of its secret ids can have
+ * its own metadata.
+ */
 function withLogin(identity: KnownIdentity, login: Login | undefined): KnownIdentity {
   const { issuer, aliasMetadata } = login ?? {};
   if (issuer === undefined || aliasMetadata === undefined) return identity;
@@ -205,7 +212,10 @@ function withLogin(identity: KnownIdentity, login: Login | undefined): KnownIden
   return { ...identity, aliases };
 }
 
-/** Identities can't grant `root`. This is a second safeguard, in case it was stored anyway. */
+/**
+ * Adds an identity's policies to a token's own, except `root`, which is left out in case it was stored despite the
+ * checks.
+ */
 function withThose(own: readonly string[], others: readonly string[]): readonly string[] {
   const added = others.filter((name) => name !== ROOT_POLICY_NAME && !own.includes(name));
   return added.length === 0 ? own : [...own, ...added];
@@ -228,7 +238,7 @@ function policyKind(namespace: NamespaceRef): RecordKind<readonly PolicyRule[]> 
   };
 }
 
-/** Rules from before wrapping limits were enforced are parsed again from the text. */
+/** The rules of a stored policy. Those from before wrapping limits were enforced are parsed again from the text. */
 function rulesOf({ text, rules }: PolicyRecord): readonly PolicyRule[] {
   const isOlder = rules.some((rule) => rule.wrappedOnly === true && rule.wrapping === undefined);
   return isOlder ? parsePolicy(text) : rules;

@@ -24,7 +24,7 @@ let ceiling: PolicyRecord | undefined;
 /** A policy that exists in every namespace until somebody writes another one with its name. */
 export function unstoredPolicy(name: string): PolicyRecord | undefined {
   if (name !== DEFAULT_CEILING_POLICY_NAME) return undefined;
-  // The same object each time, because compiled policies are cached by their rules.
+  // The record is created once, because compiled policies are cached by the identity of their rules.
   ceiling ??= { text: DEFAULT_CEILING_POLICY, rules: parsePolicy(DEFAULT_CEILING_POLICY) };
   return ceiling;
 }

@@ -1,5 +1,5 @@
-import { warningOf } from '../policy/doubtful-rules.ts';
 import { byPriority, everyCapability, type PolicyRule, pathForm } from '../policy/policy-rule.ts';
+import { warningOf } from '../policy/rule-warnings.ts';
 import { isReserved } from '../storage/paths.ts';
 import { type PolicyRoute, RouteTree } from './route-tree.ts';
 
@@ -36,7 +36,7 @@ class KnownScope {
   readonly #mounts: ReadonlySet<string>;
   /** Mounts by their paths in lower case. */
   readonly #folded: ReadonlyMap<string, string>;
-  /** Length of the longest of their paths. */
+  /** The length of the longest mount path. */
   readonly #charsMax: number;
 
   constructor({ routes, engines, mounts, namespaces }: PolicyScope) {
@@ -63,7 +63,7 @@ class KnownScope {
     return beginnings(path, this.#charsMax).find((one) => this.#mounts.has(one));
   }
 
-  /** Ignores letter case. */
+  /** Finds the mount at a path, ignoring letter case. */
   mountLike(path: string): string | undefined {
     const found = beginnings(path.toLowerCase(), this.#charsMax).find((one) =>
       this.#folded.has(one),
@@ -101,14 +101,14 @@ function lostBecause(rule: PolicyRule, scope: KnownScope): string | undefined {
   const met = scope.routes.meeting(path);
   if (met === undefined) return undefined;
   if (met.length === 0) return unmetBecause(path, scope);
-  const asked = new Set(met.flatMap(({ capabilities }) => capabilities));
+  const needed = new Set(met.flatMap(({ capabilities }) => capabilities));
   const allowed = everyCapability(rule);
   // Credentials that can be read can also be used by a broker.
-  if (asked.has('read')) asked.add('use');
-  const idle = allowed.filter((one) => one !== 'deny' && one !== 'sudo' && !asked.has(one));
+  if (needed.has('read')) needed.add('use');
+  const idle = allowed.filter((one) => one !== 'deny' && one !== 'sudo' && !needed.has(one));
   return idle.length === 0 || idle.length < allowed.length
     ? undefined
-    : `allows nothing: no operation asks for ${idle.join(' or ')} there, only for ${[...asked].sort().join(', ')}`;
+    : `allows nothing: no operation asks for ${idle.join(' or ')} there, only for ${[...needed].sort().join(', ')}`;
 }
 
 function unmetBecause(path: string, scope: KnownScope): string {
@@ -127,8 +127,8 @@ function foldedPath(path: string, scope: KnownScope): string | undefined {
   if (mount === undefined) return undefined;
   const [, first = '', ...rest] = path.slice(mount.length).split('/');
   const written = [mount, first.toLowerCase(), ...rest].join('/');
-  const asked = [mount, first, ...rest].join('/');
-  return [asked, written].find((one) => one !== path && scope.isMet(one));
+  const needed = [mount, first, ...rest].join('/');
+  return [needed, written].find((one) => one !== path && scope.isMet(one));
 }
 
 /**

@@ -109,8 +109,8 @@ export function newPassword(
 
 /** Warns if the named policy doesn't exist yet. */
 export function warningsOfPolicy(c: ReadIn<'namespace'>, policyName: string): readonly string[] {
-  const isThere = policyName === '' || passwordPolicies.read(c, policyName) !== undefined;
-  return isThere ? [] : [missing(policyName)];
+  const exists = policyName === '' || passwordPolicies.read(c, policyName) !== undefined;
+  return exists ? [] : [missing(policyName)];
 }
 
 function missing(policyName: string): string {

@@ -9,7 +9,7 @@ const TRIES_MAX = 50;
 
 interface Charset {
   readonly characters: readonly string[];
-  /** The minimum number of these characters. */
+  /** The minimum number of characters from this set. */
   readonly min: number;
 }
 
@@ -51,10 +51,10 @@ export function generatePassword({ length, charsets }: PasswordPolicy, random: R
     .map(({ characters, min }) => ({ characters: new Set(characters), min }));
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const chosen = draw(length, all);
-    const isFit = needed.every(
+    const isValid = needed.every(
       ({ characters, min }) => chosen.filter((one) => characters.has(one)).length >= min,
     );
-    if (isFit) return chosen.join('');
+    if (isValid) return chosen.join('');
   }
   const chosen = charsets.flatMap(({ characters, min }) => draw(min, characters));
   return shuffled([...chosen, ...draw(length - chosen.length, all)], random).join('');

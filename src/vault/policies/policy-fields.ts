@@ -4,7 +4,7 @@ export const name = {
   type: 'string',
   max: 128,
   about: 'Name of the policy; upper and lower case make no difference',
-  folded: (given: string) => given.toLowerCase(),
+  folded: (input: string) => input.toLowerCase(),
 } as const;
 export const policy = {
   type: 'string',

@@ -42,10 +42,10 @@ const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   request: message('PolicyRequest', { name }),
   store: { ...stored, get: (c, own) => stored.get(c, own) ?? unstoredPolicy(own) },
   shownFields: { name, policy },
-  names: { isName: isPolicyName, check: (given) => checkPolicyName(given, 'name') },
+  names: { isName: isPolicyName, check: (input) => checkPolicyName(input, 'name') },
   listedAs: 'names',
   answers: { put: change, delete: change },
-  // It is listed like any other policy, although it isn't stored.
+  // The root policy is listed like any other, although it isn't stored.
   builtIn: { [ROOT_POLICY_NAME]: { text: '', rules: [] } },
 });
 
@@ -97,15 +97,18 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
   ];
 }
 
-/** A rule for the same path counts as the same rule, even if the rest of the policy was rewritten. */
+/**
+ * The day on which each rule was added. A rule for the same path counts as the same, even if the rest of the policy was
+ * rewritten.
+ */
 function daysOf(
   rules: readonly PolicyRule[],
-  former: PolicyRecord | undefined,
+  previous: PolicyRecord | undefined,
   today: number,
 ): Readonly<Record<string, number>> {
-  const known = new Set(former?.rules.map(({ path }) => path));
+  const known = new Set(previous?.rules.map(({ path }) => path));
   return Object.fromEntries(
-    rules.map(({ path }) => [path, known.has(path) ? (former?.since?.[path] ?? 0) : today]),
+    rules.map(({ path }) => [path, known.has(path) ? (previous?.since?.[path] ?? 0) : today]),
   );
 }
 

@@ -34,7 +34,7 @@ export async function policyScope(
   };
 }
 
-/** The same for a given list of mounts, without a cluster. */
+/** Like `policyScope`, for a given list of mounts and without a cluster. */
 export function scopeOfMounts(
   operations: readonly Operation[],
   mounts: PolicyScope['mounts'],

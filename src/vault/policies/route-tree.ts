@@ -1,6 +1,6 @@
 /** The path of an operation, and the capabilities that it needs there. */
 export interface PolicyRoute {
-  /** Such as "secret/data/{path}". The last part can match several segments. */
+  /** The route's path, such as "secret/data/{path}". The last part can match several segments. */
   readonly path: string;
   readonly capabilities: readonly string[];
 }

@@ -8,7 +8,7 @@ export interface UsedRule {
   /** Hex id of the policy's namespace. */
   readonly namespace: string;
   readonly policy: string;
-  /** As written in the policy, including templates. */
+  /** The rule's path as written in the policy, including templates. */
   readonly path: string;
   readonly capabilities: readonly Capability[];
 }
@@ -44,7 +44,10 @@ export class RuleUses {
     this.#watched.add(uses);
   }
 
-  /** Call this when policies have changed, and then `watch` for those that are still in use. Uses are retained. */
+  /**
+   * Stops watching all recorders, but retains their uses. Call it when policies have changed, and then `watch` those
+   * still in use.
+   */
   renew(): void {
     this.#collect();
     this.#watched.clear();
@@ -58,7 +61,7 @@ export class RuleUses {
     return taken;
   }
 
-  /** Adds uses that couldn't be stored, so that the next `take` returns them again. */
+  /** Puts back uses that couldn't be stored, so that the next `take` returns them again. */
   restore(uses: readonly UsedRule[]): void {
     for (const one of uses) this.#add(one);
   }
@@ -73,9 +76,9 @@ export class RuleUses {
 
   #add(used: UsedRule): void {
     const key = JSON.stringify([used.namespace, used.policy, used.path]);
-    const former = this.#waiting.get(key);
-    if (former === undefined && this.#waiting.size >= WAITING_MAX) return;
-    const capabilities = new Set([...(former?.capabilities ?? []), ...used.capabilities]);
+    const previous = this.#waiting.get(key);
+    if (previous === undefined && this.#waiting.size >= WAITING_MAX) return;
+    const capabilities = new Set([...(previous?.capabilities ?? []), ...used.capabilities]);
     this.#waiting.set(key, { ...used, capabilities: [...capabilities] });
   }
 }

@@ -14,7 +14,7 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 import type { UsedRule } from './rule-uses.ts';
 
 export const DAY_MS = 86_400_000;
-/** Among the vault's own kinds of records. On disk: never renumber. */
+/** The number of this kind among the vault's own records. On disk: never renumber. */
 const USES = 50;
 /** The record that says since when uses have been recorded. Its path has two parts, unlike that of a policy. */
 const BEGAN = ['since', 'when'];
@@ -69,7 +69,7 @@ export function storeUses(
     storage.put(areaOf(ROOT_NAMESPACE), BEGAN, encodeRecord({ day }));
   for (const rules of policies) {
     try {
-      keepOne(storage, rules, day);
+      storeOne(storage, rules, day);
     } catch (error) {
       // The namespace has been deleted, with its policies.
       if (!hasCode(error, 'barrier.no-namespace-key')) throw error;
@@ -77,7 +77,7 @@ export function storeUses(
   }
 }
 
-function keepOne(storage: StorageTransaction, rules: readonly UsedRule[], day: number): void {
+function storeOne(storage: StorageTransaction, rules: readonly UsedRule[], day: number): void {
   const [first] = rules;
   if (first === undefined) return;
   const namespace = fromHex(first.namespace);

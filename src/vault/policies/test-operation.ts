@@ -43,8 +43,8 @@ export function testOperation(all: () => readonly Operation[]): Operation {
     },
     run: {
       kind: 'read',
-      async handle({ storage, namespace }, asked) {
-        const { policy: text } = asked;
+      async handle({ storage, namespace }, request) {
+        const { policy: text } = request;
         const rules = parsePolicy(text);
         return {
           rules: rules.map((one) => ({ path: one.path, capabilities: [...everyCapability(one)] })),

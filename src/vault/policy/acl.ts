@@ -38,7 +38,7 @@ export interface AclQuestion {
   readonly isUse?: boolean;
   /** Whether the required people have approved the request; absent: nobody has. */
   readonly isApproved?: ((factors: readonly Factor[]) => boolean) | undefined;
-  /** Called only if a rule limits parameters. */
+  /** Returns the request's parameters. It is called only if a rule limits them. */
   readonly parameters: () => Payload;
   /** The names that rules can use for the parameters. */
   readonly fields?: ParameterFields;
@@ -110,12 +110,12 @@ export class Acl {
 
   readonly isRoot: boolean;
   readonly #exact = new Map<string, Combined>();
-  /** Prefixes without their "*", by length; lengths descending. */
+  /** Rules that end in "*", grouped by the length of their prefix, longest first. */
   readonly #prefixes: readonly PrefixGroup[];
   /** Grants with "+". The tree finds their paths. */
   readonly #segments = new Map<string, Combined>();
   readonly #tree: SegmentTree<string>;
-  /** The part that others have as well and share, so that only the differences are stored for each identity. */
+  /** The rules that many identities share, so that only the differences are stored for each. */
   readonly #shared: Acl | undefined;
   readonly #refused: readonly RegExp[];
 
@@ -148,7 +148,10 @@ export class Acl {
     this.#tree = new SegmentTree([...this.#segments.keys()].map((path) => [path, path]));
   }
 
-  /** @param names the names of the policies in the same order, for explanations. */
+  /**
+   * Combines the rules of several policies.
+   * @param names their names in the same order, for explanations.
+   */
   static of(policies: readonly (readonly PolicyRule[])[], names: readonly string[] = []): Acl {
     return Acl.ofCompiled(policies.map((rules, at) => compilePolicy(rules, names[at])));
   }
@@ -195,7 +198,7 @@ export class Acl {
       : this.decide(question).judgement;
   }
 
-  /** A request with several paths is allowed if a rule for it allows one of them and no rule restricts any. */
+  /** Decides a request with several paths: it is allowed if a rule allows one of them and no rule restricts any. */
   decide(question: AclQuestion): Decision {
     const { path: own, alsoAllowedAt = [], alsoLimitedAt = [], isUse } = question;
     if (this.isRoot) return { judgement: 'allowed', path: own };
@@ -242,7 +245,10 @@ export class Acl {
     return 'allowed';
   }
 
-  /** Sorted, including those that need approval; `["root"]` for root, and `["deny"]` for none. */
+  /**
+   * The sorted capabilities at a path, including those that need approval; `["root"]` for root, and `["deny"]` for
+   * none.
+   */
   capabilities(path: string): readonly string[] {
     if (this.isRoot) return ['root'];
     const grant = this.#find(path, true);
@@ -291,7 +297,7 @@ export class Acl {
     return grantAt(this.#segments, path);
   }
 
-  /** Rules for "a" also apply to a listing of "a/". */
+  /** Finds the grant that decides a path. Rules for "a" also apply to a listing of "a/". */
   #find(path: string, isListing: boolean): Grant | undefined {
     const bare = isListing && path.endsWith('/') ? path.slice(0, -1) : undefined;
     for (const one of this.#refused)
@@ -338,7 +344,7 @@ export class Acl {
   }
 }
 
-/** A rule without capabilities denies what wider rules allow, as in Vault. */
+/** Whether a grant has no capabilities. It then denies what wider rules allow, as in Vault. */
 function isEmpty({ capabilities, controlled }: Grant): boolean {
   return capabilities.size === 0 && controlled === undefined;
 }
@@ -389,17 +395,20 @@ interface PrefixGroup {
   readonly grants: Map<string, Combined>;
 }
 
-/** @param other finds the grant of shared rules for the same path. */
+/**
+ * Adds a grant to those for its path.
+ * @param other finds the grant of shared rules for the same path.
+ */
 function combine(
   grants: Map<string, Combined>,
   key: string,
   grant: Grant,
   other: (() => Grant | undefined) | undefined,
 ): void {
-  const former = grants.get(key) ?? other?.();
-  if (former === undefined) grants.set(key, grant);
-  else if (Array.isArray(former)) former.push(grant);
-  else grants.set(key, [former, grant]);
+  const previous = grants.get(key) ?? other?.();
+  if (previous === undefined) grants.set(key, grant);
+  else if (Array.isArray(previous)) previous.push(grant);
+  else grants.set(key, [previous, grant]);
 }
 
 function grantAt(grants: Map<string, Combined>, key: string): Grant | undefined {
@@ -443,8 +452,8 @@ function merged(a: Grant, b: Grant): Grant {
 }
 
 /**
- * If one policy requires approval for a capability, it is still required if another policy allows the capability
- * without it.
+ * Merges the capabilities of two grants. An approval that one policy requires is still required if the other allows the
+ * capability without it.
  */
 function mergedControl(a: Grant, b: Grant): Pick<Grant, 'capabilities' | 'controlled'> {
   const free = new Set([...a.capabilities, ...b.capabilities]);

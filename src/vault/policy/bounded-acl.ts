@@ -31,7 +31,7 @@ export class BoundedAcl extends Acl {
     return this.decide(question).judgement;
   }
 
-  /** The first refusal, or else the first side that wants an approval. */
+  /** Returns the first refusal of any side, or else the first decision that needs an approval. */
   override decide(question: AclQuestion): Decision {
     let waiting: Decision | undefined;
     // Rules count as used only if all sides allow the request.
@@ -75,7 +75,10 @@ export class BoundedAcl extends Acl {
     return [...paths].flatMap((path) => this.#sharedAt(path) ?? []);
   }
 
-  /** The pattern itself is looked up as a path, which finds the rule that covers all of it. */
+  /**
+   * The capabilities that all sides allow for a pattern. The pattern is looked up as a path, which finds the rule that
+   * covers all of it.
+   */
   #sharedAt(pattern: string): Grant | undefined {
     const all = this.#limiting.map((acl) => acl.decidingGrant(pattern, 'read'));
     const [first, ...others] = all.filter((grant) => grant !== undefined);
@@ -83,7 +86,7 @@ export class BoundedAcl extends Acl {
     return { ...others.reduce(shared, first), path: pattern };
   }
 
-  /** Root has no rules, and limits nothing. */
+  /** The sides that limit anything, which root does not. */
   get #limiting(): readonly Acl[] {
     return this.#sides.flatMap(({ acl }) => (acl.isRoot ? [] : [acl]));
   }

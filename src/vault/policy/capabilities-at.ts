@@ -54,7 +54,7 @@ export function capabilitiesAt(
       ? own.includes(one) && couldAllow(acl, folderPath(path), one, uses)
       : couldAllow(acl, path, one, uses),
   );
-  // If all that can be requested there is denied, the rest has no meaning.
+  // If every request that is possible at this path is denied, the other capabilities mean nothing.
   const isDenied = possible.length === 0 && own.some((one) => used.has(one as Capability));
   const others = own.filter((one) => one !== 'deny' && !used.has(one as Capability));
   const all = isDenied ? [] : [...others, ...possible].sort();

@@ -8,13 +8,14 @@ import { type Capability, type PolicyRule, pathForm, type UseNote } from './poli
 export interface CompiledPolicy {
   readonly exact: readonly Grant[];
   readonly prefixes: readonly { readonly prefix: string; readonly grant: Grant }[];
-  /** With "+". */
+  /** The grants whose paths contain "+". */
   readonly segments: readonly Grant[];
   /** Rules whose paths depend on the caller. They are in none of the other lists. */
   readonly templated: readonly PolicyRule[];
 }
 
 /**
+ * Prepares the rules of one policy for lookup.
  * @param name for explanations.
  * @param uses one for each rule, in their order.
  */
@@ -65,16 +66,16 @@ function grantOf(rule: PolicyRule, policies: readonly string[], use: UseNote | u
   };
 }
 
-/** Most rules have one of a few sets, so they share them. There are at most 2^9, in any order. */
+/** Shared sets of capabilities, because most rules have one of a few. There are at most 2^9, in any order. */
 const sets = new Map<string, ReadonlySet<Capability>>();
 
 function setOf(capabilities: readonly Capability[]): ReadonlySet<Capability> {
   const key = capabilities.join();
   const known = sets.get(key);
   if (known !== undefined) return known;
-  const made = new Set(capabilities);
-  if (sets.size < SETS_MAX) sets.set(key, made);
-  return made;
+  const created = new Set(capabilities);
+  if (sets.size < SETS_MAX) sets.set(key, created);
+  return created;
 }
 
 const SETS_MAX = 1_024;

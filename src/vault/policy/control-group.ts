@@ -29,19 +29,19 @@ export function controlGroupOf(
   let needsReason = false;
   const factors: Factor[] = [];
   for (const group of listed(value)) {
-    for (const { key, value: given } of block(group, where).items) {
+    for (const { key, value: input } of block(group, where).items) {
       switch (key) {
         case 'ttl':
-          ttlMs = durationOf(given, `${where}: ttl`);
+          ttlMs = durationOf(input, `${where}: ttl`);
           break;
         case 'reason_required':
-          needsReason = flagOf(given, `${where}: ${key}`);
+          needsReason = flagOf(input, `${where}: ${key}`);
           break;
         case 'self_auth_allowed':
-          refuseSelf(given, `${where}: ${key}`);
+          refuseSelf(input, `${where}: ${key}`);
           break;
         case 'factor':
-          for (const named of listed(given))
+          for (const named of listed(input))
             for (const { key: name, value: bodies } of block(named, `${where}: factor`).items)
               for (const body of listed(bodies))
                 factors.push(factorOf(name, body, `${where}: factor "${printable(name)}"`));
@@ -73,12 +73,12 @@ export function isOf({ capabilities }: Factor, capability: Capability): boolean 
 }
 
 function factorOf(name: string, value: HclValue, where: string): Factor {
-  const given = onlyOnce(block(value, where), where);
-  for (const key of given.keys())
+  const input = onlyOnce(block(value, where), where);
+  for (const key of input.keys())
     if (key !== 'identity' && key !== 'controlled_capabilities')
       throw invalid(`${where}: "${printable(key)}" is not known`);
-  const controlled = given.get('controlled_capabilities');
-  const [identity, ...more] = listed(given.get('identity') ?? []);
+  const controlled = input.get('controlled_capabilities');
+  const [identity, ...more] = listed(input.get('identity') ?? []);
   if (identity === undefined || more.length > 0)
     throw invalid(`${where} needs one "identity": whose approval counts?`);
   return {
@@ -97,22 +97,22 @@ function identityOf(value: HclValue, where: string): Omit<Factor, 'name' | 'capa
     groupNames: [],
     groupIds: [],
   };
-  for (const [key, given] of onlyOnce(block(value, where), where)) {
+  for (const [key, input] of onlyOnce(block(value, where), where)) {
     switch (key) {
       case 'group_names':
-        groups.groupNames = strings(given, `${where}: ${key}`);
+        groups.groupNames = strings(input, `${where}: ${key}`);
         break;
       case 'group_ids':
-        groups.groupIds = strings(given, `${where}: ${key}`);
+        groups.groupIds = strings(input, `${where}: ${key}`);
         break;
       case 'approvals':
-        approvals = Number(given);
+        approvals = Number(input);
         break;
       case 'ttl':
-        ttlMs = durationOf(given, `${where}: ${key}`);
+        ttlMs = durationOf(input, `${where}: ${key}`);
         break;
       case 'self_authorization':
-        refuseSelf(given, `${where}: ${key}`);
+        refuseSelf(input, `${where}: ${key}`);
         break;
       default:
         throw invalid(`${where}: "${printable(key)}" is not known`);
@@ -126,7 +126,7 @@ function identityOf(value: HclValue, where: string): Omit<Factor, 'name' | 'capa
   return { ...groups, approvals, ...(ttlMs === 0 ? {} : { ttlMs }) };
 }
 
-/** Approval would be useless if people could approve their own requests. */
+/** Rejects self-approval, which would make approvals useless. */
 function refuseSelf(value: HclValue, where: string): void {
   if (flagOf(value, where)) throw invalid(`${where}: nobody can approve what he asks for himself`);
 }

@@ -67,7 +67,7 @@ export const DEFAULT_CEILING_POLICY_NAME = 'default-ceiling';
 export const ROOT_POLICY_NAME = 'root';
 export const DEFAULT_POLICY_NAME = 'default';
 
-/** Whether many share a policy, so that it is the wrong place to allow something to one of them. */
+/** Whether this is a default policy. Many tokens share those, so a permission for one of them doesn't belong there. */
 export function isDefaultPolicy(name: string): boolean {
   return name === DEFAULT_POLICY_NAME || name === DEFAULT_CEILING_POLICY_NAME;
 }

@@ -78,16 +78,16 @@ const FORMS = [
 
 /**
  * Fills in the templates of a text. Undefined if a value is missing or could have a special meaning.
- * @param isFit whether a value is safe in this text; by default, whether it is safe in the path of a policy.
+ * @param isValid whether a value is safe in this text; by default, whether it is safe in the path of a policy.
  */
 export function filledTemplate(
   path: string,
   facts: TemplateFacts | undefined,
-  isFit = isLiteral,
+  isValid = isLiteral,
 ): string | undefined {
   let isWhole = true;
   const text = path.replace(TEMPLATE, (_, words: string) => {
-    const value = valueOf(words, facts, isFit);
+    const value = valueOf(words, facts, isValid);
     isWhole &&= value !== undefined;
     return value ?? '';
   });
@@ -99,14 +99,14 @@ export function filledTemplate(
 function valueOf(
   words: string,
   facts: TemplateFacts | undefined,
-  isFit = isLiteral,
+  isValid = isLiteral,
 ): string | undefined {
   if (facts === undefined) return undefined;
-  const value = lookedUp(words, facts);
-  return value !== undefined && isFit(value) ? value : undefined;
+  const value = lookUp(words, facts);
+  return value !== undefined && isValid(value) ? value : undefined;
 }
 
-function lookedUp(words: string, facts: TemplateFacts): string | undefined {
+function lookUp(words: string, facts: TemplateFacts): string | undefined {
   const own = /^identity\.entity\.(id|name|metadata\..+)$/.exec(words);
   if (own !== null) return of(facts, own[1]);
   const [, accessor, custom, ofAlias] =

@@ -12,13 +12,13 @@ export function formatPolicy(text: string): string {
   let depth = 0;
   // Heredocs and block comments are copied unchanged.
   let verbatimUntil: RegExp | undefined;
-  for (const given of text.replace(/\r\n?/g, '\n').split('\n')) {
+  for (const raw of text.replace(/\r\n?/g, '\n').split('\n')) {
     if (verbatimUntil !== undefined) {
-      lines.push(given);
-      if (verbatimUntil.test(given)) verbatimUntil = undefined;
+      lines.push(raw);
+      if (verbatimUntil.test(raw)) verbatimUntil = undefined;
       continue;
     }
-    const tokens = tokensOf(given);
+    const tokens = tokensOf(raw);
     const line = joined(tokens);
     if (line === '') {
       if (lines.length > 0 && lines.at(-1) !== '') lines.push('');
@@ -33,7 +33,7 @@ export function formatPolicy(text: string): string {
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-/** Strings and comments are single tokens, and so are brackets and "=". Spaces are dropped. */
+/** Matches the tokens of a policy: strings, comments, brackets and "=" are one token each. Spaces are dropped. */
 const TOKEN =
   /"(?:[^"\\]|\\.)*"|#.*|\/\/.*|\/\*.*?\*\/|\/\*.*|<<-?\w+|[{}[\](),=:]|[^\s"#{}[\](),=:/]+|\S/g;
 
@@ -43,18 +43,18 @@ function tokensOf(line: string): readonly string[] {
 
 function joined(tokens: readonly string[]): string {
   let line = '';
-  let former = '';
+  let previous = '';
   for (const token of tokens) {
     const tight =
       line === '' ||
       token === ',' ||
-      former === '[' ||
+      previous === '[' ||
       token === ']' ||
-      former === '(' ||
+      previous === '(' ||
       token === ')' ||
-      (former === '{' && token === '}');
+      (previous === '{' && token === '}');
     line += tight ? token : ` ${token}`;
-    former = token;
+    previous = token;
   }
   return line;
 }

@@ -13,6 +13,6 @@ export interface Grant {
   readonly wrapping?: { readonly minMs: number; readonly maxMs: number };
   /** The capabilities that need approval. They aren't among `capabilities`. */
   readonly controlled?: Controlled;
-  /** Record that the rules behind this grant were used. */
+  /** The recorders that note when the rules behind this grant are used. */
   readonly uses?: readonly UseNote[];
 }

@@ -46,7 +46,7 @@ export function onlyOnce({ items }: HclBlock, where: string): ReadonlyMap<string
   return once;
 }
 
-/** Blocks can be repeated. In JSON policies, they are a list or a single object. */
+/** A value as a list, because a repeated block is either a list or a single object in JSON policies. */
 export function listed(value: HclValue): readonly HclValue[] {
   return isList(value) ? value : [value];
 }

@@ -26,16 +26,16 @@ export class ParameterFields {
     this.#inPath = inPath;
   }
 
-  /** For requests of an unknown operation: each field has its own name and, if it is a duration, Vault's. */
+  /** The fields for a request of an unknown operation: each has its own name and, if it is a duration, Vault's. */
   static named(names: readonly string[]): ParameterFields {
     return new ParameterFields(
-      names.flatMap((name) => ownNames(name).map((one) => [one.said, one.field])),
+      names.flatMap((name) => ownNames(name).map((one) => [one.written, one.field])),
     );
   }
 
   /** Finds the field that a rule names. An unknown name gives a field that no request has. */
-  find(said: string): ParameterField {
-    return this.#byName.get(said) ?? { name: said, isDuration: false };
+  find(written: string): ParameterField {
+    return this.#byName.get(written) ?? { name: written, isDuration: false };
   }
 
   isInPath(name: string): boolean {
@@ -43,11 +43,11 @@ export class ParameterFields {
   }
 }
 
-/** A duration is called `ttl_ms` here and `ttl` in Vault. */
+/** The names that a rule may use for a field. A duration is called `ttl_ms` here and `ttl` in Vault. */
 export function ownNames(
   name: string,
-): readonly { readonly said: string; readonly field: ParameterField }[] {
-  const own = { said: name, field: { name, isDuration: false } };
+): readonly { readonly written: string; readonly field: ParameterField }[] {
+  const own = { written: name, field: { name, isDuration: false } };
   if (!name.endsWith('_ms')) return [own];
-  return [own, { said: name.slice(0, -'_ms'.length), field: { name, isDuration: true } }];
+  return [own, { written: name.slice(0, -'_ms'.length), field: { name, isDuration: true } }];
 }

@@ -4,8 +4,8 @@ import type { ParameterField } from './parameter-fields.ts';
 
 /**
  * The values that a rule lists for one field. The comparison is Vault's since 1.21 (`vault/acl.go`): an empty list
- * stands for any value. A list in a request is allowed if all its items are, and denied if one of them is. The same
- * holds for a text with commas, because many clients send lists like that.
+ * means any value. A list in a request is allowed if all its items are, and denied if one of them is. The same holds
+ * for a text with commas, because many clients send lists like that.
  */
 export class ParameterValues {
   readonly #patterns: readonly unknown[];
@@ -93,7 +93,7 @@ function isGlobMatch(pattern: string, value: string): boolean {
   return tail ? value.startsWith(text) : value === text;
 }
 
-/** Maps of requests have no prototype and those of policies have one, which makes no difference here. */
+/** Makes maps comparable, because those of requests have no prototype and those of policies have one. */
 function plain(value: unknown): unknown {
   return typeof value === 'object' && value !== null ? structuredClone(value) : value;
 }

@@ -21,7 +21,7 @@ export interface ParameterFaults {
 }
 
 /**
- * Whether a request's fields keep to the limits. Only top-level fields count. As in Vault, a request without fields is
+ * Whether a request's fields satisfy the limits. Only top-level fields count. As in Vault, a request without fields is
  * allowed unless one is required.
  *
  * @param parameters by canonical name
@@ -44,15 +44,15 @@ export function parameterFaults(
   return compiledFor(limits, known.fields).faultsOf(known.parameters);
 }
 
-/** If the operation isn't known, its fields are those that the request has. */
-function withoutOperation(given: Payload) {
+/** Derives the fields from the request itself, for an unknown operation. */
+function withoutOperation(input: Payload) {
   const parameters = Object.fromEntries(
-    Object.entries(given).map(([name, value]) => [name.toLowerCase(), value]),
+    Object.entries(input).map(([name, value]) => [name.toLowerCase(), value]),
   );
   return { parameters, fields: ParameterFields.named(Object.keys(parameters)) };
 }
 
-/** Limits are the same object for all requests of many tokens, so they are compiled once for each operation. */
+/** Compiled limits by operation. They can be cached, because all requests of many tokens share one object. */
 const compiled = new WeakMap<ParameterLimits, WeakMap<ParameterFields, CompiledLimits>>();
 
 function compiledFor(limits: ParameterLimits, fields: ParameterFields): CompiledLimits {
@@ -83,7 +83,7 @@ class CompiledLimits {
 
   constructor({ required, denied, allowed }: ParameterLimits, fields: ParameterFields) {
     this.#fields = fields;
-    this.#required = new Map(required.map((said) => [said, fields.find(said).name]));
+    this.#required = new Map(required.map((written) => [written, fields.find(written).name]));
     this.#denied = valuesByName(denied, fields);
     this.#deniedNames = Object.keys(denied);
     this.#deniesAll = denied['*'] !== undefined;
@@ -101,9 +101,11 @@ class CompiledLimits {
     const lacking = [...this.#required].filter(([, name]) => !Object.hasOwn(parameters, name));
     const refused = Object.keys(parameters).filter((name) => this.#refuses(name, parameters[name]));
     return {
-      lacking: lacking.map(([said]) => said),
+      lacking: lacking.map(([written]) => written),
       refused,
-      deniedAs: this.#deniedNames.filter((said) => refused.includes(this.#fields.find(said).name)),
+      deniedAs: this.#deniedNames.filter((written) =>
+        refused.includes(this.#fields.find(written).name),
+      ),
     };
   }
 
@@ -121,8 +123,8 @@ class CompiledLimits {
 
 function valuesByName(rules: ParameterRules, fields: ParameterFields): ValuesByName {
   const byName = new Map<string, ParameterValues[]>();
-  for (const [said, patterns] of Object.entries(rules)) {
-    const field = fields.find(said);
+  for (const [written, patterns] of Object.entries(rules)) {
+    const field = fields.find(written);
     const values = new ParameterValues(patterns, field);
     const others = byName.get(field.name);
     if (others === undefined) byName.set(field.name, [values]);
@@ -141,13 +143,13 @@ export function mergeRules(a: ParameterRules, b: ParameterRules): ParameterRules
     a,
   );
   for (const [name, values] of Object.entries(b)) {
-    const former = merged[name];
+    const previous = merged[name];
     merged[name] =
-      former === undefined
+      previous === undefined
         ? values
-        : former.length === 0 || values.length === 0
+        : previous.length === 0 || values.length === 0
           ? []
-          : [...former, ...values];
+          : [...previous, ...values];
   }
   return merged;
 }

@@ -20,7 +20,7 @@ export const POLICY_BYTES_MAX = 128 * 1024;
 export const POLICY_PATHS_MAX = 1024;
 const PARAMETERS_MAX = 256;
 
-/** The short form in Vault's first policies. */
+/** The capabilities of the short form `policy = "read"` in Vault's first policies. */
 const LEGACY: Readonly<Record<string, readonly Capability[]>> = {
   deny: ['deny'],
   read: ['read', 'list'],
@@ -65,8 +65,8 @@ function read(text: string): HclBlock {
   }
 }
 
-function ruleOf(givenPath: string, body: HclValue): PolicyRule {
-  const path = givenPath.replace(/^\//, '');
+function ruleOf(rawPath: string, body: HclValue): PolicyRule {
+  const path = rawPath.replace(/^\//, '');
   const where = `path "${printable(path)}"`;
   if (path.includes('+*')) throw invalid(`${where}: "+*" is not allowed`);
   if (path.includes('${')) throw invalid(`${where}: "\${" is not allowed`);
@@ -151,10 +151,8 @@ const UNSUPPORTED_SETTINGS: Readonly<Record<string, string>> = {
 };
 
 function unknownKey(key: string): string {
-  const elsewhere = Object.hasOwn(UNSUPPORTED_SETTINGS, key)
-    ? UNSUPPORTED_SETTINGS[key]
-    : undefined;
-  return elsewhere ?? `is not known, ${meant(key, KEYS) ?? `these are: ${KEYS.join(', ')}`}`;
+  const hint = Object.hasOwn(UNSUPPORTED_SETTINGS, key) ? UNSUPPORTED_SETTINGS[key] : undefined;
+  return hint ?? `is not known, ${meant(key, KEYS) ?? `these are: ${KEYS.join(', ')}`}`;
 }
 
 function legacyOf(value: HclValue, where: string): readonly Capability[] {

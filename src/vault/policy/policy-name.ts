@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
 
 const CHARACTERS_MAX = 128;
-/** No invisible characters, because two policies could then have names that look the same. */
+/** The characters of a policy name. Invisible ones are excluded, because two names could then look the same. */
 const VISIBLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]+$/u;
 
 /** Whether a policy can have this name. As in Vault, "team/app reader" and "ana@example.com" are allowed. */
@@ -11,7 +11,7 @@ export function isPolicyName(name: string): boolean {
   return isText && name.split('/').every(isPart);
 }
 
-/** Requests contain the name in their path. */
+/** Whether a part of a policy name is valid as a path segment, because requests contain the name in their path. */
 function isPart(part: string): boolean {
   return part !== '' && part !== '.' && part !== '..' && part === part.trim();
 }

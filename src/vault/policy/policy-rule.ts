@@ -19,10 +19,10 @@ export type Capability = (typeof allowable)[number] | 'deny';
 
 /** One `path` block of a policy, stored as JSON next to the policy's text. */
 export interface PolicyRule {
-  /** As written, without a leading "/". It can contain "+" segments and end with "*". */
+  /** The rule's path as written, without a leading "/". It can contain "+" segments and end with "*". */
   readonly path: string;
   readonly capabilities: readonly Capability[];
-  /** By lower-case name; an empty list means any value. */
+  /** The allowed values of parameters, by lower-case name; an empty list means any value. */
   readonly allowedParameters?: ParameterRules;
   readonly deniedParameters?: ParameterRules;
   readonly requiredParameters?: readonly string[];
@@ -47,7 +47,7 @@ export interface Controlled {
   readonly ttlMs: number;
   /** Requests must include a reason. */
   readonly needsReason?: true;
-  /** All of them must be met. */
+  /** The required approvals, all of which must be granted. */
   readonly factors: readonly Factor[];
 }
 
@@ -85,7 +85,7 @@ export type ParameterRules = Readonly<Record<string, readonly unknown[]>>;
 /** How a rule's path matches. */
 export type PathForm = 'exact' | 'prefix' | 'segments';
 
-/** Only a trailing "*" is a glob, and only a whole "+" segment a wildcard. */
+/** Classifies a rule's path. Only a trailing "*" is a glob, and only a whole "+" segment a wildcard. */
 export function pathForm(path: string): PathForm {
   if (path === '+' || path.startsWith('+/') || path.includes('/+')) return 'segments';
   return path.endsWith('*') ? 'prefix' : 'exact';

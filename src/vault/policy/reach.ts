@@ -40,7 +40,7 @@ export class Reach {
       acl.refusesUnknown || acl.allows({ path, capability, sudo: false, parameters: () => ({}) });
   }
 
-  /** @param beginning any text, which may end inside a segment. */
+  /** Whether anything may be allowed at paths with this beginning, which may end inside a segment. */
   mayBeBelow(beginning: string): boolean {
     if (this.#isRoot) return true;
     if (this.#sides !== undefined) return this.#sides.every((side) => side.mayBeBelow(beginning));

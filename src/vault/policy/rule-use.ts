@@ -2,7 +2,7 @@ import type { Capability, PolicyRule, UseNote } from './policy-rule.ts';
 
 /** Records which capabilities of a rule were used. All tokens with the policy share it. */
 export class RuleUse implements UseNote {
-  /** As written in the policy. */
+  /** The rule's path as written in the policy. */
   readonly path: string;
   readonly #own: number;
   #seen = 0;
@@ -12,7 +12,7 @@ export class RuleUse implements UseNote {
     this.#own = maskOf(capabilities) | maskOf(controlled?.capabilities ?? []);
   }
 
-  /** Called for each allowed request, so it only updates one number. */
+  /** Records one use. It runs for each allowed request, so it only updates one number. */
   note(capability: Capability, withSudo: boolean): void {
     this.#seen |= (bits[capability] | (withSudo ? bits.sudo : 0)) & this.#own;
   }

@@ -1,7 +1,7 @@
 interface Node<T> {
-  /** By the text of the next part. */
+  /** The child nodes by the text of the next path segment. */
   readonly literal: Map<string, Node<T>>;
-  /** For a "+". */
+  /** The child node for a "+". */
   any: Node<T> | undefined;
   /** The pattern that ends here. */
   end: Ranked<T> | undefined;
@@ -83,11 +83,11 @@ function best<T>(
   node: Node<T>,
   parts: readonly string[],
   at: number,
-  former: Ranked<T> | undefined,
+  previous: Ranked<T> | undefined,
 ): Ranked<T> | undefined {
-  if (at === parts.length) return better(former, node.end);
+  if (at === parts.length) return better(previous, node.end);
   const part = parts[at] ?? '';
-  let found = former;
+  let found = previous;
   for (const glob of node.globs) if (part.startsWith(glob.start)) found = better(found, glob.found);
   const next = node.literal.get(part);
   if (next !== undefined) found = best(next, parts, at + 1, found);

@@ -25,7 +25,7 @@ export function smallestChange(refused: RefusedQuestion): SmallestChange | undef
   // Templates, and text that HCL would mistake for one, can't be written in a path.
   if (path.includes('{{') || path.includes('}}') || path.includes('${') || path.includes('+*'))
     return undefined;
-  // As a rule, a path with wildcards would allow more than was requested.
+  // A path with wildcards can't become a rule, because it would allow more than was requested.
   if (pathForm(path) !== 'exact') return undefined;
   // The rule requires wrapping or approval on purpose, so it shouldn't be changed.
   if (because === 'wrapping' || because === 'approval') return undefined;

@@ -1,10 +1,10 @@
 import type { Payload } from '../../lib/index.ts';
 import { Acl } from './acl.ts';
 import { ROOT_POLICY_NAME } from './default-policies.ts';
-import { warningsOf } from './doubtful-rules.ts';
 import { parsePolicy } from './parse-policy.ts';
 import { type Capability, folderPath, isOfFolder } from './policy-rule.ts';
 import { refusedQuestion } from './refused-question.ts';
+import { warningsOf } from './rule-warnings.ts';
 import { smallestChange } from './smallest-change.ts';
 
 export interface PolicyVerdict {
@@ -38,14 +38,14 @@ export function testPolicy(
   const acl = texts.has(ROOT_POLICY_NAME) ? Acl.root : Acl.of(rules, [...texts.keys()]);
   const warnings = rules.flatMap((one) => warningsOf(one));
   const bare = path.replace(/^\//, '');
-  const asked = isOfFolder(capability) ? folderPath(bare) : bare;
-  const question = { path: asked, capability, sudo, parameters: () => parameters };
+  const requestedPath = isOfFolder(capability) ? folderPath(bare) : bare;
+  const question = { path: requestedPath, capability, sudo, parameters: () => parameters };
   const refused = refusedQuestion(acl, question);
-  const deciding = acl.decidingGrant(asked, capability);
+  const deciding = acl.decidingGrant(requestedPath, capability);
   return {
     allowed: refused === undefined,
     rule: deciding?.path,
-    capabilities: acl.capabilities(asked),
+    capabilities: acl.capabilities(requestedPath),
     ...(typeof policies === 'string' ? {} : { policies: deciding?.policies ?? [] }),
     ...(typeof policies === 'string' || refused === undefined
       ? {}

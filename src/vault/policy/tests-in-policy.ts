@@ -2,7 +2,7 @@ import { allowable, type Capability } from './policy-rule.ts';
 
 /** A test in a comment of a policy, such as "test: allow read on secret/data/team/db". */
 export interface PolicyTest {
-  /** From 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
   readonly text: string;
   readonly isAllowed: boolean;

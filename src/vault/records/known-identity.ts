@@ -12,7 +12,7 @@ export interface KnownIdentity {
   readonly policies: readonly string[];
   /** Set if the entity is registered as an agent. */
   readonly agent?: KnownAgent;
-  /** When it was last unregistered as an agent. Its tokens from before have ended. */
+  /** When the entity was last unregistered as an agent. Its tokens from before have ended. */
   readonly agentUntilMs?: number;
 }
 
@@ -22,9 +22,9 @@ export interface KnownAgent {
   readonly displayName: string;
   /** The policies that limit what the agent may do for others. */
   readonly ceiling: readonly string[];
-  /** Whether they also limit everything else that it does. */
+  /** Whether the ceiling also limits everything else that the agent does. */
   readonly isAlwaysLimited: boolean;
-  /** Whether its signed tokens must say what they are for. */
+  /** Whether the agent's signed tokens must carry authorization details. */
   readonly needsDetails: boolean;
 }
 

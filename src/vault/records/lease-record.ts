@@ -24,7 +24,7 @@ export const mountedKind = {
 
 /** A lease that an engine issued. */
 export interface LeaseRecord {
-  /** The name of its kind in the engine's `leases`. */
+  /** The name of the lease's kind in the engine's `leases`. */
   readonly kind: string;
   /** Data that the engine needs to renew or revoke the lease. */
   readonly data: unknown;
@@ -36,10 +36,10 @@ export interface LeaseRecord {
   readonly issuedAtMs: number;
   readonly endsAtMs: number;
   readonly ttlMs: number;
-  /** Counted from `issuedAtMs`. */
+  /** The lease's maximum lifetime, counted from `issuedAtMs`. */
   readonly maxTtlMs: number;
   readonly renewable: boolean;
-  /** 0: never renewed. */
+  /** When the lease was last renewed; 0: never. */
   readonly renewedAtMs: number;
   /**
    * The token that the lease ends with: its namespace (hex) and hash. Absent if the lease doesn't depend on a token.
@@ -49,9 +49,9 @@ export interface LeaseRecord {
   readonly waitsFor?: string;
   /** The entity that received the lease, if no stored token says so. */
   readonly entityId?: string;
-  /** The agent that received it for that entity. */
+  /** The agent that received the lease for that entity. */
   readonly actorId?: string;
-  /** Number of failed attempts to end it. */
+  /** The number of failed attempts to revoke the lease. */
   readonly failures?: number;
   /** Reason of the last failure. */
   readonly why?: string;

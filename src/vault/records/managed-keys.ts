@@ -6,7 +6,7 @@ import type { MountRef } from './mount-record.ts';
 /** Private keys that are created and used only in an HSM, for engines that sign with them. */
 export interface ManagedKeys {
   /**
-   * Reads one record. The HSM isn't contacted before `sign` and `decrypt`.
+   * Finds a managed key. The HSM isn't contacted before `sign` and `decrypt`.
    * @param named its name or its id.
    * @param signal cancels with the request that uses the key.
    * @throws StrongroomError `hsm.key-not-found`; `hsm.key-not-allowed` if this mount may not use it.

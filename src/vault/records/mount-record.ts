@@ -5,7 +5,7 @@ import type { ManagedKey } from './managed-key.ts';
 
 /** Settings of a mount that differ from the vault's defaults. */
 export interface MountTuning {
-  /** Lifetime of its tokens and leases if the request doesn't set one. */
+  /** The lifetime of the mount's tokens and leases if the request doesn't set one. */
   readonly defaultTtlMs?: number;
   /** Longest lifetime, including all renewals. */
   readonly maxTtlMs?: number;
@@ -25,16 +25,16 @@ export interface MountTuning {
   readonly lists?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** As stored, under the mount's path. */
+/** A mount as it is stored, under its path. */
 export interface MountRecord {
-  /** Hex. */
+  /** The mount's id in hex. */
   readonly uuid: string;
   readonly type: string;
   readonly description: string;
   readonly options: Readonly<Record<string, string>>;
   readonly createdAtMs: number;
   readonly tuning?: MountTuning;
-  /** The path from which it was moved here. */
+  /** The mount's previous path, if it was moved. */
   readonly movedFrom?: string;
 }
 
@@ -75,7 +75,7 @@ export function mountRef(namespace: Uuid, path: string, record: MountRecord): Mo
   };
 }
 
-/** @param uuid in hex */
+/** Whether an accessor belongs to the mount with this id, given in hex. */
 export function isAccessorOf(accessor: string, uuid: string): boolean {
   return accessor.endsWith(`_${uuid.slice(0, 8)}`);
 }

@@ -3,7 +3,7 @@ import type { Uuid } from '../../barrier/index.ts';
 /** A namespace that a request was resolved to. */
 export interface NamespaceRef {
   readonly uuid: Uuid;
-  /** "" is the root; "team-a/db" a nested one. */
+  /** The namespace's path: "" is the root, "team-a/db" a nested one. */
   readonly path: string;
   /**
    * No namespace has this path. Nothing may be read in it, and only callers with permissions there learn that it
@@ -14,9 +14,9 @@ export interface NamespaceRef {
   readonly lockedBy?: string;
 }
 
-/** As stored, under the namespace's path. */
+/** A namespace as it is stored, under its path. */
 export interface NamespaceRecord {
-  /** Hex. */
+  /** The namespace's id in hex. */
   readonly uuid: string;
   readonly createdAtMs: number;
   /** Set when deletion begins. From then on, requests in the namespace are refused. */

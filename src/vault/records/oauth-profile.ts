@@ -1,6 +1,6 @@
 /** Trust in an OAuth issuer, whose signed tokens work without a login. Stored under its name. */
 export interface OAuthProfile {
-  /** Never changes. */
+  /** The profile's id, which never changes. */
   readonly configId: string;
   readonly profileName: string;
   /** Counts the changes of the profile. Tokens that were verified before the last change are verified again. */
@@ -10,7 +10,7 @@ export interface OAuthProfile {
   readonly jwksUri: string;
   readonly jwksCaPem: string;
   readonly publicKeys: readonly { readonly keyId: string; readonly pem: string }[];
-  /** At least one must be in the token; empty: any. */
+  /** A token must name at least one of these audiences; if empty, any is accepted. */
   readonly audiences: readonly string[];
   readonly noDefaultPolicy: boolean;
   readonly optionalAuthorizationDetails: boolean;
@@ -21,15 +21,18 @@ export interface OAuthProfile {
   readonly jwtType: string;
   readonly clockSkewLeewayMs: number;
   readonly enabled: boolean;
-  /** Written by a tenant's administrator. */
+  /**
+   * Set if a tenant's administrator wrote the profile, so that its keys must not be fetched from the node's own
+   * machine.
+   */
   readonly isOutsideOnly?: boolean;
 }
 
 /** The keys of an issuer, and how its tokens are verified. */
 export interface TrustedIssuer {
-  /** The address of its keys; "": there are only `publicKeys`. */
+  /** The URL of the issuer's keys; "" if there are only `publicKeys`. */
   readonly jwksUri: string;
-  /** The CA certificate for that address; "": those of the system. */
+  /** The CA certificate for `jwksUri`; "" for those of the system. */
   readonly jwksCaPem: string;
   readonly publicKeys: readonly { readonly keyId: string; readonly pem: string }[];
   /** Accepted algorithms; empty: all secure ones. */

@@ -7,11 +7,14 @@ export const groupings: readonly string[] = ['ip', 'none', 'entity_then_ip', 'en
 /** The scope of a quota. If several match a request, the most specific one counts. */
 export interface QuotaScope {
   readonly name: string;
-  /** From the root namespace: "" for everything, "team/", "team/kv/", "team/kv/data/db" or "team/kv/data/*". */
+  /**
+   * The quota's path from the root namespace: "" for everything, "team/", "team/kv/", "team/kv/data/db" or
+   * "team/kv/data/*".
+   */
   readonly path: string;
-  /** Path of the namespace that it was created for. */
+  /** The path of the namespace that the quota was created for. */
   readonly namespace: string;
-  /** Also applies in the namespaces below. */
+  /** Whether the quota also applies in the namespaces below. */
   readonly inheritable: boolean;
   /** For an auth method: applies only to logins with this role. */
   readonly role: string;
@@ -49,12 +52,12 @@ export interface QuotaSettings {
 /** All quotas of the cluster in one record, because they are few and each request checks them. */
 export interface QuotaRecord {
   readonly rates: Readonly<Record<string, RateQuota>>;
-  /** Absent until someone sets a quota. Until then, `leasesFromStart` applies. */
+  /** The lease quotas. Absent until someone sets one; until then, `leasesFromStart` applies. */
   readonly leases?: Readonly<Record<string, LeaseQuota>>;
   readonly settings: QuotaSettings;
 }
 
-/** Quotas must never block monitoring or unsealing. */
+/** The paths that are exempt by default, because quotas must never block monitoring or unsealing. */
 export const exemptFromStart: readonly string[] = [
   'sys/generate-root/attempt',
   'sys/generate-root/update',
@@ -63,7 +66,7 @@ export const exemptFromStart: readonly string[] = [
   'sys/unseal',
 ];
 
-/** More than users need, and less than a node can hold. */
+/** The default lease quota: more than users need, and less than a node can hold. */
 export const leasesFromStart: Readonly<Record<string, LeaseQuota>> = {
   default: {
     name: 'default',

@@ -3,18 +3,18 @@ import { utf8Bytes, utf8Text } from '../../lib/index.ts';
 import type { RecordArea } from '../storage/storage.ts';
 import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 
-/** The namespace "". Its id is fixed, because everything else is found from here. */
+/** The id of the root namespace. It is fixed, because everything else is found from here. */
 export const ROOT_NAMESPACE: Uuid = new Uint8Array(16);
 
 /** Kinds of the vault's own records. On disk: never renumber. */
 export const systemKind = {
-  /** Path of the namespace below the root, in the root namespace only. */
+  /** Namespaces by their path from the root. Stored in the root namespace only. */
   namespace: 1,
-  /** Keyed hash of the token. */
+  /** Tokens by their keyed hash. */
   token: 2,
   /** Maps an accessor to the hash of its token. */
   accessor: 3,
-  /** The parent's hash, then the child's. */
+  /** The children of tokens, keyed by the parent's hash and then the child's. */
   child: 4,
   policy: 5,
   mount: 6,
@@ -24,7 +24,7 @@ export const systemKind = {
   receipt: 8,
   /** Namespaces whose deletion is under way, in the root namespace only. */
   deletion: 9,
-  /** Hex uuid of a namespace to its path, in the root namespace only. */
+  /** Maps a namespace's uuid in hex to its path. Stored in the root namespace only. */
   namespaceId: 10,
   /** The cluster's certificate authority. Used only as an encryption context; nothing is stored here. */
   clusterAuthority: 11,
@@ -32,7 +32,7 @@ export const systemKind = {
   wrapped: 12,
   /** Token roles, by name. */
   tokenRole: 13,
-  /** The path that issued a token, then its hash, to find tokens by their issuer. */
+  /** An index of tokens by issuer, keyed by the path that issued a token and then its hash. */
   tokenAtPath: 14,
   /**
    * Records that belong to a token, by its hash: the random characters of its leases, and "cubbyhole" with the paths in
@@ -48,7 +48,7 @@ export const systemKind = {
   /** Steps of approvals, stored until they are counted, and then until each receiver has been notified. */
   approvalStep: 19,
   approvalNotice: 20,
-  /** The path that issued a token, the role of the login, then the token's hash. Used by quotas that count by role. */
+  /** An index of tokens for quotas that count by role, keyed by the issuing path, the role and the token's hash. */
   tokenOfRole: 21,
   /** Recently unwrapped responses, for a retry of the same request. */
   openedAnswer: 22,
@@ -73,12 +73,12 @@ export function systemArea(
   return { namespace, mount: SYSTEM_MOUNT, kind };
 }
 
-/** Records are JSON, because they are small and parsed once into a cache. */
+/** Encodes a record as JSON, which is fine because records are small and parsed once into a cache. */
 export function encodeRecord(record: object): Uint8Array {
   return utf8Bytes(JSON.stringify(record));
 }
 
-/** The shape is trusted, because only this program can have encrypted the record. */
+/** Decodes a record without checking its shape, because only this program can have encrypted it. */
 export function decodeRecord<T>(bytes: Uint8Array): T {
   return JSON.parse(utf8Text(bytes)) as T;
 }

@@ -13,7 +13,7 @@ const area = systemArea(ROOT_NAMESPACE, systemKind.single);
 /** A cluster-wide setting in one record, which is absent until someone sets it. */
 export class Setting<T extends object> {
   readonly #path: readonly string[];
-  /** For code that reads the setting on each request, through the record cache. */
+  /** The setting's kind in the record cache, for code that reads it on each request. */
   readonly kind: RecordKind<T>;
 
   /** @param name the name of the record, which must never change. */

@@ -6,24 +6,21 @@ import { systemKind } from './record-areas.ts';
 
 /** Folders that the store tracks in memory, so that some questions need no disk access. */
 export const storedFolders: FolderRules = {
-  /**
-   * A token's children and the records that belong to it. Both are looked up when a token ends, and most tokens have
-   * neither.
-   */
+  /** The folders of a token's children and of its records are mostly empty. Both are looked up when a token ends. */
   mostlyEmpty(key) {
     const kind = kindOfKey(key);
-    const isMeant = kind === systemKind.child || kind === systemKind.ofToken;
-    return isMeant && isInMount(key, SYSTEM_MOUNT) ? firstFolderOf(key) : undefined;
+    const isMatch = kind === systemKind.child || kind === systemKind.ofToken;
+    return isMatch && isInMount(key, SYSTEM_MOUNT) ? firstFolderOf(key) : undefined;
   },
   /** Leases, and tokens by issuer, are counted for quotas. Leases that couldn't be ended are counted for metrics. */
   counted(key) {
     const kind = kindOfKey(key);
-    const isMeant =
+    const isMatch =
       isOverdueKind(kind) ||
       kind === mountedKind.lease ||
       ((kind === systemKind.tokenAtPath || kind === systemKind.tokenOfRole) &&
         isInMount(key, SYSTEM_MOUNT));
-    return isMeant ? folderOfKey(key) : undefined;
+    return isMatch ? folderOfKey(key) : undefined;
   },
 };
 

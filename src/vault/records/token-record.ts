@@ -16,7 +16,7 @@ export interface TokenRecord {
   /** Uses left; 0: unlimited. `SPENT`: the last use was taken. */
   readonly usesLeft: number;
   readonly createdAtMs: number;
-  /** 0: never. */
+  /** When the token expires; 0: never. */
   readonly expiresAtMs: number;
   readonly creationTtlMs: number;
   readonly explicitMaxTtlMs: number;
@@ -26,28 +26,31 @@ export interface TokenRecord {
   readonly maxTtlMs?: number;
   /** The networks from which the token may be used. */
   readonly boundCidrs?: readonly string[];
-  /** The role that it was created with. */
+  /** The role that the token was created with. */
   readonly role?: string;
   /** With a role, the period that its creator requested, 0 for none. Absent in older records, where it is unknown. */
   readonly askedPeriodMs?: number;
   /** The login name as the auth method spells it, if the login path contains one. */
   readonly loginName?: string;
-  /** The role of its login, if a quota counts tokens by role. */
+  /** The role of the token's login, if a quota counts tokens by role. */
   readonly countedRole?: string;
-  /** The mount of the auth method that issued it. The token ends with the mount. */
+  /** The mount of the auth method that issued the token, which ends with that mount. */
   readonly issuer?: { readonly namespace: string; readonly path: string; readonly mount: string };
   /** Data for the checks at renewals. It is never shown, so it may contain a credential. */
   readonly subject?: string;
   /** Metadata that policies see for this token alone, in addition to that of its alias. */
   readonly aliasMetadata?: Readonly<Record<string, string>>;
-  /** The entity that created the credential of the login, such as a secret id. The token ends when that person leaves. */
+  /**
+   * The entity that created the credential of the login, such as a secret id. The token ends when that person is
+   * offboarded.
+   */
   readonly credentialMadeBy?: string;
   readonly lastRenewedAtMs: number;
   /** The entity behind the token, in the token's namespace; absent if unknown. */
   readonly entityId?: string;
   /** Set for a signed token of an OAuth issuer, which is verified instead of being stored. */
   readonly signed?: SignedToken;
-  /** The owner of a token that doesn't have the owner's own permissions. It ends with the owner. */
+  /** The owner of a token that doesn't get the owner's permissions. The token ends with the owner. */
   readonly holder?: { readonly namespace: string; readonly entityId: string };
   /**
    * Set when the token is revoked, which refuses it immediately. Its children are then processed in bounded steps, and
@@ -58,7 +61,7 @@ export interface TokenRecord {
 
 /** The claims of a verified token from an OAuth issuer. */
 export interface SignedToken {
-  /** The profile that it was verified with, as it was then. */
+  /** The OAuth profile that the token was verified with, as it was then. */
   readonly profile: string;
   readonly configId: string;
   readonly changes: number;
@@ -90,9 +93,9 @@ export const SPENT = -1;
 /** Limit on a token's ancestors. */
 export const TOKEN_DEPTH_MAX = 32;
 
-/** A hundred years. Some clients can't show later dates. */
+/** The longest lifetime of a token: a hundred years, because some clients can't show later dates. */
 export const TOKEN_LIFE_MAX_MS = 100 * 365 * 86_400_000;
-/** 768 hours: Vault's default. */
+/** The default lifetime of a token: 768 hours, as in Vault. */
 export const TOKEN_TTL_DEFAULT_MS = 768 * 3_600_000;
-/** Vault's maximum, which is also its default. */
+/** The default maximum lifetime of a token: 768 hours, as in Vault. */
 export const TOKEN_TTL_MAX_MS = 768 * 3_600_000;

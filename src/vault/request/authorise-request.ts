@@ -20,7 +20,7 @@ export function authoriseRequest(
   parts: RequestParts,
   resolved: ResolvedRequest,
   caller: Caller,
-  /** Says whether this is a retry of a request that succeeded. If so, it has created what exists. */
+  /** Finds out whether this is a retry of a request that succeeded, and so has created the existing record itself. */
   writes: Pick<WriteRunner, 'wasMade'>,
 ): AuthorisedRequest {
   const { request, operation, namespace, payload, policyPath, nowMs } = resolved;
@@ -70,7 +70,7 @@ export function authoriseRequest(
     const needed = operation.alsoNeeds(payload, { storage, namespace, mount });
     requireAlsoNeeded(resolved, caller, needed);
   }
-  // Written out, because a spread would cost more than the rest of this function.
+  // The fields are written out, because a spread would cost more than the rest of this function.
   return {
     request,
     operation,
@@ -110,9 +110,13 @@ function splitAtMount(parts: RequestParts, resolved: ResolvedRequest): ResolvedR
   const { operation, namespace, payload } = resolved;
   const { mount, path } = payload;
   if (typeof mount !== 'string' || typeof path !== 'string') return undefined;
-  const place = parts.mounts.split(namespace, { mount, path });
-  if (place === undefined) return undefined;
-  const asked = { ...payload, ...place };
+  const location = parts.mounts.split(namespace, { mount, path });
+  if (location === undefined) return undefined;
+  const request = { ...payload, ...location };
   // Policies are always checked for the real mount and path.
-  return { ...resolved, payload: asked, policyPath: checkPolicyPath(operation.policyPath(asked)) };
+  return {
+    ...resolved,
+    payload: request,
+    policyPath: checkPolicyPath(operation.policyPath(request)),
+  };
 }

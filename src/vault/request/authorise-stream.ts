@@ -16,20 +16,20 @@ export type StreamEnd = (error?: unknown) => Promise<void>;
 /**
  * Authorises a stream, and records the request in the audit log.
  *
- * @param given the fields of the request, without the streamed data.
+ * @param input the fields of the request, without the streamed data.
  * @throws StrongroomError
  */
 export async function authoriseStream(
   parts: RequestParts,
   name: string,
   request: Omit<VaultRequest, 'operation' | 'payload'>,
-  given: Payload,
+  input: Payload,
 ): Promise<StreamEnd> {
   const operation = parts.operations.get(name);
   if (operation === undefined) {
     throw new StrongroomError('request.unknown-operation', 'There is no operation of this name');
   }
-  const payload = checkMessage(operation.request, given);
+  const payload = checkMessage(operation.request, input);
   parts.records.barrier();
   const namespace = parts.namespaces.find(request.namespace);
   const nowMs = parts.clock.wallMs();
@@ -93,9 +93,9 @@ async function countUse(
     // Any request counts a use on the leader, even if it fails.
     await backend.forward({ ...request, operation: 'token.lookupSelf', payload: {} });
   } catch (error) {
-    const isAsked =
+    const isRequested =
       hasCode(error, 'auth.permission-denied') && error.details['because'] !== 'bad-token';
-    if (!isAsked) throw error;
+    if (!isRequested) throw error;
   }
 }
 

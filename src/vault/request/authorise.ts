@@ -13,7 +13,7 @@ import { permissionDenied } from '../tokens/authenticator.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
 import type { AuthorisedRequest } from './resolved-request.ts';
 
-/** Whether the thing that the request would write exists. Only called if the decision depends on it. */
+/** Whether the target of a write exists. Only called if the decision depends on it. */
 export type Existence = () => boolean;
 
 /** The path as the caller's policies name it: policies of a parent namespace put the child's path first. */
@@ -28,8 +28,8 @@ export function pathForPolicies(
 }
 
 /**
- * Checks the policies. `dependsOnStored` is true if the decision depends on stored data, because the caller may
- * either create or update but not both, or because the thing has other names.
+ * Checks the policies. `dependsOnStored` is true if the decision depends on stored data, because the caller may either
+ * create or update but not both, or because the target has other names.
  * @throws StrongroomError `auth.permission-denied`
  */
 export function authorise(options: {
@@ -47,7 +47,7 @@ export function authorise(options: {
   /** Set for a request that others have approved. */
   readonly approved?: ApprovedRun | undefined;
   readonly exists: Existence;
-  /** Whether this is a retry of a request that succeeded. If so, it has created what exists. */
+  /** Whether this is a retry of a request that succeeded, and so has created the existing record itself. */
   readonly wasMade?: () => boolean;
 }): { readonly dependsOnStored: boolean } {
   const { operation, caller, request, approved } = options;
@@ -101,7 +101,7 @@ function mayRead(
 }
 
 /**
- * Returns a function that finds a request's other paths in the storage that `look` opens. Undefined if the path depends
+ * Returns a function that finds a request's other paths in the storage that `read` opens. Undefined if the path depends
  * on no stored name, or if there is no storage.
  */
 export function storedPaths(
@@ -111,12 +111,12 @@ export function storedPaths(
     namespace,
     mount,
   }: Pick<AuthorisedRequest, 'operation' | 'payload' | 'namespace' | 'mount'>,
-  look: (find: (storage: StorageView) => OtherPaths) => OtherPaths,
+  read: (find: (storage: StorageView) => OtherPaths) => OtherPaths,
 ): (() => OtherPaths) | undefined {
   const { otherPaths, engine } = operation;
   const isMissing = namespace.isAbsent === true || (engine !== undefined && mount === undefined);
   if (otherPaths?.readsStorage !== true || isMissing) return undefined;
-  return () => look((storage) => otherPaths.find(payload, { storage, namespace, mount }));
+  return () => read((storage) => otherPaths.find(payload, { storage, namespace, mount }));
 }
 
 /** The error for a caller whose policies don't allow something, with the reason. */
@@ -125,7 +125,10 @@ export function policyRefusal(caller: Caller, question: AclQuestion): Strongroom
   return refused === undefined ? permissionDenied() : new PolicyRefusal(refused);
 }
 
-/** Only used for the explanation. Errors are ignored, so that a caller without permissions learns nothing. */
+/**
+ * Whether the target exists, only to explain a refusal. Errors are ignored, so that a caller without permissions learns
+ * nothing.
+ */
 function isThere(exists: Existence): boolean {
   try {
     return exists();
@@ -141,13 +144,13 @@ function pathsOf(options: Parameters<typeof authorise>[0]): RequestPaths {
   const { operation, caller, namespace, policyPath, askedPath, request } = options;
   const named = (path: string) =>
     pathForPolicies(caller, namespace, isOfFolder(operation.capability) ? folderPath(path) : path);
-  const isAsked = askedPath !== undefined && askedPath !== policyPath;
+  const hasOtherPath = askedPath !== undefined && askedPath !== policyPath;
   const others = options.otherPaths?.() ?? operation.otherPaths?.find(request);
-  if (others === undefined && !isAsked) return { path: named(policyPath) };
+  if (others === undefined && !hasOtherPath) return { path: named(policyPath) };
   const { allowing = [], limiting = [] } = others ?? {};
   return {
     path: named(policyPath),
-    alsoAllowedAt: (isAsked ? [askedPath, ...allowing] : allowing).map(named),
+    alsoAllowedAt: (hasOtherPath ? [askedPath, ...allowing] : allowing).map(named),
     alsoLimitedAt: limiting.filter((path) => path !== policyPath).map(named),
   };
 }

@@ -24,7 +24,10 @@ export class LocalLogins {
   readonly #parts: RequestParts;
   readonly #guard: LoginGuard;
   readonly #writes: WriteRunner;
-  /** Until when the logins of a role go to the leader, so that no proof is checked twice each time. */
+  /**
+   * Until when the logins of each role go straight to the leader, so that their credentials aren't checked twice each
+   * time.
+   */
   readonly #atLeader = new RecentCache<string, number>({ sizeMax: ROLES_MAX });
 
   constructor(parts: RequestParts, guard: LoginGuard) {
@@ -34,7 +37,10 @@ export class LocalLogins {
     this.#writes = new WriteRunner(parts, new TransactionRunner(parts.storage, refuse), refuse);
   }
 
-  /** @returns undefined if the leader has to decide. */
+  /**
+   * Tries a login on this node.
+   * @returns undefined if the leader has to decide.
+   */
   async decide(resolved: ResolvedRequest, mountOf: () => MountRef): Promise<Payload | undefined> {
     const { request } = resolved;
     try {

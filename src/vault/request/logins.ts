@@ -28,7 +28,7 @@ export class Logins {
   readonly #writes: WriteRunner;
   readonly #moved: MovedRequests;
   readonly #guard: LoginGuard;
-  /** Created on first use, because few clients accept stale state. */
+  /** Decides logins on a node that doesn't lead. Created on first use, because few clients accept stale state. */
   #local: LocalLogins | undefined;
   readonly #lockout: Lockout;
   readonly #logins: Counter;
@@ -75,15 +75,15 @@ export class Logins {
     const { operation, request } = resolved;
     const { auditor, backend } = this.#parts;
     const audit = auditor.of({ ...resolved, caller: undefined });
-    let isTold = false;
-    const tell = async () => {
-      if (!isTold) await audit.request();
-      isTold = true;
+    let isAudited = false;
+    const auditRequest = async () => {
+      if (!isAudited) await audit.request();
+      isAudited = true;
     };
     try {
-      const answer = await this.#decide(resolved, tell);
+      const answer = await this.#decide(resolved, auditRequest);
       // A retry of a successful login skips the transaction, so the request isn't recorded yet.
-      await tell();
+      await auditRequest();
       await audit.response(answer);
       this.#count(resolved, 'let-in');
       return answer;
@@ -96,7 +96,7 @@ export class Logins {
       const refused = { ...resolved, policyPath: at?.path ?? '' };
       const failure = this.#parts.refusals.ofLogin(proven, refused, failedCheck(error));
       this.#count(resolved, 'refused');
-      await this.#auditRefusal(resolved, { audit: isTold ? audit : undefined, at }, failure);
+      await this.#auditRefusal(resolved, { audit: isAudited ? audit : undefined, at }, failure);
       if (mayMove(failure, operation, undefined)) return await this.#moved.move(request, failure);
       throw failure;
     }
@@ -144,12 +144,12 @@ export class Logins {
     }
   }
 
-  /** An unknown caller must not learn which namespaces and mounts exist. */
+  /** Finds the auth method of a login, with errors that don't reveal which namespaces and mounts exist. */
   #mountOf({ namespace, operation, payload }: ResolvedRequest): MountRef {
     if (namespace.isAbsent === true || operation.engine === undefined)
       throw wrongCredentials(NO_METHOD);
-    // This error is not hidden. Otherwise people would think that their password is wrong, and try until they are
-    // locked out.
+    // A locked namespace is reported as such. Otherwise people would think that their password is wrong, and try until
+    // they are locked out.
     requireUnlocked(namespace);
     try {
       return this.#parts.mounts.find(namespace, operation.mountPath(payload), operation.engine);
@@ -183,7 +183,10 @@ export class Logins {
     );
   }
 
-  /** Undefined if there is no such auth method, so that arbitrary text isn't recorded as a path. */
+  /**
+   * The path and role of a refused login; undefined if there is no such auth method, so that arbitrary text isn't
+   * recorded as a path.
+   */
   #refusedLoginOf(resolved: ResolvedRequest): RefusedLogin | undefined {
     const { operation, payload } = resolved;
     try {

@@ -17,9 +17,9 @@ import { inParts, requireEpoch } from './watching.ts';
 /** A watch by the node itself, for the recipients in its configuration. */
 export interface NodeWatch {
   readonly namespace: string;
-  /** Mount and folder, such as "secret/app". */
+  /** The mount and folder to watch, such as "secret/app". */
   readonly path: string;
-  /** 0: from now on. */
+  /** Reports changes after this revision; 0: from now on. */
   readonly afterRevision: number;
   readonly signal: Cancellation;
 }
@@ -59,9 +59,9 @@ export async function* watchForNode(
     for (const change of changes) {
       if (change.kind === 'progress') continue;
       requireEpoch(barrier, change);
-      const place = barrier.openLocation(change.key);
-      const value = change.kind === 'put' ? barrier.openValue(place, change.value) : undefined;
-      events.push(...watching.events({ path: place.path, value, revision: change.revision }));
+      const location = barrier.openLocation(change.key);
+      const value = change.kind === 'put' ? barrier.openValue(location, change.value) : undefined;
+      events.push(...watching.events({ path: location.path, value, revision: change.revision }));
     }
     yield { events, revision };
     const now = find().mount;

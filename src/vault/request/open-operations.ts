@@ -30,8 +30,8 @@ export async function handleOpen(
     policyPath: operation.policyPath(payload),
     nowMs: parts.clock.wallMs(),
   };
-  // Health checks come every second and reveal nothing, so they aren't recorded. Key shares are recorded even though
-  // a sealed node can only hash with a temporary key, because people must answer for a break-glass.
+  // Health checks come every second and reveal nothing, so they aren't recorded. Key shares are, although a sealed node
+  // can only hash with a temporary key, because people are accountable for a break-glass unseal.
   const isAudited = operation.effect === 'write';
   const audit = auditor.of({ ...resolved, caller: undefined });
   if (isAudited) await audit.request();

@@ -6,7 +6,9 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 
-/** Limits for a node and for a mount, so that one hanging provider leaves room for the others. */
+/**
+ * The most concurrent checks on a node and in one mount, so that one hanging provider leaves capacity for the others.
+ */
 const PROOFS_MAX = 512;
 const MOUNT_PROOFS_MAX = 128;
 const PROOF_MS_MAX = 15_000;
@@ -26,19 +28,23 @@ export interface ProofRequest {
 /** The result of a check, and whether the mount's data is still the same. */
 export interface Proven<T> {
   readonly found: T;
-  /** Must be called in the transaction, which then fails if that data changes. @throws Outdated */
+  /**
+   * Checks that the data read by the check is unchanged. Call it in the transaction, which then conflicts if it
+   * changes.
+   * @throws Outdated
+   */
   readonly requireSame: (storage: MountView) => Promise<void>;
 }
 
 /** Thrown if the data on which a check was based has changed. */
 class Outdated extends Error {}
 
-/** Runs checks that ask other servers, limited in time and number. */
+/** Runs login checks that query other servers, limited in time and number. */
 export class Proofs {
   readonly #storage: StorageAccess;
   readonly #clock: Clock;
   readonly #log: Logger;
-  /** By mount. */
+  /** Limits concurrent checks, in total and by mount. */
   readonly #limit = new SharedLimit({ max: PROOFS_MAX, maxOfOne: MOUNT_PROOFS_MAX });
 
   constructor(parts: {
@@ -56,12 +62,12 @@ export class Proofs {
    * @throws StrongroomError `request.overloaded`, `request.deadline-exceeded`, and what the others throw.
    */
   async with<T, Result>(
-    asked: ProofRequest,
+    request: ProofRequest,
     prove: (c: ProofContext) => T | Promise<T>,
     use: (proven: Proven<T>) => Promise<Result>,
   ): Promise<Result> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const proven = await this.#prove(asked, prove);
+      const proven = await this.#prove(request, prove);
       try {
         return await use(proven);
       } catch (error) {
@@ -75,10 +81,10 @@ export class Proofs {
   }
 
   async #prove<T>(
-    asked: ProofRequest,
+    requested: ProofRequest,
     prove: (c: ProofContext) => T | Promise<T>,
   ): Promise<Proven<T>> {
-    const { namespace, mount, nowMs, request } = asked;
+    const { namespace, mount, nowMs, request } = requested;
     const leave = this.#enter(`${namespace.path}:${mount.path}`);
     const stop = new AbortController();
     const cancel = () => stop.abort(request.signal.reason);
@@ -109,7 +115,10 @@ export class Proofs {
     }
   }
 
-  /** Opens a view for each read, so that none stays open while another server is asked. */
+  /**
+   * A view of the mount that records its reads. It opens a store view for each read, so that none stays open while
+   * another server is queried.
+   */
   #noting(notes: Note[]): MountView {
     const port = this.#storage;
     return {

@@ -10,9 +10,9 @@ const ABOUT_STATE: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * A refusal that depends on stored data is like a read. But a leader that was replaced may not know that yet. It must
- * not claim that something doesn't exist if the new leader has just created it.
- * @returns `error`, once a majority has confirmed that this node leads; otherwise the reason why it can't be confirmed.
+ * Delays a refusal that depends on stored data until a majority has confirmed this leader. A replaced leader must not
+ * claim that something doesn't exist if the new one has just created it.
+ * @returns `error`, or the reason why the leadership can't be confirmed.
  */
 export async function provenRefusal(
   error: unknown,

@@ -11,7 +11,7 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 
 export const REQUEST_ID_BYTES_MIN = 16;
 export const REQUEST_ID_BYTES_MAX = 64;
-/** Less than the store's limit, even after encryption. */
+/** The largest stored response for a retry: less than the store's limit, even after encryption. */
 const RECEIPT_BYTES_MAX = 12 * 1024;
 
 /**
@@ -57,7 +57,10 @@ function canonical(spec: MessageSpec, payload: Payload): readonly Uint8Array[] {
   return [outline, ...bytes];
 }
 
-/** Leaves out missing and default values, so that new fields in later versions don't change the id. */
+/**
+ * The outline of a message for its request id. It leaves out missing and default values, so that new fields in later
+ * versions don't change the id.
+ */
 function outlineOf(spec: MessageSpec, message: Payload, bytes: Uint8Array[]): Payload {
   const outline: Record<string, unknown> = {};
   for (const name in message) {
@@ -71,8 +74,8 @@ function outlineOf(spec: MessageSpec, message: Payload, bytes: Uint8Array[]): Pa
 
 function isDefault(field: FieldSpec, value: unknown): boolean {
   if (value instanceof Uint8Array) return field.optional !== true && value.length === 0;
-  const unsaid = absent(field);
-  if (typeof unsaid !== 'object') return value === unsaid;
+  const absentValue = absent(field);
+  if (typeof absentValue !== 'object') return value === absentValue;
   return Object.keys(value as object).length === 0;
 }
 
@@ -100,9 +103,9 @@ export function sealReceipt(
   answer: Payload,
 ): Uint8Array {
   let plain = encodeRecord(answer);
-  // These fields make answers long. A retry can do without them or read them again.
+  // If the response is too long, the fields that a retry can do without or read again are dropped.
   if (plain.length > RECEIPT_BYTES_MAX) plain = encodeRecord(withoutLongFields(answer));
-  return barrier.sealValue(receiptPlace(owner, requestId), plain);
+  return barrier.sealValue(receiptLocation(owner, requestId), plain);
 }
 
 export function openReceipt(
@@ -112,7 +115,7 @@ export function openReceipt(
   receipt: Uint8Array | undefined,
 ): Payload {
   if (receipt === undefined) return {};
-  return decodeRecord<Payload>(barrier.openValue(receiptPlace(owner, requestId), receipt));
+  return decodeRecord<Payload>(barrier.openValue(receiptLocation(owner, requestId), receipt));
 }
 
 const LONG_FIELDS: ReadonlySet<string> = new Set(['customMetadata', 'meta', 'warnings']);
@@ -121,8 +124,11 @@ function withoutLongFields(answer: Payload): Payload {
   return Object.fromEntries(Object.entries(answer).filter(([name]) => !LONG_FIELDS.has(name)));
 }
 
-/** Answers of a seal-wrapped mount need the same protection as its data. */
-function receiptPlace({ namespace, mount }: ReceiptOwner, requestId: Uint8Array): Location {
+/**
+ * The encryption context of a receipt. That of a seal-wrapped mount is in the mount, so that it has the same protection
+ * as the data.
+ */
+function receiptLocation({ namespace, mount }: ReceiptOwner, requestId: Uint8Array): Location {
   const path = [hex(requestId)];
   return mount !== undefined && isSealWrapped(mount.uuid)
     ? { namespace: namespace.uuid, mount: mount.uuid, kind: mountedKind.receipt, path }

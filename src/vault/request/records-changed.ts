@@ -25,13 +25,13 @@ export async function untilChanged(
       operation.engine === undefined
         ? SYSTEM_MOUNT
         : mounts.find(namespace, operation.mountPath(payload), operation.engine).uuid;
-    const isMeant = (key: Uint8Array) => isInMount(key, mount) && kinds.has(kindOfKey(key) ?? -1);
+    const isMatch = (key: Uint8Array) => isInMount(key, mount) && kinds.has(kindOfKey(key) ?? -1);
     const { start } = sealedRange(namespace.uuid, mount);
     const from = (revision + 1) as Revision;
-    for await (const events of backend.store.watch(start, from, signal, { isMeant }))
+    for await (const events of backend.store.watch(start, from, signal, { isMeant: isMatch }))
       if (events.some(({ kind }) => kind !== 'progress')) return;
   } catch (error) {
-    // The changes since then are no longer known, or the place does not exist. The repeated request reports this.
+    // The changes since then are no longer known, or the path does not exist. The repeated request reports this.
     if (!(error instanceof StrongroomError)) throw error;
   }
 }

@@ -23,12 +23,12 @@ export interface Renewal {
 }
 
 /**
- * Before a token is renewed, the checks of its login are repeated, because the person may have left since, or lost a
+ * Repeats the checks of a login before its token is renewed, because the person may have left since, or lost a
  * permission.
  */
 export class Renewals {
   readonly #parts: RequestParts;
-  /** By type of auth method. */
+  /** The renewal checks, by type of auth method. */
   readonly #checks = new Map<string, Renew>();
 
   constructor(parts: RequestParts) {
@@ -38,7 +38,10 @@ export class Renewals {
         this.#checks.set(engine, run.renew.bind(run));
   }
 
-  /** Undefined if the request renews no token, or one that doesn't come from a login. @throws StrongroomError */
+  /**
+   * The check that a request needs; undefined if it renews no token, or one that doesn't come from a login.
+   * @throws StrongroomError
+   */
   of(resolved: AuthorisedRequest): Renewal | undefined {
     const { run } = resolved.operation;
     // Called for every write, so the expensive part is in a function of its own.
@@ -61,16 +64,16 @@ export class Renewals {
     const check = type === undefined ? undefined : this.#checks.get(type);
     if (home === undefined || type === undefined || check === undefined) return undefined;
     const mount = mounts.find(home, issuer.path, type);
-    const place = { namespace: home.uuid, mount: aliasMountOf(mount), nowMs };
+    const scope = { namespace: home.uuid, mount: aliasMountOf(mount), nowMs };
     return {
       namespace: home,
       mount,
       async check(c) {
         try {
-          const learnt = await check(c, { policies, meta, subject, createdAtMs });
+          const renewed = await check(c, { policies, meta, subject, createdAtMs });
           return (view) => {
-            if (learnt !== undefined && entityId !== undefined)
-              learnOfRenewal(view, place, entityId, learnt);
+            if (renewed !== undefined && entityId !== undefined)
+              learnOfRenewal(view, scope, entityId, renewed);
           };
         } catch (error) {
           if (!hasCode(error, 'auth.wrong-credentials')) throw error;

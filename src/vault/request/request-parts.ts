@@ -10,7 +10,6 @@ import type { Refusals } from '../system/refusals.ts';
 import type { Authenticator } from '../tokens/authenticator.ts';
 import type { Auditor } from './audit/auditor.ts';
 
-/** The parts of the vault that handle requests. */
 export interface RequestParts {
   readonly operations: ReadonlyMap<string, Operation>;
   readonly backend: VaultBackend;

@@ -20,7 +20,7 @@ import { Logins } from './logins.ts';
 import { MovedRequests, mayMove } from './moved-requests.ts';
 import { callContext, handleOpen } from './open-operations.ts';
 import { provenRefusal } from './proven-refusal.ts';
-import { type RefusedPlace, refusalAt } from './refused-place.ts';
+import { type RefusedPath, refusalAt } from './refused-path.ts';
 import type { RequestParts } from './request-parts.ts';
 import {
   type AnonymousRequest,
@@ -40,7 +40,7 @@ export class Requests {
   readonly #metrics: RequestMetrics;
   readonly #runner: TransactionRunner;
   readonly #writes: WriteRunner;
-  readonly #turns: TurnBudget;
+  readonly #turnBudget: TurnBudget;
   readonly #answers = new AnswerBudget();
   /** Counts the uses of a token one after the other, to avoid conflicts in the store. */
   readonly #uses = new KeyedMutex();
@@ -57,7 +57,7 @@ export class Requests {
       parts.backend.commit(tx, signal),
     );
     this.#writes = new WriteRunner(parts, this.#runner, (request) => this.handle(request));
-    this.#turns = new TurnBudget(parts.clock);
+    this.#turnBudget = new TurnBudget(parts.clock);
     this.#moved = new MovedRequests(parts);
     this.#logins = new Logins(parts, {
       writes: this.#writes,
@@ -68,7 +68,6 @@ export class Requests {
     this.traffic = new Traffic(parts.clock, parts.authenticator);
   }
 
-  /** @throws StrongroomError */
   async handle(request: VaultRequest): Promise<VaultAnswer> {
     const declared = this.#parts.operations.get(request.operation);
     if (declared === undefined) {
@@ -112,7 +111,7 @@ export class Requests {
    */
   async refused(
     request: Pick<VaultRequest, 'operation' | 'namespace' | keyof AuditedCall> & {
-      readonly place?: RefusedPlace;
+      readonly place?: RefusedPath;
     },
     error: unknown,
   ): Promise<unknown> {
@@ -124,7 +123,7 @@ export class Requests {
   }
 
   #handle(operation: Operation, request: VaultRequest): Promise<Payload> {
-    const payload = understood(() => checkMessage(operation.request, request.payload));
+    const payload = checkWellFormed(() => checkMessage(operation.request, request.payload));
     const { run, access, engine } = operation;
     const refusal = this.#quotas.enter(operation, request, payload);
     if (refusal !== undefined) return this.#overQuota(request, refusal);
@@ -144,10 +143,10 @@ export class Requests {
     this.#parts.records.barrier();
     if (run.kind === 'login')
       return this.#logins.handle(this.#resolve(operation, request, payload));
-    const unasked = consistencyUnasked(operation);
-    return unasked === undefined
+    const byDefault = defaultConsistency(operation);
+    return byDefault === undefined
       ? this.#withCaller(this.#resolve(operation, request, payload))
-      : this.#handleFresh(operation, request, payload, unasked);
+      : this.#handleFresh(operation, request, payload, byDefault);
   }
 
   /** Whether any quota limits the rate of requests. */
@@ -155,13 +154,12 @@ export class Requests {
     return this.#quotas.hasRates;
   }
 
-  /** Refused requests are only recorded if this is configured, so that a flood stays cheap. */
+  /** Refuses a request that is over quota. It is audited only if this is configured, so that a flood stays cheap. */
   async #overQuota(request: VaultRequest, refusal: StrongroomError): Promise<never> {
     if (this.#quotas.audits) await this.refused(request, refusal);
     throw refusal;
   }
 
-  /** See `VaultBackend.forwardsAfter`. */
   #isPassedOn(error: unknown): boolean {
     return this.#parts.backend.forwardsAfter?.(error) === true;
   }
@@ -184,22 +182,22 @@ export class Requests {
     operation: Operation,
     request: VaultRequest,
     payload: Payload,
-    unasked: Consistency,
+    byDefault: Consistency,
   ): Promise<Payload> {
-    await this.#parts.backend.freshen(request.consistency ?? unasked, request.signal);
+    await this.#parts.backend.freshen(request.consistency ?? byDefault, request.signal);
     if (operation.run.kind === 'read') {
-      // Many requests may have waited for the same index. They take turns.
-      const turn = this.#turns.enter();
+      // Many requests may have waited for the same index, so they are spread over turns of the event loop.
+      const turn = this.#turnBudget.enter();
       if (turn !== undefined) await turn;
-      const room = this.#answers.enter();
-      if (room !== undefined) await room;
+      const admission = this.#answers.enter();
+      if (admission !== undefined) await admission;
       throwIfAborted(request.signal);
     }
     return await this.#withCaller(this.#resolve(operation, request, payload));
   }
 
   #resolve(operation: Operation, request: VaultRequest, payload: Payload): ResolvedRequest {
-    return understood(() => ({
+    return checkWellFormed(() => ({
       request,
       operation,
       payload,
@@ -269,7 +267,7 @@ export class Requests {
     await audit.request();
     let answer: Payload;
     try {
-      const turn = this.#turns.enter();
+      const turn = this.#turnBudget.enter();
       if (turn !== undefined) await turn;
       answer =
         operation.run.kind === 'node'
@@ -309,7 +307,7 @@ export class Requests {
     return { ...callContext(this.#parts, resolved), traffic: this.traffic };
   }
 
-  /** Both audit records are written together, and the answer waits for them. */
+  /** Runs a read. Both audit records are written together, and the response waits for them. */
   async #read(
     resolved: AuthorisedRequest | AnonymousRequest,
     audit: RequestAudit,
@@ -325,7 +323,7 @@ export class Requests {
           resolved.payload,
         );
         const found = pending instanceof Promise ? await pending : pending;
-        // It will be recorded as a write.
+        // The request is not audited here, because it will be as a write.
         if (found === NEEDS_WRITE) return found;
         answer = withRevision(found, storage.revision);
       } finally {
@@ -350,11 +348,13 @@ export class Requests {
   }
 }
 
-/** Thrown before the caller is known. Its cause is the error for the caller. */
+/**
+ * Wraps an error in a request's form, which is found before the caller is known. Its cause is the error for the caller.
+ */
 class Malformed extends Error {}
 
 /** @throws Malformed for errors that every other node would report too. */
-function understood<T>(check: () => T): T {
+function checkWellFormed<T>(check: () => T): T {
   try {
     return check();
   } catch (error) {
@@ -372,8 +372,8 @@ function acceptsStale({ consistency }: VaultRequest): boolean {
   );
 }
 
-/** The default consistency of an operation; undefined: the state as it is. */
-function consistencyUnasked({ run }: Operation): Consistency | undefined {
+/** The default consistency of an operation; undefined if any local state will do. */
+function defaultConsistency({ run }: Operation): Consistency | undefined {
   if (run.kind === 'read') return LINEARIZABLE;
   if (run.kind !== 'node' || run.at === 'leader' || run.answersWhenCutOff === true)
     return undefined;

@@ -23,7 +23,7 @@ export function requireAlsoNeeded(
         path: pathForPolicies(caller, namespace, path),
         capability,
         sudo: false,
-        // The answer doesn't contain what is stored there.
+        // The wrapping limits of these paths don't apply, because the response doesn't contain their data.
         wrapMs: 'any',
         isUse: true,
         parameters: () => ({}),

@@ -24,7 +24,7 @@ type Watching = NonNullable<Plugin['watching']>;
 /** The declaration with which the audit log records a watch. */
 const watchOperation = {
   name: 'watch.watch',
-  /** Used if the engine was not found. */
+  /** The path for the audit log if the engine was not found. */
   pathTemplate: '{mount}/{path}',
   request: {
     mount: { type: 'string', max: 512, about: 'Where the engine is mounted' },
@@ -84,8 +84,8 @@ async function* changesOf(
   const from = (
     request.afterRevision === 0 ? backend.store.revision + 1 : request.afterRevision + 1
   ) as Revision;
-  // Sent immediately, so the client knows that the watch has begun, and where to continue if the connection breaks
-  // before the first change. If it started again from the current revision, it would miss changes.
+  // An empty batch is sent at once, so that the client knows where to resume if the connection breaks before the first
+  // change.
   yield { events: [], revision: from - 1 };
   /** The first revision at which the mount was missing, or replaced by another with the same name. */
   let goneAt: number | undefined;
@@ -101,10 +101,10 @@ async function* changesOf(
     for (const event of part.changes) {
       if (event.kind === 'progress') continue;
       requireEpoch(barrier, event);
-      const place = barrier.openLocation(event.key);
+      const location = barrier.openLocation(event.key);
       const change: RecordChange = {
-        path: place.path,
-        value: event.kind === 'put' ? barrier.openValue(place, event.value) : undefined,
+        path: location.path,
+        value: event.kind === 'put' ? barrier.openValue(location, event.value) : undefined,
         revision: event.revision,
       };
       // A folder may hold secrets that another rule denies.
@@ -112,7 +112,7 @@ async function* changesOf(
         if (mayRead(watcher, shown.path)) events.push(shown);
     }
     yield { events, revision };
-    // Not thrown earlier, because the removal of the mount's secrets is also reported.
+    // The error comes only now, so that the removal of the mount's secrets is reported first.
     if (goneAt !== undefined && revision >= goneAt) throw notMounted(mount.type);
   }
 }
@@ -147,7 +147,8 @@ export async function* inParts(
 }
 
 /**
- * Changes keep their original encryption, because a rotation only encrypts the current data again.
+ * Checks that a change can still be decrypted. It has its original encryption, because a rotation only rewraps current
+ * data.
  * @throws `store.compacted` if the keyring no longer has the key of a change.
  */
 export function requireEpoch(barrier: Barrier, event: WatchEvent): void {
@@ -159,7 +160,7 @@ export function requireEpoch(barrier: Barrier, event: WatchEvent): void {
 }
 
 /**
- * The key of a deleted namespace may be gone, and its changes can't be decrypted without it.
+ * Checks that the namespace still exists, because its changes can't be decrypted once its key is gone.
  * @throws `namespace.not-found`
  */
 function requireNamespace({ namespaces }: RequestParts, namespace: NamespaceRef): void {
@@ -199,18 +200,18 @@ async function openWatch(
   request: WatchRequest,
 ): Promise<ShownWatch> {
   const { mount, path, paths = [] } = request;
-  let place = checkMessage(watchOperation.request, { mount, path, paths });
+  let location = checkMessage(watchOperation.request, { mount, path, paths });
   const nowMs = parts.clock.wallMs();
   let { pathTemplate }: { pathTemplate: string } = watchOperation;
   let caller: Caller | undefined;
-  const asked = `${mount}/${path}`;
+  const requestedPath = `${mount}/${path}`;
   const audit = () =>
     parts.auditor.of({
       operation: watchOperation,
       namespace,
       pathTemplate,
       caller,
-      payload: place,
+      payload: location,
       request,
       nowMs,
     });
@@ -220,17 +221,18 @@ async function openWatch(
     await parts.authenticator.prepare(request.token, namespace, nowMs);
     caller = parts.authenticator.authenticate(request.token, namespace, nowMs);
     requireAddress(caller, request.remoteAddress);
-    if (namespace.isAbsent !== true) place = { ...place, ...parts.mounts.split(namespace, place) };
-    const found = find(parts, engines, namespace, place.mount, caller);
+    if (namespace.isAbsent !== true)
+      location = { ...location, ...parts.mounts.split(namespace, location) };
+    const found = find(parts, engines, namespace, location.mount, caller);
     pathTemplate = found.watching.pathTemplate;
-    watch = watchOf(parts, namespace, { ...request, ...place }, found);
+    watch = watchOf(parts, namespace, { ...request, ...location }, found);
     watch.authorise();
     if (backend.forwardsAfter !== undefined && isSealWrapped(found.mount.uuid)) throw needsSeal();
   } catch (error) {
     if (backend.forwardsAfter?.(error) === true) throw error;
     if (caller === undefined) {
       const about = { operation: watchOperation.name, namespace: namespace.path, request, nowMs };
-      const refused = { ...about, operation: watchOperation, namespace, policyPath: asked };
+      const refused = { ...about, operation: watchOperation, namespace, policyPath: requestedPath };
       const shown = parts.refusals.ofUnauthenticated(error, refused, parts.authenticator);
       await parts.auditor.refused(about, shown);
       throw shown;
@@ -238,7 +240,7 @@ async function openWatch(
     const refused = {
       operation: watchOperation,
       namespace,
-      policyPath: asked,
+      policyPath: requestedPath,
       caller,
       request,
       nowMs,
@@ -252,7 +254,10 @@ async function openWatch(
   return { ...watch, ended: endOf(shown, parts) };
 }
 
-/** Thrown before the watch begins, so that the process with the key can take it over. */
+/**
+ * The error for a watch that needs a seal-wrap key. It is thrown before the watch begins, so that the process with the
+ * key can take over.
+ */
 function needsSeal(): StrongroomError {
   return new StrongroomError(
     'seal.wrap-unavailable',
@@ -308,7 +313,7 @@ function watchOf(
   return { mount, watching, folder, named, authorise, mayRead };
 }
 
-/** An invalid path has no secret, so it is ignored, and the other paths are still watched. */
+/** Splits a watched path. An invalid one has no secret, so it is ignored, and the other paths are still watched. */
 function segmentsOf(path: string): readonly (readonly string[])[] {
   try {
     return [pathSegments(path, 'paths')];

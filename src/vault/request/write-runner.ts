@@ -63,10 +63,10 @@ export class WriteRunner {
   run(resolved: Decided | LoginRequest): Promise<Payload> {
     const renewal = isAuthorised(resolved) ? this.#renewals.of(resolved) : undefined;
     if (renewal === undefined) return this.#run(resolved);
-    // Before the latch, so that a hanging directory only delays its own users.
-    const asked = { ...resolved, namespace: renewal.namespace, mount: renewal.mount };
+    // The renewal check runs before the latch is taken, so that a hanging directory only delays its own users.
+    const request = { ...resolved, namespace: renewal.namespace, mount: renewal.mount };
     const check = (c: ProofContext) => renewal.check(c);
-    return this.#proofs.with(asked, check, (proven) => this.#run(resolved, proven));
+    return this.#proofs.with(request, check, (proven) => this.#run(resolved, proven));
   }
 
   async #run(
@@ -78,11 +78,11 @@ export class WriteRunner {
     const turn = latch === undefined ? undefined : this.#latches.acquire(latch);
     if (turn !== undefined) await turn;
     try {
-      // Inside the latch, so that a retry waits for the result of the first attempt. Before the handler, because a
-      // check-and-set would fail the second time.
-      const former = requestId && this.#parts.backend.store.receiptOf(requestId);
-      if (requestId !== undefined && former !== undefined) {
-        return this.#replayed(resolved, requestId, former);
+      // The receipt is looked up inside the latch, so that a retry waits for the first attempt, and before the handler,
+      // whose check-and-set would fail the second time.
+      const previous = requestId && this.#parts.backend.store.receiptOf(requestId);
+      if (requestId !== undefined && previous !== undefined) {
+        return this.#replayed(resolved, requestId, previous);
       }
       if (requestId !== undefined) {
         const { requestAgeMs = 0 } = resolved.request;
@@ -136,7 +136,10 @@ export class WriteRunner {
     return requestId !== undefined && this.#parts.backend.store.receiptOf(requestId) !== undefined;
   }
 
-  /** Asks other servers first if the auth method needs that. A retry of a successful login never gets here. */
+  /**
+   * Runs a login, and queries other servers first if the auth method needs that. A retry of a successful login never
+   * gets here.
+   */
   async #login(resolved: LoginRequest, requestId: Uint8Array | undefined): Promise<Payload> {
     const { operation, payload } = resolved;
     const { run } = operation;
@@ -241,7 +244,7 @@ export class WriteRunner {
     return withRevision(answer, revision);
   }
 
-  /** Checks the policies again, because the thing may have been created or removed since the first check. */
+  /** Checks the policies again, because the target may have been created or removed since the first check. */
   #reauthorise(resolved: AuthorisedRequest, storage: StorageView): void {
     const { mount, operation, payload, namespace } = resolved;
     authorise({
@@ -281,11 +284,11 @@ export class WriteRunner {
   #replayed(
     owner: ReceiptOwner,
     requestId: Uint8Array,
-    former: { readonly revision: number; readonly receipt: Uint8Array | undefined },
+    previous: { readonly revision: number; readonly receipt: Uint8Array | undefined },
   ): Payload {
     const barrier = this.#parts.records.barrier();
-    const answer = openReceipt(barrier, owner, requestId, former.receipt);
-    return withRevision(answer, former.revision);
+    const answer = openReceipt(barrier, owner, requestId, previous.receipt);
+    return withRevision(answer, previous.revision);
   }
 }
 
@@ -314,7 +317,10 @@ function delegatedRequest(
   };
 }
 
-/** If the first attempt succeeded, repeating it could overwrite a newer value. */
+/**
+ * The error for a retry whose first attempt may be forgotten. If that succeeded, repeating it could overwrite a newer
+ * value.
+ */
 function forgotten(operation: string): StrongroomError {
   return new StrongroomError(
     'raft.outcome-unknown',
@@ -341,7 +347,7 @@ function requestIdOf(resolved: Identified): Uint8Array | undefined {
   });
 }
 
-/** Writes with the same latch run one after the other, which avoids conflicts in the store. */
+/** The latch of a write. Writes with the same one run one after the other, which avoids conflicts in the store. */
 function latchOf(resolved: Decided | LoginRequest): string | undefined {
   const { mount, operation, payload, namespace, policyPath } = resolved;
   // Logins and new certificates are independent of each other. Only a retry has to wait for its first attempt.
@@ -350,14 +356,14 @@ function latchOf(resolved: Decided | LoginRequest): string | undefined {
   if (typeof path === 'string' && mount !== undefined) {
     return `${namespace.path}:${mount.path}:${path}`;
   }
-  // The same holds for new tokens: the path names no record, so there is nothing to conflict about.
+  // A write whose path names no record, such as creating a token, can't conflict either.
   if (operation.run.kind === 'write' && !namesRecord(operation.pathTemplate)) {
     return ofRetries(resolved);
   }
   return `${namespace.path}:${policyPath}`;
 }
 
-/** A retry has the same id as its first attempt and waits for it. Without an id there are no retries. */
+/** The latch that makes a retry wait for its first attempt: the request id, if there is one. */
 function ofRetries({ request: { requestId } }: ResolvedRequest): string | undefined {
   return requestId === undefined ? undefined : `request:${hex(requestId)}`;
 }

@@ -14,7 +14,7 @@ export interface Keyed {
 export class KeyMap<V extends Keyed> {
   #values: V[] = [];
   /** The position of each key, once there are many. */
-  #places: Map<string, number> | undefined;
+  #positions: Map<string, number> | undefined;
 
   get size(): number {
     return this.#values.length;
@@ -31,30 +31,29 @@ export class KeyMap<V extends Keyed> {
     else this.#push(value);
   }
 
-  /** The current values, in order. */
   values(): readonly V[] {
     return this.#values.slice();
   }
 
   /** Removes the values whose keys `isKept` rejects. */
   filter(isKept: (key: Uint8Array) => boolean): void {
-    const former = this.#values;
+    const previous = this.#values;
     this.#values = [];
-    this.#places = undefined;
-    for (const value of former) if (isKept(value.key)) this.#push(value);
+    this.#positions = undefined;
+    for (const value of previous) if (isKept(value.key)) this.#push(value);
   }
 
   #push(value: V): void {
     this.#values.push(value);
-    if (this.#places !== undefined) this.#places.set(latin1Text(value.key), this.size - 1);
+    if (this.#positions !== undefined) this.#positions.set(latin1Text(value.key), this.size - 1);
     else if (this.size > COMPARED_MAX) {
-      this.#places = new Map(this.#values.map(({ key }, at) => [latin1Text(key), at]));
+      this.#positions = new Map(this.#values.map(({ key }, at) => [latin1Text(key), at]));
     }
   }
 
-  /** -1 if the key isn't here. */
+  /** The position of a key; -1 if it isn't in the map. */
   #find(key: Uint8Array): number {
-    if (this.#places !== undefined) return this.#places.get(latin1Text(key)) ?? -1;
+    if (this.#positions !== undefined) return this.#positions.get(latin1Text(key)) ?? -1;
     for (let at = 0; at < this.#values.length; at++) {
       const value = this.#values[at];
       if (value !== undefined && isSame(value.key, key)) return at;
@@ -63,7 +62,7 @@ export class KeyMap<V extends Keyed> {
   }
 }
 
-/** Compares from the end, because all keys of one mount begin in the same way. */
+/** Compares keys from the end, because all keys of one mount begin in the same way. */
 function isSame(a: Uint8Array, b: Uint8Array): boolean {
   if (a === b) return true;
   if (a.length !== b.length) return false;

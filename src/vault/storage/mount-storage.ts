@@ -38,7 +38,7 @@ export class MountStorage implements StorageTransaction {
     this.#storage.deleteAll(this.#mount);
   }
 
-  /** The code that opened the transaction closes it. */
+  /** Does nothing, because the code that opened the transaction closes it. */
   [Symbol.dispose](): void {}
 
   #own(area: RecordArea): RecordArea {

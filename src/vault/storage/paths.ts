@@ -76,7 +76,7 @@ export function checkName(name: string, what: string): string {
   throw refused(what, 'must be 1 to 128 letters, digits, "_", "." or "-"');
 }
 
-/** For lookups and deletions, because nothing can have an invalid name. */
+/** Whether a name is valid. Lookups and deletions use it, because nothing can have an invalid name. */
 export function isName(name: string): boolean {
   return /^[\w.-]{1,128}$/.test(name) && name !== '.' && name !== '..';
 }
@@ -93,7 +93,7 @@ export function checkPolicyPath(path: string): string {
   return path;
 }
 
-/** A policy's path is built from several fields, and it is no longer known which of them was invalid. */
+/** The error for an invalid policy path. It names no field, because the path is built from several. */
 function refusedPart(why: string): StrongroomError {
   return invalidRequest(`Cannot take the request: a path, mount or name in it ${why}`);
 }

@@ -11,10 +11,10 @@ export interface PendingPut extends Keyed {
   readonly location: Location;
 }
 
-/** Values are already encrypted, so no plaintext stays in memory. */
+/** A buffered write. Its value is already encrypted, so no plaintext stays in memory. */
 interface Pending extends Keyed {
   readonly write: Extract<Write, { kind: 'put' | 'delete' }>;
-  /** Absent for deletions and for records that aren't encrypted. */
+  /** The record's location; absent for deletions and for records that aren't encrypted. */
   readonly location: Location | undefined;
 }
 
@@ -39,7 +39,7 @@ export class PendingWrites {
   }
 
   /** The value that the key will have; undefined if the transaction hasn't changed it. */
-  look(key: Uint8Array): { readonly value: Uint8Array | undefined } | undefined {
+  find(key: Uint8Array): { readonly value: Uint8Array | undefined } | undefined {
     const pending = this.#byKey.get(key);
     if (pending !== undefined) {
       return { value: pending.write.kind === 'put' ? pending.write.value : undefined };
@@ -51,7 +51,7 @@ export class PendingWrites {
   }
 
   isDeleted(key: Uint8Array): boolean {
-    const pending = this.look(key);
+    const pending = this.find(key);
     return pending !== undefined && pending.value === undefined;
   }
 
@@ -64,7 +64,10 @@ export class PendingWrites {
     return puts;
   }
 
-  /** Deleted ranges come first, because the remaining writes in such a range were made after the deletion. */
+  /**
+   * The writes in order. Deleted ranges come first, because the remaining writes in such a range were made after the
+   * deletion.
+   */
   toWrites(): readonly Write[] {
     const writes = this.#byKey.values().map(({ write }) => write);
     if (this.#ranges.length === 0) return writes;

@@ -18,7 +18,7 @@ interface Entry {
 export interface RecordKind<T> {
   /** Distinguishes the ids of this kind from those of others. */
   readonly prefix: string;
-  /** Must be in the vault's own mount, like everything in this cache. */
+  /** The location of a record, which must be in the vault's own mount, like everything in this cache. */
   location(id: string): Location;
   decode(bytes: Uint8Array, id: string): T;
   /** Also caches that a record doesn't exist. Use it only if callers can't invent ids. */
@@ -38,9 +38,9 @@ export class RecordCache implements Disposable {
   readonly #store: Store;
   readonly #currentBarrier: () => Barrier | undefined;
   readonly #entriesMax: number;
-  /** By the prefix of their kind, then by id, so that a lookup doesn't have to build a text. */
+  /** The entries by the prefix of their kind, then by id, so that a lookup doesn't have to build a text. */
   readonly #byPrefix = new Map<string, Map<string, Entry>>();
-  /** By store key, the oldest first. */
+  /** The entries by store key, the oldest first. */
   readonly #byStoreKey = new Map<string, Entry>();
   readonly #unsubscribe: () => void;
   #barrier: Barrier | undefined;
@@ -67,7 +67,7 @@ export class RecordCache implements Disposable {
     return this.#policies;
   }
 
-  /** The same for groups. */
+  /** Increases when a group is dropped from the cache, which makes everything derived from it stale. */
   get groups(): number {
     return this.#groups;
   }

@@ -15,7 +15,7 @@ const BATCH_ENTRIES = 64;
 const BATCH_BYTES = 512 * 1024;
 const START_OF_SEALED = Uint8Array.of(SEALED_SPACE);
 const END_OF_SEALED = Uint8Array.of(SEALED_SPACE + 1);
-/** Counts records whose epoch can't be read. It may be any. */
+/** The pseudo-epoch of records whose epoch can't be read, and so may be any. */
 const UNREADABLE = 0;
 
 /** A record that is encrypted with the keyring, but stored outside the encrypted range. */
@@ -61,7 +61,7 @@ export interface RewrapSweeperOptions {
 
 export interface SweepResult {
   readonly epoch: number;
-  /** Counted before anything was rewrapped. */
+  /** The records under each epoch before anything was rewrapped. */
   readonly census: Census;
   readonly looked: number;
   readonly rewrapped: number;
@@ -159,8 +159,8 @@ class BackgroundSweeper implements RewrapSweeper {
    */
   async *#batches(start: Uint8Array, signal: Cancellation): AsyncGenerator<Batch> {
     signal.throwIfAborted();
-    const elsewhere = this.#readOutsideRecords();
-    if (elsewhere.length > 0) yield { entries: elsewhere, bytes: bytesOf(elsewhere) };
+    const outside = this.#readOutsideRecords();
+    if (outside.length > 0) yield { entries: outside, bytes: bytesOf(outside) };
     let from = start;
     for (;;) {
       signal.throwIfAborted();
@@ -227,8 +227,9 @@ class BackgroundSweeper implements RewrapSweeper {
   }
 
   /**
-   * @returns the rewrapped records. After a conflict, each is tried alone, so that one busy record doesn't block the
-   *   others.
+   * Commits a batch of rewraps. After a conflict, each is tried alone, so that one busy record doesn't block the
+   * others.
+   * @returns the rewrapped records.
    */
   async #commit(writes: readonly Resealed[], signal: Cancellation): Promise<readonly Resealed[]> {
     if (writes.length === 0) return [];

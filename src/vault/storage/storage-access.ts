@@ -9,13 +9,13 @@ import { openStorageView, type SoundView } from './storage-view.ts';
 export interface StorageAccess {
   view(): SoundView;
   transaction(): OpenTransaction;
-  /** The decrypted place of a key in the store. @throws StrongroomError `barrier.tampered` */
+  /** The decrypted location of a key in the store. @throws StrongroomError `barrier.tampered` */
   locationOf(key: Uint8Array): Location;
   /**
    * Number of records in the folders that the store counts; undefined in the first minutes after a node has started.
    */
   countedFolders: Store['countedFolders'];
-  /** For scans that read each record only once, see `Barrier.aside`. */
+  /** Storage for scans that read each record only once, which doesn't displace cached names (see `Barrier.aside`). */
   aside(): StorageAccess;
 }
 
@@ -40,7 +40,7 @@ export function storageAccess(
   };
 }
 
-/** Creates a new one if the barrier has changed, as after the node was sealed. */
+/** Returns a function that gives the barrier for scans, and creates a new one if the node was sealed in between. */
 function barrierAside(records: Pick<RecordCache, 'barrier'>): () => Barrier {
   let last: { readonly of: Barrier; readonly aside: Barrier } | undefined;
   return () => {

@@ -48,9 +48,9 @@ class SealedTransaction implements OpenTransaction {
   readonly #barrier: Barrier;
   readonly #pending = new PendingWrites();
   readonly #reads = new KeyMap<Read>();
-  /** By their start keys. */
+  /** The ranges that were read, by their start keys. */
   #rangeReads: Map<string, RangeRead> | undefined;
-  readonly #places: KnownLocation[] = [];
+  readonly #locations: KnownLocation[] = [];
   readonly #onDamagedName: OnDamagedName;
   #hasKeyring = false;
 
@@ -128,7 +128,7 @@ class SealedTransaction implements OpenTransaction {
     const names = { barrier: this.#barrier, area, onDamagedName: this.#onDamagedName };
     for await (const entry of storedBelow(this.#view, this.#barrier, area, folder, after)) {
       // Checked at each step, because the caller may write during the walk.
-      const pending = this.#pending.look(entry.key);
+      const pending = this.#pending.find(entry.key);
       const value = pending === undefined ? entry.value : pending.value;
       if (pending !== undefined) seen.add(latin1Text(entry.key));
       if (value === undefined) continue;
@@ -139,7 +139,7 @@ class SealedTransaction implements OpenTransaction {
       yield { path: location.path, value: this.#barrier.openValue(location, value) };
     }
     for (const { location, key } of this.#pending.putsWithin(start, end)) {
-      const value = this.#pending.look(key)?.value;
+      const value = this.#pending.find(key)?.value;
       if (seen.has(latin1Text(key)) || value === undefined) continue;
       yield { path: location.path, value: this.#barrier.openValue(location, value) };
     }
@@ -157,9 +157,9 @@ class SealedTransaction implements OpenTransaction {
     value: Uint8Array,
     options?: { readonly expiresAtMs?: number },
   ): void {
-    const asked = locationIn(area, path);
-    const known = this.#known(asked);
-    const location = known?.location ?? asked;
+    const wanted = locationIn(area, path);
+    const known = this.#known(wanted);
+    const location = known?.location ?? wanted;
     const key = known?.key ?? this.#barrier.sealLocationOnce(location);
     this.#rememberKeyring();
     const sealed = this.#barrier.sealValue(location, value);
@@ -190,7 +190,7 @@ class SealedTransaction implements OpenTransaction {
     const reads = this.#reads.values();
     const rangeReads = this.#rangeReads === undefined ? [] : [...this.#rangeReads.values()];
     const writes = this.#pending.toWrites();
-    // Written out, because extending a spread object costs more than everything else here.
+    // The fields are written out, because extending a spread object costs more than everything else here.
     if (requestId === undefined) return { reads, rangeReads, writes };
     if (receipt === undefined) return { reads, rangeReads, writes, requestId };
     return { reads, rangeReads, writes, requestId, receipt };
@@ -204,32 +204,34 @@ class SealedTransaction implements OpenTransaction {
     const known = this.#known(location);
     if (known !== undefined) return known.key;
     const key = this.#barrier.sealLocation(location);
-    if (this.#places.length < LOCATIONS_MAX)
-      this.#places.push({ location, key, decode: undefined });
+    if (this.#locations.length < LOCATIONS_MAX)
+      this.#locations.push({ location, key, decode: undefined });
     return key;
   }
 
-  /** The key for a write. If the location wasn't read before, it will hardly be needed again. */
+  /**
+   * The store key for a write. It isn't cached if the location wasn't read before, because it will hardly be needed
+   * again.
+   */
   #keyOf(location: Location): Uint8Array {
     return this.#known(location)?.key ?? this.#barrier.sealLocationOnce(location);
   }
 
-  /** Compares the path by identity, which costs nothing. */
+  /** Finds a location that was read before. It compares the path by identity, which costs nothing. */
   #known(location: Location): KnownLocation | undefined {
-    for (const known of this.#places) if (isSameLocation(known.location, location)) return known;
+    for (const known of this.#locations) if (isSameLocation(known.location, location)) return known;
     return undefined;
   }
 
-  /** Own writes come first. They don't depend on stored data, so no read is recorded. */
+  /** Reads a key. The transaction's own writes come first, and for those no read is recorded. */
   #read(key: Uint8Array): Uint8Array | undefined {
-    const pending = this.#pending.look(key);
+    const pending = this.#pending.find(key);
     return pending === undefined ? this.#remember(key)?.value : pending.value;
   }
 
   /**
-   * Encrypted values depend on the keyring. If an epoch was added or a namespace destroyed in the meantime, they must
-   * be encrypted again. Otherwise, a slow transaction could leave a value under an epoch that was already swept and
-   * dropped.
+   * Makes the transaction conflict if the keyring changes, so that its values are encrypted again. Otherwise, a slow
+   * transaction could leave a value under an epoch that was already swept and dropped.
    */
   #rememberKeyring(): void {
     if (this.#hasKeyring) return;
@@ -260,8 +262,8 @@ class SealedTransaction implements OpenTransaction {
 }
 
 /**
- * Undefined for objects with a state of their own, such as an open key. They may cache what they read, but in a
- * transaction this may never be committed.
+ * Returns a value only if it is plain data. An object with state, such as an open key, may cache what it reads, and a
+ * transaction may never commit that.
  */
 function plainOf<T>(value: T | undefined): T | undefined {
   const isPlain =

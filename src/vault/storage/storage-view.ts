@@ -21,9 +21,9 @@ const WALK_CHUNK_ENTRIES = 128;
 const COUNT_CHUNK_KEYS = 1024;
 
 export interface StorageOptions {
-  /** Closed together with the object that is opened over it. */
+  /** The store view, which is closed together with the storage that is opened over it. */
   readonly view: View;
-  /** Not closed with that object. */
+  /** The barrier, which the storage only borrows. */
   readonly barrier: Barrier;
   /** Called for records that are left out of lists because their names can't be read. */
   readonly onDamagedName?: OnDamagedName;

@@ -37,7 +37,7 @@ export interface ListedPage {
 /** Reads plaintext at one revision. */
 export interface StorageView extends Disposable {
   readonly revision: Revision;
-  /** Synchronous. The bytes belong to the caller. */
+  /** Reads and decrypts a record synchronously. The bytes belong to the caller. */
   get(area: RecordArea, path: readonly string[]): Uint8Array | undefined;
   /**
    * Returns the result of `decode`, which must not use the storage or retain the bytes, because they are overwritten

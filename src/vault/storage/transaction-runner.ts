@@ -4,12 +4,12 @@ import type { StorageTransaction } from './storage.ts';
 import type { StorageAccess } from './storage-access.ts';
 
 /**
- * Conflicts are rare, and after two of them a transaction waits for its turn, so this limit is never reached in
- * practice.
+ * The most attempts of a transaction. It is never reached in practice, because after two conflicts transactions run one
+ * at a time.
  */
 export const ATTEMPTS_MAX = 16;
 /**
- * One lock for all, because conflicts in a folder to which many requests add records name a different record each time.
+ * All conflicting transactions share one lock, because conflicts in a busy folder name a different record each time.
  */
 const MUTEX_KEY = 'turn';
 
@@ -33,27 +33,26 @@ export type RunOutcome<T> =
 export class TransactionRunner {
   readonly #storage: StorageAccess;
   readonly #commit: (tx: Transaction, signal: Cancellation) => Promise<TransactionResult>;
-  readonly #turns: KeyedMutex;
+  readonly #mutex: KeyedMutex;
 
   constructor(
     storage: StorageAccess,
     commit: (tx: Transaction, signal: Cancellation) => Promise<TransactionResult>,
-    turns = new KeyedMutex(),
+    mutex = new KeyedMutex(),
   ) {
     this.#storage = storage;
     this.#commit = commit;
-    this.#turns = turns;
+    this.#mutex = mutex;
   }
 
-  /** The same runner for another storage. */
+  /** A runner for another storage that shares this one's lock. */
   on(storage: StorageAccess): TransactionRunner {
-    return new TransactionRunner(storage, this.#commit, this.#turns);
+    return new TransactionRunner(storage, this.#commit, this.#mutex);
   }
 
   /**
-   * If many transactions change the same record, only one succeeds each time. Those that fail twice therefore take
-   * turns, so that all of them finish.
-   *
+   * Runs `work` in a transaction and commits it. If many change the same record, only one succeeds each time, so those
+   * that fail twice run one at a time.
    * @throws StrongroomError `store.conflict` after `ATTEMPTS_MAX`, what `work` throws, and what proposing throws.
    */
   async run<T>(
@@ -66,11 +65,11 @@ export class TransactionRunner {
         const outcome = await this.#attempt(work, options);
         if (outcome.kind !== 'conflict') return outcome;
         if (attempt === 0 || hasTurn) continue;
-        await this.#turns.acquire(MUTEX_KEY);
+        await this.#mutex.acquire(MUTEX_KEY);
         hasTurn = true;
       }
     } finally {
-      if (hasTurn) this.#turns.release(MUTEX_KEY);
+      if (hasTurn) this.#mutex.release(MUTEX_KEY);
     }
     throw new StrongroomError(
       'store.conflict',

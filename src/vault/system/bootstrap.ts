@@ -74,7 +74,7 @@ export async function makeRootToken(parts: {
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: Cancellation;
-  /** 0: valid until someone revokes it. */
+  /** The token's lifetime; 0: until someone revokes it. */
   readonly ttlMs: number;
   /** The token itself. */
   readonly text: string;
@@ -108,8 +108,8 @@ function addRootToken(
     readonly text: string;
   },
 ): string {
-  const place = { namespace: ROOT_NAMESPACE, hash: hashToken(key, rootToken) };
-  addToken(storage, place, {
+  const location = { namespace: ROOT_NAMESPACE, hash: hashToken(key, rootToken) };
+  addToken(storage, location, {
     accessor: newAccessor(random),
     depth: 0,
     policies: [ROOT_POLICY_NAME],

@@ -7,16 +7,15 @@ interface HeadersRecord<Header> {
   readonly headers: readonly Header[];
 }
 
-/** Each of them is looked up in each request. */
+/** The most headers that operators can choose, because each is looked up in each request. */
 const HEADERS_MAX = 32;
 
 /** Headers that operators choose, stored in one record. The case of their names doesn't matter. */
 export class NamedHeaders<Header extends { readonly name: string }> {
   readonly #setting: Setting<HeadersRecord<Header>>;
-  /** For a `RecordCache`, which can be read with each request. */
+  /** The record's kind in the `RecordCache`, so that it can be read with each request. */
   readonly kind: RecordKind<HeadersRecord<Header>>;
 
-  /** @param record name of the record. */
   constructor(record: string) {
     this.#setting = new Setting(record);
     this.kind = this.#setting.kind;

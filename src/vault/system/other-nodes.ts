@@ -4,14 +4,17 @@ import type { CallContext } from '../plugin/contexts.ts';
 
 /** The other nodes, for data that only they have. */
 export interface OtherNodes {
-  /** @returns the response of each node, or undefined if it didn't answer in time. */
+  /**
+   * Sends a request to all other nodes.
+   * @returns each response, or undefined for a node that didn't respond in time.
+   */
   query(
     request: VaultRequest,
     withinMs?: number,
   ): Promise<ReadonlyMap<number, VaultAnswer | undefined>>;
 }
 
-/** Uses the caller's own token, so that each node checks their rights itself. */
+/** Builds a request for other nodes with the caller's own token, so that each node checks their rights itself. */
 export function forOthers(context: CallContext, operation: string, payload: Payload): VaultRequest {
   return {
     operation,

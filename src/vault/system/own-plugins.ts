@@ -1,9 +1,9 @@
 import type { SignedTokenVerifier } from '../contract/signed-token-verifier.ts';
 import type { VaultBackend } from '../contract/vault-backend.ts';
+import { issuedByMounts } from '../leases/issued-by-mounts.ts';
 import type { LeaseParts } from '../leases/lease-parts.ts';
 import { leasePlugin } from '../leases/lease-plugin.ts';
-import { endWhatIsOf } from '../leases/lease-store.ts';
-import { issuedByMounts } from '../leases/take-back.ts';
+import { endLeasesOf } from '../leases/lease-store.ts';
 import { mountOperations } from '../mounts/mount-operations.ts';
 import type { EndOfNamespace } from '../mounts/unmount.ts';
 import type { NamespaceDeletion } from '../namespaces/namespace-deletion.ts';
@@ -54,9 +54,9 @@ export interface OwnParts {
 /** Returns the core's own plug-ins. @param others the engines and auth methods that can be mounted. */
 export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly Plugin[] {
   const { backend, deletion, namespacesBelowMax } = parts;
-  const given = issuedByMounts(parts.leases);
+  const issued = issuedByMounts(parts.leases);
   return [
-    tokenPlugin({ ...parts.tokens, endHeld: endWhatIsOf }),
+    tokenPlugin({ ...parts.tokens, endHeld: endLeasesOf }),
     leasePlugin(parts.leases),
     cubbyholePlugin({ storage: parts.leases.storage, runner: parts.wrapping.runner }),
     policyPlugin(() => [...parts.approvals.operations().values()]),
@@ -66,10 +66,10 @@ export function ownPlugins(parts: OwnParts, others: readonly Plugin[]): readonly
       about: 'Namespaces are tenants with a key of their own; mounts are what serves inside one.',
       operations: [
         ...namespaceOperations(backend, deletion, namespacesBelowMax, {
-          ...given,
+          ...issued,
           namespaceEnds: parts.namespaceEnds,
         }),
-        ...mountOperations(others, given, backend),
+        ...mountOperations(others, issued, backend),
       ],
       duties: [{ name: 'namespace-deletion', run: () => deletion.resume() }],
     },

@@ -14,7 +14,7 @@ import { isBatchToken, openBatchToken, sealBatchToken } from './batch-token.ts';
 import { isWithin } from './bound-addresses.ts';
 import { isSignedRecord, type SignedCallers } from './signed/signed-callers.ts';
 import { isSignedToken, type SignedTokens } from './signed/signed-tokens.ts';
-import { isOfFormerAgent, type TokenFault, TokenLife } from './token-life.ts';
+import { isOfRemovedAgent, type TokenFault, TokenLife } from './token-life.ts';
 import { hashToken, namespaceOfToken, newToken, type TokenForm } from './token-name.ts';
 
 /** Limit on cached token hashes. Only valid tokens are cached. */
@@ -34,7 +34,7 @@ interface KnownToken {
 /** Accepts signed tokens of OAuth issuers. */
 export interface SignedAuthentication {
   readonly callers: SignedCallers;
-  /** Absent if nothing can verify them. */
+  /** Verifies signed tokens; absent if the node has no verifier. */
   readonly tokens?: SignedTokens | undefined;
 }
 
@@ -46,7 +46,7 @@ export interface RefusedToken {
     | 'unknown'
     | 'of-another-namespace'
     | 'unregistered'
-    /** It is a signed token of an issuer, and `check` says what is wrong. */
+    /** A signed token of an issuer was refused, and `check` says why. */
     | 'signed';
   readonly check?: string;
   /** The current or former owner; absent if unknown. */
@@ -116,13 +116,13 @@ export class Authenticator {
   }
 
   /**
-   * Call this before `authenticate`, and wait for the result if there is one: the first request of a token with many
-   * policies would otherwise hold up all others, and a signed token has to be verified.
+   * Does the slow work before `authenticate`: it verifies a signed token, and compiles many policies without holding up
+   * other requests. Await the result if there is one.
    * @throws StrongroomError `oauth.unavailable`, `request.overloaded` for a signed token
    */
   prepare(
     token: string | undefined,
-    asked: NamespaceRef,
+    requested: NamespaceRef,
     nowMs: number,
   ): Promise<void> | undefined {
     if (token === undefined || token === '' || this.#known.has(token)) return undefined;
@@ -130,7 +130,7 @@ export class Authenticator {
       return this.#signed?.tokens?.prepare({
         token,
         hash: this.hash(token),
-        namespace: asked,
+        namespace: requested,
         nowMs,
       });
     const found = this.#identify(this.#tokenKey(), token);
@@ -138,7 +138,7 @@ export class Authenticator {
     if (found === undefined || namespace === undefined) return undefined;
     const record = found.batch ?? this.#life.read(namespace, found.hash);
     if (record === undefined) return undefined;
-    // So `authenticate` needs no second HMAC. It removes the token if it is no longer valid.
+    // The token is cached, so that `authenticate` needs no second HMAC. That call removes it if it is no longer valid.
     this.#remember(token, found);
     const { policies, entityId } = record;
     const identity =
@@ -153,16 +153,16 @@ export class Authenticator {
 
   /**
    * The caller of a valid token; undefined for every reason to refuse it.
-   * @param asked the namespace of the request, on which a signed token depends; by default, the latest one.
+   * @param requested the namespace of the request, on which a signed token depends; by default, the latest one.
    */
-  find(token: string, nowMs: number, asked?: NamespaceRef): Caller | undefined {
+  find(token: string, nowMs: number, requested?: NamespaceRef): Caller | undefined {
     const key = this.#tokenKey();
     const known = this.#known.get(token);
     const found = known ?? this.#identify(key, token);
     const namespace = found === undefined ? undefined : this.#namespaces.byUuid(found.namespace);
     if (found === undefined || namespace === undefined)
       return isSignedToken(token)
-        ? this.#signed?.tokens?.find({ hash: hashToken(key, token), namespace: asked, nowMs })
+        ? this.#signed?.tokens?.find({ hash: hashToken(key, token), namespace: requested, nowMs })
         : undefined;
     const caller =
       found.batch === undefined
@@ -170,7 +170,7 @@ export class Authenticator {
         : this.#callerOf(found.batch, found.hash, namespace, nowMs);
     if (caller === undefined) {
       this.#known.delete(token);
-      if (found.seen !== undefined) this.#keepEnded(found.hash, found.seen);
+      if (found.seen !== undefined) this.#rememberEnded(found.hash, found.seen);
       return undefined;
     }
     found.seen = caller.record;
@@ -179,10 +179,10 @@ export class Authenticator {
   }
 
   /** The reason why `authenticate` refuses a token. Its holder must not see this. */
-  explain(token: string | undefined, nowMs: number, asked?: NamespaceRef): RefusedToken {
+  explain(token: string | undefined, nowMs: number, requested?: NamespaceRef): RefusedToken {
     if (token === undefined || token === '') return { fault: 'none-given' };
-    if (asked !== undefined && isSignedToken(token)) {
-      const presented = { hash: this.hash(token), namespace: asked };
+    if (requested !== undefined && isSignedToken(token)) {
+      const presented = { hash: this.hash(token), namespace: requested };
       const check = this.#signed?.tokens?.refusalOf(presented);
       return check === undefined ? { fault: 'unknown' } : { fault: 'signed', check };
     }
@@ -196,19 +196,19 @@ export class Authenticator {
     const holder = { record, hash, namespace };
     const fault = this.#life.faultOf(record, nowMs);
     if (fault !== undefined) return { fault, holder };
-    // Its record is gone, so it ended early.
+    // The token's record is gone, so it ended early.
     if (stored === undefined) return { fault: record.usesLeft > 0 ? 'used-up' : 'revoked', holder };
     const { entityId } = record;
     if (entityId === undefined) return { fault: 'of-another-namespace', holder };
     const identity = this.#identities.find(namespace, entityId);
     if (identity === undefined) return { fault: 'entity-disabled', holder };
     return {
-      fault: isOfFormerAgent(record, identity) ? 'unregistered' : 'of-another-namespace',
+      fault: isOfRemovedAgent(record, identity) ? 'unregistered' : 'of-another-namespace',
       holder,
     };
   }
 
-  /** The text of a new token. The caller of this method must store its record. */
+  /** Creates the text of a new token. The caller must store its record. */
   newToken(random: Random, { uuid }: Pick<NamespaceRef, 'uuid'>): string {
     return newToken(random, uuid, this.#form);
   }
@@ -262,12 +262,15 @@ export class Authenticator {
     if (entityId === undefined)
       return { record, hash, namespace, acl: this.#acls.aclOf(namespace, policies) };
     const identity = this.#identities.find(namespace, entityId);
-    if (identity === undefined || isOfFormerAgent(record, identity)) return undefined;
+    if (identity === undefined || isOfRemovedAgent(record, identity)) return undefined;
     const acl = this.#acls.aclOf(namespace, policies, identity, record);
     return { record, hash, namespace, acl, identity };
   }
 
-  /** @throws StrongroomError `seal.sealed`, `auth.permission-denied` before the vault was set up. */
+  /**
+   * The keyed hash under which a token is stored.
+   * @throws StrongroomError `seal.sealed`, `auth.permission-denied` before the vault was set up.
+   */
   hash(token: string): string {
     return hashToken(this.#tokenKey(), token);
   }
@@ -291,7 +294,7 @@ export class Authenticator {
     return key;
   }
 
-  #keepEnded(hash: string, record: TokenRecord): void {
+  #rememberEnded(hash: string, record: TokenRecord): void {
     if (this.#ended.size >= ENDED_TOKENS_MAX) this.#ended.clear();
     this.#ended.set(hash, record);
   }
@@ -319,7 +322,10 @@ export function requireAddress({ record }: Caller, remoteAddress: string): void 
     throw permissionDenied('bad-address');
 }
 
-/** @param because sent to clients as `details.because`. */
+/**
+ * The error for a request that the policies don't allow.
+ * @param because sent to clients as `details.because`.
+ */
 export function permissionDenied(because: keyof typeof REFUSALS = 'no-rule'): StrongroomError {
   return new StrongroomError('auth.permission-denied', REFUSALS[because], { details: { because } });
 }

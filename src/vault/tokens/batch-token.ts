@@ -74,7 +74,7 @@ export function sealBatchToken(
   );
 }
 
-/** Undefined if this cluster didn't create the token. */
+/** Decrypts a batch token; undefined if this cluster didn't create it. */
 export function openBatchToken(
   barrier: Barrier,
   token: string,

@@ -44,8 +44,8 @@ export class CallerRights {
   }
 
   /**
-   * Whether there is any way to be allowed, such as other fields, wrapping or approval. One of the capabilities is
-   * enough.
+   * Whether a request could be allowed in any way, such as with other fields, wrapping or approval. One of the
+   * capabilities is enough.
    */
   could(path: string, ...anyOf: readonly Capability[]): boolean {
     return this.#caller.acl.sides.every(({ acl }) => {
@@ -59,7 +59,7 @@ export class CallerRights {
     });
   }
 
-  /** Whether a rule denies it, which is stronger than if no rule allows it. */
+  /** Whether a rule explicitly denies the path, which is stronger than having no rule that allows it. */
   forbids(path: string, capability: Capability): boolean {
     const { acl } = this.#caller;
     if (acl.isRoot) return false;

@@ -22,11 +22,11 @@ export interface CountingSettings {
   readonly retentionMonths: number;
 }
 
-/** Defaults as in Vault. */
+/** The default settings for counting clients, as in Vault. */
 const SETTINGS: CountingSettings = { isOn: true, reportMonths: 12, retentionMonths: 24 };
 const setting = new Setting<CountingSettings>('client-counting');
 
-/** Used for tokens that no auth method issued. */
+/** The stand-in auth method for tokens that no auth method issued. */
 export const BY_HAND = 'token';
 const ENTITY = 'entity-';
 

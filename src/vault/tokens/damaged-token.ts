@@ -4,23 +4,23 @@ import type { StorageTransaction, StorageView } from '../storage/storage.ts';
 import { readToken, type TokenLocation } from './token-store.ts';
 import { putToken } from './token-uses.ts';
 
-/** Replaces data of the token that is lost. */
+/** The placeholder for the lost fields of a damaged token. */
 const UNKNOWN = 'unreadable';
 
-/** For callers that continue with other tokens if this one can't be read. */
+/** Reads a token without throwing if it is damaged, for callers that continue with other tokens. */
 export function readSoundToken(
   storage: StorageView,
-  place: TokenLocation,
+  location: TokenLocation,
 ): TokenRecord | typeof DAMAGED | undefined {
-  return unlessDamaged(() => readToken(storage, place));
+  return unlessDamaged(() => readToken(storage, location));
 }
 
 /**
  * Replaces the unreadable record of a token that must end with that of a revoked token, so that its children and leases
  * end as usual.
  */
-export function replaceDamaged(storage: StorageTransaction, place: TokenLocation): void {
-  putToken(storage, place.namespace, place.hash, {
+export function replaceDamaged(storage: StorageTransaction, location: TokenLocation): void {
+  putToken(storage, location.namespace, location.hash, {
     accessor: UNKNOWN,
     depth: 0,
     policies: [],

@@ -2,7 +2,11 @@ import { inSeconds } from '../mounts/tuning.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import { SPENT, type TokenRecord } from '../records/token-record.ts';
 
-/** @param endsAtMs the actual end, from `Authenticator.endOf`. @param identity the identity behind the token. */
+/**
+ * Describes a token for a lookup.
+ * @param endsAtMs its actual end, from `Authenticator.endOf`.
+ * @param identity the identity behind the token.
+ */
 export function describedToken(
   record: TokenRecord,
   endsAtMs: number,

@@ -21,7 +21,7 @@ const CHILDREN_A_STEP = 64;
 /** Ends up to `limit` leases and cubbyhole entries of a token, and returns how many there were. */
 export type HeldEnd = (
   storage: StorageTransaction,
-  place: TokenLocation,
+  location: TokenLocation,
   limit: number,
 ) => Promise<number>;
 
@@ -34,9 +34,9 @@ export async function endToken(
   [hash = '']: readonly string[],
   parts: { readonly ended: Counter; readonly endHeld: HeldEnd },
 ): Promise<void> {
-  const place = { namespace, hash };
+  const location = { namespace, hash };
   for (let isLeft = true; isLeft && !signal.aborted; )
-    isLeft = await transact((storage) => endStep(storage, place, nowMs, parts));
+    isLeft = await transact((storage) => endStep(storage, location, nowMs, parts));
 }
 
 /** Removes expired tokens that have no children, leases or cubbyhole, as most do. */
@@ -44,11 +44,11 @@ export function tokenLeftover(ended: Counter): Leftover {
   return {
     isAlone: (storage, namespace, [hash = '']) => isAlone(storage, { namespace, hash }),
     remove(storage, namespace, [hash = ''], nowMs) {
-      const place = { namespace, hash };
-      const record = readToken(storage, place);
+      const location = { namespace, hash };
+      const record = readToken(storage, location);
       if (record === undefined || !isDue(record, nowMs)) return true;
-      if (!isAlone(storage, place)) return false;
-      dropToken(storage, place, record);
+      if (!isAlone(storage, location)) return false;
+      dropToken(storage, location, record);
       ended.add(1);
       return true;
     },
@@ -62,35 +62,41 @@ function isAlone(storage: StorageView, { namespace, hash }: TokenLocation): bool
   );
 }
 
-/** @returns whether another step is needed. */
+/**
+ * Runs one bounded step of ending a token.
+ * @returns whether another step is needed.
+ */
 async function endStep(
   storage: StorageTransaction,
-  place: TokenLocation,
+  location: TokenLocation,
   nowMs: number,
   { ended, endHeld }: { readonly ended: Counter; readonly endHeld: HeldEnd },
 ): Promise<boolean> {
-  const record = readToken(storage, place);
-  // Renewed in the meantime, or already gone.
+  const record = readToken(storage, location);
+  // The token was renewed in the meantime, or is already gone.
   if (record === undefined || !isDue(record, nowMs)) return false;
-  const children = await childrenOf(storage, place, CHILDREN_A_STEP);
+  const children = await childrenOf(storage, location, CHILDREN_A_STEP);
   for (const child of children) {
     const found = unlessDamaged(() => readIfKeyed(storage, child));
     if (found === DAMAGED) replaceDamaged(storage, child);
     else if (found !== undefined)
       putToken(storage, child.namespace, child.hash, orphaned(record, found));
-    forgetChild(storage, place, child);
+    forgetChild(storage, location, child);
   }
   if (children.length === CHILDREN_A_STEP) return true;
-  if ((await endHeld(storage, place, CHILDREN_A_STEP)) >= CHILDREN_A_STEP) return true;
-  dropToken(storage, place, record);
+  if ((await endHeld(storage, location, CHILDREN_A_STEP)) >= CHILDREN_A_STEP) return true;
+  dropToken(storage, location, record);
   ended.add(1);
   return false;
 }
 
-/** A child in a deleted namespace is gone with the namespace's key. */
-function readIfKeyed(storage: StorageTransaction, place: TokenLocation): TokenRecord | undefined {
+/** Reads a child token; undefined if its namespace was deleted. */
+function readIfKeyed(
+  storage: StorageTransaction,
+  location: TokenLocation,
+): TokenRecord | undefined {
   try {
-    return readToken(storage, place);
+    return readToken(storage, location);
   } catch (error) {
     if (hasCode(error, 'barrier.no-namespace-key')) return undefined;
     throw error;

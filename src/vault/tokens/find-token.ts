@@ -6,7 +6,7 @@ import type { ReadContext } from '../plugin/contexts.ts';
 import type { Caller } from '../records/caller.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { Authenticator } from './authenticator.ts';
-import { badToken, placeOfAccessor, type TokenLocation } from './token-store.ts';
+import { badToken, locationOfAccessor, type TokenLocation } from './token-store.ts';
 
 export interface TokenParts {
   readonly authenticator: Authenticator;
@@ -19,7 +19,8 @@ export interface TokenParts {
 }
 
 /**
- * Requests that name a token by its accessor have their own path, as in Vault, so that policies can allow only these.
+ * The policy paths of an operation on a token. Naming it by accessor has its own path, as in Vault, so that policies
+ * can allow only that.
  */
 export function byTokenOrAccessor(path: string) {
   return { pathTemplate: path, namedBy: { token: path, accessor: `${path}-accessor` } };
@@ -30,7 +31,7 @@ export function findToken(
   parts: TokenParts,
   context: Pick<ReadContext, 'namespace' | 'nowMs' | 'storage'>,
   request: { readonly token: string; readonly accessor: string },
-): { readonly place: TokenLocation; readonly record: TokenRecord; readonly caller: Caller } {
+): { readonly location: TokenLocation; readonly record: TokenRecord; readonly caller: Caller } {
   const { namespace, nowMs, storage } = context;
   if ((request.token === '') === (request.accessor === '')) {
     throw invalidRequest(
@@ -40,16 +41,16 @@ export function findToken(
   const caller =
     request.token === ''
       ? parts.authenticator.findByHash(
-          placeOfAccessor(storage, namespace, request.accessor).hash,
+          locationOfAccessor(storage, namespace, request.accessor).hash,
           namespace,
           nowMs,
         )
       : parts.authenticator.find(request.token, nowMs);
   if (caller === undefined || relativePath(namespace, caller.namespace) === undefined)
     throw badToken();
-  return { place: placeOf(caller), record: caller.record, caller };
+  return { location: locationOf(caller), record: caller.record, caller };
 }
 
-export function placeOf(caller: Caller): TokenLocation {
+export function locationOf(caller: Caller): TokenLocation {
   return { namespace: caller.namespace.uuid, hash: caller.hash };
 }

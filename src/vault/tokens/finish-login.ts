@@ -3,7 +3,7 @@ import { readEntity } from '../identity/entities.ts';
 import { submitFactor } from '../identity/factors/submit-factor.ts';
 import {
   dropWaiting,
-  placeOfWaiting,
+  locationOfWaiting,
   readWaiting,
   type WantedFactor,
 } from '../identity/factors/waiting-login.ts';
@@ -35,13 +35,14 @@ export type FinishedLogin =
 export function finishLogin(
   parts: FinishParts,
   storage: StorageTransaction,
-  asked: { readonly id: string; readonly codes: Readonly<Record<string, string>> },
+  request: { readonly id: string; readonly codes: Readonly<Record<string, string>> },
   nowMs: number,
 ): FinishedLogin {
-  const place = placeOfWaiting(asked.id);
-  const namespace = place === undefined ? undefined : parts.namespaces.byUuid(place.namespace);
-  if (place === undefined || namespace === undefined) return refused('unknown');
-  const login = readWaiting<TokenGrant>(storage, place);
+  const location = locationOfWaiting(request.id);
+  const namespace =
+    location === undefined ? undefined : parts.namespaces.byUuid(location.namespace);
+  if (location === undefined || namespace === undefined) return refused('unknown');
+  const login = readWaiting<TokenGrant>(storage, location);
   if (login === undefined || login.expiresAtMs <= nowMs) return refused('unknown');
   const { path, uuid, type } = login.mount;
   const mount = parts.mounts.isThere(namespace, path, uuid)
@@ -51,18 +52,18 @@ export function finishLogin(
   // Mounts and entities may have changed while the person looked for their phone.
   if (mount === undefined || entity === undefined || entity.disabled) return refused('unknown');
   for (const factor of login.wanted) {
-    const given = codeFor(factor, asked.codes);
-    if (given === undefined) return refused('missing');
+    const input = codeFor(factor, request.codes);
+    if (input === undefined) return refused('missing');
     const verdict = submitFactor(storage, {
       namespace: namespace.uuid,
       entity: entity.id,
       nowMs,
-      ...given,
+      ...input,
     });
     if (verdict !== 'right') return refused(verdict);
   }
   // Each login issues only one token, so the same code can't be used for another.
-  dropWaiting(storage, place);
+  dropWaiting(storage, location);
   const identity = identityOf(entity, (id) => readGroup(storage, namespace.uuid, id));
   const issuer = { ...parts, namespace, mount, nowMs };
   return { kind: 'let-in', answer: makeLoginToken(storage, issuer, login.grant, identity) };

@@ -1,5 +1,5 @@
 import { hex, invalidRequest, type Random } from '../../lib/index.ts';
-import { keepWaiting, wantedFactors } from '../identity/factors/waiting-login.ts';
+import { putWaiting, wantedFactors } from '../identity/factors/waiting-login.ts';
 import { aliasMountOf } from '../identity/identity-records.ts';
 import { entityOfLogin } from '../identity/login-entity.ts';
 import { lifeTimes } from '../mounts/tuning.ts';
@@ -31,7 +31,10 @@ export interface Issuer {
   readonly nowMs: number;
 }
 
-/** Explains the empty token, because programs without support for second factors would take it for a valid one. */
+/**
+ * The warning for a login that still needs a second factor. Clients without support for that would take the empty token
+ * for a valid one.
+ */
 const WAITS =
   'A login request was issued that is subject to MFA validation: its token is given for the code, at sys/mfa/validate';
 
@@ -63,7 +66,7 @@ export function issueToken(
     );
   const login = { entityId: identity.id, mount, wanted, grant: rest };
   return {
-    mfaRequestId: keepWaiting(storage, namespace.uuid, random, nowMs, login),
+    mfaRequestId: putWaiting(storage, namespace.uuid, random, nowMs, login),
     mfaConstraints: wanted,
     warnings: [WAITS],
   };
@@ -92,7 +95,7 @@ export function makeLoginToken(
   const bounds = lifeTimes(mount.tuning ?? {});
   const maxMs = Math.min(grant.maxTtlMs || bounds.maxMs, bounds.maxMs);
   const life = { ttlMs, explicitMaxTtlMs, periodMs };
-  const givenMs = ttlOf(life, false, warnings, { defaultMs: bounds.defaultMs, maxMs });
+  const grantedMs = ttlOf(life, false, warnings, { defaultMs: bounds.defaultMs, maxMs });
   const record: TokenRecord = {
     ...(isBatch ? { type: 'batch' } : {}),
     accessor: isBatch ? '' : newAccessor(random),
@@ -103,8 +106,8 @@ export function makeLoginToken(
     displayName: grant.displayName,
     usesLeft: numUses,
     createdAtMs: nowMs,
-    expiresAtMs: nowMs + givenMs,
-    creationTtlMs: givenMs,
+    expiresAtMs: nowMs + grantedMs,
+    creationTtlMs: grantedMs,
     explicitMaxTtlMs,
     periodMs,
     maxTtlMs: maxMs,
@@ -125,14 +128,15 @@ export function makeLoginToken(
   const token = isBatch
     ? authenticator.sealBatch(random, namespace, record)
     : authenticator.newToken(random, namespace);
-  const place = { namespace: namespace.uuid, hash: authenticator.hash(token) };
-  if (!isBatch) addToken(storage, place, record);
+  const location = { namespace: namespace.uuid, hash: authenticator.hash(token) };
+  if (!isBatch) addToken(storage, location, record);
   countClient(storage, namespace.uuid, record, nowMs);
   return { ...describedToken(record, record.expiresAtMs, nowMs, identity), token, warnings };
 }
 
 /**
- * Tokens with a limit on uses, a period or an explicit maximum lifetime must be stored, whatever type was requested.
+ * The type of a login's token. One with a limit on uses, a period or an explicit maximum lifetime must be stored,
+ * whatever type was requested.
  */
 function typeOfGrant(grant: TokenGrant, { tuning }: MountRef): 'service' | 'batch' {
   const { numUses = 0, periodMs = 0, explicitMaxTtlMs = 0, type = '' } = grant;

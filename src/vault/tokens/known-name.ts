@@ -11,7 +11,7 @@ interface NamedIdentity {
   readonly name: string;
 }
 
-/** Cached, because it is needed for each read of a secret. */
+/** The names of tokens' owners, cached because each read of a secret needs one. */
 const known = new WeakMap<TokenRecord, NamedIdentity>();
 
 /** The name that people have given an entity; undefined if it still has its default name. */
@@ -34,8 +34,8 @@ export function ownName({ record, identity }: Pick<Caller, 'record' | 'identity'
  * token. It contains only characters that programs can use in their own names.
  */
 export function knownName({ record, identity }: Pick<Caller, 'record' | 'identity'>): string {
-  const former = known.get(record);
-  if (former !== undefined && former.identity === identity) return former.name;
+  const previous = known.get(record);
+  if (previous !== undefined && previous.identity === identity) return previous.name;
   const role = record.meta['role_name'] ?? record.role ?? record.countedRole;
   const found = givenName(identity) ?? role ?? record.loginName ?? record.displayName;
   const name = (found || 'token').replace(/[^\w.:@/+-]/g, '_').slice(0, CHARS_MAX);

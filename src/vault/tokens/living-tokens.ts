@@ -3,8 +3,8 @@ import { unlessDamaged } from '../storage/damaged.ts';
 import type { ListedPage, Listing } from '../storage/storage.ts';
 import type { Authenticator } from './authenticator.ts';
 
-/** Limit for one turn of the event loop, because each token may have to be read from disk. */
-const LOOKED_AT = 32;
+/** The most tokens checked in one turn of the event loop, because each may have to be read from disk. */
+const SCANNED_MAX = 32;
 
 /** Whether a token is valid. Damaged tokens are included, so that people can see them until they are gone. */
 export function isLiving(
@@ -22,19 +22,21 @@ export function isLiving(
  */
 export async function livingPage(
   list: (page: ListedPage) => Promise<Listing>,
-  asked: ListedPage,
+  request: ListedPage,
   isShown: (name: string) => boolean,
 ): Promise<Listing> {
   const found: string[] = [];
-  for (let page = asked; ; ) {
+  for (let page = request; ; ) {
     const { names, more } = await list(page);
     for (const [at, name] of names.entries()) {
-      if (at % LOOKED_AT === LOOKED_AT - 1) await new Promise((resolve) => setImmediate(resolve));
+      if (at % SCANNED_MAX === SCANNED_MAX - 1)
+        await new Promise((resolve) => setImmediate(resolve));
       if (isShown(name)) found.push(name);
     }
     const last = names.at(-1);
-    if (found.length > asked.limit) return { names: found.slice(0, asked.limit), more: true };
-    if (!more || last === undefined || found.length === asked.limit) return { names: found, more };
+    if (found.length > request.limit) return { names: found.slice(0, request.limit), more: true };
+    if (!more || last === undefined || found.length === request.limit)
+      return { names: found, more };
     page = { ...page, after: last };
   }
 }

@@ -31,9 +31,9 @@ export function madeFor(
     throw refused("invalid 'entity_alias' value: the role does not allow it");
   if (record.policies.includes(ROOT_POLICY_NAME))
     throw refused('a root token belongs to no person');
-  const place = { namespace: namespace.uuid, mount: TOKEN_MOUNT, random, nowMs };
+  const scope = { namespace: namespace.uuid, mount: TOKEN_MOUNT, random, nowMs };
   try {
-    const identity = entityOfLogin(storage, place, { name }, undefined);
+    const identity = entityOfLogin(storage, scope, { name }, undefined);
     return { record: { ...record, entityId: identity.id }, identity };
   } catch (error) {
     if (!hasCode(error, 'auth.wrong-credentials')) throw error;

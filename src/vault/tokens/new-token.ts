@@ -49,15 +49,15 @@ export function decideToken(options: TokenDecision): NewToken {
   const { request, caller, nowMs, role } = options;
   const parent = caller.record;
   checkParent(parent);
-  if (outlivesItsMaker(request, role) && !options.hasSudo) {
+  if (outlivesCreator(request, role) && !options.hasSudo) {
     throw refused(
       'root or sudo privileges required to create orphan token: noParent and periodMs need the capability sudo on auth/token/create',
     );
   }
   checkMeta(request.meta);
   const isOrphan = request.noParent || request.asOrphan || role?.orphan === true;
-  const isAbroad = caller.namespace.path !== options.namespace.path;
-  if (isAbroad && caller.identity?.agent?.isAlwaysLimited === true)
+  const isInOtherNamespace = caller.namespace.path !== options.namespace.path;
+  if (isInOtherNamespace && caller.identity?.agent?.isAlwaysLimited === true)
     throw refused('an agent with a ceiling gets no tokens of other namespaces, where it has none');
   const depth = isOrphan ? 0 : parent.depth + 1;
   if (depth > TOKEN_DEPTH_MAX) throw refused(`it would have over ${TOKEN_DEPTH_MAX} ancestors`);
@@ -111,7 +111,9 @@ export function decideToken(options: TokenDecision): NewToken {
       ...(role === undefined ? {} : { role: request.role.toLowerCase() }),
       ...(role === undefined || isBatch ? {} : { askedPeriodMs: request.periodMs }),
       // Other namespaces have other identities, and root tokens have none.
-      ...(parent.entityId === undefined || isRoot || isAbroad ? {} : { entityId: parent.entityId }),
+      ...(parent.entityId === undefined || isRoot || isInOtherNamespace
+        ? {}
+        : { entityId: parent.entityId }),
     },
   };
 }
@@ -144,7 +146,7 @@ function isBatchRequested(
 
 type Bounds = Pick<TokenRecord, 'explicitMaxTtlMs' | 'periodMs'>;
 
-/** If both the request and the role set a limit, the lower one applies. */
+/** Combines the limits of a request and its role. If both set one, the lower one applies. */
 export function bothBounds(request: Bounds, role: TokenRole | undefined): Bounds {
   return {
     explicitMaxTtlMs: lesser(request.explicitMaxTtlMs, role?.tokenExplicitMaxTtlMs ?? 0),
@@ -152,7 +154,7 @@ export function bothBounds(request: Bounds, role: TokenRole | undefined): Bounds
   };
 }
 
-/** 0 means no limit. */
+/** The lower of two limits; 0 means no limit. */
 function lesser(a: number, b: number): number {
   return a === 0 || b === 0 ? a + b : Math.min(a, b);
 }
@@ -163,20 +165,23 @@ function pathOf(request: MessageOf<typeof createRequest>, role: TokenRole | unde
   return role === undefined || role.pathSuffix === '' ? path : `${path}/${role.pathSuffix}`;
 }
 
-/** As in Vault. Each role has its own path, so that permission to use one doesn't include others. */
+/**
+ * The policy path for creating a token, as in Vault. Each role has its own, so that permission to use one doesn't
+ * include others.
+ */
 export function createPath(request: { readonly role: string; readonly asOrphan: boolean }): string {
   if (request.role !== '') return `auth/token/create/${request.role.toLowerCase()}`;
   return request.asOrphan ? 'auth/token/create-orphan' : 'auth/token/create';
 }
 
-/** Such a token needs `sudo`, unless all tokens of its role are orphans. */
-export function outlivesItsMaker(
+/** Whether a token would outlive its creator. That needs `sudo`, unless all tokens of its role are orphans. */
+export function outlivesCreator(
   request: Pick<MessageOf<typeof createRequest>, 'noParent' | 'asOrphan' | 'role' | 'periodMs'>,
   role?: TokenRole,
 ): boolean {
   // With a role, policies are checked for the role's path and not for the one for orphans.
-  const isOrphanAsked = request.noParent || (request.asOrphan && request.role !== '');
-  return request.periodMs > 0 || (isOrphanAsked && role?.orphan !== true);
+  const isOrphanRequested = request.noParent || (request.asOrphan && request.role !== '');
+  return request.periodMs > 0 || (isOrphanRequested && role?.orphan !== true);
 }
 
 /**
@@ -205,12 +210,12 @@ export function tokenText(
 function policiesOf(options: TokenDecision): readonly string[] {
   const { request, caller, role } = options;
   // Policies of another namespace are different policies, even if they have the same names.
-  const isAbroad = caller.namespace.path !== options.namespace.path;
-  const own = isAbroad ? [] : caller.record.policies;
-  const mayGiveAny = caller.acl.isRoot || options.hasSudo;
-  const asked = request.policies.map((name) => checkPolicyName(name, 'policies').toLowerCase());
-  const byRole = role && policiesByRole(role, asked, own, request.noDefaultPolicy);
-  const wanted = new Set(byRole ?? (asked.length === 0 ? own : asked));
+  const isInOtherNamespace = caller.namespace.path !== options.namespace.path;
+  const own = isInOtherNamespace ? [] : caller.record.policies;
+  const mayGrantAny = caller.acl.isRoot || options.hasSudo;
+  const requested = request.policies.map((name) => checkPolicyName(name, 'policies').toLowerCase());
+  const byRole = role && policiesByRole(role, requested, own, request.noDefaultPolicy);
+  const wanted = new Set(byRole ?? (requested.length === 0 ? own : requested));
   if (wanted.has(ROOT_POLICY_NAME) && !caller.acl.isRoot) {
     throw refused('root tokens may not be created without parent token being root');
   }
@@ -221,13 +226,13 @@ function policiesOf(options: TokenDecision): readonly string[] {
   }
   if (byRole !== undefined) return byRole;
   // A caller without this policy and without `sudo` can't get it back through a child.
-  const mayHaveDefault = mayGiveAny || own.includes(DEFAULT_POLICY_NAME);
+  const mayHaveDefault = mayGrantAny || own.includes(DEFAULT_POLICY_NAME);
   if (!request.noDefaultPolicy && mayHaveDefault) wanted.add(DEFAULT_POLICY_NAME);
-  // It isn't inherited from the parent either, but a request can name it explicitly.
-  if (request.noDefaultPolicy && !asked.includes(DEFAULT_POLICY_NAME)) {
+  // The default policy isn't inherited from the parent either, but a request can name it explicitly.
+  if (request.noDefaultPolicy && !requested.includes(DEFAULT_POLICY_NAME)) {
     wanted.delete(DEFAULT_POLICY_NAME);
   }
-  if (!mayGiveAny && (isAbroad || [...wanted].some((name) => !own.includes(name)))) {
+  if (!mayGrantAny && (isInOtherNamespace || [...wanted].some((name) => !own.includes(name)))) {
     throw refused(
       'child policies must be subset of parent, and of the same namespace, unless that has sudo',
     );
@@ -239,7 +244,7 @@ export function ttlOf(
   request: Pick<MessageOf<typeof createRequest>, 'ttlMs' | 'explicitMaxTtlMs' | 'periodMs'>,
   isRoot: boolean,
   warnings: string[],
-  /** Those of the auth method's mount and its role. */
+  /** The lifetimes of the auth method's mount and role. */
   { defaultMs, maxMs }: LifeTimes,
 ): number {
   if (isRoot && request.ttlMs === 0 && request.periodMs === 0 && request.explicitMaxTtlMs === 0) {
@@ -267,8 +272,8 @@ export function checkMeta(meta: Readonly<Record<string, string>>): void {
   );
 }
 
-export function cutWarning(wanted: number, given: number): string {
-  return `The TTL was cut from ${inSeconds(wanted)} to the most allowed, ${inSeconds(given)}`;
+export function cutWarning(wanted: number, granted: number): string {
+  return `The TTL was cut from ${inSeconds(wanted)} to the most allowed, ${inSeconds(granted)}`;
 }
 
 /** The new end of a token that is renewed at `nowMs`. @throws StrongroomError `token.not-renewable` */

@@ -8,7 +8,7 @@ import { CallerRights } from './caller-rights.ts';
 export interface Scanned {
   readonly area: RecordArea;
   readonly folder: readonly string[];
-  /** Its path in policies. */
+  /** The folder's path in policies. */
   readonly policyPath: string;
 }
 

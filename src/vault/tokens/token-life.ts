@@ -13,13 +13,13 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 export type TokenFault =
   | 'revoked'
   | 'ended'
-  /** Its last use was taken. */
+  /** The token's last use was taken. */
   | 'used-up'
-  /** The auth method that issued it is no longer mounted. */
+  /** The auth method that issued the token is no longer mounted. */
   | 'method-gone'
-  /** Its owner is disabled or was deleted. */
+  /** The token's owner is disabled or was deleted. */
   | 'entity-disabled'
-  /** One of these reasons applies to the token that created it, or to that token's owner. */
+  /** One of these reasons applies to the token's parent, or to the parent's owner. */
   | 'ended-with-parent';
 
 /** Checks whether tokens are valid, based on their records and everything that they depend on. */
@@ -64,8 +64,8 @@ export class TokenLife {
   }
 
   /**
-   * Undefined if the token is valid. It ends as soon as one of its ancestors is revoked or expires, so a whole tree
-   * ends at once, long before its records are deleted.
+   * Why a token is invalid; undefined if it is valid. It ends as soon as one of its ancestors is revoked or expires, so
+   * a whole tree ends at once, long before its records are deleted.
    */
   faultOf(record: TokenRecord, nowMs: number): TokenFault | undefined {
     const own = this.#ownFaultOf(record, nowMs);
@@ -76,7 +76,7 @@ export class TokenLife {
       if (depth > TOKEN_DEPTH_MAX) return 'ended-with-parent';
       const parent = this.#parentOf(child);
       if (parent === undefined) return 'ended-with-parent';
-      // Its children are already orphans, although not all their records say so yet.
+      // The children of this parent are already orphans, although not all their records say so yet.
       if (parent.revoked === 'leaving-orphans') return undefined;
       // A parent without remaining uses still counts for its children until it expires.
       if (this.#ownFaultOf(parent, nowMs) !== undefined) return 'ended-with-parent';
@@ -89,7 +89,7 @@ export class TokenLife {
     return undefined;
   }
 
-  /** Undefined for an orphan, and if the parent is gone. */
+  /** The record of a token's parent; undefined for an orphan, and if the parent is gone. */
   #parentOf({ parent }: TokenRecord): TokenRecord | undefined {
     if (parent === undefined) return undefined;
     const namespace = this.#namespaces.byUuid(fromHex(parent.namespace));
@@ -106,11 +106,14 @@ export class TokenLife {
     return 'entity-disabled';
   }
 
-  /** @param token the entity's own token, if there is one. */
+  /**
+   * Whether an entity exists and is enabled.
+   * @param token the entity's own token, if there is one.
+   */
   #isActive(namespace: string, entityId: string, token?: TokenRecord): boolean {
     const found = this.#namespaces.byUuid(fromHex(namespace));
     const identity = found && this.#identities.find(found, entityId);
-    return identity !== undefined && (token === undefined || !isOfFormerAgent(token, identity));
+    return identity !== undefined && (token === undefined || !isOfRemovedAgent(token, identity));
   }
 
   #isMounted({ namespace, path, mount }: NonNullable<TokenRecord['issuer']>): boolean {
@@ -119,8 +122,10 @@ export class TokenLife {
   }
 }
 
-/** Whether its owner was an agent then, and isn't any more. The token had a ceiling, which is gone. */
-export function isOfFormerAgent(
+/**
+ * Whether a token's owner was an agent when it was created, and isn't any more. The token had a ceiling, which is gone.
+ */
+export function isOfRemovedAgent(
   { createdAtMs }: TokenRecord,
   { agentUntilMs }: KnownIdentity,
 ): boolean {

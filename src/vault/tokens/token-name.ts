@@ -9,9 +9,9 @@ import {
 } from '../../lib/index.ts';
 import { ROOT_NAMESPACE } from '../records/record-areas.ts';
 
-/** 224 random bits and a checksum. */
+/** The size of a token's secret part: 224 random bits and a checksum. */
 const SECRET_BYTES = 32;
-/** 119 random bits. With the checksum, the token is as long as those of Vault. */
+/** The random letters of a token in Vault's form: 119 bits. With the checksum, it is as long as those of Vault. */
 const LETTERS = 20;
 const ACCESSOR_BYTES = 18;
 /** A token that a person chose. It contains no namespace, so it belongs to the root namespace. */
@@ -49,7 +49,7 @@ export function isChosenToken(text: string): boolean {
   return CHOSEN.test(text);
 }
 
-/** An accessor identifies a token, but can't be used as one. */
+/** Creates an accessor, which identifies a token but can't be used as one. */
 export function newAccessor(random: Random): string {
   return base64url(random.bytes(ACCESSOR_BYTES));
 }

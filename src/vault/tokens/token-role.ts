@@ -72,7 +72,7 @@ export const tokenRoles = new NamedRecords<TokenRole, 'namespace'>({
  */
 export function policiesByRole(
   role: TokenRole,
-  asked: readonly string[],
+  requested: readonly string[],
   own: readonly string[],
   noDefaultPolicy: boolean,
 ): readonly string[] | undefined {
@@ -83,22 +83,22 @@ export function policiesByRole(
     role.disallowedPolicies.includes(name) || fitsAny(role.disallowedPoliciesGlob, name);
   const hasDefault = !noDefaultPolicy && !role.tokenNoDefaultPolicy && !isDenied('default');
   const withDefault = hasDefault ? ['default'] : [];
-  const wanted = asked.length > 0 ? asked : isAllowing ? role.allowedPolicies : own;
-  const isFit = (name: string) =>
+  const wanted = requested.length > 0 ? requested : isAllowing ? role.allowedPolicies : own;
+  const isValid = (name: string) =>
     !isAllowing ||
     role.allowedPolicies.includes(name) ||
     (hasDefault && name === 'default') ||
     fitsAny(role.allowedPoliciesGlob, name);
-  const unfit = asked.find((name) => !isFit(name));
+  const unfit = requested.find((name) => !isValid(name));
   if (unfit !== undefined)
     throw refused(
       `token policies must be subset of the role's allowed policies: "${unfit}" is not`,
     );
   const denied = wanted.find(isDenied);
   if (denied !== undefined) throw refused(`token policy "${denied}" is disallowed by this role`);
-  const given = new Set([...wanted, ...withDefault]);
-  if (noDefaultPolicy) given.delete('default');
-  return [...given].sort();
+  const granted = new Set([...wanted, ...withDefault]);
+  if (noDefaultPolicy) granted.delete('default');
+  return [...granted].sort();
 }
 
 /** Matches patterns such as "app-*". Only the "*" has a special meaning. */
@@ -119,9 +119,9 @@ export function fitsAny(globs: readonly string[], name: string): boolean {
 }
 
 /** The type of a token, from the setting of its role or auth method and from the request. */
-export function typeBy(setting: string, asked: string): 'service' | 'batch' {
+export function typeBy(setting: string, requested: string): 'service' | 'batch' {
   if (setting === 'service' || setting === 'batch') return setting;
-  if (asked === 'service' || asked === 'batch') return asked;
+  if (requested === 'service' || requested === 'batch') return requested;
   return setting === 'default-batch' ? 'batch' : 'service';
 }
 

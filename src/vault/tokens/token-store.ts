@@ -16,31 +16,31 @@ export interface TokenLocation {
   readonly hash: string;
 }
 
-export function readToken(storage: StorageView, place: TokenLocation): TokenRecord | undefined {
-  const bytes = storage.get(systemArea(place.namespace, systemKind.token), [place.hash]);
+export function readToken(storage: StorageView, location: TokenLocation): TokenRecord | undefined {
+  const bytes = storage.get(systemArea(location.namespace, systemKind.token), [location.hash]);
   return bytes === undefined ? undefined : decodeRecord<TokenRecord>(bytes);
 }
 
 /** Writes a new token with its accessor, and adds it to the lists of its parent and its path. */
 export function addToken(
   storage: StorageTransaction,
-  place: TokenLocation,
+  location: TokenLocation,
   record: TokenRecord,
 ): void {
-  putToken(storage, place.namespace, place.hash, record);
+  putToken(storage, location.namespace, location.hash, record);
   storage.put(
-    systemArea(place.namespace, systemKind.accessor),
+    systemArea(location.namespace, systemKind.accessor),
     [record.accessor],
-    encodeRecord({ hash: place.hash } satisfies AccessorRecord),
+    encodeRecord({ hash: location.hash } satisfies AccessorRecord),
   );
-  enterAtPath(storage, place, record);
-  const ofRole = ofCountedRole(place, record);
+  enterAtPath(storage, location, record);
+  const ofRole = ofCountedRole(location, record);
   if (ofRole !== undefined) storage.put(ofRole.area, ofRole.path, new Uint8Array(0));
   const { parent } = record;
   if (parent === undefined) return;
   storage.put(
     systemArea(fromHex(parent.namespace), systemKind.child),
-    [parent.hash, childName(place)],
+    [parent.hash, childName(location)],
     new Uint8Array(0),
   );
 }
@@ -48,33 +48,33 @@ export function addToken(
 /** Deletes a token's record, its accessor and its entries in lists. */
 export function dropToken(
   storage: StorageTransaction,
-  place: TokenLocation,
+  location: TokenLocation,
   record: TokenRecord,
 ): void {
-  storage.delete(systemArea(place.namespace, systemKind.token), [place.hash]);
-  storage.delete(systemArea(place.namespace, systemKind.accessor), [record.accessor]);
-  storage.delete(systemArea(place.namespace, systemKind.tokenAtPath), atPath(place, record));
-  const ofRole = ofCountedRole(place, record);
+  storage.delete(systemArea(location.namespace, systemKind.token), [location.hash]);
+  storage.delete(systemArea(location.namespace, systemKind.accessor), [record.accessor]);
+  storage.delete(systemArea(location.namespace, systemKind.tokenAtPath), atPath(location, record));
+  const ofRole = ofCountedRole(location, record);
   if (ofRole !== undefined) storage.delete(ofRole.area, ofRole.path);
   const { parent } = record;
   if (parent === undefined) return;
   storage.delete(systemArea(fromHex(parent.namespace), systemKind.child), [
     parent.hash,
-    childName(place),
+    childName(location),
   ]);
 }
 
 /** Adds a token to the list of its path, so that all tokens of an auth method can be found. */
 export function enterAtPath(
   storage: StorageTransaction,
-  place: TokenLocation,
+  location: TokenLocation,
   record: Pick<TokenRecord, 'path'>,
 ): void {
-  const area = systemArea(place.namespace, systemKind.tokenAtPath);
-  storage.put(area, atPath(place, record), new Uint8Array(0));
+  const area = systemArea(location.namespace, systemKind.tokenAtPath);
+  storage.put(area, atPath(location, record), new Uint8Array(0));
 }
 
-/** As Vault names the lease of a token: the path, "/h" and a hash. */
+/** The path of a token's lease, as Vault names it: the issuing path, "/h" and a hash. */
 function atPath({ hash }: TokenLocation, { path }: Pick<TokenRecord, 'path'>): readonly string[] {
   return [...path.split('/'), `h${hash}`];
 }
@@ -89,11 +89,11 @@ function ofCountedRole({ namespace, hash }: TokenLocation, { path, countedRole }
 /** Up to `limit` children of a token. */
 export async function childrenOf(
   storage: StorageView,
-  place: TokenLocation,
+  location: TokenLocation,
   limit: number,
 ): Promise<readonly TokenLocation[]> {
-  const area = systemArea(place.namespace, systemKind.child);
-  const { names } = await storage.list(area, [place.hash], { limit });
+  const area = systemArea(location.namespace, systemKind.child);
+  const { names } = await storage.list(area, [location.hash], { limit });
   return names.map((name) => {
     const dot = name.indexOf('.');
     return { namespace: fromHex(name.slice(0, dot)), hash: name.slice(dot + 1) };
@@ -109,8 +109,7 @@ export function forgetChild(
   storage.delete(systemArea(parent.namespace, systemKind.child), [parent.hash, childName(child)]);
 }
 
-/** @throws StrongroomError `auth.bad-token` */
-export function placeOfAccessor(
+export function locationOfAccessor(
   storage: StorageView,
   namespace: NamespaceRef,
   accessor: string,
@@ -130,6 +129,6 @@ export function badToken(): StrongroomError {
   );
 }
 
-function childName(place: TokenLocation): string {
-  return `${hex(place.namespace)}.${place.hash}`;
+function childName(location: TokenLocation): string {
+  return `${hex(location.namespace)}.${location.hash}`;
 }

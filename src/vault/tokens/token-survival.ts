@@ -21,13 +21,13 @@ export class TokenSurvival {
   keyOf(token: string, nowMs: number): Uint8Array | undefined {
     const caller = this.#authenticator.find(token, nowMs);
     if (caller === undefined) return undefined;
-    const place = {
+    const location = {
       namespace: caller.namespace.uuid,
       mount: SYSTEM_MOUNT,
       kind: systemKind.token,
       path: [caller.hash],
     };
-    return this.#records.barrier().sealLocation(place).slice();
+    return this.#records.barrier().sealLocation(location).slice();
   }
 
   /**
@@ -36,19 +36,19 @@ export class TokenSurvival {
    * @throws StrongroomError `seal.sealed`
    */
   survives(key: Uint8Array, nowMs: number): boolean {
-    const place = this.#placeOf(key);
-    const [hash] = place?.path ?? [];
+    const location = this.#locationOf(key);
+    const [hash] = location?.path ?? [];
     const isToken =
-      place?.kind === systemKind.token &&
-      equalBytes(place.mount, SYSTEM_MOUNT) &&
+      location?.kind === systemKind.token &&
+      equalBytes(location.mount, SYSTEM_MOUNT) &&
       hash !== undefined;
     if (!isToken) return false;
-    const namespace = this.#namespaces.byUuid(place.namespace);
+    const namespace = this.#namespaces.byUuid(location.namespace);
     if (namespace === undefined) return false;
     return this.#authenticator.findByHash(hash, namespace, nowMs)?.record.usesLeft === 0;
   }
 
-  #placeOf(key: Uint8Array) {
+  #locationOf(key: Uint8Array) {
     try {
       return this.#records.barrier().openLocation(key);
     } catch (error) {

@@ -19,7 +19,7 @@ export function wrappedArea(namespace: Uuid): RecordArea {
   return systemArea(namespace, systemKind.wrapped);
 }
 
-/** A plain hash reveals nothing, because the token is random. */
+/** The accessor of a wrapped response: a plain hash of its token, which reveals nothing because the token is random. */
 export function accessorOfWrapped(token: string): string {
   return createHash('sha256').update(token).digest('base64url');
 }

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { approle } from '../../../src/auth/index.ts';
 import { kv1Engine } from '../../../src/engines/index.ts';
-import { keepLifeTimes } from '../../../src/vault/mounts/life-times.ts';
+import { storeLifeTimes } from '../../../src/vault/mounts/life-times.ts';
 import { RecordCache } from '../../../src/vault/storage/record-cache.ts';
 import { storageAccess } from '../../../src/vault/storage/storage-access.ts';
 import { TransactionRunner } from '../../../src/vault/storage/transaction-runner.ts';
@@ -17,7 +17,7 @@ describe('tokens and leases of a cluster whose configuration says how long they 
     const records = new RecordCache(store, () => backend.barrier());
     const storage = storageAccess(store, records, () => undefined);
     const runner = new TransactionRunner(storage, (tx, signal) => backend.commit(tx, signal));
-    await keepLifeTimes({ defaultMs: HOUR_MS, maxMs: 24 * HOUR_MS }, storage, runner);
+    await storeLifeTimes({ defaultMs: HOUR_MS, maxMs: 24 * HOUR_MS }, storage, runner);
     records[Symbol.dispose]();
   });
   afterAll(() => http[Symbol.asyncDispose]());

@@ -14,7 +14,7 @@ describe('applying entries', () => {
     const written = deferred<void>();
     const woken = deferred<void>();
     let full = true;
-    const stateMachine: Pick<StateMachine, 'apply' | 'applied' | 'room'> = {
+    const stateMachine: Pick<StateMachine, 'apply' | 'applied' | 'whenWritable'> = {
       applied: () => ({ index: 0 as LogIndex, term: 0 as Term, membership }),
       apply: (entries) => entries.map(() => undefined),
       whenWritable: () => (full ? written.promise : undefined),

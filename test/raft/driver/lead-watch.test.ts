@@ -16,7 +16,7 @@ function watched() {
     clock,
     tickMs: TICK_MS,
     log: { ...quietLogger, info: note('info'), warn: note('warn') },
-    hindrances: { collectingMs: () => collectedMs, waitingMs: () => waitedMs, stop: () => {} },
+    stallCounters: { collectingMs: () => collectedMs, waitingMs: () => waitedMs, stop: () => {} },
   });
   const tick = (status: Partial<CoreStatus>, lateMs = 0) => {
     nowMs += TICK_MS + lateMs;

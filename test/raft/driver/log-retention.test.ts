@@ -43,8 +43,8 @@ it('a log asks the state to be durable as far as it was the time before, and let
 it('a log keeps what the one needs who is furthest behind, peer or replica, until it is let go', () => {
   const core = { neededByPeers: 40 as LogIndex | undefined };
   const { retention } = retentionOf({ core });
-  const neededAfter = () => retention.keep().neededAfter;
-  expect(retention.keep()).toEqual({ bytes: 1_000, neededAfter: 40, neededBytesMax: 5_000 });
+  const neededAfter = () => retention.limits().neededAfter;
+  expect(retention.limits()).toEqual({ bytes: 1_000, neededAfter: 40, neededBytesMax: 5_000 });
   const replica = retention.hold(20 as LogIndex);
   expect(neededAfter()).toBe(20);
   replica.after = 50 as LogIndex;

@@ -15,7 +15,7 @@ const proposals = (clock: Clock = systemClock) =>
     entryBytesMax: 1_000,
     batchBytesMax: 10_000,
     countMax: 10,
-    patienceMs: PATIENCE_MS,
+    timeoutMs: PATIENCE_MS,
   });
 
 function leaderWithOne(clock?: Clock) {

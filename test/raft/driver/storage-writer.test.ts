@@ -68,7 +68,7 @@ async function openWriter(
       clock,
       metrics: driverMetrics(quietMetrics),
       markLagMs: MARK_LAG_MS,
-      keep: () => ({ bytes: 0, neededAfter: undefined, neededBytesMax: 0 }),
+      retentionLimits: () => ({ bytes: 0, neededAfter: undefined, neededBytesMax: 0 }),
       onDurable,
       onFailure: (error) => {
         throw error;

@@ -34,7 +34,7 @@ describe('The cache of values', () => {
             model.set(key, bytes);
           } else if (kind === 'read') {
             // A read finds the latest write.
-            cache.keepRead(name(key), at, model.get(key), cache.writes);
+            cache.cacheRead(name(key), at, model.get(key), cache.writes);
           }
           const found = cache.get(name(key));
           if (found === undefined) continue;
@@ -52,13 +52,13 @@ describe('The cache of values', () => {
     const cache = new ValueCache(MIB);
     const before = cache.writes;
     cache.write(name(1), 7, Uint8Array.of(2));
-    cache.keepRead(name(1), 6, Uint8Array.of(1), before);
+    cache.cacheRead(name(1), 6, Uint8Array.of(1), before);
     expect(cache.get(name(1))).toBeUndefined();
   });
 
   test('gives copies: what was read stays as it was when the value is written over', () => {
     const cache = new ValueCache(MIB);
-    cache.keepRead(name(1), 1, Uint8Array.of(1, 1), cache.writes);
+    cache.cacheRead(name(1), 1, Uint8Array.of(1, 1), cache.writes);
     const found = cache.get(name(1));
     cache.write(name(1), 2, Uint8Array.of(2, 2));
     expect([...(found?.bytes ?? [])]).toEqual([1, 1]);
@@ -70,10 +70,10 @@ describe('The cache of values', () => {
     const value = new Uint8Array(400);
     let missed = 0;
     for (let key = 0; key < 200_000; key++) {
-      cache.keepRead(name(key), 1, value, cache.writes);
+      cache.cacheRead(name(key), 1, value, cache.writes);
       if (key % 100 > 0 || cache.get(name(-1)) !== undefined) continue;
       missed++;
-      cache.keepRead(name(-1), 1, value, cache.writes);
+      cache.cacheRead(name(-1), 1, value, cache.writes);
     }
     // The memory was reused 23 times. Sometimes a full bucket of the table evicts a key.
     expect(missed).toBeLessThan(10);

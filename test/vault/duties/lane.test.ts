@@ -11,19 +11,19 @@ it('a record that was done with is not taken up again because a look had found i
       done.push(Buffer.from(key).toString());
       return Promise.resolve('done');
     },
-    onRoom: () => {},
+    onCapacity: () => {},
   });
   const offer = async (name: string) => {
     lane.offer({ key: Buffer.from(name), expiresAtMs: clock.nowMs }, undefined);
     await new Promise((resolve) => setImmediate(resolve));
   };
-  lane.lookBegins();
+  lane.beginScan();
   await offer('review');
   // By now, its deadline is tomorrow.
   await offer('review');
   await offer('other');
   expect(done).toEqual(['review', 'other']);
-  lane.lookBegins();
+  lane.beginScan();
   await offer('review');
   expect(done).toEqual(['review', 'other', 'review']);
 });
@@ -36,8 +36,8 @@ it('with fair turns, whoever has many records that take long leaves room for oth
       begun.push(Buffer.from(key).toString());
       return new Promise(() => {});
     },
-    onRoom: () => {},
-    fairTurns: {
+    onCapacity: () => {},
+    fairness: {
       all: 4,
       inFolder: 2,
       folderOf: (key) => Buffer.from(key).toString().replace(/\d/, ''),
@@ -54,8 +54,8 @@ it('with fair turns, the next is of whoever has the fewest under way', async () 
     clock: new SteppedClock(),
     work: (key) =>
       new Promise((resolve) => ends.set(Buffer.from(key).toString(), () => resolve('done'))),
-    onRoom: () => {},
-    fairTurns: {
+    onCapacity: () => {},
+    fairness: {
       all: 2,
       inFolder: 2,
       folderOf: (key) => Buffer.from(key).toString().replace(/\d/, ''),

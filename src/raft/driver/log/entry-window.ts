@@ -117,9 +117,9 @@ export class EntryWindow {
     this.evict(index, -1);
     this.#baseIndex = index;
     this.#baseTerm = term;
-    let keep = 0;
-    while ((this.#terms[keep + 1]?.from ?? Number.MAX_SAFE_INTEGER) <= index + 1) keep += 1;
-    this.#terms = this.#terms.slice(keep);
+    let retained = 0;
+    while ((this.#terms[retained + 1]?.from ?? Number.MAX_SAFE_INTEGER) <= index + 1) retained += 1;
+    this.#terms = this.#terms.slice(retained);
   }
 
   /**

@@ -1,4 +1,4 @@
-/** Larger frames are rare, so their memory is not reused. */
+/** The largest frame buffer that is reused. Larger frames are rare. */
 const REUSED_BYTES_MAX = 1024 * 1024;
 
 /**
@@ -8,7 +8,7 @@ const REUSED_BYTES_MAX = 1024 * 1024;
 export class FrameBuffer {
   #reused = Buffer.alloc(0);
 
-  /** The buffer from the previous call must no longer be in use. */
+  /** Returns a buffer of this size. The one from the previous call must no longer be in use. */
   take(bytes: number): Buffer {
     if (bytes > REUSED_BYTES_MAX) return Buffer.allocUnsafe(bytes);
     if (bytes > this.#reused.length) this.#reused = Buffer.allocUnsafeSlow(sizeFor(bytes));

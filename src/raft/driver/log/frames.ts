@@ -17,12 +17,12 @@ const CHECKED_BYTES = FRAME_HEADER_BYTES - 4;
 /** The unit that a disk writes or loses. A lost sector of a file that had grown reads as zeros. */
 const SECTOR_BYTES = 512;
 
-export interface FramePlace {
+export interface FramePosition {
   readonly segment: number;
   readonly offset: number;
 }
 
-export interface ScannedFrame extends FramePlace {
+export interface ScannedFrame extends FramePosition {
   readonly bytes: number;
   readonly chainBefore: number;
   readonly body: Buffer;
@@ -40,24 +40,24 @@ export type ScanEnd =
 /**
  * Combines `records` into one frame.
  *
- * @param room provides the frame's memory, so that it can be reused
+ * @param buffer provides the frame's memory, so that it can be reused
  * @returns the frame and the chain after it
  */
 export function encodeFrame(
   records: readonly LogRecord[],
-  place: FramePlace,
+  position: FramePosition,
   chainBefore: number,
-  room: FrameBuffer = new FrameBuffer(),
+  buffer: FrameBuffer = new FrameBuffer(),
 ): { readonly frame: Buffer; readonly chain: number } {
   let bodyBytes = 0;
   for (const record of records) bodyBytes += recordBytes(record);
-  const frame = room.take(FRAME_HEADER_BYTES + bodyBytes);
+  const frame = buffer.take(FRAME_HEADER_BYTES + bodyBytes);
   let at = FRAME_HEADER_BYTES;
   for (const record of records) at = writeRecord(record, frame, at);
   const chain = crc32(frame.subarray(FRAME_HEADER_BYTES), chainBefore);
   frame.writeUInt32BE(MAGIC, 0);
-  frame.writeUInt32BE(place.segment, 4);
-  frame.writeUInt32BE(place.offset, 8);
+  frame.writeUInt32BE(position.segment, 4);
+  frame.writeUInt32BE(position.offset, 8);
   frame.writeUInt32BE(bodyBytes, 12);
   frame.writeUInt32BE(chainBefore, 16);
   frame.writeUInt32BE(chain, 20);
@@ -103,14 +103,14 @@ export function* scanSegment(
 }
 
 /** The size of the frame with this header; `undefined` if the header is invalid. */
-export function frameBytes(header: Buffer, place: FramePlace): number | undefined {
-  const read = readHeader(header, place, 0);
+export function frameBytes(header: Buffer, position: FramePosition): number | undefined {
+  const read = readHeader(header, position, 0);
   return read && FRAME_HEADER_BYTES + read.bodyBytes;
 }
 
 /** Reads one frame that is known to be there. @returns `undefined` if its checksums are wrong */
-export function readFrame(bytes: Buffer, place: FramePlace): Buffer | undefined {
-  const header = readHeader(bytes, place, 0);
+export function readFrame(bytes: Buffer, position: FramePosition): Buffer | undefined {
+  const header = readHeader(bytes, position, 0);
   if (header === undefined) return undefined;
   const body = bytes.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + header.bodyBytes);
   if (body.length < header.bodyBytes) return undefined;
@@ -119,8 +119,8 @@ export function readFrame(bytes: Buffer, place: FramePlace): Buffer | undefined 
 
 function readHeader(
   bytes: Buffer,
-  place: FramePlace,
-  at = place.offset,
+  position: FramePosition,
+  at = position.offset,
 ):
   | { readonly bodyBytes: number; readonly chainBefore: number; readonly chain: number }
   | undefined {
@@ -128,8 +128,8 @@ function readHeader(
   if (bytes.readUInt32BE(at) !== MAGIC) return undefined;
   const checksum = crc32(bytes.subarray(at, at + CHECKED_BYTES));
   if (bytes.readUInt32BE(at + CHECKED_BYTES) !== checksum) return undefined;
-  if (bytes.readUInt32BE(at + 4) !== place.segment) return undefined;
-  if (bytes.readUInt32BE(at + 8) !== place.offset) return undefined;
+  if (bytes.readUInt32BE(at + 4) !== position.segment) return undefined;
+  if (bytes.readUInt32BE(at + 8) !== position.offset) return undefined;
   return {
     bodyBytes: bytes.readUInt32BE(at + 12),
     chainBefore: bytes.readUInt32BE(at + 16),
@@ -138,8 +138,8 @@ function readHeader(
 }
 
 /**
- * A write starts only after the previous one was synced. So if the header of a later write follows, the data before it
- * had been synced and is now damaged.
+ * Decides whether a bad frame header is a torn write or damage. A write starts only after the previous one was synced,
+ * so it is damage if a later write's header follows.
  */
 function judgeBadHeader(bytes: Buffer, segment: number, offset: number): ScanEnd {
   for (let at = offset + 1; at + FRAME_HEADER_BYTES <= bytes.length; at++) {

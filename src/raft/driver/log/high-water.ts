@@ -5,8 +5,8 @@ import type { Disk, OverwriteFile } from '../disk.ts';
 import type { LogIdentity } from './records.ts';
 
 /**
- * The least that this node has promised, stored outside the log. If the log ends before it, the log was rolled back,
- * truncated or replaced. The mark may be older than the log, but never newer.
+ * The high-water mark: the least that this node has promised, stored outside the log. If the log ends before it, the
+ * log was rolled back, truncated or replaced. The mark may be older than the log, but never newer.
  */
 export interface HighWater {
   readonly term: Term;
@@ -47,7 +47,7 @@ const SLOTS = ['high-water-a', 'high-water-b'] as const;
  * second, and opening and truncating a file each time took five trips through the thread pool.
  */
 const COPY_BYTES = 512;
-/** The space that is left if all numbers have their maximum length. */
+/** The space for pledges in the mark, if all its numbers have their maximum length. */
 export const PLEDGES_CHARACTERS_MAX = 220;
 
 /** Reads and writes the high-water mark. One call at a time. */
@@ -70,7 +70,6 @@ export class HighWaterFile {
     this.#writes = found?.writes ?? 0;
   }
 
-  /** @throws StrongroomError `raft.wrong-cluster` if it belongs to another node. */
   static async open(disk: Disk, identity: LogIdentity): Promise<HighWaterFile> {
     const names = await disk.list();
     let newest: { readonly mark: HighWater; readonly writes: number } | undefined;
@@ -84,12 +83,12 @@ export class HighWaterFile {
     return new HighWaterFile(disk, identity, newest);
   }
 
-  /** `undefined` on the first start, and if both copies are lost. */
+  /** The stored mark; `undefined` on the first start, and if both copies are lost. */
   current(): HighWater | undefined {
     return this.#current;
   }
 
-  /** Resolves when it is durable. */
+  /** Writes the mark, and resolves when it is durable. */
   async write(mark: HighWater): Promise<void> {
     this.#writes += 1;
     const slot = SLOTS[this.#writes % 2 === 0 ? 0 : 1];
@@ -103,7 +102,7 @@ export class HighWaterFile {
     this.#current = mark;
   }
 
-  /** Nothing may be written afterwards. */
+  /** Closes both files. Nothing may be written afterwards. */
   async close(): Promise<void> {
     const files = [...this.#files.values()];
     this.#files.clear();
@@ -148,7 +147,7 @@ export function holdsPromises(
   return (termAt(mark.lastIndex) ?? mark.lastTerm) === mark.lastTerm;
 }
 
-/** The checksum is before the text, followed by a space. */
+/** The length of the checksum and the space that precede the mark's text. */
 const CHECKSUM_BYTES = 9;
 
 function encode(mark: HighWater, identity: LogIdentity, writes: number): Uint8Array {
@@ -171,14 +170,13 @@ function decode(
     LogIdentity & { vote: NodeId; writes: number };
   const { clusterId, groupId, node, writes, vote, ...rest } = value;
   return {
-    // An older mark contains no promises.
+    // Marks from older releases contain no pledges, so the defaults fill in.
     mark: { ...NO_HIGH_WATER, ...rest, vote: vote === 0 ? undefined : vote },
     identity: { clusterId, groupId, node },
     writes,
   };
 }
 
-/** @throws StrongroomError `raft.wrong-cluster` */
 export function requireSameNode(found: LogIdentity, expected: LogIdentity): void {
   if (
     found.clusterId === expected.clusterId &&

@@ -34,7 +34,7 @@ export class OlderSegments {
     return this.#awaited.promise;
   }
 
-  /** Resolves when they are read, or deleted. */
+  /** Resolves when the older segments are read, or deleted. */
   whenRead(): Promise<void> {
     this.#awaited.resolve();
     return this.#read.promise;
@@ -48,7 +48,7 @@ export class OlderSegments {
     return older;
   }
 
-  /** Reads their content; undefined if there are none, or if they were dropped. */
+  /** Reads the older segments; undefined if there are none, or if they were dropped. */
   async read(rest: Rest): Promise<RecoveredLog | undefined> {
     const unread = this.#unread;
     if (this.isRead) return undefined;

@@ -35,12 +35,12 @@ export interface RaftLogOptions {
 }
 
 /** The part of the log that `compact` leaves. */
-export interface LogKeep {
-  /** The minimum size. */
+export interface RetentionLimits {
+  /** The log retains at least this many bytes. */
   readonly bytes: number;
-  /** A node that is catching up needs everything after this entry, */
+  /** A node that is catching up needs everything after this entry. */
   readonly neededAfter: LogIndex | undefined;
-  /** which stays as long as the log does not exceed this size. */
+  /** Entries after `neededAfter` are retained as long as the log does not exceed this size. */
   readonly neededBytesMax: number;
 }
 
@@ -71,7 +71,7 @@ export class RaftLog implements LogReader {
   #settled: LogIndex;
   #chain: number;
   /** The buffer of the write in progress. */
-  readonly #room = new FrameBuffer();
+  readonly #frameBuffer = new FrameBuffer();
   #file: AppendFile | undefined;
   #fileBytes = 0;
   #snapshotMeta: SnapshotMeta | undefined;
@@ -146,7 +146,7 @@ export class RaftLog implements LogReader {
   async readOlder(rest: Rest, persistState: () => Promise<void>): Promise<string | undefined> {
     try {
       const found = await this.older.read(rest);
-      // They were dropped at the last moment.
+      // The older segments were dropped while they were being read.
       if (found === undefined || this.older.isRead) return undefined;
       const { window, runs, segments } = found;
       const isGap = window.lastIndex < this.#window.baseIndex;
@@ -176,7 +176,7 @@ export class RaftLog implements LogReader {
     this.#readBack.hold(node, await this.read(from, this.#window.heldFrom, bytesMax));
   }
 
-  /** This node no longer sends entries to peers that are behind. */
+  /** Drops the entries that were read back for lagging peers, because this node no longer sends to them. */
   forgetReadBack(): void {
     this.#readBack.clear();
   }
@@ -197,7 +197,7 @@ export class RaftLog implements LogReader {
     this.#window.append(entries);
   }
 
-  /** The next write abandons all segments, including those that were not read yet. */
+  /** Resets the log to a snapshot. The next write abandons all segments, including those that were not read yet. */
   stageReset(meta: SnapshotMeta): void {
     const lastIndex = Number.MAX_SAFE_INTEGER as LogIndex;
     const unread = this.older.drop().map((number) => ({ number, bytes: 0, lastIndex }));
@@ -216,7 +216,10 @@ export class RaftLog implements LogReader {
     this.#hard = hard;
   }
 
-  /** The next write abandons entries that then exist only in the state, so the state must be durable before. */
+  /**
+   * Whether the state must be durable before the next write, because that write abandons entries that only the state
+   * has.
+   */
   get restsOnState(): boolean {
     return this.#restsOnState;
   }
@@ -254,10 +257,10 @@ export class RaftLog implements LogReader {
   }
 
   /**
-   * Removes whole segments whose entries are all at or below `index`, oldest first, as far as `keep` allows. Must not
+   * Removes whole segments whose entries are all at or below `index`, oldest first, as far as `limits` allow. Must not
    * run during a write.
    */
-  async compact(index: LogIndex, keep: LogKeep): Promise<void> {
+  async compact(index: LogIndex, limits: RetentionLimits): Promise<void> {
     invariant(!this.#writing, 'Compacting beside a storage write');
     if (!this.older.isRead) return;
     let bytes = this.diskBytes;
@@ -266,8 +269,8 @@ export class RaftLog implements LogReader {
     while (this.#segments.length > 1) {
       const [oldest] = this.#segments;
       if (oldest === undefined || oldest.lastIndex > index) break;
-      const isNeeded = oldest.lastIndex > (keep.neededAfter ?? Number.MAX_SAFE_INTEGER);
-      const leastBytes = isNeeded ? Math.max(keep.bytes, keep.neededBytesMax) : keep.bytes;
+      const isNeeded = oldest.lastIndex > (limits.neededAfter ?? Number.MAX_SAFE_INTEGER);
+      const leastBytes = isNeeded ? Math.max(limits.bytes, limits.neededBytesMax) : limits.bytes;
       if (bytes - oldest.bytes < leastBytes) break;
       this.#segments.shift();
       removed.push(oldest.number);
@@ -347,15 +350,15 @@ export class RaftLog implements LogReader {
     const segment = this.#segments.at(-1);
     invariant(segment !== undefined, 'No segment to write to');
     const file = this.#file ?? (await this.#openFile(segment));
-    const place = { segment: segment.number, offset: this.#fileBytes };
-    const { frame, chain } = encodeFrame(records, place, this.#chain, this.#room);
+    const position = { segment: segment.number, offset: this.#fileBytes };
+    const { frame, chain } = encodeFrame(records, position, this.#chain, this.#frameBuffer);
     await file.append(frame);
     this.#chain = chain;
     this.#fileBytes += frame.length;
     segment.bytes = this.#fileBytes;
     if (first === undefined) return;
     if (last > segment.lastIndex) segment.lastIndex = last;
-    this.#reader.note({ first, ...place, bytes: frame.length });
+    this.#reader.note({ first, ...position, bytes: frame.length });
   }
 
   async #openFile(segment: Segment): Promise<AppendFile> {
@@ -379,13 +382,13 @@ export class RaftLog implements LogReader {
     return { kind: 'segment', identity: this.#identity, base, reset };
   }
 
-  /** If the log begins after the state ends, the entries in between are lost. */
+  /** Describes the lost entries if the log begins after the state ends; otherwise undefined. */
   #gapAfter(applied: SnapshotMeta): string | undefined {
     if (this.#window.baseIndex <= applied.index) return undefined;
     return `the log begins at entry ${this.firstIndex()}, but the state ends at entry ${applied.index}`;
   }
 
-  /** Applied entries were committed, so if log and state differ, the state is right. */
+  /** Makes the log agree with the state. If they differ, the state is right, because applied entries were committed. */
   #alignWith(applied: SnapshotMeta): void {
     const window = this.#window;
     const termUnknown = window.baseIndex > 0 && window.termOf(window.baseIndex) === 0;

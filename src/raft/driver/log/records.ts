@@ -38,7 +38,7 @@ export type LogRecord =
 const TYPE = { segment: 1, hard: 2, entry: 3 } as const;
 const ENTRY_FIXED_BYTES = 1 + 1 + 6 + 6 + 4;
 const HARD_BYTES = 1 + 6 + 6 + 6;
-/** Numbers are six bytes, big-endian: 2^48 terms, indexes and nodes. */
+/** The size of a term, index or node id in the log: six bytes, big-endian. */
 const NUMBER_BYTES = 6;
 const NUMBER_END = 2 ** 48;
 

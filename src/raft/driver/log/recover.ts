@@ -10,7 +10,7 @@ import { listSegments, segmentBegins, segmentName } from './segment-begins.ts';
 /** Called after each small part of the work; the caller awaits the returned promise. */
 export type Rest = () => Promise<void> | undefined;
 
-/** The position of one write's entries; those from the next run's `first` on are replaced there. */
+/** The position of one write's entries in the log. The next run replaces those from its own `first` on. */
 export interface Run {
   readonly first: LogIndex;
   readonly segment: number;
@@ -21,7 +21,9 @@ export interface Run {
 export interface Segment {
   readonly number: number;
   bytes: number;
-  /** The highest index ever written to it. The segment can be deleted if that is below the base of the log. */
+  /**
+   * The highest index ever written to this segment. The segment can be deleted if that is below the base of the log.
+   */
   lastIndex: LogIndex;
 }
 
@@ -82,7 +84,10 @@ export async function recoverLog(
   return { ...replay.result(numbers.length === 0), damage: damage?.what };
 }
 
-/** @returns `undefined` if the log's content cannot be known without the other segments */
+/**
+ * Recovers the log from its newest segments.
+ * @returns `undefined` if the other segments are needed too
+ */
 async function recoverNewest(
   disk: Disk,
   identity: LogIdentity,
@@ -136,7 +141,7 @@ async function firstNeeded(
 interface Damage {
   readonly segment: number;
   readonly offset: number;
-  /** A sentence for the log. */
+  /** A description of the damage, for the log. */
   readonly what: string;
 }
 
@@ -165,7 +170,7 @@ async function readSegments(
   return undefined;
 }
 
-/** Removes a torn write. No message ever depended on it, so no trace is needed. */
+/** Truncates a torn write. No copy is needed, because no message ever depended on it. */
 async function cutTorn(disk: Disk, number: number, offset: number): Promise<void> {
   if (offset === 0) await disk.remove(segmentName(number));
   else await disk.truncate(segmentName(number), offset);
@@ -180,7 +185,7 @@ async function cutDamaged(disk: Disk, number: number, offset: number): Promise<v
   await disk.syncDirectory();
 }
 
-/** Segments after the damage are evidence and must never be read as part of the log again. */
+/** Renames the segments after the damage. They are evidence, and must never be read as part of the log again. */
 export async function setAside(disk: Disk, numbers: readonly number[]): Promise<void> {
   for (const number of numbers) {
     await disk.rename(segmentName(number), `${segmentName(number)}.damaged`);

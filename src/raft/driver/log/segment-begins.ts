@@ -21,11 +21,11 @@ export async function segmentBegins(
   disk: Disk,
   segment: number,
 ): Promise<Extract<LogRecord, { kind: 'segment' }> | undefined> {
-  const place = { segment, offset: 0 };
+  const position = { segment, offset: 0 };
   const read = async (bytes: number) =>
     asBuffer(await disk.readRange(segmentName(segment), 0, bytes));
-  const bytes = frameBytes(await read(FRAME_HEADER_BYTES), place);
-  const body = bytes === undefined ? undefined : readFrame(await read(bytes), place);
+  const bytes = frameBytes(await read(FRAME_HEADER_BYTES), position);
+  const body = bytes === undefined ? undefined : readFrame(await read(bytes), position);
   const [record] = body === undefined ? [] : readRecords(body);
   return record?.kind === 'segment' ? record : undefined;
 }

@@ -39,7 +39,6 @@ export class SegmentReader {
     this.#runs = [];
   }
 
-  /** @throws StrongroomError `store.compacted`, `raft.log-corrupt`, `raft.disk-failed` */
   async read(from: LogIndex, to: LogIndex, bytesMax: number): Promise<readonly Entry[]> {
     const runs = this.#runsFrom(from, to, bytesMax);
     const [first] = runs;

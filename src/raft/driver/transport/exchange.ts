@@ -13,18 +13,21 @@ import {
 
 /** One stream to a peer, with its own connection. */
 export interface Exchange {
-  /** @returns false if the next request should wait for `onRoom`. */
+  /**
+   * Sends a request.
+   * @returns false if the next one should wait for `onDrain`.
+   */
   write(request: Uint8Array): boolean;
   /** Closes the stream. The listener is not called any more. */
   close(): void;
 }
 
-/** Never called from within the call that opens the stream. */
+/** Receives the events of a stream. It is never called from within the call that opens the stream. */
 export interface ExchangeListener {
-  /** The peer has accepted the greeting. */
+  /** Called when the peer has accepted the greeting. */
   onAccepted(response: ExchangeResponse): void;
-  onRoom(): void;
-  /** The stream is closed. */
+  onDrain(): void;
+  /** Called when the stream has closed. */
   onEnd(why: string): void;
 }
 
@@ -38,7 +41,7 @@ export interface GrpcExchangeOptions {
   readonly requirePeerCertificate: boolean;
 }
 
-/** Requests are already encoded. */
+/** A gRPC stream whose requests are already encoded. */
 type Stream = ClientDuplexStream<Uint8Array, ExchangeResponse>;
 
 export function openGrpcExchange(
@@ -65,7 +68,7 @@ export function openGrpcExchange(
   stream.on('error', (error) => end(error.message));
   stream.on('end', () => end('it closed the stream'));
   stream.on('drain', () => {
-    if (state !== 'closed') listener.onRoom();
+    if (state !== 'closed') listener.onDrain();
   });
   stream.on('data', (response: ExchangeResponse) => {
     if (state !== 'greeting') return;

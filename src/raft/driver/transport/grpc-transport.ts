@@ -41,7 +41,7 @@ import type { SnapshotMessage, Transport, TransportHandlers, TransportLink } fro
 
 export interface GrpcTransportOptions {
   readonly self: SelfIdentity;
-  /** Called for each new connection, so that certificates can be replaced. */
+  /** Returns the credentials for a new connection, so that certificates can be replaced. */
   readonly credentials: (peer: NodeId) => ChannelCredentials;
   /** `host:port` of a peer's server for other nodes; `undefined` while it is unknown. */
   readonly addressOf: (node: NodeId) => string | undefined;
@@ -56,11 +56,11 @@ export interface GrpcTransportOptions {
   readonly takesPart?: (node: NodeId, role: string | undefined) => boolean;
   readonly clock?: Clock;
   readonly random?: Random;
-  /** Shared with the other connections to peers. */
+  /** Detects when a silent peer responds again. Shared with the other connections to peers. */
   readonly probes?: ReachabilityProbes;
 }
 
-/** Elections and heartbeats are small. If more than this is queued, the messages are out of date anyway. */
+/** The queue limit for votes and heartbeats. They are small, so a longer queue would hold only outdated messages. */
 const URGENT_QUEUE_BYTES_MAX = 256 * 1024;
 const APPEND_QUEUE_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -131,7 +131,7 @@ export class GrpcTransport implements Transport {
       send: (messages) => {
         for (const message of messages) this.#send(groupId, message);
       },
-      tell: (to, pledges) => this.#streamTo(to, 'urgent').tell(groupId, pledges),
+      tell: (to, pledges) => this.#streamTo(to, 'urgent').sendPledges(groupId, pledges),
       prepare: (to) => {
         if (this.#closed) return;
         for (const traffic of CLASSES) this.#streamTo(to, traffic).prepare();
@@ -192,7 +192,10 @@ export class GrpcTransport implements Transport {
     return stream;
   }
 
-  /** One stream has reached the peer, so the others need not wait. Each stream has its own connection and backoff. */
+  /**
+   * Makes all streams to a peer reconnect now, because one of them has reached it. Each has its own connection and
+   * backoff.
+   */
   #heard(peer: NodeId): void {
     for (const traffic of CLASSES) {
       this.#streams.get(keyOf(peer, traffic))?.hurry();
@@ -315,7 +318,10 @@ export class GrpcTransport implements Transport {
     }
   }
 
-  /** Called for each frame, because a node's role may become known after it was accepted. */
+  /**
+   * Rejects a peer that may not take part in the group. It runs for each frame, because a node's role may become known
+   * late.
+   */
   #requirePart({ node, role }: AcceptedPeer): void {
     if (this.#options.takesPart?.(node, role) !== false) return;
     throw new StrongroomError(
@@ -337,7 +343,7 @@ export class GrpcTransport implements Transport {
     call: ServerDuplexStream<InstallSnapshotRequest, InstallSnapshotResponse>,
   ): Promise<void> {
     call.on('error', () => {
-      // The reading loop below receives the error as well.
+      // The error is ignored here, because the reading loop below receives it too.
     });
     try {
       const requests = call[Symbol.asyncIterator]() as AsyncIterator<InstallSnapshotRequest>;

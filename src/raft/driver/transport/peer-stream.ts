@@ -29,9 +29,9 @@ export interface PeerStreamOptions {
   readonly probes?: Pick<ReachabilityProbes, 'silent'>;
   /** The size limit of the queue for the peer; further messages are dropped. */
   readonly queueBytesMax: number;
-  /** Messages may have been lost. */
+  /** Called when messages may have been lost. */
   readonly onLoss: () => void;
-  /** The peer has accepted the greeting. */
+  /** Called when the peer has accepted the greeting. */
   readonly onOpen?: (response: ExchangeResponse) => void;
 }
 
@@ -72,20 +72,20 @@ export class PeerStream {
   readonly #options: PeerStreamOptions;
   #queue: Queued[] = [];
   #queuedBytes = 0;
-  /** Set once the peer has accepted the greeting. */
+  /** The open stream; set once the peer has accepted the greeting. */
   #exchange: Exchange | undefined;
   #isFull = false;
   #flushDue = false;
-  /** Oldest first. */
+  /** The connection attempts in progress, oldest first. */
   readonly #attempts = new Set<Attempt>();
   /** Attempts since the peer was last heard. */
   #unanswered = 0;
   #failures = 0;
-  /** While it runs, new messages start no attempt. */
+  /** The backoff timer. While it runs, new messages start no connection attempt. */
   #pause: Timer | undefined;
   #isClosed = false;
-  #complained = false;
-  readonly #onBack = (knockedAtMs: number) => this.hurry(knockedAtMs);
+  #hasWarned = false;
+  readonly #onBack = (probedAtMs: number) => this.hurry(probedAtMs);
 
   constructor(options: PeerStreamOptions) {
     this.#options = options;
@@ -103,8 +103,8 @@ export class PeerStream {
     this.#flushSoon();
   }
 
-  /** Sends promises, which are repeated regularly. They are not queued, and are dropped if the stream is full. */
-  tell(groupId: number, pledges: readonly PeerPledge[]): void {
+  /** Sends pledges, which are repeated regularly. They are not queued, and are dropped if the stream is full. */
+  sendPledges(groupId: number, pledges: readonly PeerPledge[]): void {
     if (this.#isFull) return;
     const request = { groupId, pledges } as ExchangeRequest;
     this.#write(raftService.exchange.requestSerialize(request));
@@ -116,9 +116,8 @@ export class PeerStream {
   }
 
   /**
-   * Another stream has just reached the peer, so this one need not wait any longer. It connects even without messages
-   * to send, because that takes most of a second over a long distance, and a peer that was offline will need many
-   * messages.
+   * Skips the backoff, because another stream has just reached the peer. It connects even without messages to send,
+   * because that takes most of a second over a long distance, and a peer that was offline will need many messages.
    *
    * @param lostBeforeMs monotonic: attempts that started earlier have probably failed
    */
@@ -187,7 +186,7 @@ export class PeerStream {
       sinceMs: clock.monotonicMs(),
       exchange: open(address, {
         onAccepted: (response) => this.#accepted(attempt, response),
-        onRoom: () => {
+        onDrain: () => {
           this.#isFull = false;
           this.#flush();
         },
@@ -210,10 +209,11 @@ export class PeerStream {
     this.#pause = undefined;
     this.#exchange = attempt.exchange;
     this.#isFull = false;
-    // Reset only here, so that a peer that accepts connections but rejects greetings is not retried at full speed.
+    // The backoff is reset only here, so that a peer that accepts connections but rejects greetings is not retried at
+    // full speed.
     this.#failures = 0;
     this.#unanswered = 0;
-    this.#complained = false;
+    this.#hasWarned = false;
     this.#flush();
     this.#options.onOpen?.(response);
   }
@@ -242,8 +242,8 @@ export class PeerStream {
 
   #missed(why: string): void {
     const { log, peer } = this.#options;
-    if (!this.#complained) {
-      this.#complained = true;
+    if (!this.#hasWarned) {
+      this.#hasWarned = true;
       log.warn({ peer, why }, 'Cannot reach a peer; trying again');
     }
     this.#lose();

@@ -18,7 +18,7 @@ interface Hello {
   readonly protocolVersion: number;
 }
 
-/** The first request contains only the greeting; then frames of messages follow. */
+/** A request of the message stream. The first contains only the greeting, and later ones contain frames of messages. */
 export interface ExchangeRequest {
   readonly hello?: Hello;
   readonly groupId: number;
@@ -42,7 +42,9 @@ export interface GroupReminder {
   readonly voters: readonly number[];
 }
 
-/** The first request contains greeting, group and message; then chunks follow, then the end. */
+/**
+ * A request of a snapshot transfer. The first contains greeting, group and message; then chunks follow, then the end.
+ */
 export interface InstallSnapshotRequest {
   readonly hello?: Hello;
   readonly groupId: number;
@@ -55,7 +57,7 @@ export interface InstallSnapshotResponse {
   readonly installed: boolean;
 }
 
-/** Fields with their default value may be omitted when writing. */
+/** A gRPC method whose messages may omit fields with their default value. */
 type Method<Request, Response> = MethodDefinition<Request, Response>;
 
 function method<Request, Response>(
@@ -97,7 +99,7 @@ export const raftService = {
   ),
 } satisfies ServiceDefinition;
 
-/** A frame contains whole messages; it is larger than this only if a single message is. */
+/** The size limit of a frame. A frame contains whole messages, so a single larger message may exceed it. */
 export const FRAME_BYTES_MAX = 1024 * 1024;
 /** The largest request that is accepted from a peer. */
 export const PEER_MESSAGE_BYTES_MAX = 4 * 1024 * 1024;

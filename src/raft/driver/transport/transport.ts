@@ -8,29 +8,35 @@ export type SnapshotMessage = Extract<Message, { kind: 'snapshot' }>;
 export interface TransportHandlers {
   /** A message from a peer whose greeting was checked; its certificate confirms `from`. */
   message(message: Message): void;
-  /** Resolves when the snapshot is installed; the sender receives a rejection. */
+  /** Receives a snapshot, and resolves when it is installed. A rejection is passed on to the sender. */
   snapshot(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** `node` has restarted with a later incarnation. Called before any of its messages. */
   restarted(node: NodeId): void;
-  /** `node` greets this one. @returns the reminder to send back. */
+  /**
+   * Called when `node` greets this one.
+   * @returns the reminder to send back.
+   */
   greeted(node: NodeId, incarnation: number): Reminder;
-  /** `node` accepted this one's greeting. @param reminder undefined from a version that does not support reminders */
+  /**
+   * Called when `node` has accepted this one's greeting.
+   * @param reminder undefined from a version that does not support reminders
+   */
   reminded(node: NodeId, reminder: Reminder | undefined): void;
-  /** `node` passes on the promises of other nodes. */
+  /** Called when `node` passes on the pledges of other nodes. */
   told(node: NodeId, pledges: readonly PeerPledge[]): void;
-  /** Messages to `node` may have been lost. */
+  /** Called when messages to `node` may have been lost. */
   unreachable(node: NodeId): void;
 }
 
 /** Connects one group to its peers. */
 export interface TransportLink {
-  /** Never waits and never fails: a message may be lost, because Raft repeats it. */
+  /** Sends messages without waiting or failing. A message may be lost, because Raft repeats it. */
   send(messages: readonly Message[]): void;
-  /** Sends the promises of other nodes; these are dropped more easily than messages. */
+  /** Sends the pledges of other nodes. They are dropped more readily than messages. */
   tell(to: NodeId, pledges: readonly PeerPledge[]): void;
   /** Opens missing connections to a peer before there are messages to send. */
   prepare?(to: NodeId): void;
-  /** Resolves when the peer has installed it. */
+  /** Sends a snapshot, and resolves when the peer has installed it. */
   sendSnapshot(
     message: SnapshotMessage,
     chunks: AsyncIterable<Uint8Array>,
@@ -41,7 +47,9 @@ export interface TransportLink {
 
 /** Sends messages between nodes, for all groups of a process. */
 export interface Transport {
-  /** Peers remind this node of its promises when it greets them. Without this, the node does not wait for reminders. */
+  /**
+   * Whether peers remind this node of its promises when it greets them. If not, the node does not wait for reminders.
+   */
   readonly reminds?: true;
   attach(groupId: number, handlers: TransportHandlers): TransportLink;
 }

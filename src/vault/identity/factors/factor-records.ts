@@ -8,7 +8,7 @@ import { identityArea, identityKind } from '../identity-records.ts';
 export interface FactorMethod extends CodeForm {
   readonly id: string;
   readonly name: string;
-  /** Shown next to the code in the authenticator app. */
+  /** The issuer name that the authenticator app shows next to the code. */
   readonly issuer: string;
   readonly keyBytes: number;
   readonly skew: number;
@@ -18,7 +18,7 @@ export interface FactorMethod extends CodeForm {
   readonly updatedAtMs: number;
 }
 
-/** The logins that need a second factor. Any one of the methods is enough. */
+/** A rule that selects the logins that need a second factor. Any one of its methods is enough. */
 export interface FactorRule {
   readonly name: string;
   readonly methodIds: readonly string[];
@@ -30,7 +30,7 @@ export interface FactorRule {
 
 /** A person's key for a second factor, with the code format that applied when they got it. */
 export interface FactorSecret {
-  /** Base64. */
+  /** The TOTP key, in base64. */
   readonly key: string;
   readonly form: CodeForm;
   /** Time step of the last accepted code. */

@@ -14,7 +14,7 @@ export type FactorVerdict = 'right' | 'wrong' | 'paused';
  */
 export function submitFactor(
   storage: StorageTransaction,
-  asked: {
+  request: {
     readonly namespace: Uuid;
     readonly method: string;
     readonly entity: string;
@@ -22,7 +22,7 @@ export function submitFactor(
     readonly nowMs: number;
   },
 ): FactorVerdict {
-  const { namespace, method, entity, code, nowMs } = asked;
+  const { namespace, method, entity, code, nowMs } = request;
   const found = readMethod(storage, namespace, method);
   const secret = readSecret(storage, namespace, method, entity);
   if (found === undefined || secret === undefined) return 'wrong';

@@ -7,10 +7,10 @@ import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import { type AliasMount, identityArea, identityKind } from '../identity-records.ts';
 import { type FactorRule, readMethod, readRules } from './factor-records.ts';
 
-/** People have this long to find their phone. */
+/** How long a login waits for its second factor, so that people have time to find their phone. */
 const WAITS_MS = 5 * 60_000;
 
-/** Any one of the methods is enough. */
+/** A second factor that a login needs. Any one of its methods is enough. */
 export interface WantedFactor {
   readonly name: string;
   readonly methods: readonly { readonly id: string; readonly name: string }[];
@@ -58,7 +58,7 @@ function isMeant(
 }
 
 /** Stores a login until its second factor is provided. @returns its id */
-export function keepWaiting<Grant>(
+export function putWaiting<Grant>(
   storage: StorageTransaction,
   namespace: Uuid,
   random: Random,
@@ -75,7 +75,7 @@ export function keepWaiting<Grant>(
 }
 
 /** The location of a waiting login; undefined if the id is malformed. */
-export function placeOfWaiting(
+export function locationOfWaiting(
   id: string,
 ): { readonly namespace: Uuid; readonly path: readonly string[] } | undefined {
   const [, bare, hex] = /^([0-9a-f-]{36})(?:\.([0-9a-f]{32}))?$/.exec(id) ?? [];
@@ -86,7 +86,7 @@ export function placeOfWaiting(
 
 export function readWaiting<Grant>(
   storage: StorageTransaction,
-  { namespace, path }: NonNullable<ReturnType<typeof placeOfWaiting>>,
+  { namespace, path }: NonNullable<ReturnType<typeof locationOfWaiting>>,
 ): WaitingLogin<Grant> | undefined {
   const bytes = storage.get(identityArea(namespace, identityKind.waitingLogin), path);
   return bytes === undefined ? undefined : decodeRecord<WaitingLogin<Grant>>(bytes);
@@ -94,12 +94,12 @@ export function readWaiting<Grant>(
 
 export function dropWaiting(
   storage: StorageTransaction,
-  { namespace, path }: NonNullable<ReturnType<typeof placeOfWaiting>>,
+  { namespace, path }: NonNullable<ReturnType<typeof locationOfWaiting>>,
 ): void {
   storage.delete(identityArea(namespace, identityKind.waitingLogin), path);
 }
 
-/** A plain hash reveals nothing, because the id is random. */
+/** Hashes the id of a waiting login. It needs no key, because the id is random. */
 function hashOf(id: string): string {
   return createHash('sha256').update(id).digest('base64url');
 }

@@ -19,11 +19,12 @@ export function renewOperation(parts: LeaseParts): Operation {
     pathTemplate: 'sys/leases/renew',
     alsoAt: ['sys/leases/renew/{leaseId}', 'sys/renew', 'sys/renew/{leaseId}'],
     capability: 'update',
-    // All renewals share one path, so a server that hangs would otherwise delay the others.
+    // Renewals don't queue behind each other, because they share one path and a server that hangs would delay all of
+    // them.
     makesNew: true,
     request: messages.renewRequest,
     response: messages.renewResponse,
-    run: { kind: 'procedure', handle: (c, asked) => renew(parts, c, asked) },
+    run: { kind: 'procedure', handle: (c, request) => renew(parts, c, request) },
   });
 }
 
@@ -44,15 +45,15 @@ async function renew(
   await engine.renew?.(asDuty(c, at.mount), lease);
   const wantedMs = incrementMs || record.ttlMs;
   const answerOf = (untilMs: number) => {
-    const givenMs = untilMs - c.nowMs;
+    const grantedMs = untilMs - c.nowMs;
     return {
       leaseId,
-      leaseTtlMs: givenMs,
+      leaseTtlMs: grantedMs,
       leaseRenewable: true,
       warnings:
-        givenMs < wantedMs
+        grantedMs < wantedMs
           ? [
-              `The lease was cut from ${inSeconds(wantedMs)} to the most it may last, ${inSeconds(givenMs)}`,
+              `The lease was cut from ${inSeconds(wantedMs)} to the most it may last, ${inSeconds(grantedMs)}`,
             ]
           : [],
     };
@@ -80,7 +81,6 @@ function lengthen(
   return renewed;
 }
 
-/** @throws StrongroomError `lease.not-found`, `lease.not-renewable` */
 function renewedUntil(record: LeaseRecord, incrementMs: number, nowMs: number): number {
   // Only the deadline matters, not whether the worker has already ended the lease.
   if (record.state !== 'live' || record.endsAtMs <= nowMs) throw leaseNotFound();

@@ -6,8 +6,8 @@ import type { StorageTransaction } from '../../storage/storage.ts';
 import { readSoundToken, replaceDamaged } from '../../tokens/damaged-token.ts';
 import type { TokenLocation } from '../../tokens/token-store.ts';
 import { putToken } from '../../tokens/token-uses.ts';
-import { isAnyIn, markAll, notEnded, takeAllBack } from '../end-many.ts';
-import { findLease, stretchesBelow } from '../find-leases.ts';
+import { isAnyIn, markAll, notEnded, revokeAll } from '../end-many.ts';
+import { findLease, rangesBelow } from '../find-leases.ts';
 import * as messages from '../lease-messages.ts';
 import type { LeaseParts } from '../lease-parts.ts';
 import { markEnding } from '../lease-store.ts';
@@ -23,13 +23,14 @@ export function revokeOperations(parts: LeaseParts): readonly Operation[] {
       pathTemplate: 'sys/leases/revoke',
       alsoAt: ['sys/leases/revoke/{leaseId}', 'sys/revoke', 'sys/revoke/{leaseId}'],
       capability: 'update',
-      // All revocations share one path, so a server that hangs would otherwise delay the others.
+      // Revocations don't queue behind each other, because they share one path and a server that hangs would delay all
+      // of them.
       makesNew: true,
       // The lease ended by itself in the meantime, which is the desired result.
       doneWhen: { code: 'lease.not-found', answer: {} },
       request: messages.revokeRequest,
       response: messages.changeResponse,
-      run: { kind: 'procedure', handle: (c, asked) => revoke(parts, c, asked) },
+      run: { kind: 'procedure', handle: (c, request) => revoke(parts, c, request) },
     }),
     defineOperation({
       name: 'lease.revokePrefix',
@@ -40,7 +41,7 @@ export function revokeOperations(parts: LeaseParts): readonly Operation[] {
       needsSudo: () => true,
       request: messages.revokePrefixRequest,
       response: messages.changeResponse,
-      run: { kind: 'procedure', handle: (c, asked) => revokeBelow(parts, c, asked, 'now') },
+      run: { kind: 'procedure', handle: (c, request) => revokeBelow(parts, c, request, 'now') },
     }),
     defineOperation({
       name: 'lease.revokeForce',
@@ -63,15 +64,15 @@ export function revokeOperations(parts: LeaseParts): readonly Operation[] {
 async function revoke(
   parts: LeaseParts,
   c: ProcedureContext,
-  asked: { readonly leaseId: string; readonly inBackground: boolean },
+  request: { readonly leaseId: string; readonly inBackground: boolean },
 ) {
   const { result: found } = await c.transact(async (storage) => {
-    const one = await findLease(storage, c.namespace.uuid, asked.leaseId);
-    if (one.kind === 'token') revokeToken(storage, one.place);
+    const one = await findLease(storage, c.namespace.uuid, request.leaseId);
+    if (one.kind === 'token') revokeToken(storage, one.location);
     else if (one.kind === 'given') markEnding(storage, one.at, one.record);
     return one;
   });
-  if (found.kind === 'token' || (found.kind === 'given' && asked.inBackground)) {
+  if (found.kind === 'token' || (found.kind === 'given' && request.inBackground)) {
     parts.wake();
     return {};
   }
@@ -86,33 +87,33 @@ async function revoke(
 async function revokeBelow(
   parts: LeaseParts,
   c: ProcedureContext,
-  asked: { readonly prefix: string; readonly inBackground: boolean },
+  request: { readonly prefix: string; readonly inBackground: boolean },
   how: 'now' | 'by-force',
 ) {
-  const { result: stretches } = await c.transact((storage) =>
-    stretchesBelow(storage, c.namespace.uuid, asked.prefix),
+  const { result: ranges } = await c.transact((storage) =>
+    rangesBelow(storage, c.namespace.uuid, request.prefix),
   );
-  let isAny = await isAnyIn(parts.storage, stretches);
+  let isAny = await isAnyIn(parts.storage, ranges);
   const context = asDuty(c, undefined);
-  if (asked.inBackground) {
+  if (request.inBackground) {
     let lost = 0;
-    for (const one of stretches) lost += await markAll(context, parts.storage, one);
+    for (const one of ranges) lost += await markAll(context, parts.storage, one);
     parts.wake();
     if (lost > 0) throw notEnded({ failed: 0, lost });
-  } else await takeAllBack(context, parts, stretches, how);
+  } else await revokeAll(context, parts, ranges, how);
   if (how === 'by-force') {
-    const forget = await c.transact((tx) => forgetLost(tx, c.namespace.uuid, asked.prefix));
+    const forget = await c.transact((tx) => forgetLost(tx, c.namespace.uuid, request.prefix));
     isAny ||= forget.result;
   }
   if (isAny) return {};
   // Someone who revokes a person's access must learn that the prefix matched nothing.
-  const warning = `Nothing was revoked: no lease and no token was given below ${asked.prefix}`;
+  const warning = `Nothing was revoked: no lease and no token was given below ${request.prefix}`;
   return { warnings: [warning] };
 }
 
-function revokeToken(storage: StorageTransaction, place: TokenLocation): void {
-  const record = readSoundToken(storage, place);
-  if (record === DAMAGED) replaceDamaged(storage, place);
+function revokeToken(storage: StorageTransaction, location: TokenLocation): void {
+  const record = readSoundToken(storage, location);
+  if (record === DAMAGED) replaceDamaged(storage, location);
   else if (record !== undefined)
-    putToken(storage, place.namespace, place.hash, { ...record, revoked: 'with-children' });
+    putToken(storage, location.namespace, location.hash, { ...record, revoked: 'with-children' });
 }

@@ -27,7 +27,7 @@ export function hashedJson(spec: MessageSpec, payload: Payload, hash: AuditHashe
     if (field.optional !== true && isDefault(value)) continue;
     const isHashed = field.sensitive === true || isLong(value, field);
     let shown = isHashed ? hashAll(value, hash) : hashedValue(field.type, value, hash);
-    if (members.length + shown.length > TOLD_MAX) shown = `"${hash(shown)}"`;
+    if (members.length + shown.length > RECORDED_BYTES_MAX) shown = `"${hash(shown)}"`;
     members = members === '' ? first + shown : members + next + shown;
   }
   return members === '' ? '{}' : `${members}}`;
@@ -37,7 +37,7 @@ export function hashedJson(spec: MessageSpec, payload: Payload, hash: AuditHashe
  * The maximum number of characters of a message in the log. A field that would exceed it, such as a batch of thousands
  * of ciphertexts, is replaced by the hash of its JSON. A record contains a request and a response.
  */
-const TOLD_MAX = 128 * 1024;
+const RECORDED_BYTES_MAX = 128 * 1024;
 
 /**
  * Addresses, statements, queries and commands aren't secret, but people write passwords and tokens into them:
@@ -55,7 +55,10 @@ interface JsonField {
 
 const jsonFields = new WeakMap<MessageSpec, ReadonlyMap<string, JsonField>>();
 
-/** Uses a map, because the names come from a request, and an object would also find those of its prototype. */
+/**
+ * The declared fields of a message. It is a map, because the names come from a request and an object would also find
+ * those of its prototype.
+ */
 function fieldsOf(spec: MessageSpec): ReadonlyMap<string, JsonField> {
   let fields = jsonFields.get(spec);
   if (fields === undefined) {
@@ -113,17 +116,19 @@ function hashedValue(type: FieldSpec['type'], value: unknown, hash: AuditHasher)
 /** Matches texts that need no escapes in JSON: nearly all ids, addresses, paths and texts in base 64. */
 const PLAIN = /^[\w./:=+-]*$/;
 
-/** `JSON.stringify` of a text. */
 export function jsonText(text: string): string {
   return PLAIN.test(text) ? `"${text}"` : JSON.stringify(text);
 }
 
-/** The same text as in JSON. This is faster, because the platform only caches the text of numbers outside of JSON. */
+/**
+ * Formats a number as JSON does. This is faster than `JSON.stringify`, which doesn't use the platform's cache of number
+ * texts.
+ */
 function jsonNumber(value: number): string {
   return Number.isFinite(value) ? String(value) : 'null';
 }
 
-/** Keeps the shape, hashes every leaf. */
+/** Formats a value as JSON with the same shape, but with every leaf hashed. */
 function hashAll(value: unknown, hash: AuditHasher): string {
   if (typeof value === 'string' || value instanceof Uint8Array) return `"${hash(value)}"`;
   if (Array.isArray(value)) return listOf(value, (one) => hashAll(one, hash));

@@ -36,7 +36,7 @@ export interface AuditedRequest {
 
 /** The path and role of a login that was refused. */
 export interface RefusedLogin {
-  /** The user name in this path is hashed, because people sometimes type their password there. */
+  /** The login's path. The user name in it is hashed, because people sometimes type their password there. */
   readonly path: string;
   readonly role: string;
 }
@@ -55,7 +55,7 @@ export class Auditor {
   readonly #clock: Clock;
   /** Sinks that delayed a request and have written nothing since. Later requests don't wait for them. */
   readonly #hanging = new Set<AuditSink>();
-  /** The JSON about the caller, by the record of their token. A record that changes is a new object. */
+  /** The cached JSON about each caller, by token record. A record that changes is a new object. */
   readonly #callers = new WeakMap<TokenRecord, ShownCaller>();
   /** The last formatted time. Many requests share a millisecond, and formatting a date costs as much as a hash. */
   #latestTime = { ms: Number.NaN, text: '' };
@@ -97,7 +97,7 @@ export class Auditor {
     about: Omit<AuditedRequest, 'operation' | 'namespace' | 'caller' | 'payload'> & {
       readonly operation: string;
       readonly namespace: string;
-      /** For a login, if its auth method exists. */
+      /** The path and role of a refused login, if its auth method exists. */
       readonly login?: RefusedLogin | undefined;
     },
     error: unknown,
@@ -196,31 +196,31 @@ export class Auditor {
     return this.#latestTime.text;
   }
 
-  /** Each record belongs to one token, so the token's hash is cached, too. */
+  /** The JSON about a caller. It is cached by token record, together with the token's hash. */
   #auth(caller: Caller, token: string | undefined): string {
     const { record, identity } = caller;
     const agent = caller.actor ?? identity;
-    let told = this.#callers.get(record);
-    if (told === undefined || told.agent !== agent?.agent) {
+    let shown = this.#callers.get(record);
+    if (shown === undefined || shown.agent !== agent?.agent) {
       const text = `,"auth":${JSON.stringify({
         accessor: this.hash(record.accessor),
         ...(token === undefined ? {} : { token: this.hash(token) }),
         displayName: record.displayName,
-        ...whoIsBehind(record),
+        ...actorsOf(record),
         ...namedAgent(agent),
         policies: record.policies,
         namespace: caller.namespace.path,
       })}`;
-      told = { text, agent: agent?.agent };
-      this.#callers.set(record, told);
+      shown = { text, agent: agent?.agent };
+      this.#callers.set(record, shown);
     }
-    return told.text;
+    return shown.text;
   }
 }
 
 interface ShownCaller {
   readonly text: string;
-  /** The registration that the text names, which can change while the token stays the same. */
+  /** The agent registration that the cached text names, which can change while the token stays the same. */
   readonly agent: KnownAgent | undefined;
 }
 
@@ -235,7 +235,7 @@ function namedAgent(identity: KnownIdentity | undefined) {
  * Identifies the person behind a token. Without an entity, the metadata does this: in an emergency token, it names the
  * requester.
  */
-function whoIsBehind({ entityId, meta }: TokenRecord) {
+function actorsOf({ entityId, meta }: TokenRecord) {
   if (entityId !== undefined) return { entityId };
   return Object.keys(meta).length === 0 ? {} : { meta };
 }
@@ -264,8 +264,8 @@ export class RequestAudit {
   response(answer: Payload | undefined, error?: unknown): Promise<void> {
     const members = [this.#sharedText(), errorMember(error)];
     if (answer !== undefined) {
-      const told = hashedJson(this.#about.operation.response, answer, this.#auditor.hash);
-      members.push(',"response":', told);
+      const shown = hashedJson(this.#about.operation.response, answer, this.#auditor.hash);
+      members.push(',"response":', shown);
     }
     return this.#auditor.append({ type: 'response', members });
   }
@@ -279,10 +279,10 @@ export class RequestAudit {
    * Writes both records in one turn, so that they share a write. Only for reads, which run before they are recorded.
    */
   both(answer: Payload | undefined, error?: unknown): Promise<unknown> {
-    const asked = this.request();
-    const told = this.response(answer, error);
+    const requestRecord = this.request();
+    const shown = this.response(answer, error);
     // A sink that writes both together returns the same promise for them.
-    return asked === told ? told : Promise.all([asked, told]);
+    return requestRecord === shown ? shown : Promise.all([requestRecord, shown]);
   }
 
   #sharedText(): string {
@@ -296,7 +296,7 @@ function traceMember({ traceId }: AuditedCall): string {
   return traceId === undefined ? '' : `,"traceId":"${traceId}"`;
 }
 
-/** Includes the id of a refusal. The caller also gets it, and can give it to the person who looks for the reason. */
+/** The JSON of an error. It includes the id of a refusal, which the caller also gets and can pass on to an operator. */
 function errorMember(error: unknown): string {
   if (error === undefined) return '';
   const refusal = error instanceof StrongroomError ? error.details['refusal'] : undefined;
@@ -332,13 +332,13 @@ function pathField(
 /** Caches the last hash, because a text in the path is also in the first sensitive field. */
 function remembering(hash: AuditHasher): AuditHasher {
   let latest: string | undefined;
-  let made = '';
+  let created = '';
   return (value, isName) => {
     if (typeof value !== 'string') return hash(value);
-    if (value === latest) return made;
-    made = hash(value, isName);
+    if (value === latest) return created;
+    created = hash(value, isName);
     latest = value;
-    return made;
+    return created;
   };
 }
 

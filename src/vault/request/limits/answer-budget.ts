@@ -28,7 +28,10 @@ export class AnswerBudget {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** @returns a function to call once, when the response was sent or dropped. */
+  /**
+   * Counts a response against the budget.
+   * @returns a function to call once, when the response was sent or dropped.
+   */
   hold(answer: Payload): () => void {
     const bytes = bytesOf(answer);
     this.#heldBytes += bytes;
@@ -51,7 +54,7 @@ export class AnswerBudget {
   }
 }
 
-/** Only counts the large parts, because this runs for every answer. */
+/** Estimates the size of a response from its large parts only, because this runs for every response. */
 function bytesOf(answer: Payload): number {
   let bytes = 0;
   for (const name in answer) {

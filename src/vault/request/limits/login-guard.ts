@@ -13,9 +13,9 @@ interface Address {
 }
 
 /**
- * Limits how fast somebody can guess. Each login takes one unit from the allowance of its address, and returns it on
- * success. If none is left, the login waits for those that are running. So a correct login is never rejected, however
- * many arrive at once, unless others at the same address are guessing.
+ * Limits how fast a client can guess credentials. Each login takes one unit from the allowance of its address, and
+ * returns it on success. If none is left, the login waits for those that are running. So a correct login is never
+ * rejected, however many arrive at once, unless others at the same address are guessing.
  */
 export class LoginGuard {
   readonly #clock: Clock;

@@ -12,7 +12,7 @@ import { foldedName } from '../../identity/names.ts';
 import type { ReadContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { MessageOf } from '../../plugin/message.ts';
-import type { RequestPlace } from '../../plugin/other-paths.ts';
+import type { RequestScope } from '../../plugin/other-paths.ts';
 import { pageOfItems } from '../../plugin/page-of-items.ts';
 import { pluginError } from '../../plugin/plugin-errors.ts';
 import * as messages from './agent-messages.ts';
@@ -36,8 +36,8 @@ export function agentOperations(): readonly Operation[] {
       response: messages.agent,
       run: {
         kind: 'read',
-        handle(c, asked) {
-          const found = find(c, asked);
+        handle(c, request) {
+          const found = find(c, request);
           if (found === undefined) throw notFound();
           const { agent, id } = found;
           return { ...agent, entityId: id, ceilingPolicies: ceilingOf(agent) };
@@ -55,8 +55,8 @@ export function agentOperations(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const found = find(c, asked);
+        handle(c, request) {
+          const found = find(c, request);
           if (found !== undefined) dropAgent(c.storage, c.namespace.uuid, found, c.nowMs);
           return {};
         },
@@ -67,7 +67,10 @@ export function agentOperations(): readonly Operation[] {
   ];
 }
 
-/** The same request has three paths, because policies may allow one and not the others. */
+/**
+ * The operations that register an agent. They differ only in their paths, because policies may allow one and not the
+ * others.
+ */
 function putOperations(): readonly Operation[] {
   const alsoAt = [REGISTER, namedBy.id, namedBy.displayName];
   const common = { alsoAt, knownAs, capability: 'update', addsData: true } as const;
@@ -79,7 +82,7 @@ function putOperations(): readonly Operation[] {
       pathTemplate: REGISTER,
       request: messages.putRequest,
       response: messages.made,
-      run: { kind: 'write', handle: (c, asked) => changeAgent(c, asked, byId(c, asked.id)) },
+      run: { kind: 'write', handle: (c, request) => changeAgent(c, request, byId(c, request.id)) },
     }),
     defineOperation({
       ...common,
@@ -90,10 +93,10 @@ function putOperations(): readonly Operation[] {
       response: messages.made,
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const found = byId(c, asked.id);
+        handle(c, request) {
+          const found = byId(c, request.id);
           if (found === undefined) throw notFound();
-          return changeAgent(c, asked, found);
+          return changeAgent(c, request, found);
         },
       },
     }),
@@ -106,8 +109,8 @@ function putOperations(): readonly Operation[] {
       response: messages.made,
       run: {
         kind: 'write',
-        handle: (c, asked) =>
-          changeAgent(c, asked, agentByName(c.storage, c.namespace.uuid, asked.displayName)),
+        handle: (c, request) =>
+          changeAgent(c, request, agentByName(c.storage, c.namespace.uuid, request.displayName)),
       },
     }),
   ];
@@ -125,8 +128,8 @@ function listOperation(name: string, by: 'id' | 'displayName'): Operation {
     response: messages.listResponse,
     run: {
       kind: 'read',
-      handle({ storage, namespace: { uuid } }, asked) {
-        const page = by === 'id' ? asked : { ...asked, after: foldedName(asked.after) };
+      handle({ storage, namespace: { uuid } }, request) {
+        const page = by === 'id' ? request : { ...request, after: foldedName(request.after) };
         return pageOfItems(storage, identityArea(uuid, kind), page, (key) => {
           const find = by === 'id' ? agentById : agentByName;
           return find(storage, uuid, key)?.agent;
@@ -153,9 +156,9 @@ function find(
   return isAgent(entity) ? entity : undefined;
 }
 
-/** A rule that denies one of its names also denies the others. */
-function knownAs(asked: Named, { storage, namespace }: RequestPlace) {
-  const found = find({ storage, namespace }, asked);
+/** Returns all names of an agent, so that a rule that denies one of them also denies the others. */
+function knownAs(request: Named, { storage, namespace }: RequestScope) {
+  const found = find({ storage, namespace }, request);
   return {
     id: found?.agent.id ?? null,
     displayName: found?.agent.displayName ?? null,

@@ -12,15 +12,15 @@ import type { putByNameRequest } from './agent-messages.ts';
 /** Registers an agent, or applies what a request changes. @throws StrongroomError `request.invalid` */
 export function changeAgent(
   c: WriteContext,
-  asked: MessageOf<typeof putByNameRequest>,
+  request: MessageOf<typeof putByNameRequest>,
   before: AgentEntity | undefined,
 ): { readonly id: string; readonly displayName: string } {
   const { storage, namespace, nowMs, random } = c;
-  const entity = before ?? newAgent(c, asked.entityId);
-  if (before !== undefined && !['', before.id, ...before.mergedIds].includes(asked.entityId))
+  const entity = before ?? newAgent(c, request.entityId);
+  if (before !== undefined && !['', before.id, ...before.mergedIds].includes(request.entityId))
     throw invalid('entity_id cannot be changed: delete the registration and register the other');
   const displayName =
-    asked.displayName === '' ? before?.agent.displayName : checkDisplayName(asked.displayName);
+    request.displayName === '' ? before?.agent.displayName : checkDisplayName(request.displayName);
   if (displayName === undefined) throw invalid("'display_name' must be provided");
   const holder = agentByName(storage, namespace.uuid, displayName);
   if (holder !== undefined && holder.id !== entity.id)
@@ -28,14 +28,14 @@ export function changeAgent(
   const agent: AgentRecord = {
     id: before?.agent.id ?? newUuid(random),
     displayName,
-    description: asked.description ?? before?.agent.description ?? '',
-    owner: asked.owner ?? before?.agent.owner ?? '',
+    description: request.description ?? before?.agent.description ?? '',
+    owner: request.owner ?? before?.agent.owner ?? '',
     ceilingPolicies:
-      ceilingPolicies(asked.ceilingPolicies?.items) ?? before?.agent.ceilingPolicies ?? [],
+      ceilingPolicies(request.ceilingPolicies?.items) ?? before?.agent.ceilingPolicies ?? [],
     noDefaultCeilingPolicy:
-      asked.noDefaultCeilingPolicy ?? before?.agent.noDefaultCeilingPolicy ?? false,
+      request.noDefaultCeilingPolicy ?? before?.agent.noDefaultCeilingPolicy ?? false,
     optionalAuthorizationDetails:
-      asked.optionalAuthorizationDetails ?? before?.agent.optionalAuthorizationDetails ?? false,
+      request.optionalAuthorizationDetails ?? before?.agent.optionalAuthorizationDetails ?? false,
     createdAtMs: before?.agent.createdAtMs ?? nowMs,
     updatedAtMs: nowMs,
   };
@@ -53,18 +53,18 @@ function newAgent({ storage, namespace }: WriteContext, entityId: string): Entit
   );
 }
 
-/** It may have a "/", because only lookups by name use it in a path. */
-function checkDisplayName(given: string): string {
-  const name = given.trim().normalize('NFC');
-  const isFit = name !== '' && name !== '.' && name !== '..' && !/\p{Cc}/u.test(name);
-  if (isFit && Buffer.byteLength(name.toLowerCase()) <= SEGMENT_BYTES_MAX) return name;
+/** Validates an agent's display name. It may have a "/", because only lookups by name use it in a path. */
+function checkDisplayName(input: string): string {
+  const name = input.trim().normalize('NFC');
+  const isValid = name !== '' && name !== '.' && name !== '..' && !/\p{Cc}/u.test(name);
+  if (isValid && Buffer.byteLength(name.toLowerCase()) <= SEGMENT_BYTES_MAX) return name;
   throw invalid(`a display_name has no control characters, and at most ${SEGMENT_BYTES_MAX} bytes`);
 }
 
-/** In their order, because clients compare the list with their own. */
-function ceilingPolicies(given: readonly string[] | undefined): readonly string[] | undefined {
-  if (given === undefined) return undefined;
-  const names = given.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
+/** Validates the ceiling policies, and preserves their order, because clients compare the list with their own. */
+function ceilingPolicies(input: readonly string[] | undefined): readonly string[] | undefined {
+  if (input === undefined) return undefined;
+  const names = input.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
   if (names.includes(ROOT_POLICY_NAME)) throw invalid('ceiling_policies cannot contain root');
   for (const name of names) checkPolicyName(name, 'ceiling_policies');
   return [...new Set(names)];

@@ -41,7 +41,10 @@ const STATES: Readonly<Record<RequestState, string>> = {
   reviewed: 'it was reviewed, and is closed',
 };
 
-/** @param type of the plug-in, which starts the error code. */
+/**
+ * The error for a step that isn't possible.
+ * @param type the plug-in's type, which starts the error code.
+ */
 export function notPossible(type: string, doing: string, why: string): StrongroomError {
   return pluginError(`${type}.not-possible`, `Cannot ${doing}: ${why}`);
 }
@@ -57,7 +60,8 @@ export function requireState(
 }
 
 /**
- * Rejects tokens without an entity, because someone with several tokens could approve their own request.
+ * The caller as a participant. A token without an entity is rejected, because someone with several tokens could approve
+ * their own request.
  * @throws StrongroomError `TYPE.not-possible`
  */
 export function participantOf(type: string, caller: Caller, atMs: number): Participant {

@@ -49,10 +49,10 @@ export function configOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
-          if (asked.maxTtlMs < 1 || asked.maxTtlMs > WAIT_MAX_MS)
+        handle({ storage }, request) {
+          if (request.maxTtlMs < 1 || request.maxTtlMs > WAIT_MAX_MS)
             throw invalidRequest('max_ttl is from a second to 32 days');
-          setting.put(storage, { maxTtlMs: asked.maxTtlMs });
+          setting.put(storage, { maxTtlMs: request.maxTtlMs });
           return {};
         },
       },

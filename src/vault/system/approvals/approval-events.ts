@@ -13,8 +13,8 @@ export const notifier = new StepNotifier<ApprovalEvent>(
   { step: systemKind.approvalStep, notice: systemKind.approvalNotice },
   (storage, mount, id) => {
     const { namespace } = mount.area(systemKind.askedRequest);
-    const asked = readApprovalRequest(storage, namespace, id);
-    return asked?.usedAtMs !== undefined && asked.reviewed === undefined;
+    const approval = readApprovalRequest(storage, namespace, id);
+    return approval?.usedAtMs !== undefined && approval.reviewed === undefined;
   },
 );
 
@@ -24,10 +24,10 @@ export function noteStep(
   namespace: Uuid,
   event: Step,
   accessor: string,
-  asked: ApprovalRequest,
+  approval: ApprovalRequest,
   atMs: number,
 ): void {
   const mount = { area: (kind: number) => systemArea(namespace, kind as 19) };
-  const { operation } = asked;
-  notifier.note({ storage, mount }, event, asked, { id: accessor, operation, atMs });
+  const { operation } = approval;
+  notifier.note({ storage, mount }, event, approval, { id: accessor, operation, atMs });
 }

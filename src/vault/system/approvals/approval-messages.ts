@@ -3,7 +3,7 @@ import { message } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
 import { participantFields } from './approvable-request.ts';
 
-/** A stored request may include a secret to write, and it takes up space in the log. */
+/** The size limit of a stored request, which may include a secret to write and takes up space in the log. */
 export const PAYLOAD_BYTES_MAX = 256 * 1024;
 
 export const accessor = {

@@ -18,7 +18,7 @@ import { approvalSteps } from './approval-steps.ts';
 import { askOperation } from './ask-operation.ts';
 import { requireApprovalRequest, shownOf } from './shown-request.ts';
 
-/** Each result may be as large as the request that needs approval. */
+/** The most requests in one list, because each result may be as large as the request that needs approval. */
 const LISTED_MAX = 100;
 
 const BELOW = 'sys/control-group';
@@ -46,11 +46,11 @@ export function approvalPlugin(parts: ApprovalParts): Plugin {
         survives: (_, __, value) => decodeRecord<ApprovalRequest>(value).payload !== undefined,
         async ended({ namespace, nowMs, settle }, path, value) {
           const [accessor = ''] = path;
-          const asked = decodeRecord<ApprovalRequest>(value);
+          const approval = decodeRecord<ApprovalRequest>(value);
           await settle((storage) => {
             storage.delete(systemArea(namespace, systemKind.askedRequest), path);
-            if (asked.payload !== undefined)
-              noteStep(storage, namespace, 'expired', accessor, asked, nowMs);
+            if (approval.payload !== undefined)
+              noteStep(storage, namespace, 'expired', accessor, approval, nowMs);
           });
         },
       },
@@ -69,15 +69,15 @@ function steps(parts: ApprovalParts): readonly Operation[] {
     },
     request: messages.one,
     response: messages.shown,
-    find(c, { accessor: given }) {
+    find(c, { accessor: input }) {
       const { storage, nowMs } = c;
-      const accessor = String(given);
-      const { asked, home } = requireApprovalRequest(c, accessor);
+      const accessor = String(input);
+      const { approval, home } = requireApprovalRequest(c, accessor);
       const find = finderIn(parts, home);
       return {
-        request: asked,
-        state: currentState(asked, find, nowMs),
-        endsAtMs: asked.endsAtMs,
+        request: approval,
+        state: currentState(approval, find, nowMs),
+        endsAtMs: approval.endsAtMs,
         save(step, next, endsAtMs) {
           const stored = step === 'refused' ? withoutPayload(next) : next;
           writeApprovalRequest(storage, home, accessor, stored, endsAtMs);
@@ -87,7 +87,7 @@ function steps(parts: ApprovalParts): readonly Operation[] {
         objection(step, { entityId }) {
           const who = find(entityId);
           const isWanted =
-            who !== undefined && asked.factors.some((one) => isApproverFor(one, who));
+            who !== undefined && approval.factors.some((one) => isApproverFor(one, who));
           return step === 'review' || isWanted
             ? undefined
             : 'you are in none of the groups that have to';
@@ -109,8 +109,8 @@ function get(parts: ApprovalParts): Operation {
     run: {
       kind: 'read',
       handle(c, { accessor }) {
-        const { asked, home } = requireApprovalRequest(c, accessor);
-        return shownOf(parts, home, accessor, asked, c.nowMs);
+        const { approval, home } = requireApprovalRequest(c, accessor);
+        return shownOf(parts, home, accessor, approval, c.nowMs);
       },
     },
   });
@@ -126,9 +126,9 @@ function list(parts: ApprovalParts): Operation {
     response: messages.listResponse,
     run: {
       kind: 'read',
-      async handle({ storage, namespace: { uuid }, nowMs }, asked) {
+      async handle({ storage, namespace: { uuid }, nowMs }, approval) {
         const area = systemArea(uuid, systemKind.askedRequest);
-        const page = pageOf(asked);
+        const page = pageOf(approval);
         const limit = Math.min(page.limit, LISTED_MAX);
         const { names, more } = await storage.list(area, [], { ...page, limit });
         const requests = names.flatMap((accessor) => {

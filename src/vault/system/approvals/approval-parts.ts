@@ -14,7 +14,7 @@ import type { FindPerson } from './approval-request.ts';
 import type { StepOutlet } from './step-events.ts';
 
 /** A parsed request, and the rights with which it runs. */
-export interface RequestInName {
+export interface RequestOnBehalf {
   readonly operation: Operation;
   readonly payload: Payload;
   readonly namespace: NamespaceRef;
@@ -32,9 +32,12 @@ export interface ApprovalParts {
   /** The request's fields as JSON for its approvers, with a keyed hash in place of each secret. */
   readonly detailsOf: (operation: Operation, payload: Payload) => string;
   /** Returns why policies reject the request, or undefined if they allow it. @throws StrongroomError */
-  readonly judge: (request: RequestInName, nowMs: number) => RefusedQuestion | undefined;
-  /** Runs and audits it like any other request. @throws StrongroomError */
-  readonly run: (request: RequestInName, by: CallContext) => Promise<Payload>;
+  readonly judge: (request: RequestOnBehalf, nowMs: number) => RefusedQuestion | undefined;
+  /**
+   * Runs and audits an approved request like any other.
+   * @throws StrongroomError
+   */
+  readonly run: (request: RequestOnBehalf, by: CallContext) => Promise<Payload>;
 }
 
 /** Finds people in the namespace whose policy requires the approvals. */

@@ -76,26 +76,29 @@ export function writeApprovalRequest(
   storage: StorageTransaction,
   namespace: Uuid,
   accessor: string,
-  asked: ApprovalRequest,
+  approval: ApprovalRequest,
   endsAtMs?: number,
 ): void {
   const ends = endsAtMs === undefined ? {} : { expiresAtMs: endsAtMs };
   const area = systemArea(namespace, systemKind.askedRequest);
-  storage.put(area, [accessor], encodeRecord(asked), ends);
+  storage.put(area, [accessor], encodeRecord(approval), ends);
 }
 
 /** Removes the secrets from a request that can't run any more. The names of the participants remain. */
-export function withoutPayload(asked: ApprovalRequest): ApprovalRequest {
-  const { payload: _payload, form: _form, ...rest } = asked;
+export function withoutPayload(approval: ApprovalRequest): ApprovalRequest {
+  const { payload: _payload, form: _form, ...rest } = approval;
   return rest;
 }
 
 export function currentState(
-  asked: ApprovalRequest,
+  approval: ApprovalRequest,
   find: FindPerson,
   nowMs: number,
 ): RequestState {
-  return stateOfRequest(asked, unmetFactors(asked, asked.factors, find, nowMs).length === 0);
+  return stateOfRequest(
+    approval,
+    unmetFactors(approval, approval.factors, find, nowMs).length === 0,
+  );
 }
 
 /**

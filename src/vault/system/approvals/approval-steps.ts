@@ -12,7 +12,7 @@ import {
 } from './approvable-request.ts';
 import type { Step } from './step-events.ts';
 
-/** Reviewed and refused requests are stored until the auditors' next visit. */
+/** How long reviewed and refused requests are stored: long enough for a yearly audit. */
 const RETENTION_MS = 400 * 86_400_000;
 
 /** A request and what can be done with it. */
@@ -38,7 +38,7 @@ interface StepOptions<Request extends ApprovableRequest> {
   readonly request: MessageSpec;
   readonly response: MessageSpec;
   /** @throws StrongroomError `TYPE.not-found` */
-  readonly find: (c: WriteContext, asked: Payload) => FoundRequest<Request>;
+  readonly find: (c: WriteContext, payload: Payload) => FoundRequest<Request>;
 }
 
 /** The changed request, and until when it is stored. */
@@ -58,7 +58,7 @@ export function approvalSteps<Request extends ApprovableRequest>(
     decide: (
       c: WriteContext,
       found: FoundRequest<Request>,
-      asked: Payload,
+      payload: Payload,
     ) => Decided<Request> | undefined,
   ) =>
     defineOperation({
@@ -71,9 +71,9 @@ export function approvalSteps<Request extends ApprovableRequest>(
       response,
       run: {
         kind: 'write',
-        handle(c, asked: Payload) {
-          const found = find(c, asked);
-          const decided = decide(c, found, asked);
+        handle(c, payload: Payload) {
+          const found = find(c, payload);
+          const decided = decide(c, found, payload);
           if (decided !== undefined) found.save(...decided);
           return found.response(decided?.[1] ?? found.request);
         },
@@ -127,7 +127,8 @@ function otherThanRequester(
   doing: string,
 ): Participant {
   const who = participantOf(type, caller, nowMs);
-  // Otherwise, a text that an agent reads could approve something in the name of a person.
+  // Agents can't take these steps, because a text that an agent reads could otherwise approve something in a person's
+  // name.
   if (caller.actor !== undefined)
     throw notPossible(type, doing, 'an agent cannot do it for somebody: they have to log in');
   const isSame =

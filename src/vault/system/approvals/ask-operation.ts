@@ -25,15 +25,15 @@ export function askOperation(parts: ApprovalParts): Operation {
     response: messages.askResponse,
     run: {
       kind: 'write',
-      handle(c, asked) {
+      handle(c, request) {
         const { storage, caller, namespace, nowMs } = c;
         const person = participantOf(TYPE, caller, nowMs);
-        const operation = parts.operations().get(asked.operation);
+        const operation = parts.operations().get(request.operation);
         if (operation === undefined || operation.streams !== undefined)
           throw invalidRequest('Cannot ask for it: no such operation');
         const payload = checkMessage(
           operation.request,
-          messageOfJson(operation.request, jsonOf(asked.request)),
+          messageOfJson(operation.request, jsonOf(request.request)),
         );
         const refused = parts.judge(
           {
@@ -48,7 +48,7 @@ export function askOperation(parts: ApprovalParts): Operation {
           throw notPossible(TYPE, 'ask for it', 'it needs no approval, just do it');
         if (refused.because !== 'approval' || refused.grant === undefined) throw permissionDenied();
         const { controlled } = refused.grant;
-        const reason = asked.reason.trim();
+        const reason = request.reason.trim();
         if (controlled?.needsReason === true && reason === '')
           throw notPossible(TYPE, 'ask for it', 'the policy wants a reason: say what for');
         const ttlMs = Math.min(controlled?.ttlMs || WAIT_DEFAULT_MS, waitMsMax(storage));
@@ -63,7 +63,7 @@ export function askOperation(parts: ApprovalParts): Operation {
           capability: refused.capability,
           details: parts.detailsOf(operation, payload),
           payload: JSON.stringify(messageJson(payload)),
-          form: asked.form,
+          form: request.form,
           reason,
           asked: person,
           token: { hash, ...(record.type === 'batch' ? { batch: record } : {}) },
@@ -79,7 +79,6 @@ export function askOperation(parts: ApprovalParts): Operation {
   });
 }
 
-/** @throws StrongroomError `request.invalid` */
 function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);

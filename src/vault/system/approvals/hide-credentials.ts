@@ -1,4 +1,4 @@
-/** What the vault fills in itself, such as `{{password}}`. */
+/** Matches a placeholder that the vault fills in itself, such as `{{password}}`. */
 const PLACEHOLDER = /^\{\{\s*\w+\s*\}\}$/;
 /** `scheme://user:password@rest`, or the same without a scheme as MySQL has it. */
 const WITH_USER = /^((?:[\w+.:-]+:\/\/)?)([^\s:@/?#\\=]*:)?([^\s@/?#\\]*)(@[^@]*)$/;

@@ -6,7 +6,7 @@ import { permissionDenied } from '../../tokens/authenticator.ts';
 import { namespaceOfToken } from '../../tokens/token-name.ts';
 import { notPossible } from './approvable-request.ts';
 import { noteStep } from './approval-events.ts';
-import { type ApprovalParts, finderIn, type RequestInName } from './approval-parts.ts';
+import { type ApprovalParts, finderIn, type RequestOnBehalf } from './approval-parts.ts';
 import {
   type ApprovalRequest,
   accessorOf,
@@ -18,7 +18,7 @@ import {
 
 /** An approvable request, found by the token that opens its response. */
 export interface OpenRequest {
-  readonly asked: ApprovalRequest & { readonly payload: string };
+  readonly approval: ApprovalRequest & { readonly payload: string };
   readonly accessor: string;
   readonly home: Uint8Array;
 }
@@ -44,9 +44,9 @@ export function findOpen(
   if (home === undefined) return undefined;
   const accessor = accessorOf(token);
   using storage = port.view();
-  const asked = readApprovalRequest(storage, home, accessor);
-  if (asked?.payload === undefined || asked.endsAtMs <= nowMs) return undefined;
-  return { asked: { ...asked, payload: asked.payload }, accessor, home };
+  const approval = readApprovalRequest(storage, home, accessor);
+  if (approval?.payload === undefined || approval.endsAtMs <= nowMs) return undefined;
+  return { approval: { ...approval, payload: approval.payload }, accessor, home };
 }
 
 /**
@@ -58,7 +58,7 @@ export async function openApproved(
   c: CallContext,
   found: OpenRequest,
 ): Promise<ApprovedAnswer> {
-  const { asked } = found;
+  const { approval } = found;
   const request = requestOf(parts, c, found);
   const refused = parts.judge(request, c.nowMs);
   if (refused?.because === 'approval')
@@ -74,14 +74,14 @@ export async function openApproved(
     operation: request.operation.name,
     request: requestText(request.operation.request, request.payload),
     body: JSON.stringify({ data: messageJson(answer) }),
-    form: asked.form ?? '',
+    form: approval.form ?? '',
   };
 }
 
-function requestOf(parts: ApprovalParts, c: CallContext, { asked, home }: OpenRequest) {
+function requestOf(parts: ApprovalParts, c: CallContext, { approval, home }: OpenRequest) {
   const { authenticator, namespaces, operations } = parts;
-  const operation = operations().get(asked.operation);
-  const namespace = namespaces.byUuid(fromHex(asked.namespace));
+  const operation = operations().get(approval.operation);
+  const namespace = namespaces.byUuid(fromHex(approval.namespace));
   const at = namespaces.byUuid(home);
   if (operation === undefined || namespace === undefined || at === undefined)
     throw notPossible('approval', 'open it', 'what it asked for is not there any more');
@@ -89,16 +89,16 @@ function requestOf(parts: ApprovalParts, c: CallContext, { asked, home }: OpenRe
   return {
     operation,
     namespace,
-    payload: messageOfJson(operation.request, JSON.parse(asked.payload)),
+    payload: messageOfJson(operation.request, JSON.parse(approval.payload)),
     approved: {
       caller() {
-        const caller = authenticator.findAgain(asked.token, at, c.nowMs);
+        const caller = authenticator.findAgain(approval.token, at, c.nowMs);
         if (caller !== undefined) return caller;
         throw notPossible('approval', 'open it', 'the token that asked for it has ended');
       },
-      isApproved: (factors) => unmetFactors(asked, factors, find, c.nowMs).length === 0,
+      isApproved: (factors) => unmetFactors(approval, factors, find, c.nowMs).length === 0,
     },
-  } satisfies RequestInName;
+  } satisfies RequestOnBehalf;
 }
 
 async function take(
@@ -108,9 +108,9 @@ async function take(
 ): Promise<void> {
   await runner.run(
     (storage) => {
-      const asked = readApprovalRequest(storage, home, accessor);
-      if (asked?.payload === undefined) throw notValid();
-      const used = { ...withoutPayload(asked), usedAtMs: nowMs };
+      const approval = readApprovalRequest(storage, home, accessor);
+      if (approval?.payload === undefined) throw notValid();
+      const used = { ...withoutPayload(approval), usedAtMs: nowMs };
       writeApprovalRequest(storage, home, accessor, used);
       for (const event of ['used', 'to-review'] as const)
         noteStep(storage, home, event, accessor, used, nowMs);
@@ -119,15 +119,15 @@ async function take(
   );
 }
 
-/** Every token that opens nothing gets the same error, whatever the reason. */
+/** The error for every token that opens no response, whatever the reason. */
 export function notValid(): StrongroomError {
   return invalidRequest('wrapping token is not valid or does not exist');
 }
 
 /** Combines all pages of a list, because the whole list was approved, unless the request has a limit. */
 async function allPages(
-  request: RequestInName,
-  run: (request: RequestInName) => Promise<Payload>,
+  request: RequestOnBehalf,
+  run: (request: RequestOnBehalf) => Promise<Payload>,
 ): Promise<Payload> {
   let answer = await run(request);
   if (!isPaged(request.operation) || (request.payload['limit'] ?? 0) !== 0) return answer;
@@ -144,9 +144,9 @@ function isPaged({ request, response }: Operation): boolean {
   return 'after' in request && 'more' in response;
 }
 
-function joined(former: Payload, next: Payload): Payload {
+function joined(previous: Payload, next: Payload): Payload {
   const members = Object.entries(next).map(([name, value]) => {
-    const before = former[name];
+    const before = previous[name];
     return [name, Array.isArray(value) && Array.isArray(before) ? [...before, ...value] : value];
   });
   return Object.fromEntries(members) as Payload;

@@ -23,12 +23,13 @@ export function requireApprovalRequest(
     nowMs,
   }: Pick<ReadContext, 'storage' | 'namespace' | 'caller' | 'nowMs'>,
   accessor: string,
-): { readonly asked: ApprovalRequest; readonly home: Uuid } {
+): { readonly approval: ApprovalRequest; readonly home: Uuid } {
   for (const { uuid: home } of [namespace, caller.namespace]) {
-    const asked = readApprovalRequest(storage, home, accessor);
-    if (asked === undefined || isOver(asked, nowMs)) continue;
+    const approval = readApprovalRequest(storage, home, accessor);
+    if (approval === undefined || isOver(approval, nowMs)) continue;
     // Rights in one namespace don't apply to requests about another.
-    if (home === namespace.uuid || asked.namespace === hex(namespace.uuid)) return { asked, home };
+    if (home === namespace.uuid || approval.namespace === hex(namespace.uuid))
+      return { approval, home };
   }
   throw pluginError(
     'approval.not-found',
@@ -40,22 +41,22 @@ export function shownOf(
   parts: ApprovalParts,
   home: Uuid,
   accessor: string,
-  asked: ApprovalRequest,
+  approval: ApprovalRequest,
   nowMs: number,
 ) {
   const find = finderIn(parts, home);
-  const unmet = unmetFactors(asked, asked.factors, find, nowMs);
-  const { operation, capability, path, details, reason, endsAtMs } = asked;
+  const unmet = unmetFactors(approval, approval.factors, find, nowMs);
+  const { operation, capability, path, details, reason, endsAtMs } = approval;
   return {
     accessor,
-    state: isOver(asked, nowMs) ? 'expired' : currentState(asked, find, nowMs),
+    state: isOver(approval, nowMs) ? 'expired' : currentState(approval, find, nowMs),
     operation,
     capability,
     path,
     details,
     reason,
-    ...shownProgress(asked),
-    factors: asked.factors.map((factor) => ({
+    ...shownProgress(approval),
+    factors: approval.factors.map((factor) => ({
       name: factor.name,
       groups: [...factor.groupNames, ...factor.groupIds],
       approvals: factor.approvals,

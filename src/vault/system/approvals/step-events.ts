@@ -46,7 +46,7 @@ type RecordsOwner = Pick<MountRef, 'area'>;
 type Duty = Parameters<NonNullable<RecordKind['ended']>>[0];
 
 const DAY_MS = 86_400_000;
-/** A receiver that is away for longer misses notifications. */
+/** How long a notification is retried. A receiver that is down for longer misses it. */
 const RETENTION_MS = 7 * DAY_MS;
 
 /** Sends notifications about the steps of one kind of request. */
@@ -54,7 +54,7 @@ export class StepNotifier<News extends StepEvent> {
   readonly #kinds: { readonly step: number; readonly notice: number };
   readonly #isToReview: (storage: StorageView, mount: RecordsOwner, id: string) => boolean;
 
-  /** @param kinds numbers of the records that it stores. */
+  /** @param kinds the numbers of the record kinds in which it stores steps and notifications. */
   constructor(
     kinds: { readonly step: number; readonly notice: number },
     isToReview: (storage: StorageView, mount: RecordsOwner, id: string) => boolean,
@@ -92,7 +92,7 @@ export class StepNotifier<News extends StepEvent> {
       ended: async (c, path, value) => {
         const events = decodeRecord<StepEvent>(value);
         // Only the node that commits this counts the step. A node that loses its leadership meanwhile doesn't.
-        const isTold = await c.settle((storage) => {
+        const isNotified = await c.settle((storage) => {
           const area = c.mount.area(this.#kinds.step);
           if (events.event === 'to-review') {
             if (!this.#isToReview(storage, c.mount, events.id)) {
@@ -110,12 +110,12 @@ export class StepNotifier<News extends StepEvent> {
             storage.put(notices, [one, ...path], shown, { expiresAtMs: c.nowMs });
           return true;
         });
-        if (isTold === true) count(events.event);
+        if (isNotified === true) count(events.event);
       },
     };
   }
 
-  /** Failed notifications are sent again after growing pauses, also by the next leader. */
+  /** The record kind of pending notifications. Failed ones are retried with backoff, also by the next leader. */
   #notices({ receivers, send }: StepOutlet): RecordKind {
     return {
       number: this.#kinds.notice,

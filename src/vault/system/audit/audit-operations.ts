@@ -15,7 +15,6 @@ const FOUND_MAX = 500;
 /** Timeout for other nodes, each of which searches its files for up to two seconds. */
 const SEARCHED_MS = 5_000;
 
-/** `audit.*` */
 export function auditPlugin(
   audit: AuditControls,
   storage: Pick<StorageAccess, 'view'>,
@@ -141,8 +140,8 @@ function searchOperation(
         const isWanted = wantedBy(request.only, operations());
         const own = audit.search(context, await withEntities(request, storage), isWanted);
         if (!request.everywhere) return withNames(await own, storage);
-        const asked = forOthers(context, 'audit.search', { ...request, everywhere: false });
-        const others = cluster.otherNodes.query(asked, SEARCHED_MS);
+        const forwarded = forOthers(context, 'audit.search', { ...request, everywhere: false });
+        const others = cluster.otherNodes.query(forwarded, SEARCHED_MS);
         const answers = [await own, ...[...(await others).values()].map((one) => one?.payload)];
         const found = answers as readonly (Found | undefined)[];
         return withNames(newestOf(found, request.limit || FOUND_MAX), storage);

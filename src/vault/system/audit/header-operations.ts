@@ -56,9 +56,9 @@ export function headerOperations(): readonly Operation[] {
       response: change,
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
-          const own = asked.name.toLowerCase();
-          auditedHeaders.put(storage, { name: own, hmac: asked.hmac || SECRET.test(own) });
+        handle({ storage }, request) {
+          const own = request.name.toLowerCase();
+          auditedHeaders.put(storage, { name: own, hmac: request.hmac || SECRET.test(own) });
           return {};
         },
       },
@@ -73,8 +73,8 @@ export function headerOperations(): readonly Operation[] {
       response: change,
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
-          auditedHeaders.delete(storage, asked.name);
+        handle({ storage }, request) {
+          auditedHeaders.delete(storage, request.name);
           return {};
         },
       },

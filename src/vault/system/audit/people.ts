@@ -47,7 +47,7 @@ export function nameInRecord(
   return givenName(entity) ?? withoutMethod(displayName);
 }
 
-/** Returns undefined if the namespace was deleted. */
+/** The id of the namespace at a path; undefined if it was deleted. */
 function uuidOf(storage: StorageView, path: string): Uuid | undefined {
   if (path === '') return ROOT_NAMESPACE;
   const bytes = storage.get(systemArea(ROOT_NAMESPACE, systemKind.namespace), path.split('/'));

@@ -18,7 +18,7 @@ const fields = {
 } as const satisfies MessageSpec;
 type Autopilot = MessageOf<typeof fields>;
 
-/** Terraform's own defaults. */
+/** The default autopilot settings, which are those of Terraform's provider. */
 const USUAL: Autopilot = {
   cleanupDeadServers: false,
   deadServerLastContactThresholdMs: 86_400_000,
@@ -55,12 +55,12 @@ export function autopilotOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
-          if (asked.cleanupDeadServers === true)
+        handle({ storage }, request) {
+          if (request.cleanupDeadServers === true)
             throw invalidRequest(
               'Cannot set cleanup_dead_servers: no member is ever removed automatically, see "strongroom operator members"',
             );
-          setting.put(storage, changedFields(fields, asked, setting.read(storage) ?? USUAL));
+          setting.put(storage, changedFields(fields, request, setting.read(storage) ?? USUAL));
           return {};
         },
       },

@@ -132,7 +132,7 @@ export const changeResponse = message('ClusterChangeResponse', { revision, warni
 
 export const saveSnapshotRequest = {} as const satisfies MessageSpec;
 
-/** Both directions stream these; see `Vault.saveSnapshot` and `Vault.restoreSnapshot`. */
+/** A chunk of a snapshot, as it is streamed for both saving and restoring. */
 export const snapshotChunk = message('ClusterSnapshotChunk', {
   data: { type: 'bytes', sensitive: true, about: 'A piece of the snapshot' },
 });

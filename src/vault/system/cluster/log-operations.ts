@@ -4,7 +4,7 @@ import { defineOperation, type Operation } from '../../plugin/define-operation.t
 import { message } from '../../plugin/message.ts';
 import type { MessageSpec } from '../../plugin/operation.ts';
 
-/** Vault has more levels, and several names for some of them. */
+/** Maps Vault's log levels to ours. Vault has more, and several names for some of them. */
 const levels: ReadonlyMap<string, LogLevel> = new Map([
   ['trace', 'debug'],
   ['debug', 'debug'],
@@ -37,7 +37,7 @@ const setRequest = {
 } as const satisfies MessageSpec;
 const done = message('NodeLoggerChangeResponse', {});
 const WAIT_MS_MAX = 20_000;
-/** Lines that are logged close together are sent together, because each response is audited. */
+/** How long log lines are gathered before they are sent, because each response is audited. */
 const GATHER_MS = 500;
 const readRequest = {
   level: { type: 'string', max: 16, about: 'The lowest level; empty: "info"' },

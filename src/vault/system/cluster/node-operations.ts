@@ -63,7 +63,7 @@ export interface NodeControls {
   readonly logLevels: LogLevels;
   metrics(): ReplyOf<typeof metrics>;
   host(): ReplyOf<typeof host>;
-  /** Excludes secrets and their locations. */
+  /** The node's configuration, without secrets and their locations. */
   configuration(): ReplyOf<typeof configuration>;
   versions(): ReplyOf<typeof versions>;
 }

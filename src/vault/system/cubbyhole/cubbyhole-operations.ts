@@ -57,7 +57,7 @@ export function cubbyholePlugin(parts: CubbyholeParts): Plugin {
 }
 
 /** Returns where a token's private data is stored. @throws StrongroomError `request.invalid` for a batch token */
-function ownPlace({ record, hash, namespace }: Caller, segments: readonly string[]) {
+function ownLocation({ record, hash, namespace }: Caller, segments: readonly string[]) {
   if (record.type === 'batch') {
     throw invalidRequest('cubbyhole operations are only supported by "service" type tokens');
   }
@@ -78,9 +78,9 @@ function put(): Operation {
     response: changed,
     run: {
       kind: 'write',
-      handle({ storage, caller }, asked) {
-        const place = ownPlace(caller, pathSegments(asked.path, 'path'));
-        storage.put(place.area, place.path, asked.data);
+      handle({ storage, caller }, request) {
+        const location = ownLocation(caller, pathSegments(request.path, 'path'));
+        storage.put(location.area, location.path, request.data);
         return {};
       },
     },
@@ -97,9 +97,9 @@ function get(): Operation {
     response: { revision, data },
     run: {
       kind: 'read',
-      handle({ storage, caller }, asked) {
-        const place = ownPlace(caller, pathSegments(asked.path, 'path'));
-        const found = storage.get(place.area, place.path);
+      handle({ storage, caller }, request) {
+        const location = ownLocation(caller, pathSegments(request.path, 'path'));
+        const found = storage.get(location.area, location.path);
         if (found !== undefined) return { data: found };
         throw new StrongroomError('kv.not-found', 'The token keeps nothing at this path');
       },
@@ -121,9 +121,9 @@ function list(): Operation {
     },
     run: {
       kind: 'read',
-      async handle({ storage, caller }, asked) {
-        const place = ownPlace(caller, folderSegments(asked.path, 'path'));
-        const { names, more } = await storage.list(place.area, place.path, pageOf(asked));
+      async handle({ storage, caller }, request) {
+        const location = ownLocation(caller, folderSegments(request.path, 'path'));
+        const { names, more } = await storage.list(location.area, location.path, pageOf(request));
         return { names, more };
       },
     },
@@ -140,9 +140,9 @@ function remove(): Operation {
     response: changed,
     run: {
       kind: 'write',
-      handle({ storage, caller }, asked) {
-        const place = ownPlace(caller, pathSegments(asked.path, 'path'));
-        storage.delete(place.area, place.path);
+      handle({ storage, caller }, request) {
+        const location = ownLocation(caller, pathSegments(request.path, 'path'));
+        storage.delete(location.area, location.path);
         return {};
       },
     },

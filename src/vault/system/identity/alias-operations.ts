@@ -27,7 +27,7 @@ import { checkTexts, invalid, notFound, requireRightTo } from './identity-settin
 import { mountOfAccessor, mountOfIssuer } from './mount-of-accessor.ts';
 
 const PATH = 'identity/entity-alias';
-/** Older clients use this path. */
+/** The alias path that older clients use. */
 const OLDER_PATH = 'identity/alias';
 const olderById = { alsoAt: [`${OLDER_PATH}/id/{id}`] } as const;
 type AliasChange = MessageOf<typeof messages.putEntityAliasRequest>;
@@ -46,7 +46,7 @@ export function aliasOperations(): readonly Operation[] {
       http: { alsoAt: [pathTemplate.replace(PATH, OLDER_PATH)] },
       request: messages.putEntityAliasRequest,
       response: messages.madeAlias,
-      run: { kind: 'write', handle: (c, asked) => putAlias(c, asked) },
+      run: { kind: 'write', handle: (c, request) => putAlias(c, request) },
     });
   return [
     put('identity.putEntityAlias', PATH, ''),
@@ -97,9 +97,9 @@ export function aliasOperations(): readonly Operation[] {
       response: messages.listResponse,
       run: {
         kind: 'read',
-        handle(c, asked) {
+        handle(c, request) {
           const area = identityArea(c.namespace.uuid, identityKind.alias);
-          return pageOfItems(c.storage, area, asked, (key) => {
+          return pageOfItems(c.storage, area, request, (key) => {
             const found = aliasOf(c, key);
             if (found === undefined) return undefined;
             const { alias, entity } = found;
@@ -111,26 +111,26 @@ export function aliasOperations(): readonly Operation[] {
   ];
 }
 
-async function putAlias(c: WriteContext, given: AliasChange) {
+async function putAlias(c: WriteContext, input: AliasChange) {
   const { storage, nowMs, random } = c;
-  const asked = ofIssuer(c, given);
+  const request = ofIssuer(c, input);
   const namespace = c.namespace.uuid;
-  const byId = asked.id === '' ? undefined : aliasOf(c, asked.id);
-  if (asked.id !== '' && byId === undefined) throw invalid('invalid alias ID provided');
-  if (byId === undefined && (asked.name === '' || asked.mountAccessor === ''))
+  const byId = request.id === '' ? undefined : aliasOf(c, request.id);
+  if (request.id !== '' && byId === undefined) throw invalid('invalid alias ID provided');
+  if (byId === undefined && (request.name === '' || request.mountAccessor === ''))
     throw invalid("'id' or 'mount_accessor' and 'name' must be provided");
   const mount =
-    asked.mountAccessor === '' && byId !== undefined
+    request.mountAccessor === '' && byId !== undefined
       ? byId.alias.mount
-      : await mountOfAccessor(storage, c.namespace, asked.mountAccessor);
-  const name = asked.name === '' ? (byId?.alias.name ?? '') : aliasName(mount.type, asked.name);
+      : await mountOfAccessor(storage, c.namespace, request.mountAccessor);
+  const name = request.name === '' ? (byId?.alias.name ?? '') : aliasName(mount.type, request.name);
   if (name === '') throw invalid('the name of an alias is empty');
   const holder = entityIdOfAlias(storage, namespace, mount, name);
   const byName = holder === undefined ? undefined : named(c, holder, mount, name);
   if (byId !== undefined && byName !== undefined && byName.alias.id !== byId.alias.id)
     throw invalid('alias with combination of mount accessor and name already exists');
   const before = byId ?? byName;
-  const entity = ownerOf(c, asked.canonicalId, before);
+  const entity = ownerOf(c, request.canonicalId, before);
   // Two names in one auth method would be two people.
   const others = entity.aliases.filter(({ id }) => id !== before?.alias.id);
   if (others.some((one) => one.mount.uuid === mount.uuid))
@@ -140,7 +140,8 @@ async function putAlias(c: WriteContext, given: AliasChange) {
     name,
     mount,
     metadata: before?.alias.metadata ?? {},
-    customMetadata: checkTexts(asked.customMetadata?.entries) ?? before?.alias.customMetadata ?? {},
+    customMetadata:
+      checkTexts(request.customMetadata?.entries) ?? before?.alias.customMetadata ?? {},
     createdAtMs: before?.alias.createdAtMs ?? nowMs,
     updatedAtMs: nowMs,
   };
@@ -155,13 +156,13 @@ async function putAlias(c: WriteContext, given: AliasChange) {
   return { id: alias.id, canonicalId: entity.id };
 }
 
-/** A name in tokens of an OAuth issuer is an alias like those of auth methods. */
-function ofIssuer({ storage, namespace }: WriteContext, asked: AliasChange): AliasChange {
-  if (asked.profileName + asked.issuer === '') return asked;
-  const { accessor } = mountOfIssuer(storage, namespace, asked);
-  if (!['', accessor].includes(asked.mountAccessor))
+/** Finds the mount of an alias for an OAuth issuer, whose names are aliases like those of auth methods. */
+function ofIssuer({ storage, namespace }: WriteContext, request: AliasChange): AliasChange {
+  if (request.profileName + request.issuer === '') return request;
+  const { accessor } = mountOfIssuer(storage, namespace, request);
+  if (!['', accessor].includes(request.mountAccessor))
     throw invalid('mount_accessor and profile_name name different places');
-  return { ...asked, mountAccessor: accessor, name: asked.externalId || asked.name };
+  return { ...request, mountAccessor: accessor, name: request.externalId || request.name };
 }
 
 /** Returns the entity for an alias: the requested one, the present one, or a new one. */
@@ -176,7 +177,7 @@ function ownerOf(c: WriteContext, wanted: string, before: FoundAlias | undefined
   if (found === undefined) throw invalid('invalid canonical ID');
   const ids = before === undefined ? [found.id] : [found.id, before.entity.id];
   requireRightTo(c, ids, 'entity', before?.alias.id);
-  // Otherwise someone who was locked out could come back as another entity.
+  // An alias can't move from a disabled entity to an enabled one, or its owner could log in again.
   if (before?.entity.disabled === true && !found.disabled)
     throw invalid('the entity that has the alias is disabled: enable it first');
   return found;

@@ -30,9 +30,9 @@ export function entityOperations(): readonly Operation[] {
         delete: 'Deletes an entity; its tokens are refused from then on',
         list: 'Lists the entities by id or name',
       },
-      given: messages.putEntityRequest,
-      made: messages.madeEntity,
-      told: messages.entity,
+      request: messages.putEntityRequest,
+      writeResponse: messages.madeEntity,
+      readResponse: messages.entity,
       kinds: [identityKind.entity, identityKind.entityName],
       idOfName: entityIdOfName,
       read: readEntity,
@@ -65,22 +65,22 @@ export function entityOperations(): readonly Operation[] {
   ];
 }
 
-function changeEntity(c: WriteContext, asked: MessageOf<typeof messages.putEntityRequest>) {
+function changeEntity(c: WriteContext, request: MessageOf<typeof messages.putEntityRequest>) {
   const { storage, nowMs, random } = c;
   const namespace = c.namespace.uuid;
-  const name = asked.name === '' ? undefined : checkIdentityName(asked.name);
+  const name = request.name === '' ? undefined : checkIdentityName(request.name);
   const named = name === undefined ? undefined : entityIdOfName(storage, namespace, name);
-  const id = asked.id === '' ? named : asked.id;
+  const id = request.id === '' ? named : request.id;
   const before = id === undefined ? undefined : readEntity(storage, namespace, id);
   // The right to change a merged entity's path doesn't include the entity that it was merged into.
-  if (asked.id !== '' && before?.id !== asked.id) throw invalid('entity not found from id');
+  if (request.id !== '' && before?.id !== request.id) throw invalid('entity not found from id');
   if (named !== undefined && named !== before?.id) throw invalid('entity name is already in use');
   const base = before ?? newEntityRecord(random, nowMs);
   const record: EntityRecord = {
     ...base,
-    ...settingsOf(asked, before),
+    ...settingsOf(request, before),
     name: name ?? base.name,
-    disabled: asked.disabled ?? base.disabled,
+    disabled: request.disabled ?? base.disabled,
     updatedAtMs: nowMs,
   };
   putEntity(storage, namespace, record, before);

@@ -88,7 +88,7 @@ const ruleName = {
   type: 'string',
   max: 128,
   about: 'The name; upper and lower case make no difference',
-  folded: (given: string) => given.toLowerCase(),
+  folded: (input: string) => input.toLowerCase(),
 } as const;
 export const ruleFields = {
   methodIds: ids('mfa_method_ids', 'One of these methods is enough'),

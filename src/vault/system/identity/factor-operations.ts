@@ -20,7 +20,7 @@ import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 import * as messages from './factor-messages.ts';
 
 const METHODS = 'identity/mfa/method/totp';
-/** The path for methods of all types. This is the only type here. */
+/** The path for second-factor methods of all types, although TOTP is the only type here. */
 const ALL_METHODS = 'identity/mfa/method';
 
 /** Operations on methods for a second factor, and on people's keys for them. */
@@ -40,7 +40,7 @@ function methodOperations(): readonly Operation[] {
       http,
       request: messages.putMethodRequest,
       response: messages.madeMethod,
-      run: { kind: 'write', handle: (c, asked) => changeMethod(c, asked) },
+      run: { kind: 'write', handle: (c, request) => changeMethod(c, request) },
     });
   return [
     put('mfa.putMethod', METHODS),
@@ -94,9 +94,9 @@ function methodOperations(): readonly Operation[] {
       response: messages.listMethodsResponse,
       run: {
         kind: 'read',
-        async handle({ storage, namespace }, asked) {
+        async handle({ storage, namespace }, request) {
           const area = identityArea(namespace.uuid, identityKind.factorMethod);
-          const { items, more } = await pageOfItems(storage, area, asked, (id) =>
+          const { items, more } = await pageOfItems(storage, area, request, (id) =>
             readMethod(storage, namespace.uuid, id),
           );
           return { methods: items, more };
@@ -106,19 +106,19 @@ function methodOperations(): readonly Operation[] {
   ];
 }
 
-async function changeMethod(c: WriteContext, asked: MessageOf<typeof messages.putMethodRequest>) {
+async function changeMethod(c: WriteContext, request: MessageOf<typeof messages.putMethodRequest>) {
   const { storage, namespace, nowMs, random } = c;
-  const named = asked.name === '' ? undefined : await methodOfName(c, asked.name);
-  const before = asked.id === '' ? named : readMethod(storage, namespace.uuid, asked.id);
-  if (asked.id !== '' && before === undefined) throw notFound();
+  const named = request.name === '' ? undefined : await methodOfName(c, request.name);
+  const before = request.id === '' ? named : readMethod(storage, namespace.uuid, request.id);
+  if (request.id !== '' && before === undefined) throw notFound();
   // A login may select its method by name, so the name has to be unique.
-  if (named !== undefined && named.id !== before?.id && before?.name !== asked.name)
+  if (named !== undefined && named.id !== before?.id && before?.name !== request.name)
     throw invalid('a method of this name is there already');
-  const { algorithm, digits, periodMs, keyBytes, skew, triesMax } = asked;
+  const { algorithm, digits, periodMs, keyBytes, skew, triesMax } = request;
   const method: FactorMethod = {
     id: before?.id ?? newUuid(random),
-    name: asked.name || (before?.name ?? ''),
-    issuer: asked.issuer || (before?.issuer ?? ''),
+    name: request.name || (before?.name ?? ''),
+    issuer: request.issuer || (before?.issuer ?? ''),
     algorithm: oneOf(algorithm || (before?.algorithm ?? 'SHA1'), ['SHA1', 'SHA256', 'SHA512']),
     digits: oneOf(digits || (before?.digits ?? 6), [6, 8]),
     periodMs: periodMs || (before?.periodMs ?? 30_000),
@@ -148,9 +148,9 @@ async function methodOfName({ storage, namespace }: WriteContext, name: string) 
   return undefined;
 }
 
-function oneOf<const Value>(given: unknown, known: readonly Value[]): Value {
-  const found = known.find((one) => one === given);
-  if (found === undefined) throw invalid(`${JSON.stringify(given)} is none of ${known.join(', ')}`);
+function oneOf<const Value>(input: unknown, known: readonly Value[]): Value {
+  const found = known.find((one) => one === input);
+  if (found === undefined) throw invalid(`${JSON.stringify(input)} is none of ${known.join(', ')}`);
   return found;
 }
 
@@ -204,15 +204,20 @@ function secretOperations(): readonly Operation[] {
   ];
 }
 
-function newSecret(c: WriteContext, id: string, entityId: string, former: 'keeps' | 'replaces') {
+function newSecret(
+  c: WriteContext,
+  id: string,
+  entityId: string,
+  onExisting: 'keeps' | 'replaces',
+) {
   const { storage, namespace, random } = c;
   const method = id === '' ? undefined : readMethod(storage, namespace.uuid, id);
   const entity = entityId === '' ? undefined : readEntity(storage, namespace.uuid, entityId);
   if (method === undefined || entity === undefined) throw notFound();
   const at = { method: method.id, entity: entity.id };
   const before = readSecret(storage, namespace.uuid, at.method, at.entity);
-  // Otherwise someone with a stolen token could create a key of their own and lock the owner out.
-  if (before !== undefined && former === 'keeps') return { url: '' };
+  // An existing key is not replaced, because someone with a stolen token could otherwise lock the owner out.
+  if (before !== undefined && onExisting === 'keeps') return { url: '' };
   const { secret, url } = newFactorSecret(random, method, entity.name);
   putSecret(storage, namespace.uuid, at, secret);
   return { url };

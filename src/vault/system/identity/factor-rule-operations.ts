@@ -42,9 +42,9 @@ export function factorRuleOperations(): readonly Operation[] {
     rules.put({
       summary: 'Sets which logins need a second factor',
       requestFields: messages.ruleFields,
-      async changed(c, asked, _, name) {
-        await checkRule(c, asked);
-        const { methodIds, accessors, types, groupIds, entityIds } = asked;
+      async changed(c, request, _, name) {
+        await checkRule(c, request);
+        const { methodIds, accessors, types, groupIds, entityIds } = request;
         return { name, methodIds, accessors, types, groupIds, entityIds };
       },
     }),

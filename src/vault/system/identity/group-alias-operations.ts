@@ -36,7 +36,7 @@ export function groupAliasOperations(): readonly Operation[] {
       addsData: true,
       request: messages.putAliasRequest,
       response: messages.madeAlias,
-      run: { kind: 'write', handle: (c, asked) => putAlias(c, asked) },
+      run: { kind: 'write', handle: (c, request) => putAlias(c, request) },
     });
   return [
     put('identity.putGroupAlias', PATH, ''),
@@ -85,9 +85,9 @@ export function groupAliasOperations(): readonly Operation[] {
       response: messages.listResponse,
       run: {
         kind: 'read',
-        handle(c, asked) {
+        handle(c, request) {
           const area = identityArea(c.namespace.uuid, identityKind.groupAlias);
-          return pageOfItems(c.storage, area, asked, (key) => {
+          return pageOfItems(c.storage, area, request, (key) => {
             const group = groupOfAliasId(c, key);
             if (group?.alias === undefined) return undefined;
             return {
@@ -101,29 +101,29 @@ export function groupAliasOperations(): readonly Operation[] {
   ];
 }
 
-async function putAlias(c: WriteContext, asked: MessageOf<typeof messages.putAliasRequest>) {
+async function putAlias(c: WriteContext, request: MessageOf<typeof messages.putAliasRequest>) {
   const { storage, nowMs, random } = c;
   const namespace = c.namespace.uuid;
-  const byId = asked.id === '' ? undefined : groupOfAliasId(c, asked.id);
-  if (asked.id !== '' && byId === undefined) throw invalid('invalid alias ID provided');
+  const byId = request.id === '' ? undefined : groupOfAliasId(c, request.id);
+  if (request.id !== '' && byId === undefined) throw invalid('invalid alias ID provided');
   const known = byId?.alias;
-  if (known === undefined && (asked.name === '' || asked.mountAccessor === ''))
+  if (known === undefined && (request.name === '' || request.mountAccessor === ''))
     throw invalid("'id' or 'mount_accessor' and 'name' must be provided");
   const mount =
-    known !== undefined && asked.mountAccessor === ''
+    known !== undefined && request.mountAccessor === ''
       ? known.mount
-      : await mountOfAccessor(storage, c.namespace, asked.mountAccessor);
-  const name = asked.name === '' ? (known?.name ?? '') : asked.name.trim();
+      : await mountOfAccessor(storage, c.namespace, request.mountAccessor);
+  const name = request.name === '' ? (known?.name ?? '') : request.name.trim();
   if (name === '') throw invalid('the name of an alias is empty');
   const holder = groupIdOfAlias(storage, namespace, mount.uuid, name);
   const byName = holder === undefined ? undefined : readGroup(storage, namespace, holder);
   if (byId !== undefined && byName !== undefined && byName.id !== byId.id)
     throw invalid('alias with combination of mount accessor and name already exists');
   const before = byId ?? byName;
-  const group = ownerOf(c, asked.canonicalId, before);
+  const group = ownerOf(c, request.canonicalId, before);
   if (group.type !== 'external') throw invalid('alias can only be set on an external group');
   // Everybody that the auth method reports as a member gets the group's rights.
-  const isNew = before === undefined && asked.canonicalId === '';
+  const isNew = before === undefined && request.canonicalId === '';
   if (!isNew) requireRightTo(c, [group.id, before?.id ?? group.id], 'group', before?.alias?.id);
   const alias: GroupAlias = {
     id: before?.alias?.id ?? newUuid(random),

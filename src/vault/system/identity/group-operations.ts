@@ -25,9 +25,9 @@ export function groupOperations(): readonly Operation[] {
       delete: 'Deletes a group; its members lose its policies',
       list: 'Lists the groups by id or name',
     },
-    given: messages.putGroupRequest,
-    made: messages.made,
-    told: messages.group,
+    request: messages.putGroupRequest,
+    writeResponse: messages.made,
+    readResponse: messages.group,
     kinds: [identityKind.group, identityKind.groupName],
     idOfName: groupIdOfName,
     read: readGroup,
@@ -39,44 +39,44 @@ export function groupOperations(): readonly Operation[] {
   });
 }
 
-async function changeGroup(c: WriteContext, asked: MessageOf<typeof messages.putGroupRequest>) {
+async function changeGroup(c: WriteContext, request: MessageOf<typeof messages.putGroupRequest>) {
   const { storage, nowMs, random } = c;
   const namespace = c.namespace.uuid;
-  const name = asked.name === '' ? undefined : checkIdentityName(asked.name);
+  const name = request.name === '' ? undefined : checkIdentityName(request.name);
   const named = name === undefined ? undefined : groupIdOfName(storage, namespace, name);
-  const id = asked.id === '' ? named : asked.id;
+  const id = request.id === '' ? named : request.id;
   const before = id === undefined ? undefined : readGroup(storage, namespace, id);
-  if (asked.id !== '' && before === undefined) throw invalid('invalid group ID');
+  if (request.id !== '' && before === undefined) throw invalid('invalid group ID');
   if (named !== undefined && named !== before?.id) throw invalid('group name is already in use');
-  const base = before ?? newGroupRecord(random, nowMs, typeOf(asked.type));
-  if (asked.type !== '' && typeOf(asked.type) !== base.type)
+  const base = before ?? newGroupRecord(random, nowMs, typeOf(request.type));
+  if (request.type !== '' && typeOf(request.type) !== base.type)
     throw invalid('group type cannot be changed');
-  if (base.type === 'external' && hasAny(asked.memberEntityIds, asked.memberGroupIds))
+  if (base.type === 'external' && hasAny(request.memberEntityIds, request.memberGroupIds))
     throw invalid("members can't be set for external groups: they follow what an auth method says");
   const changed: GroupRecord = {
     ...base,
-    ...settingsOf(asked, before),
+    ...settingsOf(request, before),
     name: name ?? base.name,
     changes: base.changes + 1,
     updatedAtMs: nowMs,
   };
-  const groups = asked.memberGroupIds?.items;
+  const groups = request.memberGroupIds?.items;
   const record =
     groups === undefined ? changed : withMemberGroups(storage, namespace, changed, groups);
   putGroup(storage, namespace, record, before);
-  const members = asked.memberEntityIds?.items;
+  const members = request.memberEntityIds?.items;
   if (members !== undefined && base.type === 'internal')
     await setMembers(storage, namespace, record.id, members);
   return { id: record.id, name: record.name, isNew: before === undefined };
 }
 
-function typeOf(given: string): GroupRecord['type'] {
-  if (given === '') return 'internal';
-  if (given === 'internal' || given === 'external') return given;
-  throw invalid(`invalid group type ${JSON.stringify(given)}`);
+function typeOf(input: string): GroupRecord['type'] {
+  if (input === '') return 'internal';
+  if (input === 'internal' || input === 'external') return input;
+  throw invalid(`invalid group type ${JSON.stringify(input)}`);
 }
 
-/** Some clients send an empty list if there are no members. */
+/** Whether any list has members. Some clients send an empty list if there are none. */
 function hasAny(...lists: readonly ({ readonly items: readonly string[] } | undefined)[]): boolean {
   return lists.some((list) => list !== undefined && list.items.length > 0);
 }

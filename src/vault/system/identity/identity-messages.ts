@@ -31,7 +31,7 @@ const metadata = {
   about: 'Text that policies can use',
 } as const;
 const ids = (about: string) => ({ type: { list: 'string' }, about }) as const;
-/** Ids under their name in the HTTP API. */
+/** Declares a list of ids with its name in the HTTP API. */
 const idsAs = (httpName: string, about: string) =>
   ({ ...ids(about), httpName, httpUnset: 'null' }) as const;
 const namespaceId = { type: 'string', about: 'Id of the namespace, or "root"' } as const;
@@ -54,12 +54,12 @@ const textMap = message('TextMap', {
   entries: { type: 'map', max: 64, about: 'Texts by name; at most 512 bytes each' },
 });
 
-/** This list may be longer than others. */
+/** A list of group members, which may be longer than other lists. */
 const memberList = message('MemberList', {
   items: { type: { list: 'string' }, max: 4096, about: 'Ids' },
 });
 
-/** Absent fields stay unchanged. */
+/** The settings of an entity or group in a request. Absent fields stay unchanged. */
 const settings = {
   policies: { type: { message: textList }, optional: true, about: 'Policies that it grants' },
   metadata: { type: { message: textMap }, optional: true, about: 'Text that policies can use' },

@@ -10,7 +10,7 @@ import type { ReadContext, WriteContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { MessageOf } from '../../plugin/message.ts';
 import type { MessageSpec, OperationFace } from '../../plugin/operation.ts';
-import type { RequestPlace } from '../../plugin/other-paths.ts';
+import type { RequestScope } from '../../plugin/other-paths.ts';
 import { pageOfItems } from '../../plugin/page-of-items.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import * as messages from './identity-messages.ts';
@@ -23,25 +23,26 @@ interface IdentityRecord {
 
 /** Entities or groups. They have a permanent id, and a name that can change. */
 interface IdentityRecords<Kept extends IdentityRecord, Given extends MessageSpec> {
-  /** Such as "Entity", for the names of the operations, and its plural. */
+  /** The kind of record, such as "Entity", and its plural, for the names of the operations. */
   readonly what: string;
   readonly all: string;
   /** The path in policies. */
   readonly path: string;
   readonly summaries: Readonly<Record<'put' | 'get' | 'delete' | 'list', string>>;
-  readonly given: Given;
+  readonly request: Given;
   /** The response to a write. */
-  readonly made: MessageSpec;
-  readonly told: MessageSpec;
+  readonly writeResponse: MessageSpec;
+  readonly readResponse: MessageSpec;
   /** The kinds of their records by id and by name. */
   readonly kinds: readonly [byId: IdentityKind, byName: IdentityKind];
   idOfName(storage: StorageView, namespace: Uuid, name: string): string | undefined;
   read(storage: StorageView, namespace: Uuid, id: string): Kept | undefined;
-  put(c: WriteContext, asked: MessageOf<Given>): object | Promise<object>;
+  put(c: WriteContext, request: MessageOf<Given>): object | Promise<object>;
   shown(c: ReadContext, stored: Kept): object | Promise<object>;
-  drop(c: WriteContext, stored: Kept, asked: IdentityRecord): void | Promise<void>;
-  /** Their aliases in auth methods, and further fields for lists. */
+  drop(c: WriteContext, stored: Kept, request: IdentityRecord): void | Promise<void>;
+  /** A record's aliases in auth methods. */
   aliasesOf(stored: Kept): readonly Pick<AliasRecord, 'id' | 'name' | 'mount'>[];
+  /** Further fields for lists. */
   listed?(stored: Kept): object;
 }
 
@@ -51,14 +52,14 @@ export function identityOperations<Kept extends IdentityRecord, const Given exte
   const { what, path, summaries, kinds } = of;
   const find = (
     { storage, namespace: { uuid } }: Pick<ReadContext, 'storage' | 'namespace'>,
-    asked: IdentityRecord,
+    request: IdentityRecord,
   ) => {
-    const id = asked.id === '' ? of.idOfName(storage, uuid, asked.name) : asked.id;
+    const id = request.id === '' ? of.idOfName(storage, uuid, request.name) : request.id;
     return id === undefined ? undefined : of.read(storage, uuid, id);
   };
   const namedBy = messages.namedBy(path);
-  const knownAs = (asked: Payload, { storage, namespace }: RequestPlace) => {
-    const { id, name } = { id: String(asked['id']), name: String(asked['name']) };
+  const knownAs = (request: Payload, { storage, namespace }: RequestScope) => {
+    const { id, name } = { id: String(request['id']), name: String(request['name']) };
     const found = id + name === '' ? undefined : find({ storage, namespace }, { id, name });
     return { id: found?.id ?? null, name: found?.name ?? null };
   };
@@ -77,9 +78,12 @@ export function identityOperations<Kept extends IdentityRecord, const Given exte
       capability: 'update',
       addsData: true,
       http: { tells: 'if-new' },
-      request: of.given as MessageSpec,
-      response: of.made,
-      run: { kind: 'write', handle: (c, asked: Payload) => of.put(c, asked as MessageOf<Given>) },
+      request: of.request as MessageSpec,
+      response: of.writeResponse,
+      run: {
+        kind: 'write',
+        handle: (c, request: Payload) => of.put(c, request as MessageOf<Given>),
+      },
     });
   return [
     // The same operation has three paths, because policies may allow one and not the other. A request by id can change
@@ -97,11 +101,11 @@ export function identityOperations<Kept extends IdentityRecord, const Given exte
       ...at,
       capability: 'read',
       request: messages.named,
-      response: of.told,
+      response: of.readResponse,
       run: {
         kind: 'read',
-        handle(c, asked) {
-          const found = find(c, asked);
+        handle(c, request) {
+          const found = find(c, request);
           if (found === undefined) throw notFound();
           return of.shown(c, found);
         },
@@ -116,9 +120,9 @@ export function identityOperations<Kept extends IdentityRecord, const Given exte
       response: messages.change,
       run: {
         kind: 'write',
-        async handle(c, asked) {
-          const found = find(c, asked);
-          if (found !== undefined) await of.drop(c, found, asked);
+        async handle(c, request) {
+          const found = find(c, request);
+          if (found !== undefined) await of.drop(c, found, request);
           return {};
         },
       },
@@ -134,9 +138,9 @@ export function identityOperations<Kept extends IdentityRecord, const Given exte
       response: messages.listResponse,
       run: {
         kind: 'read',
-        handle({ storage, namespace: { uuid } }, asked) {
-          const { byName } = asked;
-          const page = byName ? { ...asked, after: foldedName(asked.after) } : asked;
+        handle({ storage, namespace: { uuid } }, request) {
+          const { byName } = request;
+          const page = byName ? { ...request, after: foldedName(request.after) } : request;
           return pageOfItems(storage, identityArea(uuid, kinds[byName ? 1 : 0]), page, (key) => {
             const id = byName ? of.idOfName(storage, uuid, key) : key;
             const found = id === undefined ? undefined : of.read(storage, uuid, id);

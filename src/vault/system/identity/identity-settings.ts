@@ -23,42 +23,42 @@ interface SettingsChange {
 }
 
 /** Applies the requested changes to the previous settings. @throws StrongroomError `request.invalid` */
-export function settingsOf(asked: SettingsChange, before: Settings | undefined): Settings {
+export function settingsOf(request: SettingsChange, before: Settings | undefined): Settings {
   return {
-    policies: policiesOf(asked.policies?.items) ?? before?.policies ?? [],
-    metadata: checkTexts(asked.metadata?.entries) ?? before?.metadata ?? {},
+    policies: policiesOf(request.policies?.items) ?? before?.policies ?? [],
+    metadata: checkTexts(request.metadata?.entries) ?? before?.metadata ?? {},
   };
 }
 
-/** Normalises the names before the check, so that no spelling of "root" passes. */
-function policiesOf(given: readonly string[] | undefined): readonly string[] | undefined {
-  if (given === undefined) return undefined;
-  const names = given.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
+/** Validates the policies of an identity. Names are normalised first, so that no spelling of "root" passes. */
+function policiesOf(input: readonly string[] | undefined): readonly string[] | undefined {
+  if (input === undefined) return undefined;
+  const names = input.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
   if (names.includes(ROOT_POLICY_NAME)) throw invalid('policies cannot contain root');
   for (const name of names) checkPolicyName(name, 'policies');
   return [...new Set(names)].sort();
 }
 
 export function checkTexts(
-  given: Readonly<Record<string, string>> | undefined,
+  input: Readonly<Record<string, string>> | undefined,
 ): Readonly<Record<string, string>> | undefined {
-  for (const text of Object.entries(given ?? {}).flat())
+  for (const text of Object.entries(input ?? {}).flat())
     if (Buffer.byteLength(text) > TEXT_BYTES_MAX)
       throw invalid(`a name or text of the metadata has more than ${TEXT_BYTES_MAX} bytes`);
-  return given;
+  return input;
 }
 
 /** Returns the name as people will see it. It must fit into a path as a single segment. */
-export function checkIdentityName(given: string): string {
-  const name = given.trim().normalize('NFC');
-  const isFit = /^[^/\p{Cc}]+$/u.test(name) && name !== '.' && name !== '..';
-  if (isFit && Buffer.byteLength(name.toLowerCase()) <= SEGMENT_BYTES_MAX) return name;
+export function checkIdentityName(input: string): string {
+  const name = input.trim().normalize('NFC');
+  const isValid = /^[^/\p{Cc}]+$/u.test(name) && name !== '.' && name !== '..';
+  if (isValid && Buffer.byteLength(name.toLowerCase()) <= SEGMENT_BYTES_MAX) return name;
   throw invalid('a name has no "/" and no control characters, and at most 512 bytes');
 }
 
 /**
- * A caller who adds a login to an entity or group, or merges entities, passes on what these may do. This requires the
- * right to change each of them.
+ * Requires the right to change each of these entities or groups, because adding a login to them or merging them passes
+ * on their permissions.
  */
 export function requireRightTo(
   c: Pick<WriteContext, 'caller' | 'namespace' | 'storage'>,

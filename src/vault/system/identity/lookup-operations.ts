@@ -28,9 +28,9 @@ export function lookupOperations(): readonly Operation[] {
       response: messages.entity,
       run: {
         kind: 'read',
-        async handle(c, asked) {
+        async handle(c, request) {
           const at = c.namespace.uuid;
-          const id = await idOf(c, asked, {
+          const id = await idOf(c, request, {
             name: (name) => entityIdOfName(c.storage, at, name),
             aliasId: (alias) => aliasOf(c, alias)?.entity.id,
             alias: (mount, name) =>
@@ -52,9 +52,9 @@ export function lookupOperations(): readonly Operation[] {
       response: messages.group,
       run: {
         kind: 'read',
-        async handle(c, asked) {
+        async handle(c, request) {
           const at = c.namespace.uuid;
-          const id = await idOf(c, asked, {
+          const id = await idOf(c, request, {
             name: (name) => groupIdOfName(c.storage, at, name),
             aliasId: (alias) => groupOfAliasId(c, alias)?.id,
             alias: ({ uuid }, name) => groupIdOfAlias(c.storage, at, uuid, name),
@@ -76,18 +76,18 @@ interface Finders {
 
 async function idOf(
   c: ReadContext,
-  asked: LookupRequest,
+  request: LookupRequest,
   find: Finders,
 ): Promise<string | undefined> {
-  const { id, name, aliasId, aliasMountAccessor } = asked;
-  const given = [id, name, aliasId, asked.aliasName].filter((one) => one !== '');
-  if (given.length === 0) throw invalid('query parameters not provided');
-  if (given.length > 1) throw invalid('only one of id, name, alias_id and alias_name can be given');
+  const { id, name, aliasId, aliasMountAccessor } = request;
+  const input = [id, name, aliasId, request.aliasName].filter((one) => one !== '');
+  if (input.length === 0) throw invalid('query parameters not provided');
+  if (input.length > 1) throw invalid('only one of id, name, alias_id and alias_name can be given');
   if (id !== '') return id;
   if (name !== '') return find.name(name);
   if (aliasId !== '') return find.aliasId(aliasId);
   if (aliasMountAccessor === '')
     throw invalid("both 'alias_name' and 'alias_mount_accessor' needs to be set");
   const mount = await findMountOfAccessor(c.storage, c.namespace, aliasMountAccessor);
-  return mount === undefined ? undefined : find.alias(mount, asked.aliasName);
+  return mount === undefined ? undefined : find.alias(mount, request.aliasName);
 }

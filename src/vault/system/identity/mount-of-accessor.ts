@@ -46,7 +46,7 @@ export async function findMountOfAccessor(
 }
 
 /**
- * The place of an alias for a trusted OAuth issuer, which can be named by itself or by its profile.
+ * The stand-in mount for aliases of a trusted OAuth issuer, which can be named by itself or by its profile.
  * @throws StrongroomError `request.invalid` if there is none
  */
 export function mountOfIssuer(

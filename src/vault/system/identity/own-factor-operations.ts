@@ -30,8 +30,8 @@ interface OfferedFactor {
 }
 
 /**
- * The second factor of the caller. A new key counts only after its first code, so that a key that never reached the
- * person's phone can't lock them out. Removing a key requires a code, too, so a stolen token isn't enough.
+ * Operations on the caller's own second factor. A new key counts only after its first code, so that a key that never
+ * reached the person's phone can't lock them out. Removing a key requires a code, too, so a stolen token isn't enough.
  */
 export function ownFactorOperations(): readonly Operation[] {
   return [listOwn(), offerOwn(), proveOwn(), removeOwn()];

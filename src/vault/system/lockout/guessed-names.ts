@@ -9,7 +9,7 @@ import type { LockoutRule } from './lockout-rule.ts';
 export interface Guessed {
   /** The auth method. */
   readonly mount: MountRef;
-  /** The result of `foldedLogin`. */
+  /** The login name, normalised by `foldedLogin`. */
   readonly name: string;
 }
 
@@ -24,8 +24,8 @@ export interface GuessedName {
 }
 
 /**
- * Made-up names can't fill the disk, because each auth method has a fixed number of rows, and each row a maximum number
- * of names. A full row drops the name that would be forgotten first, and locked names last.
+ * The rows of failed logins per auth method. Rows are limited in number and size, so that made-up names can't fill the
+ * disk. A full row drops the name that would be forgotten first, and locked names last.
  */
 export const ROWS = 1024;
 export const NAMES_A_ROW = 16;
@@ -44,7 +44,11 @@ export function findGuessed(
   return rowOf(storage, who, nowMs).find(({ name }) => name === who.name);
 }
 
-/** @param before number of failures that aren't stored yet. @returns the new record. */
+/**
+ * Counts a wrong password for a name.
+ * @param before the number of failures that aren't stored yet.
+ * @returns the new record.
+ */
 export function countWrong(
   storage: StorageTransaction,
   who: Guessed,
@@ -116,7 +120,9 @@ function longestFirst(a: GuessedName, b: GuessedName): number {
   return Number(b.isLocked) - Number(a.isLocked) || b.untilMs - a.untilMs;
 }
 
-/** The id of the mount is never revealed, so nobody can find names that share a row. */
+/**
+ * The row of a name. It depends on the mount's id, which is never revealed, so nobody can find names that share a row.
+ */
 function rowPath({ mount, name }: Guessed): readonly string[] {
   const hash = createHash('sha256').update(mount.uuid).update(name).digest();
   return [String(hash.readUInt32BE() % ROWS)];

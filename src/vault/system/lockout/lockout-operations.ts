@@ -14,7 +14,7 @@ const locked = message('LockedName', {
   untilMs: { type: 'uint64', about: 'When the lock ends' },
 });
 
-/** For tools that were written for Vault. */
+/** The locked names of one mount, in the form that tools for Vault expect. */
 const byMount = message('LockedNamesOfMount', {
   mountAccessor: { type: 'string', about: 'Of the auth method' },
   counts: { type: 'uint32', about: 'Number' },

@@ -8,7 +8,7 @@ export const lockoutRecords: NonNullable<Plugin['records']> = {
     number: mountedKind.guessedNames,
     ended: ({ mount, nowMs, transact }, path) =>
       transact((storage) => tidyRow(storage, mount, path, nowMs)),
-    // Until it is deleted, nobody whose name belongs in this row can log in.
+    // A damaged row is deleted, because it blocks every login whose name belongs in it.
     endedDamaged: ({ mount, transact }, path) =>
       transact((storage) => storage.delete(mount.area(mountedKind.guessedNames), path)),
   },

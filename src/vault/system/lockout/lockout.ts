@@ -21,9 +21,15 @@ const ONCE_MAX = 20_000;
 
 /** An attempt to log in. Dispose of it when it is over, whatever its result. */
 export interface Guess extends Disposable {
-  /** Call it in the transaction that completes the login, which saves another one. @throws StrongroomError */
+  /**
+   * Records a right password. Call it in the transaction that completes the login, which saves another one.
+   * @throws StrongroomError
+   */
   right(storage: StorageTransaction): void;
-  /** The failure is counted once this resolves. @throws StrongroomError `auth.permission-denied` */
+  /**
+   * Records a wrong password, which is counted once this resolves.
+   * @throws StrongroomError `auth.permission-denied`
+   */
   wrong(): Promise<void>;
 }
 
@@ -43,50 +49,49 @@ interface AttemptQueue {
 export class Lockout {
   readonly #storage: StorageAccess;
   readonly #commits: GroupedCommits;
-  /** When the single failure of a name is forgotten. */
+  /** For each name with a single failure, when that failure is forgotten. */
   readonly #once = new RecentCache<string, number>({ sizeMax: ONCE_MAX });
-  readonly #rooms = new Map<string, AttemptQueue>();
+  readonly #queues = new Map<string, AttemptQueue>();
 
   constructor(storage: StorageAccess, runner: TransactionRunner) {
     this.#storage = storage;
     this.#commits = new GroupedCommits(runner);
   }
 
-  /** @throws StrongroomError `auth.permission-denied` */
   async enter(
-    asked: Guessed,
+    guessed: Guessed,
     { rule, nowMs }: { readonly rule: LockoutRule; readonly nowMs: number },
   ): Promise<Guess> {
-    const who = { mount: asked.mount, name: foldedLogin(asked.name) };
+    const who = { mount: guessed.mount, name: foldedLogin(guessed.name) };
     const key = keyOf(who);
     for (;;) {
       const known = this.#find(who, nowMs);
       requireListening(known, nowMs);
       const failed = known?.failed ?? this.#failedOnce(key, nowMs);
-      const room = this.#rooms.get(key) ?? { underWay: 0, waiting: [] };
-      this.#rooms.set(key, room);
+      const queue = this.#queues.get(key) ?? { underWay: 0, waiting: [] };
+      this.#queues.set(key, queue);
       // A name that isn't locked always gets an attempt, even if the rule now allows fewer failures than were counted.
-      if (room.underWay === 0 || failed + room.underWay < rule.failuresMax) {
-        room.underWay++;
+      if (queue.underWay === 0 || failed + queue.underWay < rule.failuresMax) {
+        queue.underWay++;
         return {
           right: (storage) => this.#right(storage, who, nowMs),
           wrong: () => this.#wrong(who, rule, nowMs),
-          [Symbol.dispose]: () => this.#leave(key, room, rule),
+          [Symbol.dispose]: () => this.#leave(key, queue, rule),
         };
       }
-      await new Promise<void>((resolve) => room.waiting.push(resolve));
+      await new Promise<void>((resolve) => queue.waiting.push(resolve));
     }
   }
 
   /** Forgets all failures of a name. */
-  async unlock(asked: Guessed, nowMs: number): Promise<void> {
-    const who = { mount: asked.mount, name: foldedLogin(asked.name) };
+  async unlock(guessed: Guessed, nowMs: number): Promise<void> {
+    const who = { mount: guessed.mount, name: foldedLogin(guessed.name) };
     await this.#commits.run((storage) => forgetGuessed(storage, who, nowMs));
     this.#once.set(keyOf(who), 0);
   }
 
   #right(storage: StorageTransaction, who: Guessed, nowMs: number): void {
-    // Others may have failed while another node led.
+    // The lock is checked again, because other attempts may have failed while another node led.
     requireListening(findGuessed(storage, who, nowMs), nowMs);
     forgetGuessed(storage, who, nowMs);
     this.#once.set(keyOf(who), 0);
@@ -121,11 +126,11 @@ export class Lockout {
   }
 
   /** Wakes enough requests to use up the remaining attempts. Once no attempt is running, all of them check again. */
-  #leave(key: string, room: AttemptQueue, rule: LockoutRule): void {
-    room.underWay--;
-    const woken = room.underWay === 0 ? room.waiting.length : rule.failuresMax;
-    const waiting = room.waiting.splice(0, woken);
-    if (room.underWay === 0) this.#rooms.delete(key);
+  #leave(key: string, queue: AttemptQueue, rule: LockoutRule): void {
+    queue.underWay--;
+    const woken = queue.underWay === 0 ? queue.waiting.length : rule.failuresMax;
+    const waiting = queue.waiting.splice(0, woken);
+    if (queue.underWay === 0) this.#queues.delete(key);
     for (const wake of waiting) wake();
   }
 }
@@ -139,7 +144,7 @@ function keyOf({ mount, name }: Guessed): string {
   return `${Buffer.from(mount.uuid).toString('latin1')}${name}`;
 }
 
-/** This doesn't reveal which names exist, because names that nobody has are locked, too. */
+/** Rejects a locked name. This doesn't reveal which names exist, because unknown names are locked, too. */
 function requireListening(known: GuessedName | undefined, nowMs: number): void {
   if (known?.isLocked !== true) return;
   const leftMs = known.untilMs - nowMs;

@@ -13,7 +13,7 @@ const response = message('OauthActivationResponse', {
   unactivated: { type: { list: 'string' }, about: 'Features that are switched off: none' },
 });
 
-/** For clients of Vault, which activate features before they configure them. */
+/** Operations that accept the activation of features, which clients of Vault request before they configure them. */
 export function activationOperations(): readonly Operation[] {
   return [
     defineOperation({

@@ -5,11 +5,11 @@ import type { WriteContext } from '../../plugin/contexts.ts';
 import type { OAuthProfile } from '../../records/oauth-profile.ts';
 import { decodeRecord, encodeRecord } from '../../records/record-areas.ts';
 
-type Place = Pick<WriteContext, 'storage' | 'namespace'>;
+type Scope = Pick<WriteContext, 'storage' | 'namespace'>;
 
 /** Makes a profile findable by its issuer. @throws StrongroomError `request.invalid` if the issuer has another one */
 export function putIssuer(
-  { storage, namespace }: Place,
+  { storage, namespace }: Scope,
   { issuerId, profileName }: OAuthProfile,
 ): void {
   const area = identityArea(namespace.uuid, identityKind.oauthIssuer);
@@ -21,6 +21,6 @@ export function putIssuer(
   storage.put(area, path, encodeRecord({ name: profileName }));
 }
 
-export function dropIssuer({ storage, namespace }: Place, { issuerId }: OAuthProfile): void {
+export function dropIssuer({ storage, namespace }: Scope, { issuerId }: OAuthProfile): void {
   storage.delete(identityArea(namespace.uuid, identityKind.oauthIssuer), issuerPath(issuerId));
 }

@@ -36,7 +36,7 @@ export const settings = {
 
 const publicKey = message('OauthPublicKey', {
   keyId: text('The id of the key, as in the header "kid" of a token'),
-  // Somebody may send the private key by mistake.
+  // The key counts as sensitive, because somebody may send the private key by mistake.
   pem: { ...text('The public key in PEM', PEM_MAX), sensitive: true },
 });
 export const publicKeys = {

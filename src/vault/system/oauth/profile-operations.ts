@@ -38,17 +38,17 @@ export function profileOperations(
     profiles.put({
       summary: 'Trusts an OAuth issuer, so that its signed tokens work without a login',
       requestFields: { ...changeOf(messages.settings), publicKeys: messages.publicKeys },
-      changed(c, asked, before, profileName) {
-        const { publicKeys: given, ...changes } = asked;
+      changed(c, request, before, profileName) {
+        const { publicKeys: input, ...changes } = request;
         const settings = changedFields(messages.settings, changes, before, USUAL);
         const { useJwks } = settings;
         // Switching between public keys and a key URL drops the settings of the other kind.
-        const keys = given.length > 0 ? given : (before?.publicKeys ?? []);
+        const keys = input.length > 0 ? input : (before?.publicKeys ?? []);
         const isSwitched = before !== undefined && before.useJwks !== useJwks;
         const profile: OAuthProfile = {
           ...settings,
-          ...(isSwitched && !useJwks ? { jwksUri: asked.jwksUri ?? '', jwksCaPem: '' } : {}),
-          publicKeys: isSwitched && useJwks ? given : keys,
+          ...(isSwitched && !useJwks ? { jwksUri: request.jwksUri ?? '', jwksCaPem: '' } : {}),
+          publicKeys: isSwitched && useJwks ? input : keys,
           configId: before?.configId ?? newUuid(c.random),
           profileName,
           changes: (before?.changes ?? 0) + 1,

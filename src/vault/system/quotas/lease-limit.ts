@@ -48,7 +48,7 @@ export function issuesLease({ name, run, response }: Operation): boolean {
 export class LeaseLimit {
   readonly #parts: LimitParts;
   #quotas: LeaseQuotas | undefined;
-  /** By the key of the folder. */
+  /** The quotas that each folder counts for, by the folder's key. */
   readonly #countsFor = new Map<string, CountedQuotas>();
   /** The quotas of requests in progress, whose leases aren't stored yet. */
   readonly #letIn = new Map<object, string>();
@@ -106,17 +106,17 @@ export class LeaseLimit {
   }
 
   #find({ table, mounts }: LeaseQuotas, folder: string): CountedQuotas {
-    const place = this.#open(folder);
-    const namespace = place && this.#parts.namespaces.byUuid(place.namespace)?.path;
-    if (place === undefined || namespace === undefined) return {};
+    const location = this.#open(folder);
+    const namespace = location && this.#parts.namespaces.byUuid(location.namespace)?.path;
+    if (location === undefined || namespace === undefined) return {};
     // Overdue leases are counted as leases already.
-    if (isOverdueKind(place.kind)) return {};
+    if (isOverdueKind(location.kind)) return {};
     // A mount without a quota may have any path. Tokens are stored below the path that issued them.
-    const uuid = hex(place.mount);
+    const uuid = hex(location.mount);
     const within = namespace === '' ? '' : `${namespace}/`;
-    const mount = equalBytes(place.mount, SYSTEM_MOUNT) ? within : mounts.get(uuid);
-    const isOfRole = place.kind === systemKind.tokenOfRole && mount === within;
-    const path = isOfRole ? place.path.slice(0, -1) : place.path;
+    const mount = equalBytes(location.mount, SYSTEM_MOUNT) ? within : mounts.get(uuid);
+    const isOfRole = location.kind === systemKind.tokenOfRole && mount === within;
+    const path = isOfRole ? location.path.slice(0, -1) : location.path;
     const quotaFor = (role: string) =>
       table.find({
         path: `${mount ?? `${within}${uuid}/`}${path.join('/')}`,
@@ -128,7 +128,7 @@ export class LeaseLimit {
     const quota = quotaFor('');
     if (!isOfRole) return { quota };
     // These tokens are also stored under their path without the role, and must count only once.
-    const ofRole = quotaFor(place.path.at(-1) ?? '');
+    const ofRole = quotaFor(location.path.at(-1) ?? '');
     return ofRole === quota ? {} : { quota: ofRole, instead: quota };
   }
 

@@ -3,7 +3,7 @@ import { NamedRecords } from '../../plugin/named-records.ts';
 import { allTogether } from '../../plugin/record-store.ts';
 import { type LeaseQuota, leasesFromStart } from '../../records/quota-record.ts';
 import * as messages from './quota-messages.ts';
-import { placeOfQuota } from './quota-place.ts';
+import { resolveQuotaPath } from './quota-path.ts';
 import { putQuotas, readQuotas, refused, requireFew, requireRoles } from './stored-quotas.ts';
 
 const leaseQuotas = new NamedRecords<LeaseQuota, 'namespace'>({
@@ -35,12 +35,12 @@ export function leaseQuotaOperations(): readonly Operation[] {
       addsData: false,
       changed({ storage }, { path, role, max, inheritable }, _, name) {
         if (max === 0) throw refused("'max_leases' has to be above 0");
-        const place = placeOfQuota(storage, path);
-        requireRoles(place.path, role);
+        const location = resolveQuotaPath(storage, path);
+        requireRoles(location.path, role);
         return {
-          ...place,
+          ...location,
           name,
-          inheritable: place.path === '' || (inheritable ?? false),
+          inheritable: location.path === '' || (inheritable ?? false),
           role: role.toLowerCase(),
           identity: '',
           address: '',

@@ -53,10 +53,10 @@ function makeReady(record: QuotaRecord): Ready {
   };
 }
 
-/** No quota can have a longer role. */
+/** The longest role name in a quota. */
 const ROLE_MAX = 128;
 
-/** Applies until someone sets a quota. */
+/** The default quotas, which apply until someone sets one. */
 const fromStart = makeReady(noQuotas);
 
 interface GateParts {
@@ -77,7 +77,10 @@ export class QuotaGate {
   readonly #parts: GateParts;
   readonly #limiter: RateLimiter;
   readonly #leases: LeaseLimit;
-  /** By cancellation signal, because one HTTP request may call the vault several times, and counts once. */
+  /**
+   * The admitted requests by cancellation signal, because one HTTP request may call the vault several times and counts
+   * once.
+   */
   readonly #let = new WeakMap<Cancellation, Allowance | undefined>();
 
   constructor(parts: GateParts) {
@@ -102,11 +105,11 @@ export class QuotaGate {
     const ready = this.#parts.records.read(kind, '') ?? fromStart;
     const isKnown = request.isCounted === true || this.#let.has(request.signal);
     const isCounted = !ready.rates.isEmpty && !isKnown;
-    const gives = !ready.leases.table.isEmpty && issuesLease(operation);
-    if (!isCounted && !gives) return undefined;
-    const requester = this.#askerOf(operation, request, payload);
+    const isIssuing = !ready.leases.table.isEmpty && issuesLease(operation);
+    if (!isCounted && !isIssuing) return undefined;
+    const requester = this.#requesterOf(operation, request, payload);
     if (requester === undefined || ready.isExempt(requester.path)) return undefined;
-    const tooMany = gives ? this.#leases.enter(ready.leases, requester, request) : undefined;
+    const tooMany = isIssuing ? this.#leases.enter(ready.leases, requester, request) : undefined;
     if (tooMany !== undefined || !isCounted) return tooMany;
     const quota = ready.rates.find(requester);
     const allowance =
@@ -131,7 +134,7 @@ export class QuotaGate {
     return this.#parts.records.read(kind, '')?.record.settings.audits === true;
   }
 
-  /** Called only if a quota applies to a role. */
+  /** The role of a login. Called only if a quota applies to a role. */
   #roleOf(operation: Operation, namespace: NamespaceRef, payload: Payload): string {
     const { mounts, storage: port } = this.#parts;
     if (operation.run.kind !== 'login' || operation.engine === undefined) return '';
@@ -145,8 +148,12 @@ export class QuotaGate {
     }
   }
 
-  /** Uses the same path as the vault will, however the request spells it. */
-  #askerOf(operation: Operation, request: VaultRequest, payload: Payload): Requester | undefined {
+  /** The client and path of a request for the quotas, with the path normalised as the vault will do it. */
+  #requesterOf(
+    operation: Operation,
+    request: VaultRequest,
+    payload: Payload,
+  ): Requester | undefined {
     const { namespaces, mounts, authenticator, clock } = this.#parts;
     let namespace: NamespaceRef;
     let path: string;

@@ -7,7 +7,7 @@ import { type Grouping, groupings, type RateQuota } from '../../records/quota-re
 import type { StorageView } from '../../storage/storage.ts';
 import { leaseQuotaOperations } from './lease-quota-operations.ts';
 import * as messages from './quota-messages.ts';
-import { placeOfQuota } from './quota-place.ts';
+import { resolveQuotaPath } from './quota-path.ts';
 import { putQuotas, readQuotas, refused, requireFew, requireRoles } from './stored-quotas.ts';
 
 const INTERVAL_MS = 1_000;
@@ -48,7 +48,7 @@ function rateOperations(): readonly Operation[] {
       summary: 'Creates or changes a rate limit',
       requestFields: messages.rateChange,
       addsData: false,
-      changed: ({ storage }, asked, _, name) => rateOf(storage, asked, name),
+      changed: ({ storage }, request, _, name) => rateOf(storage, request, name),
     }),
     ...rateQuotas.others({
       get: 'Shows a rate limit',
@@ -82,17 +82,17 @@ function settingsOperations(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
+        handle({ storage }, request) {
           const record = readQuotas(storage);
           const { settings } = record;
           putQuotas(storage, {
             ...record,
             settings: {
-              tellsAll: asked.tellsAll ?? settings.tellsAll,
-              audits: asked.audits ?? settings.audits,
+              tellsAll: request.tellsAll ?? settings.tellsAll,
+              audits: request.audits ?? settings.audits,
               exempt:
-                asked.setsExempt || asked.exempt.length > 0
-                  ? asked.exempt.map((path) => path.replace(/^\//, ''))
+                request.setsExempt || request.exempt.length > 0
+                  ? request.exempt.map((path) => path.replace(/^\//, ''))
                   : settings.exempt,
             },
           });
@@ -103,31 +103,31 @@ function settingsOperations(): readonly Operation[] {
   ];
 }
 
-/** Each request is checked against the quotas, so useless ones are rejected when they are written. */
+/** Validates a rate quota. Useless ones are rejected, because each request is checked against all of them. */
 function rateOf(
   storage: StorageView,
-  asked: MessageOf<typeof messages.rateChange>,
+  request: MessageOf<typeof messages.rateChange>,
   name: string,
 ): RateQuota {
-  const { role, identity, address, groupBy } = asked;
-  const rate = /^\d{1,9}(?:\.\d{1,9})?$/.test(asked.rate) ? Number(asked.rate) : 0;
+  const { role, identity, address, groupBy } = request;
+  const rate = /^\d{1,9}(?:\.\d{1,9})?$/.test(request.rate) ? Number(request.rate) : 0;
   if (rate === 0) throw refused("'rate' is invalid: it has to be a number above 0");
   if (groupBy !== '' && !groupings.includes(groupBy))
     throw refused(`'group_by' is one of ${groupings.join(', ')}`);
   if (address !== '') checkNetwork(address);
-  const { path, namespace } = placeOfQuota(storage, asked.path);
+  const { path, namespace } = resolveQuotaPath(storage, request.path);
   requireRoles(path, role);
   return {
     name,
     path,
     namespace,
-    inheritable: path === '' || (asked.inheritable ?? false),
+    inheritable: path === '' || (request.inheritable ?? false),
     role: role.toLowerCase(),
     identity,
     address,
     rate,
-    intervalMs: asked.intervalMs || INTERVAL_MS,
-    blockMs: asked.blockMs,
+    intervalMs: request.intervalMs || INTERVAL_MS,
+    blockMs: request.blockMs,
     groupBy: (groupBy || 'ip') as Grouping,
   };
 }

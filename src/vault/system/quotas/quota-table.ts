@@ -3,12 +3,12 @@ import type { QuotaScope } from '../../records/quota-record.ts';
 
 /** The client and the path of a request. Functions are expensive, and run only if a quota needs them. */
 export interface Requester {
-  /** From the root, with the namespace in front: "team/kv/data/db". */
+  /** The request's path with its namespace in front: "team/kv/data/db". */
   readonly path: string;
   readonly namespace: string;
-  /** Without the port. */
+  /** The client's address, without the port. */
   readonly address: string;
-  /** The id of its entity and the accessor of its token. */
+  /** The id of the caller's entity and the accessor of its token. */
   readonly identities: () => readonly string[];
   readonly role: () => string;
 }
@@ -22,7 +22,7 @@ interface WeighedQuota<Quota> {
 
 /** Quotas, indexed so that the cost of a lookup doesn't grow with their number. */
 export class QuotaTable<Quota extends QuotaScope> {
-  /** By path; globs without their "*". */
+  /** The quotas by path; globs without their "*". */
   readonly #exact = new Map<string, WeighedQuota<Quota>[]>();
   readonly #globs = new Map<string, WeighedQuota<Quota>[]>();
   /** Lengths of the globs without their "*". */
@@ -50,17 +50,17 @@ export class QuotaTable<Quota extends QuotaScope> {
   find(requester: Requester): Quota | undefined {
     const { path } = requester;
     let best: WeighedQuota<Quota> | undefined;
-    const look = (rules: readonly WeighedQuota<Quota>[] | undefined) => {
+    const search = (rules: readonly WeighedQuota<Quota>[] | undefined) => {
       for (const rule of rules ?? [])
         if ((best === undefined || rule.weight > best.weight) && fits(rule, requester)) best = rule;
     };
-    look(this.#exact.get(''));
+    search(this.#exact.get(''));
     // The path of a namespace or a mount ends with "/", any other path doesn't.
     for (let at = path.indexOf('/'); at >= 0; at = path.indexOf('/', at + 1))
-      look(this.#exact.get(path.slice(0, at + 1)));
-    look(this.#exact.get(path));
+      search(this.#exact.get(path.slice(0, at + 1)));
+    search(this.#exact.get(path));
     for (const length of this.#lengths)
-      if (length <= path.length) look(this.#globs.get(path.slice(0, length)));
+      if (length <= path.length) search(this.#globs.get(path.slice(0, length)));
     return best?.quota;
   }
 }
@@ -84,7 +84,10 @@ function weightOf({ identity, address, role, path }: QuotaScope): number {
   );
 }
 
-/** @param address has passed `checkNetwork`. */
+/**
+ * Parses the network of a quota.
+ * @param address has passed `checkNetwork`.
+ */
 function networkOf(address: string): BlockList | undefined {
   if (address === '') return undefined;
   const [host = '', bits] = address.split('/');

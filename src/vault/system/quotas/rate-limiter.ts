@@ -5,7 +5,7 @@ import type { RateQuota } from '../../records/quota-record.ts';
 const COUNTED_MAX = 100_000;
 
 interface Count {
-  /** In monotonic time. */
+  /** When the present interval ends, in monotonic time. */
   endsAtMs: number;
   left: number;
   /** All requests are refused until then, whatever is left. */
@@ -18,21 +18,24 @@ export interface Allowance {
   readonly isAllowed: boolean;
   readonly limit: number;
   readonly left: number;
-  /** Time until there are more. */
+  /** The time until the allowance is refilled. */
   readonly resetMs: number;
 }
 
 /** Counts requests by quota and group of clients. Each node counts for itself, in memory. */
 export class RateLimiter {
   readonly #clock: Clock;
-  /** The oldest first. */
+  /** The counters by quota and group of clients, the oldest first. */
   readonly #counts = new Map<string, Count>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** @param who the group of clients; "" for all of them together. */
+  /**
+   * Counts one request against a quota.
+   * @param who the group of clients; "" for all of them together.
+   */
   take(quota: RateQuota, who: string): Allowance {
     const nowMs = this.#clock.monotonicMs();
     const limit = Math.ceil(quota.rate);

@@ -23,7 +23,10 @@ export function areLeasesBounded(storage: StorageView): boolean {
   return Object.keys(readQuotas(storage).leases ?? {}).length > 0;
 }
 
-/** The number is limited, because each request is checked. @throws StrongroomError `request.invalid` */
+/**
+ * Limits the number of quotas, because each request is checked against them.
+ * @throws StrongroomError `request.invalid`
+ */
 export function requireFew(quotas: Readonly<Record<string, unknown>>): void {
   if (Object.keys(quotas).length > QUOTAS_MAX) throw refused(`there are ${QUOTAS_MAX} already`);
 }

@@ -2,14 +2,14 @@ import { defineOperation, type Operation } from '../../plugin/define-operation.t
 import type { RekeyControls } from './rekey-controls.ts';
 import * as messages from './rekey-messages.ts';
 
-/** Shares replace a token here, because anybody with enough of them can open everything anyway. */
+/** These operations need shares and no token, because anybody with enough shares can open everything anyway. */
 const ceremony = {
   access: 'anonymous',
   capability: 'update',
   repeat: 'never',
   response: messages.rekeyStatus,
 } as const;
-const look = {
+const readDeclaration = {
   access: 'anonymous',
   capability: 'read',
   request: messages.rekeyStatusRequest,
@@ -23,11 +23,14 @@ const backupDeclaration = {
   request: messages.rekeyBackupRequest,
 } as const;
 
-/** As in Vault: one holder starts, enough holders agree, and the holders of the new shares confirm them. */
+/**
+ * Operations that replace the shares, as in Vault: one holder starts, enough holders agree, and the holders of the new
+ * shares confirm them.
+ */
 export function rekeyOperations(rekey: () => RekeyControls): readonly Operation[] {
   return [
     defineOperation({
-      ...look,
+      ...readDeclaration,
       name: 'seal.rekeyStatus',
       summary: 'Shows the progress of creating new key shares',
       pathTemplate: 'sys/rekey/init',
@@ -60,7 +63,7 @@ export function rekeyOperations(rekey: () => RekeyControls): readonly Operation[
       run: { kind: 'node', at: 'leader', handle: (c, request) => rekey().give(c, request) },
     }),
     defineOperation({
-      ...look,
+      ...readDeclaration,
       name: 'seal.rekeyProof',
       summary: 'Shows the progress of confirming new key shares',
       pathTemplate: 'sys/rekey/verify',

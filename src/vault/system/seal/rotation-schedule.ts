@@ -9,7 +9,7 @@ import type { TransactionRunner } from '../../storage/transaction-runner.ts';
 import type { SealControls } from './seal-controls.ts';
 
 const DAY_MS = 86_400_000;
-/** Vault has the same minimum, because each rotation encrypts everything again. */
+/** The shortest rotation interval, as in Vault, because each rotation encrypts everything again. */
 const INTERVAL_MS_MIN = DAY_MS;
 const INTERVAL_MS_MAX = 3650 * DAY_MS;
 /** Time until the next attempt, if an epoch could not be added. */
@@ -65,13 +65,13 @@ export function scheduleOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle({ storage, nowMs }, asked) {
-          if (asked.intervalMs === 0) setting.delete(storage);
-          else if (asked.intervalMs < INTERVAL_MS_MIN || asked.intervalMs > INTERVAL_MS_MAX)
+        handle({ storage, nowMs }, request) {
+          if (request.intervalMs === 0) setting.delete(storage);
+          else if (request.intervalMs < INTERVAL_MS_MIN || request.intervalMs > INTERVAL_MS_MAX)
             throw invalidRequest(
               'interval must be greater or equal to 24h0m0s, and ten years at most',
             );
-          else setting.put(storage, { intervalMs: asked.intervalMs, fromMs: nowMs });
+          else setting.put(storage, { intervalMs: request.intervalMs, fromMs: nowMs });
           return {};
         },
       },

@@ -36,7 +36,7 @@ export const MANY = '*';
 const CROWD: Requester = { entityId: MANY, accessor: MANY, name: MANY };
 const ROWS_MAX = 2_000;
 /** Number of rows that stay separate when there are too many. They are those with the most requests. */
-const KEPT = ROWS_MAX / 4;
+const ROWS_RETAINED = ROWS_MAX / 4;
 
 /**
  * Counts requests by client and operation, in bounded memory and without losing any. When there are too many rows,
@@ -45,7 +45,10 @@ const KEPT = ROWS_MAX / 4;
  */
 export class TrafficWindow {
   #rows = new Map<string, TrafficRow>();
-  /** By connection. Most requests are like the previous one, and are counted without building a key. */
+  /**
+   * The last request of each connection. Most requests are like the previous one, and are counted without building a
+   * key.
+   */
   readonly #latest = new Map<string, { readonly one: CountedRequest; readonly row: TrafficRow }>();
 
   get rows(): Iterable<TrafficRow> {
@@ -104,9 +107,9 @@ export class TrafficWindow {
     // From here on, their rows may be combined with others.
     this.#latest.clear();
     const byCount = [...this.#rows].sort(([, a], [, b]) => b.requests - a.requests);
-    this.#rows = new Map(byCount.slice(0, KEPT));
-    for (const [, row] of byCount.slice(KEPT)) {
-      const address = this.#rows.size < 2 * KEPT ? row.address : MANY;
+    this.#rows = new Map(byCount.slice(0, ROWS_RETAINED));
+    for (const [, row] of byCount.slice(ROWS_RETAINED)) {
+      const address = this.#rows.size < 2 * ROWS_RETAINED ? row.address : MANY;
       const key = `${row.operation}\n${row.mount}\n${row.namespace}\n${address}\n${MANY}`;
       const crowd = this.#rows.get(key);
       if (crowd === undefined) this.#rows.set(key, { ...row, who: CROWD, address });

@@ -26,7 +26,7 @@ export class Traffic {
   #previous = quiet();
   #present = new TrafficWindow();
   #sinceMs: number;
-  /** By number, and so in the order of arrival. A node limits how many requests it accepts at once. */
+  /** The requests in progress by number, and so in the order of arrival. A node limits how many it accepts at once. */
   readonly #inFlight = new NumberMap<Visit>();
   #latestId = 0;
 
@@ -91,7 +91,7 @@ export class Traffic {
     return nowMs - sinceMs;
   }
 
-  /** Call it when another process answers the request, and counts it. */
+  /** Forgets a request that another process answers and counts. */
   passOn({ id }: Visit): void {
     this.#inFlight.delete(id);
   }
@@ -150,12 +150,12 @@ export class Traffic {
   };
 }
 
-/** The request pipeline adds this to the context of these operations. */
+/** The context of the traffic operations, which the request pipeline provides. */
 export interface TrafficContext extends CallContext {
   readonly traffic: Traffic;
 }
 
-/** Counts only texts and bytes, because the rest of a message is small. */
+/** Estimates the size of a message from its texts and bytes, because the rest is small. */
 function bytesOf(message: Payload): number {
   let bytes = 0;
   for (const name in message) {

@@ -8,7 +8,10 @@ import { namespaceOfToken } from '../../tokens/token-name.ts';
 
 type Requester = Pick<CallContext, 'requestId' | 'nowMs'>;
 
-/** Clients retry a request for one minute, and their clocks may differ from ours. */
+/**
+ * How long an unwrapped response is stored for retries. Clients retry for one minute, and their clocks may differ from
+ * ours.
+ */
 const AGAIN_MS = 2 * 60_000;
 
 /**
@@ -21,31 +24,31 @@ export function previousAnswer<Answer extends object>(
   { requestId, nowMs }: Requester,
   token: string,
 ): Answer | undefined {
-  const place = placeOf(token, requestId);
-  const bytes = place && storage.get(openedArea(place.namespace), place.path);
+  const location = locationOf(token, requestId);
+  const bytes = location && storage.get(openedArea(location.namespace), location.path);
   if (bytes === undefined) return undefined;
   const { answer, untilMs } = decodeRecord<{ answer: Answer; untilMs: number }>(bytes);
   return nowMs < untilMs ? answer : undefined;
 }
 
-export function keepForRetry(
+export function storeForRetry(
   storage: StorageTransaction,
   { requestId, nowMs }: Requester,
   token: string,
   answer: object,
 ): void {
-  const place = placeOf(token, requestId);
-  if (place === undefined) return;
+  const location = locationOf(token, requestId);
+  if (location === undefined) return;
   const untilMs = nowMs + AGAIN_MS;
   const record = encodeRecord({ answer, untilMs });
-  storage.put(openedArea(place.namespace), place.path, record, { expiresAtMs: untilMs });
+  storage.put(openedArea(location.namespace), location.path, record, { expiresAtMs: untilMs });
 }
 
 export function openedArea(namespace: Uuid) {
   return systemArea(namespace, systemKind.openedAnswer);
 }
 
-function placeOf(token: string, requestId: Uint8Array | undefined) {
+function locationOf(token: string, requestId: Uint8Array | undefined) {
   const namespace = namespaceOfToken(token);
   if (namespace === undefined || requestId === undefined || requestId.length === 0)
     return undefined;

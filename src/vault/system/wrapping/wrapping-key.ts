@@ -6,7 +6,10 @@ const ORDER = BigInt(
   '0x01fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffa51868783bf2f966b7fcc0148f709a5d03bb5c9b8899c47aebb6fb71e91386409',
 );
 const SCALAR_BYTES = 66;
-/** Three times 32 bytes are so much longer than a scalar that the remainder of the division has no noticeable bias. */
+/**
+ * The key is derived from three parts of 32 bytes, so much longer than a scalar that reducing them has no noticeable
+ * bias.
+ */
 const PARTS = [1, 2, 3];
 
 const known = new WeakMap<object, WrappingKey>();
@@ -42,10 +45,10 @@ export class WrappingKey {
     });
     const number = (numberOf(Buffer.concat(parts)) % (ORDER - 1n)) + 1n;
     const scalar = Buffer.from(number.toString(16).padStart(2 * SCALAR_BYTES, '0'), 'hex');
-    const made = new WrappingKey(scalar);
+    const created = new WrappingKey(scalar);
     for (const bytes of [scalar, ...parts]) bytes.fill(0);
-    known.set(barrier, made);
-    return made;
+    known.set(barrier, created);
+    return created;
   }
 
   /** Returns a JWT (RFC 7519) with these claims. */

@@ -17,17 +17,16 @@ import {
 } from '../../tokens/wrapped-answer.ts';
 import type { ApprovalParts } from '../approvals/approval-parts.ts';
 import { findOpen, notValid, openApproved } from '../approvals/open-approved.ts';
-import { keepForRetry, openedArea, previousAnswer } from './retries.ts';
+import { openedArea, previousAnswer, storeForRetry } from './retries.ts';
 import { WrappingKey } from './wrapping-key.ts';
 
 const BODY_BYTES_MAX = 2 * 1024 * 1024;
-/** A hundred years. */
+/** The longest wrapping time: a hundred years. */
 const TTL_MS_MAX = 100 * 365 * 86_400_000;
 
 export interface WrappingParts {
   readonly runner: Pick<TransactionRunner, 'run'>;
   readonly newToken: (namespace: Uuid) => string;
-  /** @throws StrongroomError `seal.sealed` */
   readonly barrier: () => Barrier;
 }
 
@@ -103,7 +102,7 @@ export function wrappingPlugin(parts: WrappingParts, approvals: ApprovalParts): 
   };
 }
 
-function keep(
+function storeWrapped(
   storage: StorageTransaction,
   namespace: Uuid,
   newToken: WrappingParts['newToken'],
@@ -129,10 +128,10 @@ function wrap({ newToken }: WrappingParts): Operation {
     response: shown,
     run: {
       kind: 'write',
-      handle({ storage, namespace, nowMs }, asked) {
-        if (asked.ttlMs < 1 || asked.ttlMs > TTL_MS_MAX)
+      handle({ storage, namespace, nowMs }, request) {
+        if (request.ttlMs < 1 || request.ttlMs > TTL_MS_MAX)
           throw invalidRequest('An answer is wrapped for 1 ms to 100 years (876000h)');
-        return keep(storage, namespace.uuid, newToken, { ...asked, createdAtMs: nowMs });
+        return storeWrapped(storage, namespace.uuid, newToken, { ...request, createdAtMs: nowMs });
       },
     },
   });
@@ -146,15 +145,15 @@ interface Opened {
 }
 
 /** Finds the response for a token. @throws StrongroomError the same error, whatever the reason. */
-function open(storage: StorageView, asked: string, nowMs: number) {
-  const namespace = namespaceOfToken(asked);
-  const accessor = accessorOfWrapped(asked);
+function open(storage: StorageView, request: string, nowMs: number) {
+  const namespace = namespaceOfToken(request);
+  const accessor = accessorOfWrapped(request);
   const wrapped = namespace && readIfKeyed(storage, namespace, accessor, nowMs);
   if (namespace === undefined || wrapped === undefined) throw notValid();
   return { namespace, at: [accessor], wrapped };
 }
 
-/** Wrapped responses are deleted together with their namespace. */
+/** Reads a wrapped response; undefined if its namespace was deleted. */
 function readIfKeyed(storage: StorageView, namespace: Uuid, accessor: string, nowMs: number) {
   try {
     return readWrapped(storage, namespace, accessor, nowMs);
@@ -164,7 +163,7 @@ function readIfKeyed(storage: StorageView, namespace: Uuid, accessor: string, no
   }
 }
 
-/** A single transaction, so that only one of two clients can open the same response. */
+/** Runs `work` as a single transaction, so that only one of two clients can open the same response. */
 async function transact<T>(
   { runner }: WrappingParts,
   { signal }: CallContext,
@@ -188,14 +187,18 @@ function lookup(parts: WrappingParts, approvals: ApprovalParts): Operation {
     run: {
       kind: 'node',
       at: 'leader',
-      handle(c, asked) {
-        const request = findOpen(approvals, asked.token, c.nowMs)?.asked;
+      handle(c, requested) {
+        const request = findOpen(approvals, requested.token, c.nowMs)?.approval;
         if (request !== undefined) {
           const { atMs } = request.asked;
           return { path: request.path, ttlMs: request.endsAtMs - atMs, createdAtMs: atMs };
         }
         return transact(parts, c, (storage) => {
-          const { path: at, ttlMs: ttl, createdAtMs } = open(storage, asked.token, c.nowMs).wrapped;
+          const {
+            path: at,
+            ttlMs: ttl,
+            createdAtMs,
+          } = open(storage, requested.token, c.nowMs).wrapped;
           return { path: at, ttlMs: ttl, createdAtMs };
         });
       },
@@ -214,23 +217,23 @@ function unwrap(parts: WrappingParts, approvals: ApprovalParts): Operation {
     run: {
       kind: 'node',
       at: 'leader',
-      async handle(c, asked) {
-        const request = findOpen(approvals, asked.token, c.nowMs);
+      async handle(c, requested) {
+        const request = findOpen(approvals, requested.token, c.nowMs);
         if (request !== undefined) {
           const answer = await openApproved(approvals, c, request);
           await transact(parts, c, (storage) => {
-            keepForRetry(storage, c, asked.token, answer);
+            storeForRetry(storage, c, requested.token, answer);
             return {};
           });
           return answer;
         }
         return await transact(parts, c, (storage) => {
-          const again = previousAnswer<Opened>(storage, c, asked.token);
+          const again = previousAnswer<Opened>(storage, c, requested.token);
           if (again !== undefined) return again;
-          const { namespace, at, wrapped } = open(storage, asked.token, c.nowMs);
+          const { namespace, at, wrapped } = open(storage, requested.token, c.nowMs);
           storage.delete(wrappedArea(namespace), at);
           const answer: Opened = { body: wrapped.body };
-          keepForRetry(storage, c, asked.token, answer);
+          storeForRetry(storage, c, requested.token, answer);
           return answer;
         });
       },
@@ -273,16 +276,16 @@ function rewrap(parts: WrappingParts): Operation {
     run: {
       kind: 'node',
       at: 'leader',
-      handle: (c, asked) =>
+      handle: (c, request) =>
         transact(parts, c, (storage) => {
-          const again = previousAnswer<ReturnType<typeof keep>>(storage, c, asked.token);
+          const again = previousAnswer<ReturnType<typeof storeWrapped>>(storage, c, request.token);
           if (again !== undefined) return again;
-          const { namespace, at, wrapped } = open(storage, asked.token, c.nowMs);
+          const { namespace, at, wrapped } = open(storage, request.token, c.nowMs);
           storage.delete(wrappedArea(namespace), at);
-          const anew = { ...wrapped, createdAtMs: c.nowMs };
-          const made = keep(storage, namespace, parts.newToken, anew);
-          keepForRetry(storage, c, asked.token, made);
-          return made;
+          const renewed = { ...wrapped, createdAtMs: c.nowMs };
+          const created = storeWrapped(storage, namespace, parts.newToken, renewed);
+          storeForRetry(storage, c, request.token, created);
+          return created;
         }),
     },
   });

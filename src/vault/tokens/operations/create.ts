@@ -10,14 +10,14 @@ import type { StorageTransaction, StorageView } from '../../storage/storage.ts';
 import { permissionDenied } from '../authenticator.ts';
 import { countClient } from '../client-records.ts';
 import { describedToken, endOfParent } from '../describe-token.ts';
-import { placeOf, type TokenParts } from '../find-token.ts';
+import { locationOf, type TokenParts } from '../find-token.ts';
 import { madeFor } from '../made-for.ts';
-import { createPath, decideToken, outlivesItsMaker, tokenText } from '../new-token.ts';
+import { createPath, decideToken, outlivesCreator, tokenText } from '../new-token.ts';
 import * as messages from '../token-messages.ts';
 import { tokenRoles } from '../token-role.ts';
 import { addToken, readToken } from '../token-store.ts';
 
-/** For tokens with a chosen id. */
+/** The warning for a token with a chosen id. */
 const GUESSED = 'Anyone who guesses this token can use it: for development only';
 
 export function createOperation(parts: TokenParts): Operation {
@@ -26,7 +26,7 @@ export function createOperation(parts: TokenParts): Operation {
     summary: 'Creates a token as a child of the calling one',
     pathTemplate: 'auth/token/create',
     policyPath: createPath,
-    // With a role it is something else: the role limits what can be created.
+    // A request with a role has no other path, because the role limits what can be created.
     alsoAt: ({ role, noParent, asOrphan }) =>
       role === '' && (noParent || asOrphan)
         ? ['auth/token/create', 'auth/token/create-orphan']
@@ -34,7 +34,7 @@ export function createOperation(parts: TokenParts): Operation {
     alsoInPath: ['role', 'asOrphan'],
     capability: 'update',
     addsData: true,
-    asksForSudo: (request) => outlivesItsMaker(request) || request.id !== '',
+    asksForSudo: (request) => outlivesCreator(request) || request.id !== '',
     request: messages.createRequest,
     response: authAnswer,
     run: {
@@ -63,11 +63,12 @@ export function createOperation(parts: TokenParts): Operation {
               namespace,
               newToken: () => parts.authenticator.newToken(random, namespace),
             });
-        const place = { namespace: namespace.uuid, hash: parts.authenticator.hash(token) };
-        if (request.id !== '' && readToken(context.storage, place) !== undefined) throw idInUse();
+        const location = { namespace: namespace.uuid, hash: parts.authenticator.hash(token) };
+        if (request.id !== '' && readToken(context.storage, location) !== undefined)
+          throw idInUse();
         // This read causes a conflict if the parent is revoked at the same time.
         if (record.parent !== undefined) requireAlive(context.storage, caller);
-        if (!isBatch) addToken(context.storage, place, record);
+        if (!isBatch) addToken(context.storage, location, record);
         countClient(context.storage, namespace.uuid, record, nowMs);
         const absent = absentPolicies(context.storage, namespace, record.policies);
         const endsAtMs = parts.authenticator.endOf(record);
@@ -92,7 +93,7 @@ function idInUse(): StrongroomError {
 }
 
 function requireAlive(storage: StorageView | StorageTransaction, caller: Caller): void {
-  const record = readToken(storage, placeOf(caller));
+  const record = readToken(storage, locationOf(caller));
   if (record === undefined || record.revoked !== undefined) throw permissionDenied('bad-token');
 }
 

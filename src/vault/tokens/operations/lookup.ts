@@ -6,11 +6,11 @@ import type { Caller } from '../../records/caller.ts';
 import { systemArea, systemKind } from '../../records/record-areas.ts';
 import { unlessDamaged } from '../../storage/damaged.ts';
 import { describedToken } from '../describe-token.ts';
-import { byTokenOrAccessor, findToken, placeOf, type TokenParts } from '../find-token.ts';
+import { byTokenOrAccessor, findToken, locationOf, type TokenParts } from '../find-token.ts';
 import { ownName } from '../known-name.ts';
 import { isLiving, livingPage } from '../living-tokens.ts';
 import * as messages from '../token-messages.ts';
-import { placeOfAccessor, readToken, type TokenLocation } from '../token-store.ts';
+import { locationOfAccessor, readToken, type TokenLocation } from '../token-store.ts';
 import { findWrapped, wrappedArea } from '../wrapped-answer.ts';
 
 export function lookupOperations(parts: TokenParts): readonly Operation[] {
@@ -26,16 +26,16 @@ export function lookupOperations(parts: TokenParts): readonly Operation[] {
         kind: 'read',
         handle(context, request) {
           try {
-            const { place, caller } = findToken(parts, context, request);
+            const { location, caller } = findToken(parts, context, request);
             return {
-              ...looked(parts, context, place, caller),
+              ...describeForLookup(parts, context, location, caller),
               namespace: caller.namespace.path,
               token: request.token,
             };
           } catch (error) {
             const wrapped = hasCode(error, 'auth.bad-token') && findWrapped(context, request);
             if (!wrapped) throw error;
-            return { ...lookedWrapped(wrapped, context), token: request.token };
+            return { ...describeWrapped(wrapped, context), token: request.token };
           }
         },
       },
@@ -50,7 +50,7 @@ export function lookupOperations(parts: TokenParts): readonly Operation[] {
       run: {
         kind: 'read',
         handle: (context) => ({
-          ...looked(parts, context, placeOf(context.caller), context.caller),
+          ...describeForLookup(parts, context, locationOf(context.caller), context.caller),
           namespace: context.caller.namespace.path,
         }),
       },
@@ -68,13 +68,13 @@ export function lookupOperations(parts: TokenParts): readonly Operation[] {
         async handle({ storage, namespace, nowMs }, request) {
           const page = pageOf(request);
           const accessors = systemArea(namespace.uuid, systemKind.accessor);
-          const isThere = (accessor: string) =>
+          const exists = (accessor: string) =>
             unlessDamaged(() => {
-              const { hash } = placeOfAccessor(storage, namespace, accessor);
+              const { hash } = locationOfAccessor(storage, namespace, accessor);
               return isLiving(parts.authenticator, namespace, hash, nowMs);
             }) !== false;
           const lists = [
-            await livingPage((one) => storage.list(accessors, [], one), page, isThere),
+            await livingPage((one) => storage.list(accessors, [], one), page, exists),
             await storage.list(wrappedArea(namespace.uuid), [], page),
           ];
           // Each page begins after the last name of the previous one, whichever list that was from.
@@ -87,9 +87,14 @@ export function lookupOperations(parts: TokenParts): readonly Operation[] {
   ];
 }
 
-function looked(parts: TokenParts, context: ReadContext, place: TokenLocation, seen: Caller) {
-  // Read from the view, so that uses and renewals match the revision of the answer.
-  const record = readToken(context.storage, place) ?? seen.record;
+function describeForLookup(
+  parts: TokenParts,
+  context: ReadContext,
+  location: TokenLocation,
+  seen: Caller,
+) {
+  // The record is read from the view, so that uses and renewals match the revision of the response.
+  const record = readToken(context.storage, location) ?? seen.record;
   const expiresAtMs = parts.authenticator.endOf(record);
   return {
     ...describedToken(record, expiresAtMs, context.nowMs, seen.identity),
@@ -109,7 +114,7 @@ function looked(parts: TokenParts, context: ReadContext, place: TokenLocation, s
 }
 
 /** Describes the token of a wrapped answer with the fields of other tokens. */
-function lookedWrapped(
+function describeWrapped(
   { accessor, answer }: NonNullable<ReturnType<typeof findWrapped>>,
   { namespace, nowMs }: ReadContext,
 ) {

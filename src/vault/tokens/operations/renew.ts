@@ -8,7 +8,7 @@ import type { TokenRecord } from '../../records/token-record.ts';
 import type { StorageView } from '../../storage/storage.ts';
 import { countClient } from '../client-records.ts';
 import { describedToken, endOfParent } from '../describe-token.ts';
-import { byTokenOrAccessor, findToken, placeOf, type TokenParts } from '../find-token.ts';
+import { byTokenOrAccessor, findToken, locationOf, type TokenParts } from '../find-token.ts';
 import { bothBounds, cutWarning, renewedUntil } from '../new-token.ts';
 import * as messages from '../token-messages.ts';
 import { policiesByRole, tokenRoles } from '../token-role.ts';
@@ -19,9 +19,13 @@ import { putToken } from '../token-uses.ts';
  * Applies the current settings of the role that created a token.
  * @throws StrongroomError `token.not-renewable` if the role would no longer create such a token.
  */
-function byRoleOfNow(storage: StorageView, place: TokenLocation, record: TokenRecord): TokenRecord {
+function withCurrentRole(
+  storage: StorageView,
+  location: TokenLocation,
+  record: TokenRecord,
+): TokenRecord {
   if (record.role === undefined || record.type === 'batch') return record;
-  const namespace = { uuid: place.namespace };
+  const namespace = { uuid: location.namespace };
   const role = tokenRoles.read({ storage, namespace }, record.role);
   if (role === undefined) throw notByRole(`there is no role "${record.role}" any more`);
   if (!role.renewable) throw notByRole(`tokens of the role "${record.role}" cannot be renewed`);
@@ -47,25 +51,25 @@ function notByRole(why: string): StrongroomError {
 
 export function renewOperations(parts: TokenParts): readonly Operation[] {
   const renew = (context: WriteContext, caller: Caller, incrementMs: number) => {
-    const place = placeOf(caller);
+    const location = locationOf(caller);
     const { storage, nowMs } = context;
-    const stored = caller.record.type === 'batch' ? caller.record : readToken(storage, place);
+    const stored = caller.record.type === 'batch' ? caller.record : readToken(storage, location);
     if (stored === undefined || stored.revoked !== undefined) throw badToken();
-    const record = byRoleOfNow(storage, place, stored);
+    const record = withCurrentRole(storage, location, stored);
     const renewed = {
       ...record,
       expiresAtMs: renewedUntil(record, incrementMs, nowMs),
       lastRenewedAtMs: nowMs,
     };
-    putToken(storage, place.namespace, place.hash, renewed);
-    countClient(storage, place.namespace, renewed, nowMs);
+    putToken(storage, location.namespace, location.hash, renewed);
+    countClient(storage, location.namespace, renewed, nowMs);
     const { entityId } = renewed;
-    // Read now, because the renewal itself may have found that the person has left a group.
+    // The identity is read now, because the renewal itself may have found that the person has left a group.
     const identity =
-      entityId === undefined ? undefined : activePerson(storage, place.namespace, entityId);
+      entityId === undefined ? undefined : activePerson(storage, location.namespace, entityId);
     const endsAtMs = parts.authenticator.endOf(renewed);
-    const given = renewed.expiresAtMs - nowMs;
-    const cut = incrementMs > given ? [cutWarning(incrementMs, given)] : [];
+    const grantedMs = renewed.expiresAtMs - nowMs;
+    const cut = incrementMs > grantedMs ? [cutWarning(incrementMs, grantedMs)] : [];
     const early = incrementMs > 0 ? endOfParent(renewed, endsAtMs, nowMs) : [];
     return {
       ...describedToken(renewed, endsAtMs, nowMs, identity),

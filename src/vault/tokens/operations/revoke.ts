@@ -3,7 +3,7 @@ import type { WriteContext } from '../../plugin/contexts.ts';
 import { defineOperation, type Operation } from '../../plugin/define-operation.ts';
 import type { Caller } from '../../records/caller.ts';
 import type { TokenRecord } from '../../records/token-record.ts';
-import { byTokenOrAccessor, findToken, placeOf, type TokenParts } from '../find-token.ts';
+import { byTokenOrAccessor, findToken, locationOf, type TokenParts } from '../find-token.ts';
 import * as messages from '../token-messages.ts';
 import { badToken, readToken } from '../token-store.ts';
 import { putToken } from '../token-uses.ts';
@@ -16,11 +16,11 @@ export function revokeOperations(parts: TokenParts): readonly Operation[] {
     how: NonNullable<TokenRecord['revoked']>,
   ) => {
     if (caller.record.type === 'batch') throw invalidRequest('batch tokens cannot be revoked');
-    const place = placeOf(caller);
-    const record = readToken(context.storage, place);
+    const location = locationOf(caller);
+    const record = readToken(context.storage, location);
     if (record === undefined) throw badToken();
     // From now on, the token and everything below it are refused. The records are deleted later.
-    putToken(context.storage, place.namespace, place.hash, { ...record, revoked: how });
+    putToken(context.storage, location.namespace, location.hash, { ...record, revoked: how });
     context.afterCommit(parts.revoked);
     return {};
   };
@@ -52,9 +52,9 @@ export function revokeOperations(parts: TokenParts): readonly Operation[] {
             if (!hasCode(error, 'auth.bad-token')) throw error;
             const wrapped = findWrapped(context, request);
             if (wrapped === undefined) {
-              const isElsewhere =
+              const isInOtherNamespace =
                 parts.authenticator.find(request.token, context.nowMs) !== undefined;
-              throw isElsewhere ? ofAnotherNamespace() : error;
+              throw isInOtherNamespace ? ofAnotherNamespace() : error;
             }
             // From now on, the wrapped answer can't be opened.
             context.storage.delete(wrappedArea(context.namespace.uuid), [wrapped.accessor]);
@@ -82,7 +82,7 @@ export function revokeOperations(parts: TokenParts): readonly Operation[] {
   ];
 }
 
-/** The token is still valid, so the caller must not believe that it has ended. */
+/** The error for a token of another namespace. It is still valid, so the caller must not believe that it has ended. */
 function ofAnotherNamespace(): StrongroomError {
   return invalidRequest('Cannot end the token: it belongs to another namespace, ask there');
 }

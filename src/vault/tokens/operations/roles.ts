@@ -21,7 +21,7 @@ const {
 } = changeOf(roleFields);
 const olderName = <Name extends string>(name: Name) =>
   ({ olderNameFor: name, about: 'An older name for the same setting' }) as const;
-const given = {
+const settingFields = {
   ...others,
   tokenBoundCidrs,
   boundCidrs: { ...tokenBoundCidrs, ...olderName('tokenBoundCidrs') },
@@ -39,8 +39,8 @@ export function roleOperations(): readonly Operation[] {
   return [
     tokenRoles.put({
       summary: 'Creates a role for tokens, or changes the given settings',
-      requestFields: given,
-      changed: (_, asked, before) => changedRole(asked, before),
+      requestFields: settingFields,
+      changed: (_, request, before) => changedRole(request, before),
     }),
     ...tokenRoles.others({
       get: 'Shows a role for tokens',
@@ -50,12 +50,14 @@ export function roleOperations(): readonly Operation[] {
   ];
 }
 
-/** @throws StrongroomError `request.invalid` */
-function changedRole(asked: MessageOf<typeof given>, before: TokenRole | undefined): TokenRole {
+function changedRole(
+  request: MessageOf<typeof settingFields>,
+  before: TokenRole | undefined,
+): TokenRole {
   const named = {
-    ...asked,
+    ...request,
     // Clients send "" if they don't want to set it.
-    tokenType: asked.tokenType || undefined,
+    tokenType: request.tokenType || undefined,
   };
   const usual = { renewable: true, tokenType: 'default-service' };
   const role = changedFields(roleFields, named, before, usual);
@@ -78,8 +80,8 @@ function changedRole(asked: MessageOf<typeof given>, before: TokenRole | undefin
   };
 }
 
-function names(given: readonly string[]): readonly string[] {
-  return given.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
+function names(input: readonly string[]): readonly string[] {
+  return input.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
 }
 
 function refused(why: string): StrongroomError {

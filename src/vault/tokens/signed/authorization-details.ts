@@ -7,7 +7,9 @@ import { fillTemplates, type TemplateFacts } from '../../policy/fill-templates.t
 import { parsePolicy } from '../../policy/parse-policy.ts';
 import { allowable, type PolicyRule } from '../../policy/policy-rule.ts';
 
-/** The only type that is for this program. A token can also have some for other servers (RFC 9396 2). */
+/**
+ * The only type of authorization details that applies here. A token can also have some for other servers (RFC 9396 2).
+ */
 const TYPE = 'vault:path_access';
 const DETAILS_MAX = 64;
 const KNOWN: ReadonlySet<unknown> = new Set([...allowable, 'deny']);
@@ -20,10 +22,10 @@ export type AuthorizationDetails = readonly (readonly PolicyRule[])[];
  * @throws StrongroomError `auth.wrong-credentials` if part of it can't be understood.
  */
 export function detailsIn(claims: SignedClaims): AuthorizationDetails | undefined {
-  const given = claims['authorization_details'];
-  if (given === undefined) return undefined;
-  if (!Array.isArray(given)) throw refused('is no list');
-  const own = (given as readonly unknown[]).filter((one) => Object(one).type === TYPE);
+  const input = claims['authorization_details'];
+  if (input === undefined) return undefined;
+  if (!Array.isArray(input)) throw refused('is no list');
+  const own = (input as readonly unknown[]).filter((one) => Object(one).type === TYPE);
   if (own.length > DETAILS_MAX) throw refused(`has over ${DETAILS_MAX} details`);
   return own.flatMap((one) => {
     const rules = rulesOf(one as Readonly<Record<string, unknown>>);
@@ -45,7 +47,7 @@ export function aclOfDetails(details: AuthorizationDetails, facts: TemplateFacts
   );
 }
 
-/** Details have the fields of a rule in a policy, so they are read as one. */
+/** Parses one authorization detail as a policy rule, because it has the same fields. */
 function rulesOf(detail: Readonly<Record<string, unknown>>): readonly PolicyRule[] | undefined {
   const { path, capabilities, allowed_parameters, denied_parameters, required_parameters } = detail;
   if (typeof path !== 'string' || path === '') throw refused('has a detail without a path');

@@ -17,8 +17,8 @@ export interface ClaimedIdentity {
  */
 export function claimedIdentity(profile: OAuthProfile, claims: SignedClaims): ClaimedIdentity {
   const { audiences, userClaim } = profile;
-  const given = [claims['aud']].flat();
-  if (audiences.length > 0 && !given.some((one) => audiences.includes(String(one))))
+  const input = [claims['aud']].flat();
+  if (audiences.length > 0 && !input.some((one) => audiences.includes(String(one))))
     throw wrongCredentials('The audience of the signed token is none of the profile');
   const subject = nameAt(claims, userClaim);
   if (subject === undefined)

@@ -8,7 +8,7 @@ import type { KnownIdentity } from '../../records/known-identity.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import type { OAuthProfile } from '../../records/oauth-profile.ts';
 import type { SignedToken, TokenRecord } from '../../records/token-record.ts';
-import { isOfFormerAgent } from '../token-life.ts';
+import { isOfRemovedAgent } from '../token-life.ts';
 import { aclOfDetails } from './authorization-details.ts';
 
 export type SignedRecord = TokenRecord & { readonly signed: SignedToken };
@@ -45,7 +45,10 @@ export class SignedCallers {
     this.#parts = parts;
   }
 
-  /** @returns the reason, for operators, if the token is refused. */
+  /**
+   * Finds the caller of a verified token.
+   * @returns the reason, for operators, if the token is refused.
+   */
   find(record: SignedRecord, hash: string, namespace: NamespaceRef): Caller | string {
     const { profiles, identities } = this.#parts;
     const { signed, entityId = '' } = record;
@@ -61,7 +64,7 @@ export class SignedCallers {
     if (!hasAlias(agent, profile, signed.actor?.name ?? signed.subject))
       return 'No enabled entity has an alias for its actor';
     if (agent.agent === undefined) return `The entity ${agent.id} is not registered as an agent`;
-    if (isOfFormerAgent(record, agent)) return 'It is from before its agent was unregistered';
+    if (isOfRemovedAgent(record, agent)) return 'It is from before its agent was unregistered';
     if (signed.details === undefined && needsDetails(profile, agent))
       return 'It has no authorization_details, which its profile and its agent require';
     const acl = this.#aclOf(record, namespace, identity, agent);

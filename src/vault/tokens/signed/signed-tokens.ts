@@ -16,7 +16,7 @@ import type { SignedCallers, SignedRecord } from './signed-callers.ts';
 /** Limits on cached tokens, and on refused ones whose reasons are remembered. */
 const KNOWN_MAX = 8192;
 const REFUSED_MAX = 1024;
-/** Limits on tokens that are being verified, so that one hanging issuer leaves room for the others. */
+/** Limits on tokens that are being verified, so that one hanging issuer leaves capacity for the others. */
 const VERIFYING_MAX = 512;
 const VERIFYING_OF_ONE_MAX = 128;
 /** The header of every signed token is a JSON object, which begins like this in base64. */
@@ -37,7 +37,7 @@ interface Parts {
 /** A token that somebody presents in a namespace. */
 interface Presented {
   readonly token: string;
-  /** Its keyed hash. */
+  /** The token's keyed hash. */
   readonly hash: string;
   readonly namespace: NamespaceRef;
   readonly nowMs: number;
@@ -49,9 +49,9 @@ interface Presented {
  */
 export class SignedTokens {
   readonly #parts: Parts;
-  /** By the hash and namespace of a token, because profiles of several namespaces may trust its issuer. */
+  /** Verified tokens by hash and namespace, because profiles of several namespaces may trust one issuer. */
   readonly #known = new RecentCache<string, SignedRecord>({ sizeMax: KNOWN_MAX });
-  /** By hash, for questions about a token without a request. */
+  /** The namespace in which each token was last verified, by hash, for look-ups without a request. */
   readonly #latest = new RecentCache<string, NamespaceRef>({ sizeMax: KNOWN_MAX });
   readonly #refused = new RecentCache<string, string>({ sizeMax: REFUSED_MAX });
   readonly #underWay = new Map<string, Promise<void>>();
@@ -123,7 +123,7 @@ export class SignedTokens {
     }
   }
 
-  /** Nothing in the token was verified yet. It only says which keys to use. */
+  /** Finds the profile of a token's issuer. Nothing in the token is verified yet, so this only selects the keys. */
   #profileOf(namespace: NamespaceRef, token: string): OAuthProfile {
     const issuer = issuerIn(token);
     const profile = issuer && this.#parts.profiles.ofIssuer(namespace, issuer);
@@ -199,7 +199,7 @@ function keyOf({ hash, namespace }: Pick<Presented, 'hash' | 'namespace'>): stri
   return `${namespace.path}:${hash}`;
 }
 
-/** Vault's names, for programs that look up their token. */
+/** The metadata of a signed token, under Vault's names, for programs that look up their token. */
 function metaOf({ issuerId, uniqueIdClaim }: OAuthProfile, claims: SignedClaims) {
   const id = claims[uniqueIdClaim];
   return {
@@ -214,7 +214,7 @@ function issuerIn(token: string): string | undefined {
     const { iss } = JSON.parse(Buffer.from(claims, 'base64url').toString()) as SignedClaims;
     return typeof iss === 'string' && iss.length <= ISSUER_CHARS_MAX ? iss : undefined;
   } catch {
-    // Anybody can send anything.
+    // The token is unverified input and may be malformed.
     return undefined;
   }
 }

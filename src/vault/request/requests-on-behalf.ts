@@ -2,7 +2,7 @@ import type { VaultRequest } from '../contract/vault.ts';
 import type { CallContext } from '../plugin/contexts.ts';
 import type { RefusedQuestion } from '../policy/refused-question.ts';
 import { checkPolicyPath } from '../storage/paths.ts';
-import type { RequestInName } from '../system/approvals/approval-parts.ts';
+import type { RequestOnBehalf } from '../system/approvals/approval-parts.ts';
 import { PolicyRefusal } from '../tokens/policy-refusal.ts';
 import { authoriseRequest } from './authorise-request.ts';
 import type { RequestParts } from './request-parts.ts';
@@ -13,13 +13,13 @@ type Sender = Pick<CallContext, 'signal' | 'correlationId' | 'remoteAddress'>;
  * Returns why the policies of a person forbid a request that they have not sent; undefined if they allow it.
  * @throws StrongroomError
  */
-export function judgedInName(
+export function authoriseOnBehalf(
   parts: RequestParts,
-  inName: RequestInName,
+  inName: RequestOnBehalf,
   nowMs: number,
 ): RefusedQuestion | undefined {
   const { operation, payload, namespace, approved } = inName;
-  const request = requestInName(inName, {
+  const request = requestOnBehalf(inName, {
     signal: new AbortController().signal,
     correlationId: '',
     remoteAddress: '',
@@ -36,8 +36,8 @@ export function judgedInName(
 }
 
 /** The request as the person would send it. It has no token, because the approval by others identifies them. */
-export function requestInName(
-  { operation, payload, namespace, approved }: RequestInName,
+export function requestOnBehalf(
+  { operation, payload, namespace, approved }: RequestOnBehalf,
   { signal, correlationId, remoteAddress }: Sender,
 ): VaultRequest {
   return {

@@ -6,7 +6,7 @@ import { type MountRecord, type MountRef, mountRef } from '../records/mount-reco
 import { decodeRecord, encodeRecord, systemArea, systemKind } from '../records/record-areas.ts';
 import { pathSegments } from '../storage/paths.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
-import { readMount } from './mount-place.ts';
+import { readMount } from './mount-path.ts';
 
 /** Limits for one transaction, which has 4 MiB, including the encrypted names. */
 const RECORDS_MAX = 200;
@@ -18,7 +18,7 @@ interface Note {
   readonly uuid: string;
 }
 
-interface Growth {
+interface Conversion {
   readonly former: MountRecord;
   readonly from: MountRef;
   readonly to: MountRef;
@@ -37,23 +37,23 @@ export async function convertIfRequested(
   plugins: readonly Plugin[],
 ): Promise<void> {
   const namespace = c.namespace.uuid;
-  const { result: growth } = await c.transact((storage): Growth | undefined => {
-    const former = readMount(storage, namespace, 'secrets', path);
-    const plugin = plugins.find((one) => one.kind === 'secrets' && one.type === former.type);
+  const { result: conversion } = await c.transact((storage): Conversion | undefined => {
+    const previous = readMount(storage, namespace, 'secrets', path);
+    const plugin = plugins.find((one) => one.kind === 'secrets' && one.type === previous.type);
     const successor = plugin?.successor;
     if (successor === undefined || options[successor.option.name] !== successor.option.value)
       return undefined;
-    const from = mountRef(namespace, path, former);
+    const from = mountRef(namespace, path, previous);
     const newUuid = () => hex(newMountId(c.random, isSealWrapped(from.uuid)));
     const { uuid } = noteIn(storage, from, successor, newUuid);
-    const to = mountRef(namespace, path, { ...former, uuid, type: successor.type });
-    return { former, from, to, successor };
+    const to = mountRef(namespace, path, { ...previous, uuid, type: successor.type });
+    return { former: previous, from, to, successor };
   });
-  if (growth === undefined) return;
+  if (conversion === undefined) return;
   try {
     let after: readonly string[] | undefined = [];
-    while (after !== undefined) after = await carrySome(c, growth, after);
-    await c.transact((storage) => succeed(storage, c, growth));
+    while (after !== undefined) after = await carrySome(c, conversion, after);
+    await c.transact((storage) => finishConversion(storage, c, conversion));
   } catch (error) {
     // Another request has finished the conversion, or removed the engine. The caller's next step handles both.
     if (!hasCode(error, 'mount.not-found')) throw error;
@@ -61,7 +61,8 @@ export async function convertIfRequested(
 }
 
 /**
- * Blocks all writes from here on. A write in progress has read that there is no note, so it conflicts and is retried.
+ * Writes the note that a conversion is in progress, which blocks all writes. A write in progress has read that there is
+ * no note, so it conflicts.
  */
 function noteIn(
   storage: StorageTransaction,
@@ -82,7 +83,7 @@ export function isGrowing(storage: StorageTransaction, mount: MountRef, closing:
 }
 
 /** Deletes the records collected for a mount's successor. Call it in the transaction that removes the mount. */
-export function dropGrowth(
+export function dropConversion(
   storage: StorageTransaction,
   namespace: Uuid,
   mount: MountRef,
@@ -96,21 +97,28 @@ export function dropGrowth(
 }
 
 /** @throws StrongroomError `mount.not-found` if the engine was removed, or has already been converted. */
-function requireSame(storage: StorageTransaction, c: ProcedureContext, { former, from }: Growth) {
+function requireSame(
+  storage: StorageTransaction,
+  c: ProcedureContext,
+  { former, from }: Conversion,
+) {
   const { uuid } = readMount(storage, c.namespace.uuid, 'secrets', from.path);
   if (uuid !== former.uuid)
     throw new StrongroomError('mount.not-found', 'The engine is not the one any more that it was');
 }
 
-/** @returns the last converted path; undefined if no records remain. */
+/**
+ * Converts one batch of records.
+ * @returns the last converted path; undefined if no records remain.
+ */
 async function carrySome(
   c: ProcedureContext,
-  growth: Growth,
+  conversion: Conversion,
   after: readonly string[],
 ): Promise<readonly string[] | undefined> {
-  const { from, to, successor } = growth;
+  const { from, to, successor } = conversion;
   const { result } = await c.transact(async (storage) => {
-    requireSame(storage, c, growth);
+    requireSame(storage, c, conversion);
     let [records, bytes] = [0, 0];
     for await (const { path, value } of storage.walk(from.area(successor.kind), [], after)) {
       successor.carry({ storage, mount: to, nowMs: c.nowMs }, path.join('/'), value);
@@ -123,9 +131,13 @@ async function carrySome(
   return result;
 }
 
-function succeed(storage: StorageTransaction, c: ProcedureContext, growth: Growth): void {
-  requireSame(storage, c, growth);
-  const { former, from, to, successor } = growth;
+function finishConversion(
+  storage: StorageTransaction,
+  c: ProcedureContext,
+  conversion: Conversion,
+): void {
+  requireSame(storage, c, conversion);
+  const { former, from, to, successor } = conversion;
   // The note stays, so that an earlier write to the old records that is still in progress can't succeed.
   storage.deleteBelow(from.area(successor.kind), []);
   const { name, value } = successor.option;

@@ -15,20 +15,20 @@ import type { StorageView } from '../../storage/storage.ts';
  * Returns the path of a quota as it is stored: the path of a namespace or a mount ends with "/", as in policies.
  * @throws StrongroomError `request.invalid` if there is nothing at this path.
  */
-export function placeOfQuota(
+export function resolveQuotaPath(
   storage: StorageView,
-  asked: string,
+  requested: string,
 ): Pick<LeaseQuota, 'path' | 'namespace' | 'mount'> {
-  const bare = asked.replace(/^\//, '').replace(/\/$/, '');
+  const bare = requested.replace(/^\//, '').replace(/\/$/, '');
   if (bare === '') return { path: '', namespace: '' };
-  if (/(?:^|\/)(?:\.{0,2})(?:\/|$)/.test(bare)) throw refused(asked);
+  if (/(?:^|\/)(?:\.{0,2})(?:\/|$)/.test(bare)) throw refused(requested);
   const segments = bare.split('/');
   const { depth, uuid } = namespaceOf(storage, segments);
   const namespace = segments.slice(0, depth).join('/');
   const below = segments.slice(depth);
   if (below.length === 0) return { path: `${bare}/`, namespace };
   const { length, mount } = mountOf(storage, uuid, below);
-  if (length === 0) throw refused(asked);
+  if (length === 0) throw refused(requested);
   const path = below.length === length ? `${bare}/` : bare;
   if (mount === undefined) return { path, namespace };
   const mountPath = `${segments.slice(0, depth + length).join('/')}/`;

@@ -32,7 +32,7 @@ export interface DutyParts {
 }
 
 /** Lets the plug-in that stores an expired record end it. */
-export async function workOff(
+export async function runDuty(
   { backend, clock, log, storage }: DutyParts,
   key: Uint8Array,
   { mount, kind, name }: FoundKind,

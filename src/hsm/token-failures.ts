@@ -5,7 +5,7 @@ export function isKeyMissing(error: unknown): boolean {
   return hasCode(error, 'hsm.key-missing', 'hsm.key-mismatch');
 }
 
-export function wantsNewAgent(error: unknown): boolean {
+export function needsNewAgent(error: unknown): boolean {
   return hasCode(
     error,
     'hsm.unavailable',
@@ -15,8 +15,8 @@ export function wantsNewAgent(error: unknown): boolean {
   );
 }
 
-export function isDeviceTrouble(error: unknown): boolean {
-  return wantsNewAgent(error) || hasCode(error, 'hsm.module-missing');
+export function isDeviceFailure(error: unknown): boolean {
+  return needsNewAgent(error) || hasCode(error, 'hsm.module-missing');
 }
 
 export function isPinUnset(error: unknown): boolean {
@@ -38,7 +38,7 @@ export function exchangedToken(
   );
 }
 
-/** The last try is left to a person. */
+/** Refuses to log in if the token is locked or has only one try left, which is left to a person. */
 export function refuseEndangeredPin(facts: TokenFacts): void {
   const details = { token: facts.label };
   if (facts.pinLocked) {

@@ -10,23 +10,23 @@ import type { StorageAccess } from '../../storage/storage-access.ts';
 import { isLiving, livingPage } from '../../tokens/living-tokens.ts';
 import { readToken } from '../../tokens/token-store.ts';
 import { notEnded } from '../end-many.ts';
-import { findLease, leaseNotFound, type Stretch, stretchesBelow } from '../find-leases.ts';
+import { findLease, type LeaseRange, leaseNotFound, rangesBelow } from '../find-leases.ts';
 import * as messages from '../lease-messages.ts';
 import type { LeaseParts } from '../lease-parts.ts';
 import { lostLeases } from '../lost-leases.ts';
 import { endOfLease, shownLease } from '../shown-lease.ts';
 import {
-  type AwayServerOfMount,
-  awayServers,
   type StuckLease,
   stuckLeases,
+  type UnreachableServerOfMount,
+  unreachableServers,
 } from '../stuck-leases.ts';
-import { readAway } from '../waiting-leases.ts';
+import { readUnreachable } from '../waiting-leases.ts';
 
 const STUCK_MAX = 1_000;
 
 /** Operations that show, list and count leases. */
-export function lookOperations(parts: LeaseParts): readonly Operation[] {
+export function lookupOperations(parts: LeaseParts): readonly Operation[] {
   return [lookup(parts), list(parts), count(parts), stuck(parts)];
 }
 
@@ -45,7 +45,7 @@ function lookup({ authenticator }: LeaseParts): Operation {
         if (found.kind === 'given') {
           const endsAtMs = endOfLease(storage, authenticator, found.record);
           const { waitsFor } = found.record;
-          const away = waitsFor && readAway(storage, found.at.mount, waitsFor);
+          const away = waitsFor && readUnreachable(storage, found.at.mount, waitsFor);
           return {
             leaseId,
             ...shownLease(found.record, endsAtMs, nowMs),
@@ -53,7 +53,7 @@ function lookup({ authenticator }: LeaseParts): Operation {
           };
         }
         if (found.kind === 'lost') throw notEnded({ failed: 0, lost: 1 });
-        const token = readToken(storage, found.place);
+        const token = readToken(storage, found.location);
         if (token === undefined) throw leaseNotFound();
         const expiresAtMs = authenticator.endOf(token);
         return {
@@ -85,15 +85,15 @@ function list({ authenticator }: LeaseParts): Operation {
         // Leases are listed until they have been revoked, and tokens until they expire.
         const isShown = (name: string) =>
           name.endsWith('/') || isLiving(authenticator, namespace, name.slice(1), nowMs);
-        const listed = async ({ area, folder, mount }: Stretch, page: ListedPage) => {
+        const listed = async ({ area, folder, mount }: LeaseRange, page: ListedPage) => {
           const names = (one: ListedPage) => storage.list(area, folder, one);
           return mount === undefined ? livingPage(names, page, isShown) : names(page);
         };
         const depth = folderSegments(request.prefix, 'prefix').length;
-        const stretches = await stretchesBelow(storage, namespace.uuid, request.prefix);
-        const depthOf = ({ mount }: Stretch) => mount?.path.split('/').length ?? 0;
-        const [only] = stretches;
-        if (only !== undefined && stretches.length === 1 && depthOf(only) <= depth) {
+        const ranges = await rangesBelow(storage, namespace.uuid, request.prefix);
+        const depthOf = ({ mount }: LeaseRange) => mount?.path.split('/').length ?? 0;
+        const [only] = ranges;
+        if (only !== undefined && ranges.length === 1 && depthOf(only) <= depth) {
           const { names, more } = await listed(only, pageOf(request));
           return { keys: names, more };
         }
@@ -101,7 +101,7 @@ function list({ authenticator }: LeaseParts): Operation {
         const sorted = pageOf({ ...request, anyOrder: false });
         const page = new ListingPage(sorted);
         let isMore = false;
-        for (const one of stretches) {
+        for (const one of ranges) {
           const above = one.mount?.path.split('/') ?? [];
           if (above.length > depth) {
             const { names } = await storage.list(one.area, [], { limit: 1 });
@@ -166,9 +166,9 @@ function stuck({ storage: access }: LeaseParts): Operation {
       async handle({ namespace }, { limit }) {
         using storage = access.view();
         const most = limit === 0 ? STUCK_MAX : Math.min(limit, STUCK_MAX);
-        const servers: AwayServerOfMount[] = [];
+        const servers: UnreachableServerOfMount[] = [];
         for (const { mount } of await engines(storage, namespace.uuid))
-          for await (const one of awayServers(storage, mount)) servers.push(one);
+          for await (const one of unreachableServers(storage, mount)) servers.push(one);
         const leases: StuckLease[] = [];
         for await (const one of stuckLeases(storage, namespace.uuid)) {
           if (leases.length === most) return { leases, servers, more: true };
@@ -186,16 +186,16 @@ function leasesByMount(access: StorageAccess): ReadonlyMap<string, number> | und
   if (counted === undefined) return undefined;
   const found = new Map<string, number>();
   for (const [folder, leases] of counted.byFolder) {
-    const place = placeOfFolder(access, Buffer.from(folder, 'latin1'));
-    if (place?.kind !== mountedKind.lease) continue;
-    const mount = hex(place.mount);
+    const location = locationOfFolder(access, Buffer.from(folder, 'latin1'));
+    if (location?.kind !== mountedKind.lease) continue;
+    const mount = hex(location.mount);
     found.set(mount, (found.get(mount) ?? 0) + leases);
   }
   return found;
 }
 
-/** Undefined if the namespace has just been deleted. */
-function placeOfFolder(access: StorageAccess, folder: Uint8Array) {
+/** Decrypts the location of a counted folder; undefined if its namespace has just been deleted. */
+function locationOfFolder(access: StorageAccess, folder: Uint8Array) {
   try {
     return access.locationOf(folder);
   } catch (error) {
@@ -217,7 +217,7 @@ interface LeasesOfMount {
   leases: number;
 }
 
-/** There may be a new engine at the path of a removed one that still has leases. */
+/** Adds up leases by mount path, because a new engine may be at the path of a removed one that still has leases. */
 function addLeases(mounts: LeasesOfMount[], mount: string, leases: number): void {
   const known = mounts.find((one) => one.mount === mount);
   if (known !== undefined) known.leases += leases;
@@ -225,6 +225,8 @@ function addLeases(mounts: LeasesOfMount[], mount: string, leases: number): void
 }
 
 async function engines(storage: ReadContext['storage'], namespace: Uint8Array) {
-  const all = await stretchesBelow(storage, namespace, '');
-  return all.filter((one): one is Stretch & { readonly mount: object } => one.mount !== undefined);
+  const all = await rangesBelow(storage, namespace, '');
+  return all.filter(
+    (one): one is LeaseRange & { readonly mount: object } => one.mount !== undefined,
+  );
 }

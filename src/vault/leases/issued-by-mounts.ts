@@ -2,21 +2,21 @@ import { hasLeases, type IssuedByMounts } from '../mounts/unmount.ts';
 import { asDuty } from '../plugin/duty-context.ts';
 import { mountedKind } from '../records/lease-record.ts';
 import { carryLeases } from './carry-leases.ts';
-import { notEnded, takeBackWhatGoes } from './end-many.ts';
-import { stretchesBelow } from './find-leases.ts';
+import { notEnded, revokeWherePossible } from './end-many.ts';
+import { rangesBelow } from './find-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
 
 /** Lets mounts and namespaces end their leases before they are removed. */
 export function issuedByMounts(parts: LeaseParts): IssuedByMounts {
   return {
-    takeBack: (c, mount) =>
-      takeBackWhatGoes(asDuty(c, undefined), parts, [
+    revoke: (c, mount) =>
+      revokeWherePossible(asDuty(c, undefined), parts, [
         { area: mount.area(mountedKind.lease), folder: [], mount },
       ]),
-    async takeAllBack(c, namespace, above) {
-      const { result: all } = await c.transact((storage) => stretchesBelow(storage, namespace, ''));
+    async revokeAll(c, namespace, above) {
+      const { result: all } = await c.transact((storage) => rangesBelow(storage, namespace, ''));
       const context = { ...asDuty(c, undefined), namespace };
-      await takeBackWhatGoes(
+      await revokeWherePossible(
         context,
         parts,
         all.filter(({ mount }) => mount !== undefined),
@@ -28,7 +28,7 @@ export function issuedByMounts(parts: LeaseParts): IssuedByMounts {
       return isLeft;
     },
     async requireNone(storage, namespace) {
-      for (const { mount } of await stretchesBelow(storage, namespace, ''))
+      for (const { mount } of await rangesBelow(storage, namespace, ''))
         if (mount !== undefined && (await hasLeases(storage, mount)))
           throw notEnded({ failed: 1, lost: 0 });
     },

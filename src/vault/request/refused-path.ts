@@ -5,7 +5,7 @@ import { CallerRights } from '../tokens/caller-rights.ts';
 import type { RequestParts } from './request-parts.ts';
 
 /** A path that belongs to no operation, and the capability that it would need. */
-export interface RefusedPlace {
+export interface RefusedPath {
   readonly path: string;
   readonly capability: Capability;
 }
@@ -18,7 +18,7 @@ export interface RefusedPlace {
  */
 export function refusalAt(
   parts: RequestParts,
-  { path, capability }: RefusedPlace,
+  { path, capability }: RefusedPath,
   request: Pick<VaultRequest, 'namespace' | 'token' | 'correlationId' | 'remoteAddress'>,
   error: unknown,
 ): unknown {

@@ -10,14 +10,17 @@ import { ownMounts } from './own-mounts.ts';
 /** The two kinds of mounts: engines, and auth methods, whose paths begin with `auth/`. */
 export type Mountable = 'secrets' | 'auth';
 
-/** As in Vault. The paths are separate, so that permission to mount engines doesn't include auth methods. */
+/**
+ * The policy paths for managing mounts, as in Vault. They are separate, so that permission to mount engines doesn't
+ * include auth methods.
+ */
 export const policyPaths = { secrets: 'sys/mounts', auth: 'sys/auth' } as const;
 
 const AUTH = authMountPath('');
 
 /** The path of a mount, as stored and as used in policies. */
-export function mountPath(kind: Mountable, asked: string): string {
-  return kind === 'auth' ? authMountPath(asked) : asked;
+export function mountPath(kind: Mountable, requested: string): string {
+  return kind === 'auth' ? authMountPath(requested) : requested;
 }
 
 export function kindOfPath(path: string): Mountable {
@@ -30,21 +33,20 @@ export function kindOfPath(path: string): Mountable {
  */
 export function namedMount(
   base: Mountable,
-  asked: string,
+  requested: string,
 ): { readonly kind: Mountable; readonly path: string } {
-  return base === 'secrets' && kindOfPath(asked) === 'auth'
-    ? { kind: 'auth', path: asked.slice(AUTH.length) }
-    : { kind: base, path: asked };
+  return base === 'secrets' && kindOfPath(requested) === 'auth'
+    ? { kind: 'auth', path: requested.slice(AUTH.length) }
+    : { kind: base, path: requested };
 }
 
-/** @throws StrongroomError `request.invalid`, `mount.not-found` */
 export function readMount(
   storage: StorageView,
   namespace: Uuid,
   kind: Mountable,
-  asked: string,
+  requested: string,
 ): MountRecord {
-  const path = mountPath(kind, asked);
+  const path = mountPath(kind, requested);
   const segments = pathSegments(path, 'path');
   const bytes =
     kindOfPath(path) === kind
