@@ -63,16 +63,16 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   {
     name: 'append acknowledged before it is durable',
     file: core('follower'),
-    search: "core.sayAfterPersist({ kind: 'append-response', from: id, to, term, ...answer });",
-    replacement: "core.say({ kind: 'append-response', from: id, to, term, ...answer });",
+    search: "core.sendAfterPersist({ kind: 'append-response', from: id, to, term, ...answer });",
+    replacement: "core.send({ kind: 'append-response', from: id, to, term, ...answer });",
     why: 'an acknowledged write is lost in a power cut',
   },
   {
     name: 'vote said before it is durable',
     file: core('election'),
     search:
-      "  core.sayAfterPersist({\n    kind: isPreVote ? 'pre-vote-response' : 'vote-response',",
-    replacement: "  core.say({\n    kind: isPreVote ? 'pre-vote-response' : 'vote-response',",
+      "  core.sendAfterPersist({\n    kind: isPreVote ? 'pre-vote-response' : 'vote-response',",
+    replacement: "  core.send({\n    kind: isPreVote ? 'pre-vote-response' : 'vote-response',",
     why: 'a node votes twice across a crash (hashicorp/raft #661)',
   },
   {
@@ -141,16 +141,16 @@ export const CORE_MUTANTS: readonly Mutant[] = [
   {
     name: 'lower-term pre-vote is not answered',
     file: core('step'),
-    search: "      core.sayAfterPersist({\n        kind: 'pre-vote-response',",
+    search: "      core.sendAfterPersist({\n        kind: 'pre-vote-response',",
     replacement: "      void ({\n        kind: 'pre-vote-response',",
     why: 'a node in an older term waits for ever (etcd raft 3c7359d)',
   },
   {
     name: 'stale leader is not answered',
     file: core('step'),
-    search: "      core.sayAfterPersist({\n        kind: 'append-response',",
+    search: "      core.sendAfterPersist({\n        kind: 'append-response',",
     replacement:
-      "      if (core.term < 0) core.sayAfterPersist({\n        kind: 'append-response',",
+      "      if (core.term < 0) core.sendAfterPersist({\n        kind: 'append-response',",
     why: 'a leader of an older term never learns that it is over',
   },
   {

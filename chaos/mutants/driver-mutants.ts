@@ -126,7 +126,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'the state is replaced under the applier',
     file: driver('applier'),
-    search: 'return !this.#paused && !this.#waitsForRoom && this.#queue.length > 0;',
+    search: 'return !this.#paused && !this.#waitsForCapacity && this.#queue.length > 0;',
     replacement: 'return !this.#paused && this.#queue.length > 0;',
     why: 'entries pile up in memory faster than the disk takes them',
   },
@@ -224,8 +224,8 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a founder that lost its log founds again',
     file: driver('open-state'),
-    search: '!(lost === undefined && brokeOffAtFirst(mark, opened))',
-    replacement: '!brokeOffAtFirst(mark, opened)',
+    search: '!(lost === undefined && wasFoundingInterrupted(mark, opened))',
+    replacement: '!wasFoundingInterrupted(mark, opened)',
     why: 'a lone node that forgot everything elects itself and starts from nothing',
   },
   {
@@ -245,7 +245,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'a log is compacted under who is being caught up',
     file: driver('log/raft-log'),
-    search: 'oldest.lastIndex > (keep.neededAfter ?? Number.MAX_SAFE_INTEGER)',
+    search: 'oldest.lastIndex > (limits.neededAfter ?? Number.MAX_SAFE_INTEGER)',
     replacement: 'oldest.lastIndex < 0',
     why: 'under steady writes a voter that fell behind gets snapshot after snapshot',
   },

@@ -216,7 +216,7 @@ class KeyringBarrier implements Barrier {
       'barrier.tampered',
       opened.kind === 'changed'
         ? 'Cannot open a stored value: its bytes were changed'
-        : 'Cannot open a stored value: it was sealed for another place or under another key',
+        : 'Cannot open a stored value: it was sealed for another location or under another key',
       { details: { epoch } },
     );
   }
@@ -270,7 +270,7 @@ class KeyringBarrier implements Barrier {
     if (!isKnown || ciphertext.length < VALUE_OVERHEAD_BYTES) {
       throw new StrongroomError(
         'barrier.tampered',
-        'Cannot open a stored value: it has not the header of this format',
+        'Cannot open a stored value: it has no valid header',
       );
     }
     const byte = (at: number) => ciphertext[at] ?? 0;

@@ -128,7 +128,7 @@ function decode(bytes: Uint8Array): Keyring {
   ) {
     throw new StrongroomError(
       'barrier.tampered',
-      'Cannot read the keyring: its layout is not of this version, start a newer one',
+      'Cannot read the keyring: its layout is from another version, use a newer release',
     );
   }
   const epochKeys = new Map<number, Uint8Array>();

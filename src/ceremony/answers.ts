@@ -76,12 +76,12 @@ async function attendeeOf(player: Player | RemotePlayer): Promise<Attendee> {
   const { card, answer } = player;
   return remoteAttendee(card, async ({ document }, fault) => {
     // A second try would give the same answer.
-    const why = fault ?? 'what it answered does not read';
+    const why = fault ?? 'its answer cannot be read';
     const taken = fault === undefined ? takeWhole(await answer(document)) : undefined;
     if (taken?.kind === 'whole') return taken.bytes;
     throw new StrongroomError(
       'ceremony.stopped',
-      `Cannot go on without ${card.name}, who signs elsewhere: ${why}`,
+      `Cannot continue without ${card.name}, who signs elsewhere: ${why}`,
     );
   });
 }

@@ -30,14 +30,14 @@ export async function faultsOfLive(
   if (!initialized) return ['The cluster has no keys yet'];
   const shown = await publicRecords(call);
   const facts = sealFactsOf(shown);
-  if (facts === undefined) return ['The cluster does not tell which keys it has'];
+  if (facts === undefined) return ['The cluster does not report which keys it has'];
   const bytes = shown.read(CEREMONIES_RECORD);
   const recorded = bytes === undefined ? [] : (JSON.parse(utf8Text(bytes)) as readonly Recorded[]);
   const at = recorded.findIndex(({ ceremony }) => ceremony === records[0]?.ceremony);
   const faults: string[] = [];
   if (at < 0) faults.push('The cluster knows nothing of this ceremony');
   else if (recorded[at]?.head !== headOf(records)) {
-    faults.push('The cluster has written down another transcript of this ceremony');
+    faults.push('The cluster has recorded another transcript of this ceremony');
   }
   const { rootId, keys, shares } = keysSeen(records);
   if (rootId !== undefined && rootId !== facts.rootId) {

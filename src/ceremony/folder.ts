@@ -95,7 +95,7 @@ export class CeremonyFolder {
     if (lock !== undefined) return lock;
     throw new StrongroomError(
       'ceremony.stopped',
-      `Cannot go on with the ceremony in ${this.path}: it is held in another terminal`,
+      `Cannot continue the ceremony in ${this.path}: it is held in another terminal`,
     );
   }
 
@@ -107,7 +107,7 @@ export class CeremonyFolder {
     } catch (cause) {
       throw new StrongroomError(
         'cli.file-unreadable',
-        `Cannot go on with a ceremony in ${this.path}: there is none; "strongroom ceremony run" begins one`,
+        `Cannot continue a ceremony in ${this.path}: there is none; "strongroom ceremony run" begins one`,
         { cause },
       );
     }
@@ -176,7 +176,7 @@ export class CeremonyFolder {
       const why = code === 'ENOSPC' || code === 'EDQUOT' ? `the disk is full (${code})` : code;
       throw new StrongroomError(
         'cli.file-unwritable',
-        `Cannot write in ${this.path}: ${why}; what was done until now is kept: make room, then "strongroom ceremony resume"`,
+        `Cannot write in ${this.path}: ${why}; the progress so far is saved: free some space, then "strongroom ceremony resume"`,
         { cause },
       );
     }

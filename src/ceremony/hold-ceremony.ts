@@ -73,14 +73,14 @@ export async function resumeCeremony(parts: CeremonyParts): Promise<TranscriptWr
   if (opened === undefined) {
     throw new StrongroomError(
       'ceremony.transcript-invalid',
-      `Cannot go on with the ceremony in ${parts.folder.path}: its beginning was not written; start over in another folder`,
+      `Cannot continue the ceremony in ${parts.folder.path}: its beginning was not written; start over in another folder`,
     );
   }
   const ended = endOf(writer.records);
   if (ended !== undefined) {
     throw new StrongroomError(
       'ceremony.stopped',
-      `Cannot go on with the ceremony in ${parts.folder.path}: ${ended}; hold another one`,
+      `Cannot continue the ceremony in ${parts.folder.path}: ${ended}; hold another one`,
     );
   }
   const script = parseScript(opened.script, 'of this ceremony');
@@ -112,7 +112,7 @@ async function lead(parts: CeremonyParts, writer: TranscriptWriter, script: Scri
       place: 'The end',
       title: 'All sign what happened',
       by: 'everybody',
-      say: 'The witness writes down the words below, and reads them aloud. Whoever has them can tell this transcript from every other.',
+      say: 'The witness writes down the words below, and reads them aloud. They identify this transcript.',
       expect: '',
     });
     await signRound(writer, script, table, 'closed');
@@ -142,7 +142,7 @@ function rehearsalOf({ rehearsed, script }: NewCeremony) {
     (verdict.rehearsal ? undefined : 'it is of a real ceremony') ??
     (verdict.scriptDigest === sha256Hex(script) ? undefined : 'it followed another script');
   if (why === undefined) return { ceremony: verdict.ceremony, head: verdict.head ?? '' };
-  throw new StrongroomError('ceremony.stopped', `Cannot take this rehearsal for one: ${why}`);
+  throw new StrongroomError('ceremony.stopped', `Cannot accept this rehearsal: ${why}`);
 }
 
 async function excuseForNone(table: Table, isRehearsed: boolean): Promise<string | undefined> {

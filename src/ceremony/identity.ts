@@ -138,7 +138,7 @@ export function parseIdentity(text: string, source: string): LockedIdentity {
     isHex(fields['box'], SEED_BYTES) &&
     isHex(fields['salt'], 16) &&
     isHex(fields['sealed'], IV_BYTES + SEED_BYTES + TAG_BYTES);
-  if (!isWhole) throw unusable(source, 'it is no file that "strongroom ceremony identity" made');
+  if (!isWhole) throw unusable(source, 'it is not a file that "strongroom ceremony identity" made');
   return fields as unknown as LockedIdentity;
 }
 
@@ -166,7 +166,10 @@ export function parseRoster(text: string, source: string): readonly Card[] {
     if (typeof name === 'string' && isHex(key, SEED_BYTES) && isHex(box, SEED_BYTES)) {
       return { name, key: key as string, box: box as string };
     }
-    throw unusable(`${source}, line ${at + 1}`, 'this is no card of "strongroom ceremony card"');
+    throw unusable(
+      `${source}, line ${at + 1}`,
+      'this is not a card from "strongroom ceremony card"',
+    );
   });
 }
 

@@ -91,12 +91,12 @@ async function weigh(
   const [fault] = grave;
   const step = done.kind === 'done' ? done.step : '';
   if (fault !== undefined) {
-    throw new StrongroomError('ceremony.stopped', `Cannot go on with step "${step}": ${fault}`);
+    throw new StrongroomError('ceremony.stopped', `Cannot continue with step "${step}": ${fault}`);
   }
   for (const what of excusable) {
     const reason = await table.excuse(what);
     if (reason === undefined) {
-      throw new StrongroomError('ceremony.stopped', `Cannot go on with step "${step}": ${what}`);
+      throw new StrongroomError('ceremony.stopped', `Cannot continue with step "${step}": ${what}`);
     }
     writer.write({ kind: 'exception', step, what, reason });
   }

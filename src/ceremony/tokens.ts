@@ -30,7 +30,7 @@ export function tokenSlots({
     .join(', ');
   throw new StrongroomError(
     'ceremony.stopped',
-    `Cannot go on with step "${step.id}": the node's configuration has no slot ${step.slot === '' ? '' : `"${step.slot}" `}of kind pkcs11; it has ${there}`,
+    `Cannot continue with step "${step.id}": the node's configuration has no slot ${step.slot === '' ? '' : `"${step.slot}" `}of kind pkcs11; it has ${there}`,
   );
 }
 

@@ -53,7 +53,7 @@ export class TranscriptWriter {
     if (first === undefined || fault !== undefined) {
       throw new StrongroomError(
         'ceremony.transcript-invalid',
-        `Cannot go on with the ceremony in ${folder.path}: ${fault ?? 'it is empty'}`,
+        `Cannot continue the ceremony in ${folder.path}: ${fault ?? 'it is empty'}`,
       );
     }
     return new TranscriptWriter(folder, clock, first, records);

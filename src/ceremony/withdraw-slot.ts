@@ -30,8 +30,8 @@ export async function withdrawExchanged(
   }
   const advice =
     script.kind === 'found-cluster'
-      ? 'The vault is empty: found it anew, with empty data folders'
-      : 'Whoever has that HSM may know the root key, so make a new one now: strongroom operator rotate root --compromise';
+      ? 'The vault is empty: found it again, with empty data folders'
+      : 'Anyone with that HSM may know the root key, so make a new one now: strongroom operator rotate root --compromise';
   const shown = (outcome: string) =>
     new StrongroomError(
       'hsm.token-exchanged',
@@ -46,7 +46,7 @@ export async function withdrawExchanged(
   }
   const reason = `slot "${slot}" was taken out, because its HSM was exchanged`;
   writer.write({ kind: 'exception', step, what: WITHDRAWN, reason });
-  return shown(`Slot "${slot}" was taken out and unseals the vault no more.`);
+  return shown(`Slot "${slot}" was taken out and no longer unseals the vault.`);
 }
 
 /** Returns why this ceremony cannot continue. Undefined if it can. */

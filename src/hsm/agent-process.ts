@@ -78,7 +78,7 @@ export class AgentProcess {
     });
     this.#child.on('error', (cause) => this.#end('hsm.unavailable', `failed: ${cause.message}`));
     this.#child.on('exit', (status, signal) =>
-      this.#end('hsm.module-crashed', `ended unasked (${signal ?? `exit status ${status}`})`),
+      this.#end('hsm.module-crashed', `exited unexpectedly (${signal ?? `exit status ${status}`})`),
     );
   }
 
@@ -139,7 +139,7 @@ export class AgentProcess {
     this.#outgoing = [];
     if (this.#ended !== undefined) return;
     this.#child.send(requests, (error) => {
-      if (error !== null) this.#end('hsm.unavailable', 'takes no messages any more');
+      if (error !== null) this.#end('hsm.unavailable', 'no longer accepts messages');
     });
   }
 

@@ -39,7 +39,7 @@ export function pinFromFile(path: string): PinSource {
     async read() {
       await using file = await openPinFile(path, unreadable);
       const stat = await file.stat();
-      if (!stat.isFile()) throw unreadable('it is no regular file');
+      if (!stat.isFile()) throw unreadable('it is not a regular file');
       if (isOpenToOthers(stat)) {
         const mode = (stat.mode & 0o777).toString(8);
         throw unreadable(
@@ -166,5 +166,5 @@ function requireTypeable(pin: Buffer, unreadable: Unreadable): void {
   if (pin.some((byte) => byte < 0x20 || byte === 0x7f)) {
     throw unreadable('it holds a line break or a control character');
   }
-  if (!isUtf8(pin)) throw unreadable('it is no UTF-8 text, which is what tokens take');
+  if (!isUtf8(pin)) throw unreadable('it is not UTF-8 text, which tokens require');
 }

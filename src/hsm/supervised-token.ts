@@ -482,7 +482,7 @@ export class SupervisedToken implements Token {
     if (facts.pinCountLow) {
       this.#options.log.warn(
         { tokenLabel: label, serial },
-        'Somebody gave this token a wrong PIN since the last login',
+        'This token received a wrong PIN since the last login',
       );
     }
   }

@@ -33,7 +33,7 @@ export function exchangedToken(
 ): StrongroomError {
   return new StrongroomError(
     'hsm.token-exchanged',
-    `The HSM of slot "${slot}" was exchanged: token "${label}" had serial ${seen} when it was looked at, and has ${serial} now; find out who did that, and start over with the right one`,
+    `The HSM of slot "${slot}" was exchanged: token "${label}" had serial ${seen} when it was inspected, and has ${serial} now; find out who did that, and start over with the right one`,
     { details: { slot, token: label, seen, serial } },
   );
 }

@@ -39,7 +39,7 @@ export function tokenKey(
     async decrypt(ciphertext, { hash, label }) {
       invariant(type.startsWith('rsa-'), 'an RSA key', { type });
       if (label !== undefined && label.length > 0)
-        throw refused('a key in an HSM opens nothing that was encrypted with a label');
+        throw refused('a key in an HSM cannot decrypt data that was encrypted with a label');
       try {
         const opened = token.decrypt(pair, hash, ciphertext, signal);
         return await unlessRefused(opened, () => `decrypt RSA-OAEP with ${hash}`);

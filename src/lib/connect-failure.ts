@@ -10,23 +10,23 @@ const LASTING: readonly (readonly [RegExp, string])[] = [
   [/ERR_TLS_CERT_ALTNAME_INVALID/, 'its certificate is for another address'],
   [
     /self.signed|unable.to.(?:get|verify)|certificate verify failed/i,
-    'its certificate is not of a CA that is trusted here: give the certificate of its CA',
+    'its certificate is not issued by a trusted CA: provide the certificate of its CA',
   ],
-  [/certificate required/, 'it wants a certificate of a node: that is the port for other nodes'],
+  [/certificate required/, 'it requires a node certificate: that is the port for other nodes'],
   [/^EPERM$/, 'it has an address that this node may not connect to'],
   [/wrong.version.number|packet length|NO_SSL_SUPPORT/i, 'it does not speak TLS'],
 ];
 const PASSING: readonly (readonly [RegExp, string])[] = [
   [/ECONNREFUSED/, 'nothing listens there'],
   [/ENOTFOUND|EAI_AGAIN|Name resolution failed|Cannot find the address/, 'its name is not known'],
-  [/EHOSTUNREACH|ENETUNREACH|ETIMEDOUT/, 'no way leads there'],
+  [/EHOSTUNREACH|ENETUNREACH|ETIMEDOUT/, 'there is no route to it'],
   [
     /CERT_HAS_EXPIRED|certificate has expired/,
-    'its certificate has ended: was it renewed, and is the clock of this machine right?',
+    'its certificate has expired: was it renewed, and is the clock of this machine right?',
   ],
   [
     /CERT_NOT_YET_VALID|certificate is not yet valid/,
-    'its certificate has not begun yet: are the clocks of both machines right?',
+    'its certificate is not valid yet: are the clocks of both machines right?',
   ],
 ];
 

@@ -20,7 +20,7 @@ export function derValues(bytes: Uint8Array): readonly DerValue[] {
     const size = Buffer.from(bytes.subarray(at + 2, from));
     const isValid = first !== 128 && sizeBytes <= 4 && size.length === sizeBytes;
     const length = sizeBytes === 0 ? first : isValid ? size.readUIntBE(0, sizeBytes) : Infinity;
-    if (!isValid || from + length > bytes.length) throw new RangeError('This is no DER');
+    if (!isValid || from + length > bytes.length) throw new RangeError('Invalid DER');
     const content = bytes.subarray(from, from + length);
     values.push({ tag, content, whole: bytes.subarray(at, from + length) });
     at = from + length;

@@ -43,14 +43,14 @@ export function jsonFault(text: string): string | undefined {
     if (depth > DEPTH_MAX) wrong(`it is deeper than ${DEPTH_MAX}`);
     if (next('[')) return list(']', () => value(depth + 1));
     if (!next('{')) {
-      if ((take(STRING) ?? take(PLAIN)) === undefined) wrong('no value begins');
+      if ((take(STRING) ?? take(PLAIN)) === undefined) wrong('a value is expected');
       return;
     }
     const keys = new Set<unknown>();
     list('}', () => {
       take(SPACE);
       const begin = at;
-      const key: unknown = JSON.parse(take(STRING) ?? wrong('no key in quotes begins'));
+      const key: unknown = JSON.parse(take(STRING) ?? wrong('a quoted key is expected'));
       if (keys.has(key)) wrong('a key is given twice, the second time', begin);
       keys.add(key);
       if (!next(':')) wrong('":" is missing');

@@ -8,7 +8,7 @@ export class Networks {
   constructor(networks: readonly string[]) {
     for (const network of networks) {
       if (!isNetwork(network))
-        throw new RangeError(`${JSON.stringify(network)} is no network: write 10.0.0.0/8`);
+        throw new RangeError(`${JSON.stringify(network)} is not a network: write 10.0.0.0/8`);
       const [address = '', prefix] = network.split('/');
       const isOld = isIP(address) === 4;
       const bits = prefix === undefined ? (isOld ? 32 : 128) : Number(prefix);

@@ -29,7 +29,7 @@ export function savedText(bytes: Uint8Array): string | undefined {
 export function encodingFault(bytes: Uint8Array): string {
   const before = Buffer.from(bytes).toString('utf8').split(REPLACED, 1)[0] ?? '';
   const { line, column } = positionIn(before, before.length);
-  return `line ${line}, column ${column} is no UTF-8, and which other encoding it is in nobody can know; save it as UTF-8`;
+  return `line ${line}, column ${column} is not UTF-8, and its encoding is unknown; save it as UTF-8`;
 }
 
 /** Removes the byte order mark, and normalizes the line ends of old Macs ("\r" alone), which not every parser knows. */

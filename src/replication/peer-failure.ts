@@ -8,5 +8,5 @@ export function encodeFailure(error: unknown): Failure {
   // A broken invariant must stop this node, and not become a response.
   if (error instanceof InvariantError) throw error;
   if (error instanceof StrongroomError) return { code: error.code, message: error.message };
-  return { code: 'node.internal', message: 'The other node failed; its log has the facts' };
+  return { code: 'node.internal', message: 'The other node failed; its log has the details' };
 }

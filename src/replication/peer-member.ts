@@ -13,6 +13,6 @@ export function requireMember(
   if (isMember === undefined || isMember(node)) return;
   throw new StrongroomError(
     'cluster.unknown-member',
-    `Cannot serve node ${node}: it is no member of the cluster, or not known here yet`,
+    `Cannot serve node ${node}: it is not a member of the cluster, or not known here yet`,
   );
 }

@@ -66,7 +66,7 @@ export class Agreement implements Disposable {
     if (envelopes.length > 0) return envelopes.map(shareSetOf);
     throw new StrongroomError(
       'seal.slot-unknown',
-      'This cluster has no shamir slot, so no share is worth anything here',
+      'This cluster has no shamir slot, so it accepts no shares',
     );
   }
 }

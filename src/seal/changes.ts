@@ -358,7 +358,8 @@ function requireValidSlots(configs: readonly SlotConfig[], counts: ShareCounts):
   if (names.size < configs.length) unfit('two slots have the same name');
   const shamir = configs.filter((config) => config.kind === 'shamir').length;
   if (shamir > 1) unfit('one set of shares is made, but several shamir slots are configured');
-  if (shamir === 0 && counts.shares > 0) unfit('shares are asked for, but no shamir slot is there');
+  if (shamir === 0 && counts.shares > 0)
+    unfit('shares are requested, but no shamir slot is configured');
   if (shamir === 1 && counts.shares === 0) unfit('a shamir slot needs counts of shares');
 }
 

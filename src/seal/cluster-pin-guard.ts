@@ -219,7 +219,7 @@ export class ClusterPinGuard implements PinGuard {
   #brokeOff(token: TokenFacts): StrongroomError {
     return new StrongroomError(
       'hsm.pin-rejected',
-      `The last login to token "${token.label}" of slot "${this.#options.slot}" broke off, and the token counts a wrong PIN: log in once by hand (pkcs11-tool --login), which resets its counter`,
+      `The last login to token "${token.label}" of slot "${this.#options.slot}" was interrupted, and the token counts a wrong PIN: log in once by hand (pkcs11-tool --login), which resets its counter`,
       { details: { slot: this.#options.slot, token: token.label } },
     );
   }
@@ -228,7 +228,7 @@ export class ClusterPinGuard implements PinGuard {
     this.#hasReportedLoss = true;
     return new StrongroomError(
       'hsm.pin-rejected',
-      `${LOST_LOGINS_MAX} logins in a row to token "${token.label}" of slot "${this.#options.slot}" broke off before it answered, and not every token reports wrong PINs: check that the PIN is right, and write it into the PIN source again`,
+      `${LOST_LOGINS_MAX} logins in a row to token "${token.label}" of slot "${this.#options.slot}" were interrupted before it answered, and not every token reports wrong PINs: check that the PIN is right, and write it into the PIN source again`,
       { details: { slot: this.#options.slot, token: token.label } },
     );
   }
@@ -240,7 +240,7 @@ export class ClusterPinGuard implements PinGuard {
   #recheck(token: TokenFacts, what: string): StrongroomError {
     return new StrongroomError(
       'hsm.unavailable',
-      `Another node ${what} at token "${token.label}": the token's counter is looked at again before the next try`,
+      `Another node ${what} at token "${token.label}": the token's counter is checked again before the next try`,
       { details: { slot: this.#options.slot, token: token.label } },
     );
   }

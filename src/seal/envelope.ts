@@ -126,7 +126,7 @@ export function openEnvelope(envelope: Envelope, wrappingSecret: SecretBytes): S
   const { key, commitment: expected } = halves(keys);
   // Checked before decrypting, because AES-GCM alone would let one ciphertext open under two keys.
   if (!equalBytes(expected, commitment)) {
-    throw corrupt(context.slot, 'it was not sealed under this key and for this place');
+    throw corrupt(context.slot, 'it was not sealed under this key and for this slot and cluster');
   }
   const end = ciphertext.length - TAG_BYTES;
   const decipher = createDecipheriv('aes-256-gcm', key, new Uint8Array(12), {
@@ -165,7 +165,8 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
 export function decodeEnvelope(bytes: Uint8Array, slot: string): Envelope {
   if (bytes.length > ENVELOPE_BYTES_MAX) throw corrupt(slot, 'it is too long');
   const start = MAGIC.length + 1;
-  if (!equalBytes(bytes.subarray(0, MAGIC.length), MAGIC)) throw corrupt(slot, 'it is none');
+  if (!equalBytes(bytes.subarray(0, MAGIC.length), MAGIC))
+    throw corrupt(slot, 'it is not an envelope');
   if (bytes[MAGIC.length] !== VERSION) {
     throw corrupt(slot, `its version is ${bytes[MAGIC.length] ?? 'missing'}, ${VERSION} is known`);
   }

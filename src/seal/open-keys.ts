@@ -114,7 +114,7 @@ export class OpenKeys {
     const { slots, log } = this.#parts;
     // The slots are checked even if renewing the seal-wrap keys fails.
     await this.#hooks.sealWrap.renew().catch((error: unknown) => {
-      log.error({ error: String(error) }, 'Cannot read which key the seal-wrapped mounts take');
+      log.error({ error: String(error) }, 'Cannot read which key the seal-wrapped mounts use');
     });
     await slots.prove(layout, root);
     await dropSpentCatchUps(this.#parts, layout).catch((error: unknown) => {
@@ -137,7 +137,7 @@ export class OpenKeys {
     } catch (error) {
       this.#parts.log.warn(
         { error },
-        'Made no new key for seal-wrapped mounts: the next rotation does',
+        'Could not create a new key for seal-wrapped mounts: the next rotation will',
       );
     }
   }

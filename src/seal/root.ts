@@ -72,7 +72,7 @@ export function readLayout(records: SealRecords, clusterId: string): SealLayout 
   }
   const layout = decodeLayout(bytes);
   if (layout.clusterId === clusterId) return layout;
-  throw corrupt('(all)', 'the layout is of another cluster');
+  throw corrupt('(all)', 'the layout belongs to another cluster');
 }
 
 /** The envelope of a slot, after a check that it belongs there. @throws StrongroomError */
@@ -89,7 +89,7 @@ export function readEnvelope(
   if (context.slot !== slot || context.kind !== kind) {
     throw corrupt(slot, 'it was moved here from another slot');
   }
-  if (context.clusterId !== layout.clusterId) throw corrupt(slot, 'it is of another cluster');
+  if (context.clusterId !== layout.clusterId) throw corrupt(slot, 'it belongs to another cluster');
   if (context.rootGeneration > layout.rootGeneration) {
     throw corrupt(slot, 'it is newer than the layout: one of the two was rolled back');
   }

@@ -66,7 +66,7 @@ export class SealWrap implements Disposable {
     for (const one of this.#open) if (one.id === id) return one.secret.reveal();
     throw new StrongroomError(
       'seal.wrap-unavailable',
-      'Cannot open a seal-wrapped mount on this node: no HSM has opened the present key for it here, or none has for an hour. Repair the HSM, "strongroom status" says what is wrong with it; all other mounts go on',
+      'Cannot open a seal-wrapped mount on this node: no HSM has opened the present key for it here, or none has for an hour. Repair the HSM, "strongroom status" says what is wrong with it; all other mounts keep working',
     );
   }
 
@@ -157,7 +157,10 @@ export class SealWrap implements Disposable {
       const next = first && (await this.#make(layout, epoch + 1));
       if (first !== undefined) {
         await this.#write(next === undefined ? [first] : [first, next], before);
-        this.#parts.log.info({}, 'Made the keys that seal-wrapped mounts take besides the keyring');
+        this.#parts.log.info(
+          {},
+          'Created the keys that seal-wrapped mounts need in addition to the keyring',
+        );
       }
     }
     if (this.hasChanged || this.#open.length === 0) await this.renew();
@@ -398,6 +401,6 @@ function overwrite({ secret, timer }: OpenKey): void {
 function noHsm(): StrongroomError {
   return new StrongroomError(
     'seal.slot-unfit',
-    'Cannot make a seal-wrapped mount: only key shares open this seal, and people cannot give them all the time; add an HSM first (strongroom operator slot add)',
+    'Cannot make a seal-wrapped mount: only key shares open this seal, and people cannot enter them all the time; add an HSM first (strongroom operator slot add)',
   );
 }

@@ -42,7 +42,7 @@ export class ShareEvents {
     this.#lastMs = atMs;
     this.#gauge.set(atMs / 1000);
     const slot = layout.slots.find(({ sharesMadeAtMs }) => sharesMadeAtMs === atMs)?.name;
-    this.#log.warn({ slot }, 'NEW SHARES: those of the former set of this slot are void');
+    this.#log.warn({ slot }, 'NEW SHARES: those of the previous set of this slot are void');
   }
 }
 

@@ -134,9 +134,9 @@ export function decodeShare(text: string): Share {
   const sum = bytes.subarray(SHARE_BYTES);
   const valid = equalBytes(sum, checksum(share));
   bytes.fill(0);
-  if (!valid) throw invalid('its checksum does not fit, so a character is wrong');
+  if (!valid) throw invalid('its checksum does not match, so a character is wrong');
   // A share at x = 0 is the secret itself, and the library would accept and return it.
-  if (share.value.reveal()[SECRET_BYTES] === 0) throw invalid('it lies at zero, which none does');
+  if (share.value.reveal()[SECRET_BYTES] === 0) throw invalid('its x coordinate is zero');
   return share;
 }
 
@@ -146,7 +146,7 @@ export function checkShare(share: Share, set: ShareSet): void {
   if (share.setId !== set.id) {
     throw new StrongroomError(
       'seal.share-foreign',
-      `${name} is of another set: shares of set ${set.id} are needed`,
+      `${name} belongs to another set: shares of set ${set.id} are needed`,
       { details: { set: share.setId, wanted: set.id, index: share.index } },
     );
   }
@@ -215,5 +215,5 @@ function digest(share: Share): Uint8Array {
 }
 
 function invalid(why: string): StrongroomError {
-  return new StrongroomError('seal.share-invalid', `This is no share: ${why}`);
+  return new StrongroomError('seal.share-invalid', `This is not a valid share: ${why}`);
 }

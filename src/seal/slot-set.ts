@@ -99,7 +99,7 @@ export class SlotSet implements AsyncDisposable {
     if (key instanceof Pkcs11Slot) return key.expect(next);
     throw new StrongroomError(
       'seal.slot-unfit',
-      `Slot "${name}" has no HSM that somebody could have looked at`,
+      `Slot "${name}" has no HSM that could have been inspected`,
       { details: { slot: name } },
     );
   }

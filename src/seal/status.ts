@@ -110,7 +110,7 @@ function describeSlot(
 }
 
 const NOT_SPREAD =
-  'its present key does not open the seal-wrapped mounts yet: keep its former key, and the other slots, until this is gone';
+  'its present key does not open the seal-wrapped mounts yet: keep its previous key, and the other slots, until this is gone';
 
 /**
  * The warning for a weaker mechanism. It is chosen automatically if the HSM has nothing better, and operators should
@@ -118,7 +118,7 @@ const NOT_SPREAD =
  */
 const remarkOn = (mechanism: string): string =>
   mechanism.startsWith('rsa-')
-    ? `it wraps with ${mechanism}, by which whoever writes to the records of a sealed cluster could plant a root key; aes-gcm is better where the HSM has it`
+    ? `it wraps with ${mechanism}, so anyone who can write to the records of a sealed cluster could plant a root key; aes-gcm is better where the HSM has it`
     : '';
 
 function sharesOf(options: SealOptions, layout: SealLayout): typeof noShares {

@@ -37,7 +37,7 @@ export class ByteQueue {
 
   shift(): void {
     const [oldest] = this.#blocks;
-    invariant(oldest !== undefined, 'Nothing is left to let go');
+    invariant(oldest !== undefined, 'The queue is empty');
     if (--oldest.copies > 0) return;
     this.#blocks.shift();
     if (oldest.bytes.length === BLOCK_BYTES) this.#spare = oldest.bytes;

@@ -63,7 +63,7 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
   if (skippedBytes > 0)
     log.error(
       { bytes: skippedBytes, revision: meta?.index ?? 0 },
-      'The last writes of the state were damaged on the disk: it is as it was before them, and catches up',
+      'The last writes of the state were damaged on the disk: the state is from before them, and catches up',
     );
   try {
     await directory.tidy();

@@ -162,7 +162,7 @@ export class WatchHub {
     if (shown < this.#floor) {
       throw new StrongroomError(
         'store.compacted',
-        `Cannot watch from revision ${shown + 1}: changes up to ${this.#floor} are no longer kept. List again and watch from there`,
+        `Cannot watch from revision ${shown + 1}: changes up to ${this.#floor} are no longer available. List again and watch from there`,
         { details: { floor: this.#floor } },
       );
     }

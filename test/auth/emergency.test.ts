@@ -80,7 +80,7 @@ it('gives what two others approved, for a while, once, and leaves it to be revie
   expect((await step('bob', 'review', id)).text).toContain('its token still lives');
   http.vault.clock.nowMs += 30 * 60_000;
   expect((await read()).status).toBe(403);
-  expect((await step('ana', 'review', id)).text).toContain('who asked for it cannot');
+  expect((await step('ana', 'review', id)).text).toContain('the requester cannot do that');
   const state = async () =>
     (await as('bob', `GET /v1/auth/emergency/requests/${id}`)).json.data.state;
   expect((await as('bob', 'LIST /v1/auth/emergency/requests')).json.data.keys).toEqual([id]);

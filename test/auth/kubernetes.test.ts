@@ -50,7 +50,9 @@ it('settings are tested with the API server before they are saved', async () => 
     return status === 200 ? json.data : String(json.errors);
   };
   expect(await test({ token_reviewer_jwt: 'a.b.c' })).toMatchObject({ reviews: true });
-  expect(await test({ kubernetes_ca_cert: '' })).toContain('its certificate is not of a CA');
+  expect(await test({ kubernetes_ca_cert: '' })).toContain(
+    'its certificate is not issued by a trusted CA',
+  );
   expect(await test({ kubernetes_host: 'https://127.0.0.1:1' })).toContain('nothing listens there');
   cluster.broken = { status: 403, body: {} };
   expect(await test({ token_reviewer_jwt: 'a.b.c' })).toContain('system:auth-delegator');

@@ -176,7 +176,7 @@ describe('sealed values', () => {
     using other = barrierOf(600);
     const sealed = barrier.sealValue(placeOf('a'), utf8Bytes('v'));
     expect(() => other.openValue(placeOf('a'), sealed)).toThrow(
-      /another place or under another key/,
+      /another location or under another key/,
     );
   });
 

@@ -98,7 +98,9 @@ describe.runIf(hasMariadb)('a MariaDB behind the broker', () => {
   it('is only reached if its certificate is from the CA of the service', async () => {
     const other = await testIdentity(['db.test:1']);
     await using broker = await open('app', { caCert: other.ca });
-    await expect(clientOf(broker.port)).rejects.toThrow(/its certificate is not of a CA/);
+    await expect(clientOf(broker.port)).rejects.toThrow(
+      /its certificate is not issued by a trusted CA/,
+    );
   });
 
   it('is read-only for a login that can only read', async () => {

@@ -118,7 +118,9 @@ describe.runIf(hasPostgres)('a PostgreSQL behind the broker', () => {
   it('is only reached if its certificate is from the CA of the service', async () => {
     const other = await testIdentity(['db.test:1']);
     await using broker = await open('app', { caCert: other.ca });
-    await expect(clientOf(broker.port)).rejects.toThrow(/its certificate is not of a CA/);
+    await expect(clientOf(broker.port)).rejects.toThrow(
+      /its certificate is not issued by a trusted CA/,
+    );
   });
 
   it('is read-only for a role that can only read, whatever the session sets', async () => {

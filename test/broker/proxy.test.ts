@@ -77,7 +77,7 @@ describe('a request to a service', () => {
     await using all = await startService(identity, {}, { extraCa: '' });
     const answer = await all.program.send(all.url);
     expect(answer.status).toBe(502);
-    expect(answer.body).toContain('its certificate is not of a CA that is trusted here');
+    expect(answer.body).toContain('its certificate is not issued by a trusted CA');
     expect(all.server.received).toEqual([]);
     expect(all.access.answers).toEqual([0]);
   });

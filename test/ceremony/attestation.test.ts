@@ -26,7 +26,7 @@ describe('what the maker of an HSM says of a key', () => {
   it('is proved up to the root that the auditor trusts, packed as a Luna packs it, too', async () => {
     const text = await maker.attest(spki);
     const proved = [
-      'It is of the very key that the cluster uses',
+      'It is for the key that the cluster uses',
       'YubiHSM 31650297 says that it has made the key itself',
       'It says that the key cannot leave it',
       'Its signatures lead to the root that you named',
@@ -48,7 +48,7 @@ describe('what the maker of an HSM says of a key', () => {
     const other = generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey;
     const otherSpki = other.export({ type: 'spki', format: 'der' });
     expect(await faultsOf(await maker.attest(otherSpki))).toEqual([
-      'It is of another key than the cluster uses',
+      'It is for another key than the cluster uses',
     ]);
     expect(await faultsOf(await maker.attest(spki, { capabilities: 1n << 16n }))).toEqual([
       'It says that the key may leave it under another key',

@@ -132,7 +132,7 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
     const fingerprint = createHash('sha256').update(other).digest('hex');
     const swapped = faultsWith({ publicKey: other.toString('base64'), fingerprint });
     expect(swapped).toContain('it is not the one that was made in this ceremony');
-    expect(swapped).toContain('the HSM did not sign with its private half');
+    expect(swapped).toContain('the HSM did not sign with its private key');
     expect(faultsWith({ registered: fingerprint })).toContain('the vault would sign with');
     expect(faultsWith({ attributes: { ...attributes, local: false } })).toContain(
       '"local" is false',
@@ -142,7 +142,7 @@ describe.skipIf(!softHsmInstalled)('the key of an authority', () => {
     expect(faultsWith({ probe: allowed })).toContain('allowed to make it extractable');
     // A signature from another ceremony.
     const foreign = records.map((record) => ({ ...record, ceremony: '00'.repeat(16) }));
-    expect(checkTranscript(foreign).faults.join()).toContain('did not sign with its private half');
+    expect(checkTranscript(foreign).faults.join()).toContain('did not sign with its private key');
   });
 
   it('is never one that was there before: the next ceremony wants another name, and makes nothing', async () => {

@@ -117,7 +117,7 @@ describe('somebody who signs on their own machine', () => {
     expect(shown).toContain('The change that comes now may be made');
     expect(shown).toContain('Ceremony: found-cluster. A REHEARSAL');
     expect(shown).toContain('Step: make-keys');
-    expect(shown).toContain('This machine knows no more of the transcript');
+    expect(shown).toContain('This machine knows nothing else of the transcript');
   });
 
   it('lends what the ceremony needs sealed to it alone, and never a share', async () => {

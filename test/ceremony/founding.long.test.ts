@@ -164,7 +164,9 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
 
     const changed = with_(at('clock'), { confirmed: ['Bob'] });
     expect(faults(changed)).toContain(`Record ${at('clock')} was changed`);
-    expect(faults(rechained(changed))).toContain('what was signed is not what stands before it');
+    expect(faults(rechained(changed))).toContain(
+      'the signed digest is not that of the previous record',
+    );
 
     expect(faults(without(at('token')))).toContain(`Record ${at('token')} was dropped`);
     expect(faults(rechained(without(at('token'))))).toContain('Step "token" was not done');
@@ -291,9 +293,11 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     await put(await openedBy(dov, parts.folder));
     await expect(resumeCeremony(parts)).rejects.toThrow('Cleo should have share 1 and got share 2');
     await put(await openedBy(cleo, folder));
-    await expect(resumeCeremony(parts)).rejects.toThrow(/Share 1 of set \w+ is of another set/);
+    await expect(resumeCeremony(parts)).rejects.toThrow(
+      /Share 1 of set \w+ belongs to another set/,
+    );
     await put('srshare1-nonsense');
-    await expect(resumeCeremony(parts)).rejects.toThrow('This is no share');
+    await expect(resumeCeremony(parts)).rejects.toThrow('This is not a valid share');
     parts.folder.saveBoxes(made);
     const { records } = await resumeCeremony(parts);
     expect(checkTranscript(records).faults).toEqual([]);

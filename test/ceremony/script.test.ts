@@ -17,10 +17,10 @@ describe('the script of a ceremony', () => {
     ],
     ['by: witness', 'by: witnes', 'there is no role "witnes": did you mean "witness"?'],
     ['quorum: 2', 'quorum: 1', 'one custodian of several could unseal alone'],
-    ['quorum: 2', 'quorum: 9', 'here belongs a whole number from 1 to 3'],
+    ['quorum: 2', 'quorum: 9', 'expected a whole number from 1 to 3'],
     ['id: software', 'id: clock', 'two steps are called "clock"'],
     ['do: inspect-key', 'do: read-aloud', 'needs a step with "do: inspect-key" there'],
-    ['people: 1', 'people: [', 'it is no YAML'],
+    ['people: 1', 'people: [', 'it is not YAML'],
   ])('with "%s" as "%s" is refused: %s', (right, wrong, why) => {
     const text = shipped.replace(right, wrong);
     expect(() => parseScript(text, 'mine.yaml')).toThrow(why);

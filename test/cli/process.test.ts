@@ -68,7 +68,7 @@ describe('a command in a process of its own', () => {
     const binary = start();
     binary.stdin.end(Uint8Array.of(0xff));
     const [said] = (await once(binary.stderr, 'data')) as [Buffer];
-    expect(said.toString()).toContain('standard input: line 1, column 1 is no UTF-8');
+    expect(said.toString()).toContain('standard input: line 1, column 1 is not UTF-8');
 
     const waiting = start();
     // It has begun to read.

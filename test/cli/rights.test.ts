@@ -47,7 +47,7 @@ it('"who-can" has the same rows, and programs are told of each', async () => {
 });
 
 it('who is not found for a group is named', async () => {
-  const missing = new StrongroomError('kv.not-found', 'Cannot find it: there is none such here');
+  const missing = new StrongroomError('kv.not-found', 'Cannot find it: it does not exist here');
   const { err } = await run(['group', 'write', 'dba', '--member', 'bob'], {
     'identity.getEntity': missing,
   });

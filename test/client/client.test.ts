@@ -128,7 +128,7 @@ test('a node whose certificate is from another authority is not talked to', asyn
   });
   await expect(client.call('kv.put', secret)).rejects.toMatchObject({
     code: 'client.unreachable',
-    message: expect.stringContaining('not of a CA that is trusted'),
+    message: expect.stringContaining('not issued by a trusted CA'),
     details: { isSent: false },
   });
   expect(api.vault.requests).toHaveLength(0);

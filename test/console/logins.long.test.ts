@@ -55,7 +55,10 @@ describe.skipIf(chromiumPath === undefined)('a form for logins', { timeout }, ()
     await page.getByLabel('Address of the identity provider').fill(company.issuer);
     await page.getByLabel('Client id').fill('vault');
     await page.getByLabel('Client secret').fill('wrong');
-    await refused('Address of the identity provider', 'its certificate is not of a CA');
+    await refused(
+      'Address of the identity provider',
+      'its certificate is not issued by a trusted CA',
+    );
     await page.getByLabel('Certificate of its CA').fill(company.ca);
     await refused('Client secret', 'The identity provider rejects this client id');
     await page.getByLabel('Client secret').fill('right');

@@ -117,7 +117,7 @@ export function holdsEveryKind(makeToken: () => Promise<TokenAddress>, remarks =
     const changed = records.map((one) =>
       one === done ? { ...one, evidence: { ...evidence, attestation } } : one,
     );
-    expect(checkTranscript(changed).faults.join()).toContain('It is of another key');
+    expect(checkTranscript(changed).faults.join()).toContain('It is for another key');
   });
 
   it.each(lastKinds)('holds a ceremony of kind %s that an auditor accepts', async (kind) => {

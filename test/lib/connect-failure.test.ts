@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { whyNoAnswer } from '../../src/lib/index.ts';
 
 test.each([
-  [{ code: 'SELF_SIGNED_CERT_IN_CHAIN' }, 'not of a CA that is trusted here'],
-  [{ code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' }, 'not of a CA that is trusted here'],
+  [{ code: 'SELF_SIGNED_CERT_IN_CHAIN' }, 'not issued by a trusted CA'],
+  [{ code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' }, 'not issued by a trusted CA'],
   [{ code: 'HANDSHAKE_NO_SSL_SUPPORT' }, 'it does not speak TLS'],
   [{ code: 'ERR_SSL_WRONG_VERSION_NUMBER' }, 'it does not speak TLS'],
   [{ cause: { code: 'ERR_TLS_CERT_ALTNAME_INVALID' } }, 'for another address'],

@@ -75,10 +75,10 @@ describe('what is wrong with a JSON text', () => {
   it.each([
     ['{"a":1,\n "a":2}', 'a key is given twice, the second time at line 2, column 2'],
     ['{"a":{"b":1,"\\u0062":2}}', 'a key is given twice, the second time at line 1, column 13'],
-    ['{"a":hunter2}', 'no value begins at line 1, column 6'],
+    ['{"a":hunter2}', 'a value is expected at line 1, column 6'],
     ['{"a":1 "b":2}', '"," or "}" is missing at line 1, column 8'],
-    ['{a:1}', 'no key in quotes begins at line 1, column 2'],
-    ['[1,]', 'no value begins at line 1, column 4'],
+    ['{a:1}', 'a quoted key is expected at line 1, column 2'],
+    ['[1,]', 'a value is expected at line 1, column 4'],
     ['{} x', 'something follows the end at line 1, column 4'],
   ])('is told with its place and without the text: %j', (json, fault) => {
     expect(jsonFault(json)).toBe(fault);

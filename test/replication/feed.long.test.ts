@@ -493,7 +493,7 @@ describe('a read replica', () => {
     for (let step = 0; step < 4; step++) clock.advance(125);
     expect(warnings).toEqual([]);
     for (let step = 0; step < 4; step++) clock.advance(125);
-    expect(warnings).toEqual(['The source cannot prove to be fresh, turns to the next']);
+    expect(warnings).toEqual(['The source cannot prove that it is fresh; switching to the next']);
     await expect.poll(() => replica.follower.status().source, poll).toBe(2);
   });
 

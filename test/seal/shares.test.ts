@@ -65,7 +65,7 @@ describe('shares', () => {
       for (const character of alphabet) {
         if (character === share[at]) continue;
         const typo = share.slice(0, at) + character + share.slice(at + 1);
-        expect(() => decodeShare(typo)).toThrow('no share');
+        expect(() => decodeShare(typo)).toThrow('not a valid share');
       }
     }
     expect(() => decodeShare(share.replace('-1-', '-2-'))).toThrow('checksum');
@@ -89,7 +89,7 @@ describe('shares', () => {
         } catch (error) {
           message = error instanceof Error ? error.message : '';
         }
-        expect(message).toContain('no share');
+        expect(message).toContain('not a valid share');
         expect(text.length > 12 && message.includes(text)).toBe(false);
       }),
     );

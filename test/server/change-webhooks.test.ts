@@ -126,7 +126,7 @@ it('is told when changes were missed, as they are not kept for ever', async () =
   const changes: Service['changes'] = (asked) => {
     if (!isAway) return watch(asked);
     isAway = false;
-    throw new StrongroomError('store.compacted', 'Changes up to 7 are no longer kept');
+    throw new StrongroomError('store.compacted', 'Changes up to 7 are no longer available');
   };
   receiver.state.onMissed = () => put('app/meanwhile');
   await using _ = await report('secret/app', changes);

@@ -13,6 +13,6 @@ test('a data file that cannot be opened is named, and what to do about it', asyn
   const live = { current: { dataDir } } as never;
   await expect(startNode(live, { log: quietLogger } as never)).rejects.toMatchObject({
     code: 'store.disk-failed',
-    message: expect.stringMatching(/format\.json.*mend the cause and start the node again$/),
+    message: expect.stringMatching(/format\.json.*fix the cause and start the node again$/),
   });
 });

@@ -70,6 +70,8 @@ describe('the replicas of one region', () => {
 
 /** The sources of a node, in order. */
 async function sourcesOf(node: NodeProcess): Promise<readonly number[]> {
-  const lines = (await node.log()).split('\n').filter((line) => line.includes('Follows a source'));
+  const lines = (await node.log())
+    .split('\n')
+    .filter((line) => line.includes('Following a source'));
   return lines.map((line) => (JSON.parse(line) as { source: number }).source);
 }

@@ -22,6 +22,6 @@ it('says in words of people why a server cannot be reached', async () => {
   const secure = await portOf(createServer({ cert, key }));
   const why = (address: string) => ask(address).catch((error: Error) => error.message);
   expect(await why(`https://127.0.0.1:${plain}`)).toMatch(/: it does not speak TLS$/);
-  expect(await why(`https://127.0.0.1:${secure}`)).toMatch(/not of a CA that is trusted here: /);
+  expect(await why(`https://127.0.0.1:${secure}`)).toMatch(/not issued by a trusted CA: /);
   expect(await why(`http://127.0.0.1:${plain}`)).toBe('Cannot look: Speak TLS. (400)');
 });

@@ -26,8 +26,9 @@ export const raftFaults: readonly SeededFault[] = [
     patches: [
       {
         file: 'raft/core/follower',
-        search: "core.sayAfterPersist({ kind: 'append-response', from: id, to, term, ...answer });",
-        replacement: "core.say({ kind: 'append-response', from: id, to, term, ...answer });",
+        search:
+          "core.sendAfterPersist({ kind: 'append-response', from: id, to, term, ...answer });",
+        replacement: "core.send({ kind: 'append-response', from: id, to, term, ...answer });",
       },
     ],
     trials: [simulated('power-loss')],

@@ -144,7 +144,7 @@ describe('the checker of audit logs', () => {
     await rm(path);
     await log(1, pair('z'));
     heads.splice(0, heads.length, ...before);
-    expect(await judged([asked('z')])).toContain('written anew');
+    expect(await judged([asked('z')])).toContain('was rewritten');
   });
 
   test('proves nothing on a ground that cannot reach the files, or without correlation ids', async () => {

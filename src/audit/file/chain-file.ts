@@ -103,6 +103,6 @@ function readLast(lines: Buffer, path: string): ChainHead {
 function broken(path: string): StrongroomError {
   return new StrongroomError(
     'audit.chain-broken',
-    `Cannot go on with the audit file ${path}: its last line is no intact record, keep it as evidence and move it away`,
+    `Cannot continue the audit file ${path}: its last line is not an intact record, keep it as evidence and move it away`,
   );
 }

@@ -181,7 +181,10 @@ class ChainedFileSink implements FileSink {
     return this.#enqueue(async () => {
       await this.#repair().catch((error: unknown) => {
         // The old file is abandoned; `audit verify` will find the torn line at its end.
-        this.#options.log.warn({ sink: this.name, cause: error }, 'Left a torn line behind');
+        this.#options.log.warn(
+          { sink: this.name, cause: error },
+          'Left an incomplete line in the previous audit file',
+        );
       });
       const next = await openNamed(this.#options);
       const isSame = next.inode === this.#file.inode;

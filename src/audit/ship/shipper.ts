@@ -241,7 +241,7 @@ export class Shipper {
     if (missing <= 0) return;
     this.#options.log.warn(
       { target: this.name, records: missing },
-      'Audit records were taken away before they were sent on',
+      'Audit records were removed before they were forwarded',
     );
   }
 
@@ -258,11 +258,14 @@ export class Shipper {
   #reportFailure(error: unknown): void {
     if (!this.#isWell) return;
     this.#isWell = false;
-    this.#options.log.error({ target: this.name, cause: error }, 'Audit records cannot be sent on');
+    this.#options.log.error(
+      { target: this.name, cause: error },
+      'Audit records cannot be forwarded',
+    );
   }
 
   #reportHealthy(): void {
     this.#isWell = true;
-    this.#options.log.info({ target: this.name }, 'Audit records are sent on again');
+    this.#options.log.info({ target: this.name }, 'Audit records are being forwarded again');
   }
 }

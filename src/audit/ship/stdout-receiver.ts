@@ -28,7 +28,7 @@ export function stdoutReceiver(descriptor = STDOUT): Receiver {
           isWithinLine = lines[start - 1] !== NEWLINE;
         }
       } catch (error) {
-        throw undelivered('standard output takes no more', error);
+        throw undelivered('standard output accepts no more data', error);
       }
     },
     close: async () => 'arrived',

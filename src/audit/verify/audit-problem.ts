@@ -56,7 +56,7 @@ export function describeProblems(problems: readonly AuditProblem[]): readonly st
     const count = inARow(problems, at);
     sentences.push(
       first.kind === 'out-of-order' && count > 1
-        ? `${count} records from line ${first.line} of ${first.file} on, the first of them ${first.sequence}, stand where ${first.expected} belongs: give each file once, oldest first, or they were repeated or moved`
+        ? `${count} records from line ${first.line} of ${first.file} on, the first of them ${first.sequence}, are where ${first.expected} belongs: give each file once, oldest first, or they were repeated or moved`
         : describeProblem(first),
     );
     at += count;
@@ -87,7 +87,7 @@ export function describeProblem(problem: AuditProblem): string {
     case 'changed':
       return `${at(problem)} (record ${problem.sequence}) was changed after it was written`;
     case 'shortened':
-      return `${at(problem)} (record ${problem.sequence}) is not whole: in what a target with a limit has got, --shortened takes it`;
+      return `${at(problem)} (record ${problem.sequence}) is shortened: use --shortened for records from a target with a size limit`;
     case 'dropped':
       return `${at(problem)} is record ${problem.sequence}, ${problem.missing} before it are missing`;
     case 'out-of-order':
@@ -99,9 +99,9 @@ export function describeProblem(problem: AuditProblem): string {
     case 'cut':
       return `The log ends at record ${problem.last}, but the cluster knows of record ${problem.sequence}: its end was cut off`;
     case 'head-differs':
-      return `Record ${problem.sequence} is not the one that the cluster knows: the log was written anew`;
+      return `Record ${problem.sequence} is not the one that the cluster knows: the log was rewritten`;
     case 'bad-head':
-      return `The committed head of record ${problem.sequence} has a signature that does not fit`;
+      return `The committed head of record ${problem.sequence} has an invalid signature`;
   }
 }
 

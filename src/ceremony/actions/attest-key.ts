@@ -54,7 +54,7 @@ function authorityKeyOf({ step, records }: Work): Named {
   if (key === undefined) {
     throw new StrongroomError(
       'ceremony.stopped',
-      `Nobody has looked at a key in "${step.slot}" yet: attest it after "inspect-authority-key"`,
+      `Nobody has inspected a key in "${step.slot}" yet: attest it after "inspect-authority-key"`,
     );
   }
   const { slot, label, type, fingerprint } = key;
@@ -100,4 +100,6 @@ function read(file: string): AttestedKey['attestation'] {
 }
 
 const unfit = (file: string, why: string, cause?: unknown) =>
-  new StrongroomError('ceremony.stopped', `Cannot keep the attestation ${file}: ${why}`, { cause });
+  new StrongroomError('ceremony.stopped', `Cannot store the attestation ${file}: ${why}`, {
+    cause,
+  });

@@ -109,7 +109,7 @@ function requireUnused({ records, step }: Work): void {
     .findLast(({ slot }) => slot === step.slot);
   if (seen === undefined) {
     throw stopped(
-      `nobody has looked into the HSM: the script needs "do: inspect-token" with "slot: ${step.slot}" before this step`,
+      `the HSM was not inspected: the script needs "do: inspect-token" with "slot: ${step.slot}" before this step`,
     );
   }
   if (seen.objects.includes(privateKeyCalled(step.key))) {

@@ -52,7 +52,7 @@ export const exportKek: Action<'export-kek'> = async (work) => {
     withToken(work, slot, async (token) => token.info.serial);
   const evidence = { serial: await serialOf(from), toSerial: await serialOf(to) };
   table.tell([
-    ['The new key', `lies in the tokens of slots ${from.name} and ${to.name}, and leaves neither`],
+    ['The new key', `is in the tokens of slots ${from.name} and ${to.name}, and leaves neither`],
     ['Fingerprint in both', grouped(fingerprint)],
   ]);
   return { slot: from.name, to: to.name, ...evidence, before: kekFingerprint, after: fingerprint };

@@ -46,7 +46,7 @@ function printTokens({ table }: Work, tokens: readonly TokenEvidence[]): void {
       [`Token of slot ${one.slot}`, one.label],
       ['Serial', one.serial],
       ['Device', `${one.manufacturer}, ${one.model}, firmware ${one.firmware}`],
-      ['What lies in it', one.objects.length === 0 ? 'nothing' : one.objects.join(', ')],
+      ['Objects in it', one.objects.length === 0 ? 'nothing' : one.objects.join(', ')],
     ]);
   }
 }

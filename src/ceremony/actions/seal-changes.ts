@@ -27,7 +27,7 @@ export const removeSlot: Action<'remove-slot'> = async ({ environment, step, tab
   const before = await factsNow(environment);
   const exists = before.slots.some(({ name }) => name === slot);
   if (exists) await environment.call('seal.removeSlot', { name: slot });
-  table.tell([[`Slot ${slot}`, 'unseals the cluster no more']]);
+  table.tell([[`Slot ${slot}`, 'no longer unseals the cluster']]);
   return { slot };
 };
 
@@ -42,7 +42,7 @@ export const rotateKek: Action<'rotate-kek'> = async (work) => {
     await environment.call('seal.rotateKek', { slot: step.slot, tokenSerial: serial ?? '' });
   }
   const after = slotIn(await factsNow(environment), step.slot).kekFingerprint;
-  table.tell([[`Slot ${step.slot}`, 'has a new key in its HSM; the former one is still there']]);
+  table.tell([[`Slot ${step.slot}`, 'has a new key in its HSM; the previous one is still there']]);
   return { slot: step.slot, before, after, ...(serial === undefined ? {} : { serial }) };
 };
 
@@ -77,7 +77,7 @@ export const newShares: Action<'new-shares'> = async (work) => {
     folder.releaseReserve();
     folder.saveBoxes(boxes);
   }
-  table.tell([[`Slot ${slot}`, 'has new shares; those of the former set are void']]);
+  table.tell([[`Slot ${slot}`, 'has new shares; those of the previous set are void']]);
   return { shares: sharesIn(folder.boxes(), await factsNow(environment)) };
 };
 

@@ -51,7 +51,7 @@ export function explainQuestion({ question, records }: ReadQuestion, who: Card):
     records === undefined
       ? [
           'Compare',
-          'These words have to stand at the table, too. This machine knows no more of the transcript than them: bring the question over in its file, and it reads all of it',
+          'The ceremony must show the same words. This machine knows nothing else of the transcript: bring the question over in its file, and it reads all of it',
         ]
       : ['Checked here', `All ${records.length} records of the transcript, and their signatures`],
   ];
@@ -68,7 +68,7 @@ function readByOwnMachine(
     throw refused(`the transcript is not in order: ${fault ?? 'it has no script'}`);
   }
   if (!people.some(({ key }) => key === who.key)) {
-    throw refused(`${who.name} does not sit at that table`);
+    throw refused(`${who.name} is not a participant of that ceremony`);
   }
   const last = records.at(-1);
   const isBox = matter.purpose === 'holds';

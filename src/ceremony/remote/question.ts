@@ -82,7 +82,7 @@ export function tagOf(question: Uint8Array): Uint8Array {
 /** The file form of a question. It includes the transcript, so that the signer's machine can check what it signs. */
 export function questionDocument(question: Uint8Array, records: readonly CeremonyRecord[]): string {
   return [
-    '# For "strongroom ceremony sign", on the machine of whoever is to sign.',
+    '# For "strongroom ceremony sign", on the machine of the person who signs.',
     ...codeLines(question),
     ...records.map(lineOf),
     '',
@@ -119,7 +119,7 @@ export function decodeQuestion(bytes: Uint8Array, source: string): Question {
   try {
     const version = reader.u8();
     if (version !== QUESTION_V1) {
-      throw invalid(source, 'it is no question, or one of a later Strongroom');
+      throw invalid(source, 'it is not a question, or is from a later Strongroom');
     }
     const first = reader.u8();
     const kindIndex = QUESTION_KINDS[first % REHEARSAL];
@@ -143,7 +143,7 @@ export function decodeQuestion(bytes: Uint8Array, source: string): Question {
     };
   } catch (cause) {
     if (cause instanceof StrongroomError) throw cause;
-    throw invalid(source, 'it is no question of a ceremony', cause);
+    throw invalid(source, 'it is not a question of a ceremony', cause);
   }
 }
 
@@ -171,7 +171,9 @@ function textFrom(reader: ByteReader): string {
 
 function faultOf({ kind, line }: Exclude<Taken, { readonly kind: 'whole' }>): string {
   if (kind === 'more') return `it ends before line ${line}`;
-  return line === 1 ? 'it is none, or its first line has a slip' : `line ${line} of it has a slip`;
+  return line === 1
+    ? 'it is not a question, or its first line has a typo'
+    : `line ${line} of it has a typo`;
 }
 
 function invalid(source: string, why: string, cause?: unknown): StrongroomError {

@@ -34,7 +34,7 @@ steps:
     by: administrator
     slot: hsm-b
     say: The HSM is taken out of the seal of the vault now.
-    expect: The slot unseals the cluster no more.
+    expect: The slot no longer unseals the cluster.
 
   - id: destroy
     do: destroy-keys

@@ -35,11 +35,11 @@ export function checkAttestation(
   }
   const own = certificates.find(({ publicKey }) => digestOfKey(publicKey) === fingerprint);
   if (own === undefined) {
-    return { proved: [], unchecked: [], faults: ['It is of another key than the cluster uses'] };
+    return { proved: [], unchecked: [], faults: ['It is for another key than the cluster uses'] };
   }
   const text = yubiHsmFindings(own);
   const findings = {
-    proved: ['It is of the very key that the cluster uses', ...text.proved],
+    proved: ['It is for the key that the cluster uses', ...text.proved],
     unchecked: [...text.unchecked],
     faults: [...text.faults],
   };

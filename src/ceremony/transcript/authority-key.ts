@@ -74,14 +74,14 @@ export function faultsOfAuthorityKey(
   const { publicKey, fingerprint, registered, attributes, probe } = evidence;
   const faults = [...faultsOfAttributes(attributes, wanted), ...faultsOfProbe(probe)];
   if (sha256Hex(Buffer.from(publicKey, 'base64')) !== fingerprint) {
-    faults.push('its fingerprint is not that of its public half');
+    faults.push('its fingerprint is not that of its public key');
   }
   if (registered !== fingerprint) {
     faults.push(
       `the key in the HSM has fingerprint ${fingerprint}, and the vault would sign with ${registered}`,
     );
   }
-  if (!isPossessed(evidence, of)) faults.push('the HSM did not sign with its private half');
+  if (!isPossessed(evidence, of)) faults.push('the HSM did not sign with its private key');
   return faults;
 }
 

@@ -28,7 +28,7 @@ function faultsBetween(before: CeremonyRecord, record: CeremonyRecord): readonly
     const [from, to] = [before.seq + 1, record.seq - 1];
     return [from === to ? `Record ${from} was dropped` : `Records ${from} to ${to} were dropped`];
   }
-  if (record.seq <= before.seq) return [`${name} stands there twice, or in the wrong place`];
+  if (record.seq <= before.seq) return [`${name} appears twice, or in the wrong place`];
   if (record.prev !== digestOf(before)) {
     return [`Record ${before.seq} was changed: ${name.toLowerCase()} was made after another text`];
   }

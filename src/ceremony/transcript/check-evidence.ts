@@ -85,7 +85,7 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
       ({ slot, label }) => slot === key.slot && (label === key.label || !isOfEngine(slot)),
     );
     if (seen !== undefined && seen.fingerprint !== key.fingerprint) {
-      return [`another key of slot "${key.slot}" was attested than was looked at`];
+      return [`another key of slot "${key.slot}" was attested than was inspected`];
     }
     if (key.attestation === null) {
       // Rehearsals use SoftHSM, which has no attestation.
@@ -234,7 +234,7 @@ function faultsOf(record: RecordOf<'done'>, known: CheckedSoFar): readonly (stri
     return check(record.evidence as Evidence[ActionName], known, record);
   } catch {
     // The evidence is from a file that anybody may have written.
-    return ['its evidence does not read'];
+    return ['its evidence cannot be read'];
   }
 }
 

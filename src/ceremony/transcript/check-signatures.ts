@@ -50,7 +50,7 @@ export function findingsOfSignatures(
   for (const record of recordsOf(records, 'signed')) {
     const label = `Record ${record.seq} (${record.purpose})`;
     if (record.over !== record.prev) {
-      faults.push(`${label}: what was signed is not what stands before it`);
+      faults.push(`${label}: the signed digest is not that of the previous record`);
       continue;
     }
     const { ceremony, rehearsal, purpose, over } = record;
@@ -93,7 +93,7 @@ function faultOfSignature(
       `${label}: ${who} signed ${rehearsal ? 'a real ceremony' : 'a rehearsal'}, and it is shown as ${rehearsal ? 'a rehearsal' : 'the real one'}`,
     ];
   }
-  return [`${label}: the signature of ${who} is not of what stands there: it was changed`];
+  return [`${label}: the signature of ${who} does not match the records: they were changed`];
 }
 
 const as = (person: Person) => `${person.name} (${person.role})`;

@@ -10,7 +10,7 @@ import { grouped, spoken } from './words.ts';
  */
 export function pageOf(records: readonly CeremonyRecord[], verdict: Verdict): string {
   const { script, rehearsal, people, faults, deviations, head = '' } = verdict;
-  const title = script?.title ?? 'A ceremony that does not read';
+  const title = script?.title ?? 'An unreadable ceremony';
   const steps = records.filter((record) => record.kind === 'done');
   const [first] = records;
   return `<!doctype html>

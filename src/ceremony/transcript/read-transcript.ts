@@ -24,7 +24,7 @@ export function readTranscript(
   if (lines.length > RECORDS_MAX) throw invalid(source, RECORDS_MAX, 'it goes on for too long');
   return lines.map((line, at) => {
     const value = parsed(line);
-    if (value === undefined) throw invalid(source, at + 1, 'this is no record of a ceremony');
+    if (value === undefined) throw invalid(source, at + 1, 'this is not a record of a ceremony');
     return value;
   });
 }

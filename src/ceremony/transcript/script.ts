@@ -124,7 +124,7 @@ class Reader {
     const document = parseDocument(text, { lineCounter: this.#lines, prettyErrors: false });
     this.root = document.contents;
     const [error] = document.errors;
-    if (error !== undefined) this.#failAt(error.pos[0], `it is no YAML: ${error.message}`);
+    if (error !== undefined) this.#failAt(error.pos[0], `it is not YAML: ${error.message}`);
   }
 
   fail(node: Value, why: string): never {
@@ -133,7 +133,7 @@ class Reader {
 
   /** Reads the fields of a map. An unknown field is an error that suggests the nearest valid name. */
   fields(node: Value, known: readonly string[]): Fields {
-    if (!isMap(node)) return this.fail(node, `here belong the fields ${known.join(', ')}`);
+    if (!isMap(node)) return this.fail(node, `expected the fields ${known.join(', ')}`);
     const found = new Map<string, Value>();
     for (const { key, value } of node.items as readonly Pair<Node, Node | null>[]) {
       const name = isScalar(key) ? String(key.value) : '';
@@ -149,7 +149,7 @@ class Reader {
   text(node: Value): string {
     if (node === undefined) return '';
     const isText = isScalar(node) && ['string', 'number'].includes(typeof node.value);
-    if (!isText) return this.fail(node, 'here belongs a text');
+    if (!isText) return this.fail(node, 'expected a text');
     const text = String(node.value).trim();
     return text.length <= TEXT_MAX ? text : this.fail(node, `it is over ${TEXT_MAX} characters`);
   }
@@ -161,7 +161,7 @@ class Reader {
   }
 
   items(node: Value, max: number): readonly Node[] {
-    if (!isSeq(node) || node.items.length === 0) return this.fail(node, 'here belongs a list');
+    if (!isSeq(node) || node.items.length === 0) return this.fail(node, 'expected a list');
     if (node.items.length > max) return this.fail(node, `it has over ${max} items`);
     return node.items as readonly Node[];
   }
@@ -281,7 +281,7 @@ class Reader {
     if (node === undefined) return usual;
     const value = isScalar(node) ? Number(node.value) : Number.NaN;
     if (Number.isInteger(value) && value >= min && value <= max) return value;
-    return this.fail(node, `here belongs a whole number from ${min} to ${max}`);
+    return this.fail(node, `expected a whole number from ${min} to ${max}`);
   }
 
   #meant(word: string, known: readonly string[]): string {

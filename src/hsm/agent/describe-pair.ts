@@ -31,7 +31,7 @@ export function describePair(cryptoki: Cryptoki, session: Handle, key: Handle): 
   if (publicKey === undefined || type === undefined) {
     throw new StrongroomError(
       'hsm.policy-violation',
-      `Cannot use key "${label}": it is no RSA key of 2048, 3072 or 4096 bits, and on none of the curves P-256, P-384, P-521 and Ed25519, or its public half is not in the token`,
+      `Cannot use key "${label}": it is neither an RSA key of 2048, 3072 or 4096 bits nor on the curve P-256, P-384, P-521 or Ed25519, or its public key is not in the token`,
       { details: { key: label } },
     );
   }

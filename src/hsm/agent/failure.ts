@@ -91,7 +91,10 @@ function byClass(ckr: number): { readonly code: ErrorCode; readonly hint: string
     case 'data':
       return { code: 'hsm.data-refused', hint: '' };
     case 'misuse':
-      return { code: 'hsm.misuse', hint: 'this is a bug or an unlike module, please report it' };
+      return {
+        code: 'hsm.misuse',
+        hint: 'this is a bug or an incompatible module, please report it',
+      };
     default:
       return unreachable(failureClass);
   }

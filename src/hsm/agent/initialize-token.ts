@@ -26,7 +26,7 @@ export function initializeToken(path: string, label: string, soPin: string, pin:
       return fresh && info.label.trimEnd() === label;
     });
   if (slot === undefined) {
-    throw new StrongroomError('hsm.token-missing', `The new token "${label}" does not show`);
+    throw new StrongroomError('hsm.token-missing', `The new token "${label}" does not appear`);
   }
   cryptoki.withSession(slot, true, (session) => {
     cryptoki.call('C_Login', (m) => m.C_Login(session, pkcs11.CKU_SO, soPin));

@@ -62,7 +62,7 @@ export class KeyPairs {
         const { sensitive, extractable } = attributesOfKey(cryptoki, session, halves[0]);
         if (sensitive === true && extractable === false)
           return describePair(cryptoki, session, halves[0]);
-        throw this.#failure('hsm.policy-violation', `made key "${label}" so that it could leave`);
+        throw this.#failure('hsm.policy-violation', `made key "${label}" as extractable`);
       } catch (error) {
         for (const half of halves)
           cryptoki.call('C_DestroyObject', (m) => m.C_DestroyObject(session, half));

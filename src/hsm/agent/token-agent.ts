@@ -187,7 +187,7 @@ export class TokenAgent implements AgentCalls {
   }
 
   makeCarrier(label: string): Carrier {
-    return this.#named('make a key to carry another', () =>
+    return this.#named('create a transport key', () =>
       this.#session(true, (session) => makeCarrier(this.#opened().cryptoki, session, label)),
     );
   }
@@ -337,7 +337,7 @@ export class TokenAgent implements AgentCalls {
   #lacks(mechanism: WrapMechanism, answer: string): StrongroomError {
     return new StrongroomError(
       'hsm.policy-violation',
-      `Token "${this.#label}" cannot wrap with ${mechanism} (${answer}): leave "mechanism" out of the slot's configuration, and the best that it has is taken`,
+      `Token "${this.#label}" cannot wrap with ${mechanism} (${answer}): leave "mechanism" out of the slot's configuration, and the best available one is used`,
       { details: { token: this.#label, lacks: mechanism } },
     );
   }
@@ -515,7 +515,7 @@ function findToken(
   if (match === undefined) {
     throw new StrongroomError(
       'hsm.token-missing',
-      `Token "${address.label}"${address.serial === undefined ? '' : ` with serial ${address.serial}`} is not present in module ${address.module}: it shows ${tokens.length} other tokens; insert it, or mend the label or the module's own configuration`,
+      `Token "${address.label}"${address.serial === undefined ? '' : ` with serial ${address.serial}`} is not present in module ${address.module}: it shows ${tokens.length} other tokens; insert it, or correct the label or the module's own configuration`,
     );
   }
   if (matching.length > 1) {

@@ -92,12 +92,12 @@ export function whyImpossible(
     case 'add-learner':
       return isMember(membership, node) ? `node ${node} is a member already` : undefined;
     case 'promote':
-      return membership.learners.includes(node) ? undefined : `node ${node} is no learner`;
+      return membership.learners.includes(node) ? undefined : `node ${node} is not a learner`;
     case 'demote':
-      if (!isVoter(membership, node)) return `node ${node} is no voter`;
+      if (!isVoter(membership, node)) return `node ${node} is not a voter`;
       return lastVoter ? `node ${node} is the last voter` : undefined;
     case 'remove':
-      if (!isMember(membership, node)) return `node ${node} is no member`;
+      if (!isMember(membership, node)) return `node ${node} is not a member`;
       return lastVoter ? `node ${node} is the last voter` : undefined;
     default:
       return unreachable(change);

@@ -18,7 +18,7 @@ export function transferLeadership(core: CoreState, target: NodeId | undefined):
   if (chosen === undefined) return refused('there is no other voter');
   if (chosen === core.id) return refused(`node ${chosen} is the leader already`);
   if (core.membership.removed.includes(chosen)) return refused(`node ${chosen} was removed`);
-  if (!isVoter(core.membership, chosen)) return refused(`node ${chosen} is no voter`);
+  if (!isVoter(core.membership, chosen)) return refused(`node ${chosen} is not a voter`);
   if (core.transferee === chosen) return { kind: 'started', target: chosen };
   core.transferee = chosen;
   core.timeoutNowSent = false;

@@ -33,7 +33,7 @@ export function outcomeUnknown(why: string): StrongroomError {
 }
 
 export function stopped(node: NodeId): StrongroomError {
-  return new StrongroomError('raft.stopped', `Raft has stopped on node ${node}; ask another node`);
+  return new StrongroomError('raft.stopped', `Raft has stopped on node ${node}; use another node`);
 }
 
 export function cancelled(what: string): StrongroomError {
@@ -43,7 +43,7 @@ export function cancelled(what: string): StrongroomError {
 export function removed(node: NodeId): StrongroomError {
   return new StrongroomError(
     'raft.stopped',
-    `Node ${node} was removed from the cluster; start it again under a new id with empty directories to add it anew`,
+    `Node ${node} was removed from the cluster; to add it again, start it under a new id with empty directories`,
   );
 }
 

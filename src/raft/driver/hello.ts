@@ -106,7 +106,7 @@ export function acceptHello(
   const highest = options.incarnations?.highestOf(node) ?? 0;
   if (!Number.isSafeInteger(incarnation) || incarnation < highest) {
     refuse(
-      `node ${node} comes as incarnation ${incarnation} after ${highest}: an old process, or one whose disk and clock were both set back; set its clock right and start it again`,
+      `node ${node} connects as incarnation ${incarnation} after ${highest}: an old process, or one whose disk and clock were both set back; correct its clock and restart it`,
     );
   }
   options.incarnations?.saw(node, incarnation);

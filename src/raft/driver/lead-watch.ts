@@ -115,8 +115,8 @@ export class LeadWatch {
     const because = status.isCutOff
       ? 'most voters did not answer in time'
       : status.term > term
-        ? 'others have elected, or ask to'
-        : 'its disk did not answer in time, or it is no voter any more';
+        ? 'other nodes have held or started an election'
+        : 'its disk did not answer in time, or it is no longer a voter';
     const stall = this.#longest;
     const doing =
       stall === undefined

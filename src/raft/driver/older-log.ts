@@ -36,7 +36,7 @@ export async function readOlderLog(options: {
     if (damage !== undefined)
       log.error(
         { code: 'raft.log-corrupt', damage },
-        'A part of the Raft log that was applied long ago is damaged: it is put aside, and the state has all of it',
+        'A part of the Raft log that was applied long ago is damaged: it was set aside, and the state contains all of it',
       );
   } catch (error) {
     onFailure(error);

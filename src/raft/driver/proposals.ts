@@ -197,7 +197,7 @@ export class Proposals {
 
   #abort(waiting: Waiting): void {
     const error =
-      waiting.state === 'queued' ? cancelled('the proposal') : outcomeUnknown('it was called off');
+      waiting.state === 'queued' ? cancelled('the proposal') : outcomeUnknown('it was cancelled');
     this.#fail(waiting, error, 'cancelled');
   }
 

@@ -192,7 +192,7 @@ export class RaftDriver implements RaftNode {
   async readIndex(options: { readonly signal?: Cancellation } = {}): Promise<LogIndex> {
     this.#endQuietTicks();
     this.#requireRunning();
-    if (this.#recovery.active) throw noLeader('read from a node that is being caught up');
+    if (this.#recovery.active) throw noLeader('read from a node that is catching up');
     const index = this.#reads.add(options.signal);
     this.#wake();
     return await index;
@@ -359,7 +359,7 @@ export class RaftDriver implements RaftNode {
       this.#isCutOff = status.isCutOff;
       this.#statusDue = true;
     }
-    if (status.logLost) this.#recovery.begin('the leader was told of entries that this disk lacks');
+    if (status.logLost) this.#recovery.begin('this node acknowledged entries that its disk lacks');
     if (status.removed) this.#end(removed(this.#options.id));
     observeStatus(
       this.#options.metrics,

@@ -106,7 +106,7 @@ export class ConsistencyGate {
     if (confirmed >= revision) return await new Promise<never>(() => {});
     throw new StrongroomError(
       'replication.unknown-revision',
-      `Revision ${revision} was asked for, but this cluster has committed no more than ${confirmed}: it is of another cluster, or from before a restore. Read without it`,
+      `Revision ${revision} was requested, but this cluster has committed no more than ${confirmed}: it is from another cluster, or from before a restore. Read without it`,
       { details: { revision: confirmed } },
     );
   }
@@ -155,7 +155,7 @@ export class ConsistencyGate {
       limit.abort(
         new StrongroomError(
           code,
-          `This node has applied revision ${store.revision} and did not reach the one that was asked for within ${waitMaxMs} ms, ask another node`,
+          `This node has applied revision ${store.revision} and did not reach the requested one within ${waitMaxMs} ms, ask another node`,
           { details: { revision: store.revision } },
         ),
       ),

@@ -67,5 +67,5 @@ export function* feedBatches(entries: readonly Entry[]): Generator<readonly Entr
 function kindOf(number: number): Entry['kind'] {
   const kind = entryKinds[number - 1];
   if (kind !== undefined) return kind;
-  throw invalidRequest(`Cannot read a fed entry: its kind is ${number}`);
+  throw invalidRequest(`Cannot read an entry of the feed: its kind is ${number}`);
 }

@@ -73,7 +73,7 @@ export class FeedServer {
     const stop = new AbortController();
     const gone = (): void => {
       if (stop.signal.aborted) return;
-      stop.abort(new StrongroomError('request.cancelled', 'The replica went away'));
+      stop.abort(new StrongroomError('request.cancelled', 'The replica disconnected'));
     };
     let session: FeedSession | undefined;
     call.on('error', gone);
@@ -110,7 +110,10 @@ export class FeedServer {
     signal.addEventListener('abort', () => {
       this.#followers--;
     });
-    log.info({ replica: node, region, from: message.appliedIndex ?? 0 }, 'Feeds a replica');
+    log.info(
+      { replica: node, region, from: message.appliedIndex ?? 0 },
+      'Started feeding a replica',
+    );
     session.run(message).catch((error: unknown) => {
       if (!signal.aborted) this.#refuse(call, error);
     });
@@ -120,7 +123,7 @@ export class FeedServer {
   #refuse(call: Call, error: unknown): void {
     const { log } = this.#options;
     // This node is stopping, and the replica changes to another source, as intended.
-    if (hasCode(error, 'raft.stopped')) log.info({}, 'Stops feeding a replica');
+    if (hasCode(error, 'raft.stopped')) log.info({}, 'Stopped feeding a replica');
     else log.warn({ error }, 'Ended the feed of a replica');
     call.emit('error', refusalStatus(error));
   }
@@ -209,7 +212,7 @@ class FeedSession {
   #outrun(index: number): StrongroomError {
     return new StrongroomError(
       'replication.behind',
-      `Cannot feed a replica after entry ${index}: more was written while it got a snapshot than node ${this.#options.self.node} keeps; it should follow a voter`,
+      `Cannot feed a replica after entry ${index}: more was written while it got a snapshot than node ${this.#options.self.node} retains; it should follow a voter`,
     );
   }
 

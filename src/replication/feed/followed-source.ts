@@ -127,7 +127,7 @@ export class FollowedSource {
   /** Requests an index from the source that was committed after this call. */
   async readIndex(signal: Cancellation): Promise<number> {
     if (this.#closed || this.#queries.size >= QUERIES_MAX) {
-      throw this.#lost('no read index can be asked for');
+      throw this.#lost('no read index can be requested');
     }
     const queryId = ++this.#lastQueryId;
     const answer = deferred<number>();
@@ -244,7 +244,7 @@ export class FollowedSource {
   async *#snapshotChunks(frames: Frames): AsyncGenerator<Uint8Array> {
     for (;;) {
       const { done, value } = await this.#next(frames);
-      if (done === true) throw this.#lost('the source ended in the midst of a snapshot');
+      if (done === true) throw this.#lost('the source ended in the middle of a snapshot');
       this.#receiveSmall(value);
       if (value.snapshotEnd === true) return;
       if (value.snapshotChunk && value.snapshotChunk.length > 0) yield value.snapshotChunk;
@@ -261,7 +261,7 @@ export class FollowedSource {
     if (own === undefined || equalBytes(own, expected.digest)) return;
     throw new StrongroomError(
       'store.diverged',
-      `The state of node ${this.#options.self.node} differs from that of node ${node} at revision ${expected.revision}. It serves nothing any more; remove its state and let it be fed a snapshot`,
+      `The state of node ${this.#options.self.node} differs from that of node ${node} at revision ${expected.revision}. It has stopped serving; remove its state and let it catch up from a snapshot`,
       { details: { node, revision: expected.revision } },
     );
   }

@@ -60,7 +60,7 @@ export class RecentEntries implements EntrySource {
       if (next < this.#firstIndex) {
         throw new StrongroomError(
           'store.compacted',
-          `Cannot feed from entry ${next}: this replica keeps entries from ${this.#firstIndex} on`,
+          `Cannot feed from entry ${next}: this replica has entries from ${this.#firstIndex} on`,
         );
       }
       const at = this.#first + (next - this.#firstIndex);

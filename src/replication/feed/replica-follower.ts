@@ -244,7 +244,10 @@ export class ReplicaFollower implements AsyncDisposable {
       if (this.#state === 'connecting' && isLate) this.#silent(source);
       const hadTime = followingMs !== undefined && nowMs - followingMs > staleMs;
       if (isFollowing && hadTime && this.freshness.stalenessMs() > staleMs) {
-        log.warn({ source: source.node }, 'The source cannot prove to be fresh, turns to the next');
+        log.warn(
+          { source: source.node },
+          'The source cannot prove that it is fresh; switching to the next',
+        );
         this.#avoid(source.node);
         session.close();
         cancel();
@@ -254,7 +257,7 @@ export class ReplicaFollower implements AsyncDisposable {
         checkedAtMs = nowMs;
         const [best] = this.#inOrder();
         if (best !== undefined && best.node !== source.node) {
-          log.info({ source: source.node, better: best.node }, 'Turns to a better source');
+          log.info({ source: source.node, better: best.node }, 'Switching to a better source');
           session.close();
           cancel();
         }
@@ -276,7 +279,7 @@ export class ReplicaFollower implements AsyncDisposable {
     this.#state = 'connecting';
     this.#connectingSinceMs = this.#options.clock.monotonicMs();
     const session = this.#open(source, failures, () => {
-      if (!heard) log.info({ source: source.node, from: store.revision }, 'Follows a source');
+      if (!heard) log.info({ source: source.node, from: store.revision }, 'Following a source');
       heard = true;
     });
     this.#session = session;
@@ -366,17 +369,17 @@ export class ReplicaFollower implements AsyncDisposable {
       this.#avoid(source.node);
       // A lost source is normal whenever a voter restarts. Only staleness shows a real problem.
       const why = error instanceof Error ? error.message : String(error);
-      log.info({ source: source.node, why }, 'Lost the source, turns to the next');
+      log.info({ source: source.node, why }, 'Lost the source; switching to the next');
       return;
     }
     this.#state = 'failed';
     this.#failure = hasCode(error, 'store.diverged', 'store.disk-failed', 'store.corrupt')
       ? error
-      : new StrongroomError('store.corrupt', 'The replica met a broken invariant', {
+      : new StrongroomError('store.corrupt', 'A broken invariant stopped the replica', {
           cause: error,
         });
     this.freshness.forget();
-    log.error({ source: source.node, error }, 'The replica takes itself out');
+    log.error({ source: source.node, error }, 'The replica has stopped serving');
     onFailed?.(error);
   }
 

@@ -19,7 +19,7 @@ const KEY_BYTES = 32;
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 const NO_SAFETY =
-  'DEV SEAL: the key lies in a file beside the data. Whoever reads the disk reads every secret. Never use this in production';
+  'DEV SEAL: the key is in a file next to the data. Anyone who can read the disk can read every secret. Never use this in production';
 
 /** A key in a file, one line per generation. It protects nothing, and logs a warning at every start. */
 export class DevSlot implements SlotKey {

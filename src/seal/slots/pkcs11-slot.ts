@@ -75,7 +75,7 @@ export class Pkcs11Slot implements SlotKey {
         this.#made.add(label);
         await this.#requireSound(kek);
         const { mechanism } = kek;
-        this.#log.info({ slot: this.name, mechanism }, 'Made a key in the HSM');
+        this.#log.info({ slot: this.name, mechanism }, 'Created a key in the HSM');
         if (this.#config.mechanism === undefined && mechanism !== 'aes-gcm') {
           this.#log.warn(
             { slot: this.name, mechanism },
@@ -100,12 +100,12 @@ export class Pkcs11Slot implements SlotKey {
         });
       if (kek === undefined) continue;
       await this.#requireSound(kek);
-      this.#log.info({ slot: this.name }, 'Took a key that was in the HSM');
+      this.#log.info({ slot: this.name }, 'Adopted an existing key in the HSM');
       return factsOf(kek, next);
     }
     throw new StrongroomError(
       'hsm.key-missing',
-      `Token "${this.#config.token.label}" of slot "${this.name}" has no key of a coming generation with fingerprint ${hex(fingerprint)}: bring it there first`,
+      `Token "${this.#config.token.label}" of slot "${this.name}" has no key of a future generation with fingerprint ${hex(fingerprint)}: bring it there first`,
       { details: { slot: this.name } },
     );
   }

@@ -61,7 +61,7 @@ export function openRecord<T>(
   const at = bytes.length - CRC_BYTES;
   const body = bytes.subarray(0, Math.max(0, at));
   if (at < 0 || readU32(bytes, at) !== crc32(body, crc32(physicalKey))) {
-    throw corrupt(physicalKey, 'its checksum does not fit');
+    throw corrupt(physicalKey, 'its checksum does not match');
   }
   try {
     return decode(new ByteReader(body));
@@ -167,7 +167,7 @@ export function corrupt(
 ): StrongroomError {
   return new StrongroomError(
     'store.corrupt',
-    `Cannot read a record of kind ${physicalKey[0] ?? 0} (key of ${physicalKey.length} bytes) from the state: ${because}. Remove this node's state and let it be caught up by a snapshot`,
+    `Cannot read a record of kind ${physicalKey[0] ?? 0} (key of ${physicalKey.length} bytes) from the state: ${because}. Remove this node's state and let it catch up from a snapshot`,
     cause === undefined ? {} : { cause },
   );
 }

@@ -165,7 +165,7 @@ function decodeRange(source: ByteReader): { start: Uint8Array; end: Uint8Array }
 function checkBounds(tx: Transaction): void {
   const id = tx.requestId?.length;
   if (id !== undefined && (id < limits.requestIdBytesMin || id > limits.requestIdBytesMax)) {
-    invalid(`its request id has ${id} bytes, it takes 16 to 64`);
+    invalid(`its request id has ${id} bytes, it needs 16 to 64`);
   }
   atMost(tx.reads.length, limits.readsMax, 'reads');
   atMost(tx.rangeReads?.length ?? 0, limits.rangeReadsMax, 'range reads');

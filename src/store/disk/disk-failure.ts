@@ -31,7 +31,7 @@ export function reasonOf(error: unknown): string {
 export function diskRefused(what: string, error: unknown): StrongroomError {
   return new StrongroomError(
     'store.disk-failed',
-    `Cannot ${what}: ${reasonOf(error)}. Nothing that is stored was changed or given up: mend the cause and start the node again`,
+    `Cannot ${what}: ${reasonOf(error)}. No stored data was changed or discarded: fix the cause and start the node again`,
     { cause: error },
   );
 }

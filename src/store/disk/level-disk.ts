@@ -314,7 +314,7 @@ async function readMeta(db: Db, location: string): Promise<MetaRecord | undefine
   const bytes = db.getSync(metaKey);
   if (bytes === undefined) {
     for await (const _ of db.keys({ limit: 1 })) {
-      throw cannotOpen(location, 'it has records, and none says how far it is');
+      throw cannotOpen(location, 'it has records, but no record of its position');
     }
     return undefined;
   }
@@ -404,7 +404,7 @@ function isLevelFailure(error: unknown): boolean {
 function cannotOpen(location: string, because: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'store.corrupt',
-    `Cannot open the state in ${location}: ${because}. Remove it and let the node be caught up by a snapshot`,
+    `Cannot open the state in ${location}: ${because}. Remove it and let the node catch up from a snapshot`,
     cause === undefined ? {} : { cause },
   );
 }

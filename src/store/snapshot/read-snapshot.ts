@@ -201,7 +201,7 @@ function decodeHeader(payload: Uint8Array, meta: SnapshotMeta): Header {
   source.end();
   if (header.digest.length !== DIGEST_BYTES) throw new CodecError('its digest has a wrong length');
   if (header.index !== meta.index || header.term !== meta.term) {
-    throw new CodecError(`it is of index ${header.index}, announced was ${meta.index}`);
+    throw new CodecError(`its index is ${header.index}, but ${meta.index} was announced`);
   }
   return header;
 }
@@ -215,5 +215,5 @@ function checkTrailer(payload: Uint8Array, sink: RecordSink, digest: Uint8Array)
   if (records !== sink.records) {
     throw new CodecError(`it has ${sink.records} records, ${records} were announced`);
   }
-  if (!equalBytes(announced, digest)) throw new CodecError('its hash does not fit');
+  if (!equalBytes(announced, digest)) throw new CodecError('its hash does not match');
 }

@@ -53,7 +53,7 @@ export class ChunkOpener {
     }
     const payload = chunk.subarray(PREFIX_BYTES);
     if (chunk.readUInt32BE(5) !== crc32(payload, crc32(chunk.subarray(0, 5)))) {
-      throw new CodecError(`the checksum of chunk ${this.#number} does not fit`);
+      throw new CodecError(`the checksum of chunk ${this.#number} does not match`);
     }
     if (chunk.readUInt32BE(1) !== this.#number) {
       throw new CodecError(`chunk ${chunk.readUInt32BE(1)} came where ${this.#number} belongs`);
@@ -68,7 +68,7 @@ export class ChunkOpener {
 export function snapshotInvalid(because: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'store.snapshot-invalid',
-    `Cannot install a snapshot: ${because}. Ask for it again, or from another node`,
+    `Cannot install a snapshot: ${because}. Request it again, or from another node`,
     cause === undefined ? {} : { cause },
   );
 }

@@ -107,7 +107,7 @@ export class SpanExporter implements Disposable {
     this.#isFailing = true;
     this.#log.warn(
       { why },
-      'Cannot send traces to the collector: they are dropped until it takes them',
+      'Cannot send traces to the collector: they are dropped until it accepts them',
     );
   }
 }

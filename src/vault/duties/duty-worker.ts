@@ -283,7 +283,7 @@ export class DutyWorker {
   }
 
   async #dropLanes(): Promise<void> {
-    this.#lead.abort(new StrongroomError('raft.not-leader', 'Another node goes on with it'));
+    this.#lead.abort(new StrongroomError('raft.not-leader', 'Another node continues this work'));
     this.#lead = new CancelSource();
     const leftovers = this.#leftovers;
     this.#leftovers = undefined;

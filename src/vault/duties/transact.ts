@@ -18,6 +18,6 @@ export function transactAlone(runner: TransactionRunner, signal: Cancellation): 
   return async (work) => {
     const outcome = await runner.run(work, { signal });
     if (outcome.kind === 'done') return outcome.result;
-    throw new StrongroomError('node.internal', 'Only what has a request id is replayed');
+    throw new StrongroomError('node.internal', 'Only requests with an id are replayed');
   };
 }

@@ -105,7 +105,7 @@ function levels(start: readonly string[], next: (id: string) => readonly string[
     if (count > NESTED_MAX) break;
     for (const id of level) seen.add(id);
     if (seen.size > GROUPS_OF_ONE_MAX)
-      throw invalid(`more than ${GROUPS_OF_ONE_MAX} groups would hang together`);
+      throw invalid(`more than ${GROUPS_OF_ONE_MAX} groups would be connected`);
     level = [...new Set(level.flatMap(next))];
   }
   return count;

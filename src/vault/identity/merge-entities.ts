@@ -78,7 +78,8 @@ export function mergeEntities(
       mergedIds: [...merged.mergedIds, ...previous],
     };
   }
-  if (merged.mergedIds.length > MERGED_MAX) throw refused(`over ${MERGED_MAX} would be one`);
+  if (merged.mergedIds.length > MERGED_MAX)
+    throw refused(`over ${MERGED_MAX} entities would be merged into one`);
   putEntity(storage, namespace, { ...merged, updatedAtMs: nowMs }, into);
 }
 

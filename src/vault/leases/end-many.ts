@@ -128,13 +128,11 @@ export function notEnded({ failed, lost, why: reason }: Left): StrongroomError {
   const shown = reason === undefined ? '' : `${reason}. `;
   const why = [
     ...(failed > 0
-      ? [
-          `${shown}Could not take back yet what ${leases(failed)} gave: it is tried again until it succeeds`,
-        ]
+      ? [`${shown}Could not revoke ${leases(failed)} yet: this is retried until it succeeds`]
       : []),
     ...(lost > 0
       ? [
-          `Cannot read the ${lost === 1 ? 'record' : 'records'} of ${leases(lost)}: take back by hand what was given, then revoke by force`,
+          `Cannot read the ${lost === 1 ? 'record' : 'records'} of ${leases(lost)}: remove the leased credentials by hand, then revoke by force`,
         ]
       : []),
   ];

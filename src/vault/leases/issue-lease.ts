@@ -141,7 +141,7 @@ function decideLease(c: ProcedureContext, grant: LeaseGrant): LeaseRecord {
   const holder = holderOf(caller);
   if (record.usesLeft === 1) {
     throw invalidRequest(
-      'Cannot give a lease: this was the last use of the token, with which it would end at once',
+      'Cannot issue a lease: this was the last use of the token, so the lease would end at once',
     );
   }
   const { defaultMs, maxMs } = lifeTimes(mount.tuning ?? {});
@@ -209,7 +209,7 @@ function goLive(storage: StorageTransaction, at: LeaseLocation, c: ProcedureCont
   if (stored?.state !== 'making') {
     throw new StrongroomError(
       'request.deadline-exceeded',
-      'Cannot give the lease: it took so long to make that it was taken back',
+      'Cannot issue the lease: creating its credentials took so long that it was revoked',
     );
   }
   putLease(storage, at, { ...stored, state: 'live' }, stored.endsAtMs);
@@ -231,6 +231,9 @@ async function revokeIssued(
       if (stored?.state !== 'live') markEnding(storage, at, record);
     });
   } catch (error) {
-    c.log.info({ error: String(error) }, 'A lease that was not given ends by its deadline');
+    c.log.info(
+      { error: String(error) },
+      'A lease that could not be issued will expire at its deadline',
+    );
   }
 }

@@ -89,7 +89,7 @@ export class LeaseEnder {
       if (how !== 'by-force') return await this.#again(c, at, record, error);
       c.log.warn(
         { why: reasonOf(error) },
-        'Forgot a lease by force: what it gave may still be there',
+        'Dropped a lease by force: its credentials may still exist',
       );
     }
     await c.transact(async (storage) => {
@@ -125,7 +125,7 @@ export class LeaseEnder {
     });
     c.log.warn(
       { mount: at.mount.path, isForgotten },
-      'Cannot read the record of a lease: what it gave may still be there',
+      'Cannot read the record of a lease: its credentials may still exist',
     );
     return isForgotten ? 'ended' : 'lost';
   }

@@ -8,7 +8,7 @@ import type { RecordArea, StorageTransaction, StorageView } from '../storage/sto
 
 /** Shown as the reason why a lease hasn't ended. */
 export const CANNOT_BE_READ =
-  'Its record cannot be read: what it gave has to be taken back by hand';
+  'Its record cannot be read: its credentials have to be removed by hand';
 
 /**
  * A lease that must end but can't be read. Its record stays, because another node may have an intact copy. It is

@@ -82,7 +82,7 @@ export function sweepOperation(
 }
 
 const DRY_RUN_ADVICE =
-  'Before you remove accounts that no lease has, make sure that nobody else makes some with such names: another mount, or another vault';
+  'Before you remove accounts that no lease has, make sure that nothing else creates accounts with such names: another mount, or another vault';
 
 async function sweep(c: ProcedureContext, server: SweptServer, isRemoving: boolean) {
   const { name } = server;

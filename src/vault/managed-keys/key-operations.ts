@@ -169,7 +169,7 @@ async function putKey(c: ProcedureContext, hsms: HsmKeys, requested: KeyRequest)
   if (before !== undefined && before.publicKey !== publicKey && !requested.allowReplaceKey) {
     throw new StrongroomError(
       'hsm.key-mismatch',
-      `Cannot take the managed key: HSM "${hsm}" has another key there than "${name}" was until now; allow_replace_key takes it`,
+      `Cannot register the managed key: HSM "${hsm}" has another key there than "${name}" was until now; set allow_replace_key to accept it`,
       { details: { hsm } },
     );
   }
@@ -229,9 +229,9 @@ async function pairFor(
   });
   if (found !== undefined) return found;
   if (!requested.allowGenerateKey)
-    throw refused(`HSM "${hsm}" has no such key; allow_generate_key has it made`);
+    throw refused(`HSM "${hsm}" has no such key; set allow_generate_key to create it`);
   if (id !== '')
-    throw refused(`HSM "${hsm}" has no such key, and gives the keys that it makes ids`);
+    throw refused(`HSM "${hsm}" has no such key, and chooses the ids of new keys itself`);
   if (type === undefined) throw refused('curve or key_bits has to say what key is to be made');
   const use = isToDecrypt(requested.mechanism) ? 'decrypt' : 'sign';
   return await hsms.generate(hsm, label, type, use);
@@ -246,8 +246,8 @@ function warningsOf(
     ...(uses.length === 0
       ? [`No engine can use the key: its HSM does not sign with it${decrypts}`]
       : []),
-    ...(pin === '' ? [] : ['The PIN was not kept: each node has it from its own configuration']),
-    ...(slot === '' ? [] : ['The slot was not kept: the token is known by its label']),
+    ...(pin === '' ? [] : ['The PIN was not stored: each node has it from its own configuration']),
+    ...(slot === '' ? [] : ['The slot was not stored: the token is known by its label']),
   ];
 }
 
@@ -303,7 +303,7 @@ async function forgetKey(c: WriteContext, name: string): Promise<void> {
     const { tuning = {} } = decodeRecord<MountRecord>(value);
     if (!allowsKey({ tuning }, name)) continue;
     throw invalidRequest(
-      `Cannot forget managed key "${name}": mount "${path.join('/')}/" names it in allowed_managed_keys`,
+      `Cannot delete managed key "${name}": mount "${path.join('/')}/" names it in allowed_managed_keys`,
     );
   }
   await forgetName(c.storage, c.namespace.uuid, name);

@@ -60,5 +60,5 @@ export function wantedType({
 }
 
 function invalid(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the managed key: ${why}`);
+  return invalidRequest(`Cannot register the managed key: ${why}`);
 }

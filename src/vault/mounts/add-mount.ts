@@ -65,7 +65,7 @@ export async function requireFreePath(
 ): Promise<string> {
   const [first = ''] = pathSegments(request, 'path');
   if (kind === 'auth' ? first === TOKENS : isReserved(first))
-    throw inUse('paths that begin so are reserved');
+    throw inUse('paths with this prefix are reserved');
   const path = mountPath(kind, request);
   await refuseOverlap(storage, systemArea(namespace, systemKind.mount), pathSegments(path, 'path'));
   return path;

@@ -104,7 +104,10 @@ function requireSame(
 ) {
   const { uuid } = readMount(storage, c.namespace.uuid, 'secrets', from.path);
   if (uuid !== former.uuid)
-    throw new StrongroomError('mount.not-found', 'The engine is not the one any more that it was');
+    throw new StrongroomError(
+      'mount.not-found',
+      'The engine was removed or converted in the meantime',
+    );
 }
 
 /**

@@ -141,6 +141,6 @@ function refuseOfLogins(request: TuningRequest, options: object): void {
   const isOfLogins = [lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff].some(Boolean);
   if (tokenType === '' && !isOfLogins && Object.keys(options).length === 0) return;
   throw invalidRequest(
-    'Cannot set up the mount: nobody logs in there, so that it has no type of tokens, no lock-out and no options',
+    'Cannot set up the mount: it has no logins, so it has no token type, no lock-out and no options',
   );
 }

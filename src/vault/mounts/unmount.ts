@@ -50,7 +50,7 @@ export type EndOfNamespace = (
 ) => Promise<void>;
 
 export const LEFT_WARNING =
-  'Some of what was given for a time could not be taken back yet: it is tried until it succeeds, and "strongroom lease list --stuck" shows it meanwhile';
+  'Some leases could not be revoked yet: this is retried until it succeeds, and "strongroom lease list --stuck" shows them meanwhile';
 
 /** A note that the tokens of an auth method must end. */
 export interface LeftTokens {

@@ -145,10 +145,10 @@ async function refuseNameOfMount(
   name: string,
 ): Promise<void> {
   const inUse = (why: string) =>
-    new StrongroomError('namespace.exists', `Cannot make the namespace: ${why}`);
+    new StrongroomError('namespace.exists', `Cannot create the namespace: ${why}`);
   if (isNameOfRoot(name)) throw inUse('"root" is the namespace that all others are in');
   if (isReserved(name))
-    throw inUse('policies could not tell this name from paths of the vault itself');
+    throw inUse('policies could not distinguish this name from paths of the vault itself');
   const uuid = parent === undefined ? ROOT_NAMESPACE : fromHex(parent.uuid);
   const mounts = systemArea(uuid, systemKind.mount);
   const below = await storage.list(mounts, [name], { limit: 1 });
@@ -187,7 +187,7 @@ async function requireCapacity(
 function tooMany(tenant: string, max: number): StrongroomError {
   return new StrongroomError(
     'namespace.too-many',
-    `Cannot make the namespace: there are ${max} below "${tenant}", as many as one may have (limits.namespacesBelowMax); delete some, or raise the limit on every voter`,
+    `Cannot create the namespace: there are ${max} below "${tenant}", as many as one may have (limits.namespacesBelowMax); delete some, or raise the limit on every voter`,
     { details: { max } },
   );
 }
@@ -209,7 +209,7 @@ async function create(
     if (read(storage, full) !== undefined) {
       throw new StrongroomError(
         'namespace.exists',
-        'Cannot make the namespace: there is one of this name, or it is still being deleted',
+        'Cannot create the namespace: there is one of this name, or it is still being deleted',
       );
     }
     const parent = full.slice(0, -1);

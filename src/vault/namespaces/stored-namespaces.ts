@@ -54,7 +54,7 @@ export function checkedMetadata(
   );
   if (isValid && entries.length <= METADATA_KEYS_MAX) return input;
   throw invalidRequest(
-    `Cannot keep the metadata: it has at most ${METADATA_KEYS_MAX} names of up to ${KEY_BYTES_MAX} bytes, with values of up to ${VALUE_BYTES_MAX}`,
+    `Cannot store the metadata: it has at most ${METADATA_KEYS_MAX} names of up to ${KEY_BYTES_MAX} bytes, with values of up to ${VALUE_BYTES_MAX}`,
   );
 }
 

@@ -267,7 +267,7 @@ function printable(name: string): string {
 }
 
 function invalid(name: string, why: string): StrongroomError {
-  return invalidRequest(`Cannot take the request: "${name}" ${why}`, {
+  return invalidRequest(`Invalid request: "${name}" ${why}`, {
     details: { field: name },
   });
 }
@@ -275,7 +275,7 @@ function invalid(name: string, why: string): StrongroomError {
 function tooLarge(name: string, max: number, unit: string): StrongroomError {
   return new StrongroomError(
     'request.too-large',
-    `Cannot take the request: "${name}" has more than ${max} ${unit}`,
+    `Invalid request: "${name}" has more than ${max} ${unit}`,
     { details: { field: name, max } },
   );
 }

@@ -38,7 +38,7 @@ export function templateFor({ pathTemplate, namedBy }: PathDeclaration, request:
   if (first === undefined && !pathTemplate.includes('{')) return pathTemplate;
   const among = ways.map((name) => `"${name}"`).join(' or ');
   throw invalidRequest(
-    `Cannot tell what the request is about: name it by ${among}${second === undefined ? '' : ', not both'}`,
+    `The request must have exactly one target: name it by ${among}${second === undefined ? '' : ', not both'}`,
   );
 }
 

@@ -19,7 +19,7 @@ export function wrongCredentials(check = ''): StrongroomError {
 export function refusedLogin(method?: string): StrongroomError {
   return new StrongroomError(
     'auth.wrong-credentials',
-    'Cannot log in: what was given is not right, or there is no such auth method',
+    'Cannot log in: the credentials are wrong, or there is no such auth method',
     method === undefined ? {} : { details: { method } },
   );
 }

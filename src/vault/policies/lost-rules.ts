@@ -108,7 +108,7 @@ function lostBecause(rule: PolicyRule, scope: KnownScope): string | undefined {
   const idle = allowed.filter((one) => one !== 'deny' && one !== 'sudo' && !needed.has(one));
   return idle.length === 0 || idle.length < allowed.length
     ? undefined
-    : `allows nothing: no operation asks for ${idle.join(' or ')} there, only for ${[...needed].sort().join(', ')}`;
+    : `allows nothing: no operation needs ${idle.join(' or ')} there, only ${[...needed].sort().join(', ')}`;
 }
 
 function unmetBecause(path: string, scope: KnownScope): string {
@@ -117,7 +117,7 @@ function unmetBecause(path: string, scope: KnownScope): string {
   const mount = scope.mountOf(path);
   if (mount === undefined) return `matches nothing: ${NOTHING_MOUNTED}`;
   const inside = path.slice(mount.length + 1);
-  if (!scope.isMet(`${mount}/data/x`)) return 'matches nothing that can be asked for';
+  if (!scope.isMet(`${mount}/data/x`)) return 'matches nothing that can be requested';
   return `matches nothing: secrets of "${mount}" are at "${mount}/data/${inside}", and their lists and metadata at "${mount}/metadata/${inside}"`;
 }
 

@@ -26,14 +26,14 @@ export function parsePasswordPolicy(text: string): PasswordPolicy {
   for (const { key, value } of block.items) {
     if (key === 'length') length = wholeNumber(value, 'length');
     else if (key === 'rule') charsets.push(...rulesIn(value));
-    else throw refused('it has settings beside length and rule');
+    else throw refused('it has settings other than length and rule');
   }
   if (length < LENGTH.min || length > LENGTH.max)
     throw refused(`its length is from ${LENGTH.min} to ${LENGTH.max}`);
   if (charsets.length === 0 || charsets.length > RULES_MAX)
     throw refused(`it has 1 to ${RULES_MAX} rules of charsets`);
   if (charsets.reduce((sum, { min }) => sum + min, 0) > length)
-    throw refused('its rules want more characters than its length');
+    throw refused('its rules require more characters than its length');
   return { length, charsets };
 }
 
@@ -114,9 +114,9 @@ function isPrintable(characters: readonly string[]): boolean {
 function wholeNumber(value: HclValue, name: string): number {
   const number = typeof value === 'string' && /^\d{1,4}$/.test(value) ? Number(value) : value;
   if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
-  throw refused(`its ${name} is no whole number`);
+  throw refused(`its ${name} is not a whole number`);
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the password policy: ${why}`);
+  return invalidRequest(`Invalid password policy: ${why}`);
 }

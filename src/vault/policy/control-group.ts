@@ -128,7 +128,7 @@ function identityOf(value: HclValue, where: string): Omit<Factor, 'name' | 'capa
 
 /** Rejects self-approval, which would make approvals useless. */
 function refuseSelf(value: HclValue, where: string): void {
-  if (flagOf(value, where)) throw invalid(`${where}: nobody can approve what he asks for himself`);
+  if (flagOf(value, where)) throw invalid(`${where}: nobody can approve their own request`);
 }
 
 function flagOf(value: HclValue, where: string): boolean {

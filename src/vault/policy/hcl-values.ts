@@ -8,7 +8,7 @@ export function capabilitiesOf(value: HclValue, where: string): readonly Capabil
   const names = strings(value, where);
   for (const name of names) {
     if (!CAPABILITIES.has(name)) {
-      throw invalid(`${where}: "${printable(name)}" is no capability, ${insteadOf(name)}`);
+      throw invalid(`${where}: "${printable(name)}" is not a capability, ${insteadOf(name)}`);
     }
   }
   // Permission to see everything below a folder includes its direct contents.

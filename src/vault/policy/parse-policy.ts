@@ -143,11 +143,11 @@ const KEYS = [
 /** Settings of Vault and OpenBao that aren't supported. If they were ignored, a rule would allow more than it says. */
 const UNSUPPORTED_SETTINGS: Readonly<Record<string, string>> = {
   mfa_methods:
-    'is not taken: ask for a second factor at the login, with identity/mfa/login-enforcement',
-  expiration: 'is not taken: give tokens an end, or have rights approved for a time',
-  pagination_limit: 'is not taken: answers are bounded for everybody',
+    'is not supported: require a second factor at the login, with identity/mfa/login-enforcement',
+  expiration: 'is not supported: give tokens a TTL, or have rights approved for a time',
+  pagination_limit: 'is not supported: responses are limited for everybody',
   list_scan_response_keys_filter_path:
-    'is not taken: "strongroom search" shows what the caller may list, and nothing else',
+    'is not supported: "strongroom search" shows what the caller may list, and nothing else',
 };
 
 function unknownKey(key: string): string {

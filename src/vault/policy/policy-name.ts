@@ -20,6 +20,6 @@ function isPart(part: string): boolean {
 export function checkPolicyName(name: string, what: string): string {
   if (isPolicyName(name)) return name;
   throw invalidRequest(
-    `Cannot take the request: "${what}" must be 1 to ${CHARACTERS_MAX} visible characters without ",", and no part between "/" may be empty, "." or ".."`,
+    `Invalid request: "${what}" must be 1 to ${CHARACTERS_MAX} visible characters without ",", and no part between "/" may be empty, "." or ".."`,
   );
 }

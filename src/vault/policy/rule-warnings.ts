@@ -14,16 +14,16 @@ export function warningOf(rule: PolicyRule): string | undefined {
   const { path, templated } = rule;
   if (path !== path.trim()) return 'matches nothing: it begins or ends with a blank';
   if (templated === true && !isKnownTemplate(path))
-    return 'matches nothing: its template names nothing that there is to know of an identity';
+    return 'matches nothing: its template is not a known field of an identity';
   if (path.slice(0, -1).includes('*'))
-    return 'matches no other: "*" counts only at the end, and "+" stands for one whole segment';
+    return 'matches no other: "*" counts only at the end, and "+" matches one whole segment';
   if (/[^/]\+|\+[^/]/.test(path)) return 'matches no other: "+" counts only as a whole segment';
   const segments = path.replace(/\/$/, '').split('/');
   if (path !== '' && segments.some((one) => ['', '.', '..'].includes(one)))
     return 'matches nothing: no path has "//", "." or ".." in it';
   const escaped = /%[\da-f]{2}/i.exec(path)?.[0];
   if (escaped !== undefined)
-    return `matches only what has "${escaped}" in its name: paths stand here as they are, and not as in an address`;
+    return `matches only what has "${escaped}" in its name: paths in policies are not URL-encoded`;
   return emptyBecause(rule);
 }
 

@@ -29,7 +29,7 @@ export function testsInPolicy(policy: string): readonly (PolicyTest | BrokenTest
     if (path === undefined)
       return [{ ...shared, problem: 'write "allow" or "deny", a capability, "on" and a path' }];
     if (capability === undefined)
-      return [{ ...shared, problem: `"${word}" is no capability: ${allowable.join(', ')}` }];
+      return [{ ...shared, problem: `"${word}" is not a capability: ${allowable.join(', ')}` }];
     return [{ ...shared, isAllowed: verdict === 'allow', capability, path }];
   });
 }

@@ -101,7 +101,7 @@ async function countUse(
 
 /** Forwards a stream, and records how it ended: completely, with an error, or because the caller left. */
 export async function* withEnd<T>(sent: AsyncIterable<T>, ended: StreamEnd): AsyncGenerator<T> {
-  let failure: unknown = new StrongroomError('request.cancelled', 'The caller went away');
+  let failure: unknown = new StrongroomError('request.cancelled', 'The caller disconnected');
   try {
     yield* sent;
     failure = undefined;

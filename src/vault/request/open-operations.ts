@@ -13,13 +13,9 @@ export async function handleOpen(
   payload: Payload,
 ): Promise<Payload> {
   const { run } = operation;
-  invariant(
-    run.kind === 'node',
-    'Of what is no engine, an anonymous operation reaches no storage',
-    {
-      operation: operation.name,
-    },
-  );
+  invariant(run.kind === 'node', 'An anonymous operation outside an engine has no storage', {
+    operation: operation.name,
+  });
   const { backend, auditor } = parts;
   if (run.at === 'leader' && !backend.isLeader()) return (await backend.forward(request)).payload;
   const resolved: ResolvedRequest = {

@@ -76,7 +76,7 @@ export class Proofs {
     }
     throw new StrongroomError(
       'store.conflict',
-      `Cannot tell who asks: the auth method was changed ${ATTEMPTS_MAX} times meanwhile, retry later`,
+      `Cannot check the login: the auth method was changed ${ATTEMPTS_MAX} times meanwhile, retry later`,
     );
   }
 
@@ -151,7 +151,7 @@ export class Proofs {
     if (leave !== undefined) return leave;
     throw new StrongroomError(
       'request.overloaded',
-      'Cannot take the login: too many others wait for the same answer, retry with backoff',
+      'Cannot check the login: too many others wait for the same answer, retry with backoff',
     );
   }
 }
@@ -172,6 +172,6 @@ function untilAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T
 function tookTooLong(): StrongroomError {
   return new StrongroomError(
     'request.deadline-exceeded',
-    `Cannot tell who asks: the identity provider has not answered within ${PROOF_MS_MAX} ms`,
+    `Cannot check the login: the identity provider has not answered within ${PROOF_MS_MAX} ms`,
   );
 }

@@ -34,7 +34,7 @@ export function scopedRequestId(options: {
   const { requestId, operation } = options;
   if (requestId.length < REQUEST_ID_BYTES_MIN || requestId.length > REQUEST_ID_BYTES_MAX) {
     throw invalidRequest(
-      `Cannot take the request: its id must have ${REQUEST_ID_BYTES_MIN} to ${REQUEST_ID_BYTES_MAX} bytes`,
+      `Invalid request: its id must have ${REQUEST_ID_BYTES_MIN} to ${REQUEST_ID_BYTES_MAX} bytes`,
     );
   }
   const scope = lengthPrefixed(

@@ -80,7 +80,7 @@ export class Renewals {
           throw withCheck(
             new StrongroomError(
               'token.not-renewable',
-              'Cannot renew the token: whoever it was given to would not be let in now; log in again',
+              'Cannot renew the token: its owner could not log in now; log in again',
             ),
             failedCheck(error),
           );

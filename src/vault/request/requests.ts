@@ -359,7 +359,7 @@ function checkWellFormed<T>(check: () => T): T {
     return check();
   } catch (error) {
     if (!(error instanceof StrongroomError) || error.traits.retry !== 'never') throw error;
-    throw new Malformed('It cannot be understood', { cause: error });
+    throw new Malformed('The request is malformed', { cause: error });
   }
 }
 

@@ -228,7 +228,7 @@ export class WriteRunner {
       if (outcome.kind === 'replayed') {
         throw new StrongroomError(
           'raft.outcome-unknown',
-          `Cannot tell here what became of ${operation.name}: an earlier attempt made it, retry`,
+          `The result of ${operation.name} is not known here: an earlier attempt succeeded, retry`,
         );
       }
       revision = outcome.revision;
@@ -324,7 +324,7 @@ function delegatedRequest(
 function forgotten(operation: string): StrongroomError {
   return new StrongroomError(
     'raft.outcome-unknown',
-    `Cannot tell any more whether an earlier attempt at ${operation} was made: request ids are known for a minute. Read the current state before you try again`,
+    `It is no longer known whether an earlier attempt at ${operation} succeeded: request ids are known for a minute. Read the current state before you try again`,
     { details: { isFinal: true } },
   );
 }

@@ -46,6 +46,6 @@ export class MountStorage implements StorageTransaction {
       equalBytes(area.mount, this.#mount.mount) &&
       equalBytes(area.namespace, this.#mount.namespace);
     if (isOwn) return area;
-    throw new StrongroomError('node.internal', 'A login reaches what its own mount keeps alone');
+    throw new StrongroomError('node.internal', 'A login can only reach the data of its own mount');
   }
 }

@@ -95,9 +95,9 @@ export function checkPolicyPath(path: string): string {
 
 /** The error for an invalid policy path. It names no field, because the path is built from several. */
 function refusedPart(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the request: a path, mount or name in it ${why}`);
+  return invalidRequest(`Invalid request: a path, mount or name in it ${why}`);
 }
 
 function refused(what: string, why: string): StrongroomError {
-  return invalidRequest(`Cannot take the request: "${what}" ${why}`);
+  return invalidRequest(`Invalid request: "${what}" ${why}`);
 }

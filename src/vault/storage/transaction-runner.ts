@@ -118,6 +118,6 @@ export function throwIfAborted(signal: Cancellation): void {
   const late = signal.reason instanceof Error && signal.reason.name === 'TimeoutError';
   throw new StrongroomError(
     late ? 'request.deadline-exceeded' : 'request.cancelled',
-    late ? 'Stopped: time ran out' : 'Stopped: the caller called it off',
+    late ? 'Stopped: time ran out' : 'Cancelled by the caller',
   );
 }

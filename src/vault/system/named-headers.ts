@@ -32,7 +32,7 @@ export class NamedHeaders<Header extends { readonly name: string }> {
   /** Replaces the header with the same name. @throws StrongroomError `request.invalid` */
   put(storage: StorageTransaction, header: Header): void {
     if (!/^[\w-]+$/.test(header.name))
-      throw invalidRequest('a header has another name than letters, digits and dashes make');
+      throw invalidRequest('a header name may only contain letters, digits and dashes');
     const headers = [...this.#others(storage, header.name), header];
     if (headers.length > HEADERS_MAX)
       throw invalidRequest(`there can be no more than ${HEADERS_MAX} such headers`);

@@ -309,9 +309,8 @@ const REFUSALS = {
   'no-token': 'Permission denied: the request has no token',
   'bad-token':
     'Permission denied: the token is unknown, has ended, was revoked, or belongs to another namespace',
-  'bad-address': 'Permission denied: the token is not taken from this address',
-  'counted-uses':
-    'Permission denied: the token is good for a number of requests, and a stream has no number of them',
+  'bad-address': 'Permission denied: the token is not accepted from this address',
+  'counted-uses': 'Permission denied: a token with a limited number of uses cannot open a stream',
   'no-rule': 'Permission denied: no policy of the token allows this',
 } as const;
 

@@ -69,7 +69,7 @@ export function sealBatchToken(
   if (text.length <= TEXT_BYTES_MAX) return text;
   throw new StrongroomError(
     'request.too-large',
-    'Cannot make the batch token: it contains its metadata and policies, and they are too long',
+    'Cannot create the batch token: it contains its metadata and policies, and they are too long',
     { details: { max: TEXT_BYTES_MAX } },
   );
 }

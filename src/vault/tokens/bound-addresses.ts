@@ -22,6 +22,6 @@ function listOf(networks: readonly string[]): Networks {
     return new Networks(networks);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    throw invalidRequest(`Cannot take the networks: ${error.message}`);
+    throw invalidRequest(`Invalid networks: ${error.message}`);
   }
 }

@@ -35,7 +35,7 @@ export function findToken(
   const { namespace, nowMs, storage } = context;
   if ((request.token === '') === (request.accessor === '')) {
     throw invalidRequest(
-      'Cannot tell which token is meant: name it by "token" or by "accessor", not both',
+      'The request must name exactly one token: name it by "token" or by "accessor", not both',
     );
   }
   const caller =

@@ -36,7 +36,7 @@ export interface Issuer {
  * for a valid one.
  */
 const WAITS =
-  'A login request was issued that is subject to MFA validation: its token is given for the code, at sys/mfa/validate';
+  'A login request was issued that is subject to MFA validation: send the code to sys/mfa/validate to get the token';
 
 export type IssuedToken = ReturnType<LoginContext['issueToken']>;
 
@@ -87,7 +87,7 @@ export function makeLoginToken(
     grant.policies.map((name) => checkPolicyName(name, 'policies').toLowerCase()),
   );
   if (policies.has(ROOT_POLICY_NAME))
-    throw invalidRequest('Cannot log in: no login gives a root token');
+    throw invalidRequest('Cannot log in: a login cannot issue a root token');
   if (grant.noDefaultPolicy !== true) policies.add(DEFAULT_POLICY_NAME);
   checkMeta(meta);
   const warnings: string[] = [];

@@ -37,10 +37,10 @@ export function madeFor(
     return { record: { ...record, entityId: identity.id }, identity };
   } catch (error) {
     if (!hasCode(error, 'auth.wrong-credentials')) throw error;
-    throw refused('whom it is for is disabled');
+    throw refused('its entity is disabled');
   }
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot make the token: ${why}`);
+  return invalidRequest(`Cannot create the token: ${why}`);
 }

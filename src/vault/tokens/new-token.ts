@@ -201,7 +201,7 @@ export function tokenText(
     throw refused(
       'root or sudo privileges required to specify token id: the capability sudo on auth/token/create',
     );
-  if (by.namespace.path !== '') throw refused('an id can be chosen in the root namespace alone');
+  if (by.namespace.path !== '') throw refused('an id can be chosen only in the root namespace');
   if (!isChosenToken(id))
     throw refused('its id has a blank, a "." or another character that no chosen id may have');
   return id;
@@ -267,7 +267,7 @@ export function checkMeta(meta: Readonly<Record<string, string>>): void {
   if (bytes <= META_BYTES_MAX) return;
   throw new StrongroomError(
     'request.too-large',
-    `Cannot make the token: its metadata has more than ${META_BYTES_MAX} bytes`,
+    `Cannot create the token: its metadata has more than ${META_BYTES_MAX} bytes`,
     { details: { max: META_BYTES_MAX } },
   );
 }
@@ -292,10 +292,10 @@ export function renewedUntil(record: TokenRecord, incrementMs: number, nowMs: nu
   if (until > nowMs) return until;
   throw new StrongroomError(
     'token.not-renewable',
-    'Cannot renew the token: it has reached the longest life it may have',
+    'Cannot renew the token: it has reached its maximum lifetime',
   );
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot make the token: ${why}`);
+  return invalidRequest(`Cannot create the token: ${why}`);
 }

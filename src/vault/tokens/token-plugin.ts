@@ -34,7 +34,10 @@ export function tokenPlugin(parts: TokenParts & { readonly endHeld: HeldEnd }): 
         ended: (context, path) => endToken(context, path, parts),
         leftover: tokenLeftover(parts.ended),
         async endedDamaged({ namespace, log, transact }, [hash = '']) {
-          log.warn({}, 'Cannot read the record of a token: it ends with all that hangs on it');
+          log.warn(
+            {},
+            'Cannot read the record of a token: it is revoked with its children and leases',
+          );
           await transact((storage) => replaceDamaged(storage, { namespace, hash }));
         },
       },

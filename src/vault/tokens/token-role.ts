@@ -126,5 +126,5 @@ export function typeBy(setting: string, requested: string): 'service' | 'batch' 
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot make the token: ${why}`);
+  return invalidRequest(`Cannot create the token: ${why}`);
 }

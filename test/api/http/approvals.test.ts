@@ -284,7 +284,7 @@ it('stays open until somebody else has looked at it', async () => {
   const { token, accessor } = await approved();
   expect((await step('dora', 'review', accessor)).text).toContain('it was not used yet');
   await unwrap(token);
-  expect((await step('ana', 'review', accessor)).text).toContain('who asked for it cannot');
+  expect((await step('ana', 'review', accessor)).text).toContain('the requester cannot do that');
   const states = async () => {
     const { json } = await as('dora', 'LIST /v1/sys/control-group/requests');
     expect(json.data.keys).toContain(accessor);

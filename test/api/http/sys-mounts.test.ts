@@ -223,7 +223,7 @@ describe('a mount over HTTP', () => {
   it.each([
     [{ from: 'none', to: 'x' }, 'no matching mount at "none/"'],
     [{ from: 'secret', to: 'auth/x' }, 'an engine stays an engine'],
-    [{ from: 'secret', to: 'sys/x' }, 'paths that begin so are reserved'],
+    [{ from: 'secret', to: 'sys/x' }, 'paths with this prefix are reserved'],
     [{ from: 'secret', to: 'team/kv/x' }, 'another is mounted at this path or above it'],
     [{ from: 'secret', to: '../x' }, '"path" has a "." or ".." segment'],
   ])('does not move where it cannot be: %j', async (asked, why) => {

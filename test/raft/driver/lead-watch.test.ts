@@ -46,7 +46,7 @@ it('who loses the lead says for how long it stood still, and what it did meanwhi
     {
       level: 'warn',
       message: 'Lost leadership',
-      because: 'others have elected, or ask to',
+      because: 'other nodes have held or started an election',
       term: 4,
       leader: 2,
       stoodStillMs: 900,

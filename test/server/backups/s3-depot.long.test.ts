@@ -183,7 +183,7 @@ describe.runIf(s3Installed)('a depot in an S3 store', () => {
     const trusting = await depotAt(secure, 's3://backups', { AWS_CA_BUNDLE: caFile });
     await trusting.write('a', bytesOf(5), signal);
     await expect((await depotAt(secure)).list('', signal)).rejects.toThrow(
-      'not of a CA that is trusted here',
+      'not issued by a trusted CA',
     );
   });
 });

@@ -14,7 +14,7 @@ const HOUR = 3_600_000;
 const MAY_ASK =
   'path "accounts/creds/*" { capabilities = ["read"] } path "auth/token/create" { capabilities = ["update"] }';
 const membership = { voters: [1 as NodeId], learners: [], removed: [] };
-const WHY = 'Its record cannot be read: what it gave has to be taken back by hand';
+const WHY = 'Its record cannot be read: its credentials have to be removed by hand';
 
 let v: VaultFixture;
 let folder: AccountFolder;
@@ -156,7 +156,7 @@ it('a namespace goes with a lease that cannot be read', async () => {
   await damageLease(String(given['leaseId']));
   expect(await v.codeOf('namespace.delete', { path: 'team' })).toBe('ok');
   expect(await left()).toBe(1);
-  expect(warnings).toContain('Cannot read the record of a lease: what it gave may still be there');
+  expect(warnings).toContain('Cannot read the record of a lease: its credentials may still exist');
 });
 
 it('a lease that the next leader can read is taken back by it', async () => {

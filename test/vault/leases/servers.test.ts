@@ -162,7 +162,7 @@ it('an engine is removed while its server is gone, and what it gave is still tak
   await give('there', 3);
   folder.away.add('gone');
   const { warnings } = await v.call('namespace.unmount', { path: 'accounts' });
-  expect(warnings).toEqual([expect.stringContaining('could not be taken back yet')]);
+  expect(warnings).toEqual([expect.stringContaining('could not be revoked yet')]);
   expect([await left('there'), await left('gone')]).toEqual([0, 30]);
   expect((await stuck())['leases']).toHaveLength(30);
   // The path can be used for another mount, which has its own leases.

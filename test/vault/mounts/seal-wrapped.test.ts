@@ -50,7 +50,7 @@ describe('a seal-wrapped mount', () => {
     expect([await tune('secret', 'false'), await tune('secret', 'true')]).toEqual([204, 400]);
   });
 
-  it('is closed without an HSM, by name, while names are listed and all other mounts go on', async () => {
+  it('is closed without an HSM, by name, while names are listed and all other mounts keep working', async () => {
     await withoutHsm(async () => {
       const closed = { status: 503, json: { errors: [expect.stringContaining('HSM')] } };
       expect(await http.ask('GET /v1/hsm/data/db')).toMatchObject(closed);

@@ -31,7 +31,7 @@ it.each([
   ['kv/data/x', 'read', 'nothing is mounted there'],
   ['auth/userpass/users/*', 'update', 'nothing is mounted there'],
   ['auth/ci/machines/role/x', 'read', 'nothing is mounted there'],
-  ['secret/data/team/*', 'list', 'no operation asks for list there'],
+  ['secret/data/team/*', 'list', 'no operation needs list there'],
   ['Secret/data/team/*', 'read', 'letter case counts, write "secret/data/team/*"'],
   ['secret/Data/Team', 'read', 'letter case counts, write "secret/data/Team"'],
 ])('a rule for %s with %s is pointed out', (path, capability, why) => {

@@ -59,8 +59,8 @@ describe('a password policy', () => {
     ['length = 4\nrule "charset" { charset = "a" min-chars = 5 }', 'more characters than'],
     ['length = 4\nrule "charset" { charset = "a\\n" }', 'printable characters'],
     ['length = 4\nrule "words" { }', 'the only kind of rule'],
-    ['length = "x"', 'its length is no whole number'],
-    ['length =', 'Cannot take the password policy'],
+    ['length = "x"', 'its length is not a whole number'],
+    ['length =', 'Invalid password policy'],
   ])('is refused with what is wrong: %s', (odd, why) => {
     expect(() => parsePasswordPolicy(odd)).toThrow(why);
   });

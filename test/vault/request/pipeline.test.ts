@@ -79,7 +79,7 @@ describe('a request', () => {
       expect(refusals).toBeGreaterThan(2);
     });
 
-    it('fails when a use of its token was taken for it, or it was called off', async () => {
+    it('fails when a use of its token was taken for it, or it was cancelled', async () => {
       const token = await v.tokenWith('path "*" { policy = "write" }', { numUses: 9 });
       let commits = 0;
       v.set.beforeCommit = async () => {

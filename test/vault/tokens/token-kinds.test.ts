@@ -205,7 +205,7 @@ it('a token is renewed by what its role says now', async () => {
 
   const refusal = () => messageOf(v.call('token.renew', { token }));
   await says({ disallowedPolicies: { items: ['reader'] } });
-  expect(await refusal()).toContain('does not give its policies any more');
+  expect(await refusal()).toContain('no longer grants its policies');
   await v.call('token.deleteRole', { role });
   expect(await refusal()).toContain('there is no role "changing" any more');
 });

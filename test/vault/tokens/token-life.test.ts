@@ -506,7 +506,7 @@ describe('the id of a new token', () => {
   it('cannot be chosen without sudo, in another namespace, for a batch token or with a blank', async () => {
     await v.call('namespace.create', { path: 'team' });
     expect(await refusalOf({}, { token: await v.tokenWith(MAKER) })).toContain('sudo');
-    expect(await refusalOf({}, { namespace: 'team' })).toContain('root namespace alone');
+    expect(await refusalOf({}, { namespace: 'team' })).toContain('only in the root namespace');
     expect(await refusalOf({ type: 'batch' })).toContain('id of a batch token');
     expect(await refusalOf({ id: 'with a blank' })).toContain('has a blank');
     expect(await isAlive(id)).toBe(false);

@@ -53,7 +53,7 @@ export class OlderSegments {
     const unread = this.#unread;
     if (this.isRead) return undefined;
     const restOrEnd = () => {
-      if (this.isRead) throw new Error('Nobody needs them any more');
+      if (this.isRead) throw new Error('The older segments are no longer needed');
       return rest();
     };
     try {

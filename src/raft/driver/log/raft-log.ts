@@ -261,7 +261,7 @@ export class RaftLog implements LogReader {
    * run during a write.
    */
   async compact(index: LogIndex, limits: RetentionLimits): Promise<void> {
-    invariant(!this.#writing, 'Compacting beside a storage write');
+    invariant(!this.#writing, 'Compacting during a storage write');
     if (!this.older.isRead) return;
     let bytes = this.diskBytes;
     const removed: number[] = [];

@@ -227,7 +227,7 @@ function readMessage(from: ByteReader): Message {
     case 'heartbeat-response': {
       const context = from.varint();
       const marks = from.u8();
-      if (marks > RECOVERING + PROMISES) throw malformed('it holds unknown marks of an answer');
+      if (marks > RECOVERING + PROMISES) throw malformed('it holds a response with unknown flags');
       return {
         kind,
         ...addressed,

@@ -56,7 +56,7 @@ export class ConnectionCredentials extends ChannelCredentials {
         this.#sockets.add(socket);
         if (!this.#hasEnded) return connector.connect(socket);
         socket.destroy();
-        return Promise.reject(new Error('Nobody waits for this connection any more'));
+        return Promise.reject(new Error('The connection attempt was abandoned'));
       },
     };
   }

@@ -28,7 +28,7 @@ export async function sendSnapshotStream(
     // The promise is awaited below; without this handler, an earlier rejection would count as unhandled.
   });
   call.on('data', (response: InstallSnapshotResponse) => {
-    if (!isPeer()) fail(new Error('The peer that took the snapshot is not the one it was for'));
+    if (!isPeer()) fail(new Error('The snapshot was received by the wrong peer'));
     else if (response.installed) installed.resolve();
   });
   call.on('error', fail);

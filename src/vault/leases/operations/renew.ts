@@ -84,7 +84,7 @@ function lengthen(
 function renewedUntil(record: LeaseRecord, incrementMs: number, nowMs: number): number {
   // Only the deadline matters, not whether the worker has already ended the lease.
   if (record.state !== 'live' || record.endsAtMs <= nowMs) throw leaseNotFound();
-  if (!record.renewable) throw notRenewable('it was given for once');
+  if (!record.renewable) throw notRenewable('it was issued without renewal');
   const until = Math.min(
     nowMs + (incrementMs || record.ttlMs),
     record.issuedAtMs + record.maxTtlMs,

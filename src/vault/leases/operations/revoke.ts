@@ -107,7 +107,7 @@ async function revokeBelow(
   }
   if (isAny) return {};
   // Someone who revokes a person's access must learn that the prefix matched nothing.
-  const warning = `Nothing was revoked: no lease and no token was given below ${request.prefix}`;
+  const warning = `Nothing was revoked: no lease and no token was issued below ${request.prefix}`;
   return { warnings: [warning] };
 }
 

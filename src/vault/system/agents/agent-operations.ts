@@ -167,5 +167,5 @@ function knownAs(request: Named, { storage, namespace }: RequestScope) {
 }
 
 function notFound() {
-  return pluginError('registry.not-found', 'Cannot find the agent: none such is registered here');
+  return pluginError('registry.not-found', 'Cannot find the agent: it is not registered here');
 }

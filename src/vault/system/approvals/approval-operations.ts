@@ -90,7 +90,7 @@ function steps(parts: ApprovalParts): readonly Operation[] {
             who !== undefined && approval.factors.some((one) => isApproverFor(one, who));
           return step === 'review' || isWanted
             ? undefined
-            : 'you are in none of the groups that have to';
+            : 'you are in none of the groups that must approve it';
         },
       };
     },

@@ -133,6 +133,6 @@ function otherThanRequester(
     throw notPossible(type, doing, 'an agent cannot do it for somebody: they have to log in');
   const isSame =
     who.entityId === asked.entityId || caller.identity?.formerIds.includes(asked.entityId);
-  if (isSame === true) throw notPossible(type, doing, 'who asked for it cannot');
+  if (isSame === true) throw notPossible(type, doing, 'the requester cannot do that');
   return who;
 }

@@ -50,7 +50,7 @@ export function askOperation(parts: ApprovalParts): Operation {
         const { controlled } = refused.grant;
         const reason = request.reason.trim();
         if (controlled?.needsReason === true && reason === '')
-          throw notPossible(TYPE, 'ask for it', 'the policy wants a reason: say what for');
+          throw notPossible(TYPE, 'ask for it', 'the policy requires a reason');
         const ttlMs = Math.min(controlled?.ttlMs || WAIT_DEFAULT_MS, waitMsMax(storage));
         const { record, hash, namespace: home } = caller;
         const { token, accessor } = newRequestToken(() =>
@@ -83,6 +83,6 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw invalidRequest('Cannot ask for it: "request" is no JSON');
+    throw invalidRequest('Cannot ask for it: "request" is not JSON');
   }
 }

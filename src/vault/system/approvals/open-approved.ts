@@ -84,7 +84,7 @@ function requestOf(parts: ApprovalParts, c: CallContext, { approval, home }: Ope
   const namespace = namespaces.byUuid(fromHex(approval.namespace));
   const at = namespaces.byUuid(home);
   if (operation === undefined || namespace === undefined || at === undefined)
-    throw notPossible('approval', 'open it', 'what it asked for is not there any more');
+    throw notPossible('approval', 'open it', 'its operation or namespace no longer exists');
   const find = finderIn(parts, home);
   return {
     operation,
@@ -94,7 +94,7 @@ function requestOf(parts: ApprovalParts, c: CallContext, { approval, home }: Ope
       caller() {
         const caller = authenticator.findAgain(approval.token, at, c.nowMs);
         if (caller !== undefined) return caller;
-        throw notPossible('approval', 'open it', 'the token that asked for it has ended');
+        throw notPossible('approval', 'open it', "the requester's token has ended");
       },
       isApproved: (factors) => unmetFactors(approval, factors, find, c.nowMs).length === 0,
     },

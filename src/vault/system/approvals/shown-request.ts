@@ -33,7 +33,7 @@ export function requireApprovalRequest(
   }
   throw pluginError(
     'approval.not-found',
-    'Cannot find the request: there is none of this accessor',
+    'Cannot find the request: there is none with this accessor',
   );
 }
 

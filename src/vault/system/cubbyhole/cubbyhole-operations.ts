@@ -101,7 +101,7 @@ function get(): Operation {
         const location = ownLocation(caller, pathSegments(request.path, 'path'));
         const found = storage.get(location.area, location.path);
         if (found !== undefined) return { data: found };
-        throw new StrongroomError('kv.not-found', 'The token keeps nothing at this path');
+        throw new StrongroomError('kv.not-found', 'The cubbyhole has nothing at this path');
       },
     },
   });

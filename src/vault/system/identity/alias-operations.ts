@@ -161,7 +161,7 @@ function ofIssuer({ storage, namespace }: WriteContext, request: AliasChange): A
   if (request.profileName + request.issuer === '') return request;
   const { accessor } = mountOfIssuer(storage, namespace, request);
   if (!['', accessor].includes(request.mountAccessor))
-    throw invalid('mount_accessor and profile_name name different places');
+    throw invalid('mount_accessor and profile_name name different auth methods');
   return { ...request, mountAccessor: accessor, name: request.externalId || request.name };
 }
 

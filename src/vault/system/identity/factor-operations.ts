@@ -113,7 +113,7 @@ async function changeMethod(c: WriteContext, request: MessageOf<typeof messages.
   if (request.id !== '' && before === undefined) throw notFound();
   // A login may select its method by name, so the name has to be unique.
   if (named !== undefined && named.id !== before?.id && before?.name !== request.name)
-    throw invalid('a method of this name is there already');
+    throw invalid('a method with this name already exists');
   const { algorithm, digits, periodMs, keyBytes, skew, triesMax } = request;
   const method: FactorMethod = {
     id: before?.id ?? newUuid(random),
@@ -133,7 +133,7 @@ async function changeMethod(c: WriteContext, request: MessageOf<typeof messages.
     throw invalid('a code is shown for 15 s to 5 min');
   if (method.keyBytes < 20 || method.keyBytes > 64) throw invalid('a key has 20 to 64 bytes');
   if (method.skew > 1) throw invalid('skew is 0 or 1');
-  if (method.triesMax > 10) throw invalid('more than 10 tries would be guesses');
+  if (method.triesMax > 10) throw invalid('at most 10 tries are allowed');
   const area = identityArea(namespace.uuid, identityKind.factorMethod);
   storage.put(area, [method.id], encodeRecord(method));
   return { id: method.id };
@@ -237,7 +237,7 @@ export function callerOf({
 }
 
 export function notFound(): StrongroomError {
-  return pluginError('mfa.not-found', 'Cannot find it: there is none such here');
+  return pluginError('mfa.not-found', 'Cannot find it: it does not exist here');
 }
 
 export function invalid(why: string): StrongroomError {

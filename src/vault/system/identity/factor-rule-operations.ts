@@ -73,7 +73,7 @@ async function checkRule(
 ): Promise<void> {
   if (methodIds.length === 0) throw invalid('mfa_method_ids is needed');
   if ([accessors, types, groupIds, entityIds].every((list) => list.length === 0))
-    throw invalid('it says for nobody: name auth methods, groups or entities');
+    throw invalid('it applies to nobody: name auth methods, groups or entities');
   const missing = methodIds.find((id) => readMethod(storage, namespace.uuid, id) === undefined);
   if (missing !== undefined) throw invalid(`there is no method ${JSON.stringify(missing)}`);
   const foreign =

@@ -90,14 +90,14 @@ export function requireRightTo(
     if (!caller.acl.allows(question))
       throw new StrongroomError(
         'auth.permission-denied',
-        'Permission denied: this hands on what an entity or group may do, and needs the right to update it',
+        'Permission denied: this passes on the permissions of an entity or group, and needs the right to update it',
         { details: { because: 'no-rule' } },
       );
   }
 }
 
 export function notFound(): StrongroomError {
-  return pluginError('identity.not-found', 'Cannot find it: there is none such here');
+  return pluginError('identity.not-found', 'Cannot find it: it does not exist here');
 }
 
 export function invalid(why: string): StrongroomError {

@@ -40,7 +40,7 @@ export class GroupedCommits {
           (storage) => group.map(({ work }) => work(storage)),
           { signal: new CancelSource() },
         );
-        invariant(outcome.kind === 'done', 'Only what has a request id is replayed');
+        invariant(outcome.kind === 'done', 'Only requests with an id are replayed');
         for (const [at, { resolve }] of group.entries()) resolve(outcome.result[at]);
       } catch (error) {
         for (const { reject } of group) reject(error);

@@ -70,6 +70,6 @@ function mountOf(
 
 function refused(path: string): StrongroomError {
   return invalidRequest(
-    `Cannot take the quota: invalid mount path ${JSON.stringify(path)}, there is neither a mount nor a namespace`,
+    `Invalid quota: invalid mount path ${JSON.stringify(path)}, there is neither a mount nor a namespace`,
   );
 }

@@ -38,5 +38,5 @@ export function requireRoles(path: string, role: string): void {
 }
 
 export function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the quota: ${why}`);
+  return invalidRequest(`Invalid quota: ${why}`);
 }

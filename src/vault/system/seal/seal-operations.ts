@@ -12,7 +12,7 @@ const always = () => true;
 type SealStatus = Awaited<ReturnType<SealControls['status']>>;
 
 const WITHHELD =
-  'its log says why, and so does this to a token that may read sys/seal-status; while it is sealed, to whoever asks on its own machine';
+  'the reason is in its log, and is shown to tokens that may read sys/seal-status, or while it is sealed to clients on its own machine';
 
 /** `seal.*`: the vault authorises and audits these operations, and the seal carries them out. */
 export function sealPlugin(seal: SealControls, schedule: ScheduleParts): Plugin {

@@ -89,7 +89,7 @@ export function createOperation(parts: TokenParts): Operation {
 }
 
 function idInUse(): StrongroomError {
-  return invalidRequest('Cannot make the token: its id is in use');
+  return invalidRequest('Cannot create the token: its id is in use');
 }
 
 function requireAlive(storage: StorageView | StorageTransaction, caller: Caller): void {

@@ -33,7 +33,7 @@ function withCurrentRole(
     policiesByRole(role, record.policies, [], false);
   } catch (error) {
     if (!hasCode(error, 'request.invalid')) throw error;
-    throw notByRole(`the role "${record.role}" does not give its policies any more`);
+    throw notByRole(`the role "${record.role}" no longer grants its policies`);
   }
   // An older token retains its period. Without one, it would end at its maximum lifetime.
   const { explicitMaxTtlMs, askedPeriodMs: periodMs = record.periodMs } = record;

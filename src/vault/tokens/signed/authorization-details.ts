@@ -24,7 +24,7 @@ export type AuthorizationDetails = readonly (readonly PolicyRule[])[];
 export function detailsIn(claims: SignedClaims): AuthorizationDetails | undefined {
   const input = claims['authorization_details'];
   if (input === undefined) return undefined;
-  if (!Array.isArray(input)) throw refused('is no list');
+  if (!Array.isArray(input)) throw refused('is not a list');
   const own = (input as readonly unknown[]).filter((one) => Object(one).type === TYPE);
   if (own.length > DETAILS_MAX) throw refused(`has over ${DETAILS_MAX} details`);
   return own.flatMap((one) => {

@@ -19,7 +19,7 @@ export function claimedIdentity(profile: OAuthProfile, claims: SignedClaims): Cl
   const { audiences, userClaim } = profile;
   const input = [claims['aud']].flat();
   if (audiences.length > 0 && !input.some((one) => audiences.includes(String(one))))
-    throw wrongCredentials('The audience of the signed token is none of the profile');
+    throw wrongCredentials('The audience of the signed token is not one that the profile accepts');
   const subject = nameAt(claims, userClaim);
   if (subject === undefined)
     throw wrongCredentials(`The signed token has no claim ${userClaim}, the user_claim`);

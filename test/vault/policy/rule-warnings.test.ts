@@ -13,7 +13,7 @@ describe('a rule that can never count', () => {
     [' secret/data/x', 'begins or ends with a blank'],
     ['secret//data/x', 'no path has'],
     ['secret/data/../x', 'no path has'],
-    ['secret/data/a%20b', 'as they are'],
+    ['secret/data/a%20b', 'not URL-encoded'],
   ])('is taken, as Vault takes it, and told: %s', (path, why) => {
     expect(warningsOf(path)).toEqual([expect.stringContaining(why)]);
     expect(warningsOf(path)[0]).toContain(path);
