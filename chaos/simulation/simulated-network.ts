@@ -116,7 +116,7 @@ export class SimulatedNetwork {
             }
           },
           ...(hasConnections ? { prepare: (to: NodeId) => wayTo(to).prepare() } : {}),
-          tell: (to, pledges) => this.#sendPledges(endpoint, node, to, pledges),
+          sendPledges: (to, pledges) => this.#sendPledges(endpoint, node, to, pledges),
           sendSnapshot: (message, chunks, signal) =>
             this.#sendSnapshot(message, chunks, signal, time),
           detach: () => {
@@ -197,7 +197,7 @@ export class SimulatedNetwork {
       if (endpoint === undefined || this.#isCut(from, to)) return;
       endpoint.time.after(0, () => {
         if (this.#isPresent(from, sender.incarnation, endpoint)) {
-          endpoint.handlers.told(from, pledges);
+          endpoint.handlers.receivePledges(from, pledges);
           this.#pledges.set(`${from} ${to}`, pledges);
         }
       });

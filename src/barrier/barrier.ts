@@ -32,7 +32,10 @@ export interface Barrier extends Disposable {
    * do not displace the names that requests use. It is sealed together with this one, and never disposed itself.
    */
   aside(): Barrier;
-  /** @throws StrongroomError `barrier.tampered` */
+  /**
+   * Decrypts a store key to its location.
+   * @throws StrongroomError `barrier.tampered`
+   */
   openLocation(key: Uint8Array): Location;
   /** The store keys of everything strictly below a folder. */
   rangeBelow(folder: Location): { readonly start: Uint8Array; readonly end: Uint8Array };
@@ -43,7 +46,10 @@ export interface Barrier extends Disposable {
   childOf(folder: Location, key: Uint8Array): Child;
 
   sealValue(location: Location, plaintext: Uint8Array): Uint8Array;
-  /** @throws StrongroomError `barrier.tampered` when it was changed, moved or swapped. */
+  /**
+   * Decrypts a stored value.
+   * @throws StrongroomError `barrier.tampered` when it was changed, moved or swapped.
+   */
   openValue(location: Location, ciphertext: Uint8Array): Uint8Array;
   /**
    * Like `openValue`, but without a copy, for a value that is decoded at once. `read` receives plaintext that is
@@ -53,8 +59,8 @@ export interface Barrier extends Disposable {
   readValue<T>(location: Location, ciphertext: Uint8Array, read: (plaintext: Uint8Array) => T): T;
   /**
    * Like `readValue`, but cached, for values that requests read repeatedly and that are not secret themselves. `decode`
-   * runs once, and its result is cached with the location's name until the value changes or the node is sealed. So nobody
-   * may modify the result, and all values of one kind need the same `decode` function.
+   * runs once, and its result is cached with the location's name until the value changes or the node is sealed. So
+   * nobody may modify the result, and all values of one kind need the same `decode` function.
    * @throws as `readValue`
    */
   recallValue<T>(

@@ -58,7 +58,10 @@ export class Draft {
     return this;
   }
 
-  /** @returns the offset of the bytes, as all methods that write do. */
+  /**
+   * Appends bytes.
+   * @returns their offset, as all methods that write do.
+   */
   bytes(bytes: Uint8Array): number {
     const at = this.reserve(bytes.length);
     this.#heap.set(bytes, this.#start + at);

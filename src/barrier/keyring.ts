@@ -9,7 +9,7 @@ export const NAMESPACES_MAX = 4096;
 export const UUID_BYTES = 16;
 
 export interface KeyringContent {
-  /** Increases with every change, so that an older keyring can be distinguished from a newer one. */
+  /** The keyring's version, which increases with every change, so that an older keyring is recognized. */
   readonly generation: number;
   /** The epoch that new values are sealed under: always the highest. */
   readonly epoch: number;

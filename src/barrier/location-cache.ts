@@ -41,10 +41,10 @@ export interface LocationSealer {
 }
 
 /**
- * Sealed locations by their names, as a tree, so that siblings share the folder above them and a look-up builds no text.
- * It has two generations. When the young tree is full, it becomes the old one, and a hit in the old one moves the name
- * to the young. So a name survives at least `namesMax` / 2 other names after its last use. It contains only locations that
- * `check` accepted.
+ * Sealed locations by their names, as a tree, so that siblings share the folder above them and a look-up builds no
+ * text. It has two generations. When the young tree is full, it becomes the old one, and a hit in the old one moves the
+ * name to the young. So a name survives at least `namesMax` / 2 other names after its last use. It contains only
+ * locations that `check` accepted.
  */
 export class LocationCache {
   readonly #sealer: LocationSealer;

@@ -95,7 +95,6 @@ function successor(prefix: Uint8Array): Uint8Array {
   return end;
 }
 
-/** @throws StrongroomError `request.invalid` */
 export function checkLocation(location: Location): void {
   if (location.namespace.length !== UUID_BYTES || location.mount.length !== UUID_BYTES) {
     throw invalid(`the uuids of namespace and mount have ${UUID_BYTES} bytes each`);
@@ -114,7 +113,6 @@ export function checkLocation(location: Location): void {
   }
 }
 
-/** @throws StrongroomError `request.invalid` */
 export function checkLocationKey(key: Uint8Array): void {
   if (key.length > LOCATION_KEY_BYTES_MAX) {
     throw invalid(`sealed, all of it has at most ${LOCATION_KEY_BYTES_MAX} bytes`);

@@ -1,4 +1,4 @@
-/** 16 random bytes, never reused. A rename does not change them. */
+/** The id of a namespace or mount: 16 random bytes, which are never reused and survive a rename. */
 export type Uuid = Uint8Array;
 
 /** Compares uuids. It need not take constant time, because they are not secret. */

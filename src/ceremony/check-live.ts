@@ -72,8 +72,7 @@ function keysSeen(records: readonly CeremonyRecord[]): {
 } {
   const done = recordsOf(records, 'done');
   const seen = done.map(
-    ({ evidence }) =>
-      evidence as unknown as Partial<Evidence['inspect-key'] & Evidence['new-shares']>,
+    ({ evidence }) => evidence as Partial<Evidence['inspect-key'] & Evidence['new-shares']>,
   );
   const bySlot = new Map<string, KeyEvidence>();
   for (const [at, { keys = [] }] of seen.entries()) {
@@ -81,7 +80,7 @@ function keysSeen(records: readonly CeremonyRecord[]): {
     // The ceremony itself removed this slot.
     const { action, evidence } = done[at] ?? {};
     if (action === 'remove-slot') {
-      bySlot.delete((evidence as unknown as Evidence['remove-slot']).slot);
+      bySlot.delete((evidence as Evidence['remove-slot']).slot);
     }
   }
   return {

@@ -132,7 +132,10 @@ async function lead(parts: CeremonyParts, writer: TranscriptWriter, script: Scri
   ]);
 }
 
-/** @throws StrongroomError `ceremony.stopped` for a transcript of another script. */
+/**
+ * Identifies the rehearsal that a new ceremony refers to.
+ * @throws StrongroomError `ceremony.stopped` for a transcript of another script.
+ */
 function rehearsalOf({ rehearsed, script }: NewCeremony) {
   if (rehearsed === undefined) return null;
   const verdict = checkTranscript(rehearsed);

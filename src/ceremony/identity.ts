@@ -36,9 +36,15 @@ export interface LockedIdentity extends Card {
 /** An unlocked identity, for the duration of one action. */
 export interface Identity extends Disposable {
   readonly card: Card;
-  /** @param where the machine on which the person signs. The signature includes it. */
+  /**
+   * Signs a statement.
+   * @param where the machine on which the person signs. The signature includes it.
+   */
   sign(what: Signed, where: 'here' | 'elsewhere'): Signature;
-  /** @throws StrongroomError `ceremony.identity-unusable` for a box that is sealed to another person. */
+  /**
+   * Opens a box that is sealed to this identity.
+   * @throws StrongroomError `ceremony.identity-unusable` for another person's.
+   */
   open(box: Uint8Array): SecretBytes;
 }
 
@@ -54,7 +60,10 @@ const COST_MAX = 20;
 /** The DER prefix of an Ed25519 private key, before its 32 bytes (RFC 8410). */
 const ED25519_PRIVATE = fromHex('302e020100300506032b657004220420');
 
-/** @throws StrongroomError `cli.usage` for an invalid name or passphrase. */
+/**
+ * Creates an identity that is protected by a passphrase.
+ * @throws StrongroomError `cli.usage` for an invalid name or passphrase.
+ */
 export async function makeIdentity(
   name: string,
   passphrase: string,
@@ -78,11 +87,14 @@ export async function makeIdentity(
   const cipher = createCipheriv('aes-256-gcm', key.reveal(), iv).setAAD(aadOf(card));
   const ciphertext = concatBytes(cipher.update(seed.reveal()), cipher.final());
   const sealed = concatBytes(iv, ciphertext, cipher.getAuthTag());
-  const created = new Date(nowMs).toISOString();
-  return { ...card, made: created, cost, salt: hex(salt), sealed: hex(sealed) };
+  const createdAt = new Date(nowMs).toISOString();
+  return { ...card, made: createdAt, cost, salt: hex(salt), sealed: hex(sealed) };
 }
 
-/** @throws StrongroomError `ceremony.identity-unusable` for a wrong passphrase. */
+/**
+ * Decrypts an identity with its passphrase.
+ * @throws StrongroomError `ceremony.identity-unusable` for a wrong passphrase.
+ */
 export async function unlockIdentity(
   locked: LockedIdentity,
   passphrase: string,

@@ -39,10 +39,10 @@ export {
   type Person,
   pageOf,
   parseScript,
-  placeOf,
   type Role,
   readTranscript,
   type Script,
+  signingMachineOf,
   spoken,
   type Verdict,
 } from './transcript/index.ts';

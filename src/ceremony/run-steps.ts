@@ -70,7 +70,7 @@ async function runStep(
   const work: Work = { ...parts, ...secrets, ceremony, rehearsal, script, step, people, records };
   const evidence = (await action(work)) as CanonicalJson;
   const done = { kind: 'done', step: step.id, action: step.action, evidence } as const;
-  await weigh(parts, writer, script, { ...done, confirmed: [] });
+  await checkResult(parts, writer, script, { ...done, confirmed: [] });
   const answer = await parts.table.confirm(step.by, step.expect);
   if (answer.kind === 'deviates') {
     writer.write({ kind: 'exception', step: step.id, what: 'deviation', reason: answer.reason });
@@ -81,7 +81,7 @@ async function runStep(
 }
 
 /** Applies the checks of an auditor now, while problems can still be fixed. */
-async function weigh(
+async function checkResult(
   { table }: CeremonyParts,
   writer: TranscriptWriter,
   script: Script,

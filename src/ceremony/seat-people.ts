@@ -75,12 +75,12 @@ async function seatOne(
 }
 
 /** Rejects a clock that is behind an identity's creation date, because every record needs the correct time. */
-function requireClock(created: string, name: string, clock: Clock): void {
+function requireClock(createdAt: string, name: string, clock: Clock): void {
   const now = clock.wallMs();
-  if (Date.parse(created) <= now + MINUTE_MS) return;
+  if (Date.parse(createdAt) <= now + MINUTE_MS) return;
   throw new StrongroomError(
     'ceremony.stopped',
-    `The clock of this machine is off: it shows ${new Date(now).toISOString()}, and the identity of ${name} was made at ${created}; set it and begin again`,
+    `The clock of this machine is off: it shows ${new Date(now).toISOString()}, and the identity of ${name} was made at ${createdAt}; set it and begin again`,
   );
 }
 

@@ -59,7 +59,10 @@ export async function withToken<T>(
   return await task(token);
 }
 
-/** @throws StrongroomError `hsm.key-missing`, `hsm.key-mismatch`, naming the slot. */
+/**
+ * Proves that the token has the slot's key.
+ * @throws StrongroomError `hsm.key-missing`, `hsm.key-mismatch`, naming the slot.
+ */
 export async function proveKey(token: Token, slot: string, kek: KekInfo): Promise<void> {
   try {
     await token.proveKek(kek);

@@ -45,7 +45,10 @@ export class TranscriptWriter {
     return new TranscriptWriter(folder, clock, { ceremony: hex(random.bytes(16)), rehearsal }, []);
   }
 
-  /** @throws StrongroomError `ceremony.transcript-invalid` if the records were changed. */
+  /**
+   * Opens an existing transcript to continue it.
+   * @throws StrongroomError `ceremony.transcript-invalid` if the records were changed.
+   */
   static goOn(folder: CeremonyFolder, clock: Clock): TranscriptWriter {
     const records = folder.records();
     const [first] = records;

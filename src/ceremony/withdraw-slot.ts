@@ -1,5 +1,5 @@
 import { hasCode, StrongroomError } from '../lib/index.ts';
-import { actions, type Evidence, recordsOf, type Script } from './transcript/index.ts';
+import { actions, evidenceFrom, recordsOf, type Script } from './transcript/index.ts';
 import type { TranscriptWriter } from './transcript-writer.ts';
 import type { CeremonyEnvironment, Work } from './work.ts';
 
@@ -68,10 +68,9 @@ async function hasKeyFromHere(
   });
   const now = (await environment.sealFacts())?.slots.find((slot) => slot.name === name);
   if (begun === undefined || now === undefined) return false;
-  const wasThere = recordsOf(records, 'done').some(({ seq, action, evidence }) => {
-    if (seq > begun.seq || action !== 'inspect-key') return false;
-    const { keys } = evidence as unknown as Evidence['inspect-key'];
-    return keys.some((key) => key.slot === name && key.fingerprint === now.kekFingerprint);
-  });
+  const earlier = records.filter(({ seq }) => seq <= begun.seq);
+  const wasThere = evidenceFrom(earlier, 'inspect-key').some(({ keys }) =>
+    keys.some((key) => key.slot === name && key.fingerprint === now.kekFingerprint),
+  );
   return !wasThere;
 }

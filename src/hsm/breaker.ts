@@ -25,7 +25,10 @@ export class Breaker {
     this.#token = token;
   }
 
-  /** @throws StrongroomError `hsm.unavailable` or `hsm.module-crashed` during the backoff. */
+  /**
+   * Checks that the device may be called.
+   * @throws StrongroomError `hsm.unavailable` or `hsm.module-crashed` during the backoff.
+   */
   check(): void {
     const now = this.#clock.monotonicMs();
     this.#crashesAtMs = this.#crashesAtMs.filter((at) => now - at < CRASH_WINDOW_MS);
@@ -48,7 +51,10 @@ export class Breaker {
     this.#closedUntilMs = 0;
   }
 
-  /** @param error included in the errors of calls during the backoff. */
+  /**
+   * Records a failed call.
+   * @param error included in the errors of calls during the backoff.
+   */
   failed(error: unknown, crashed: boolean): void {
     this.#lastReason = error instanceof Error ? error.message : String(error);
     const now = this.#clock.monotonicMs();

@@ -1,8 +1,9 @@
 import { hex, type SecretBytes, StrongroomError, utf8Text } from '../lib/index.ts';
 import { AgentProcess } from './agent-process.ts';
 import type { PinSource } from './pin-source.ts';
-import { defaultDeadlines, SupervisedToken, type TokenOptions } from './supervised-token.ts';
+import { SupervisedToken } from './supervised-token.ts';
 import type { KekInfo, TokenAddress } from './token.ts';
+import { defaultDeadlines, type TokenOptions } from './token-options.ts';
 
 interface Login {
   readonly address: TokenAddress;

@@ -13,7 +13,10 @@ export class MixedRandom extends SystemRandom {
   static readonly keyBytes = KEY_BYTES;
   #cipher: Cipheriv | undefined;
 
-  /** @param drawn `keyBytes` random bytes from the HSM, which are overwritten here. */
+  /**
+   * Replaces the key with which the system's random bytes are encrypted.
+   * @param drawn `keyBytes` random bytes from the HSM, which are overwritten here.
+   */
   mixIn(drawn: Uint8Array): void {
     this.#cipher = createCipheriv('aes-256-ctr', drawn, COUNTER);
     drawn.fill(0);

@@ -14,7 +14,10 @@ export interface PinSource {
   readonly description: string;
   /** Changes when the source may have another PIN. A rejected PIN is not read again before that. */
   version(): Promise<string>;
-  /** @throws StrongroomError `hsm.pin-unreadable` */
+  /**
+   * Reads the PIN.
+   * @throws StrongroomError `hsm.pin-unreadable`
+   */
   read(): Promise<SecretBytes>;
   /** Called when the token has rejected the PIN. */
   rejected(): void;

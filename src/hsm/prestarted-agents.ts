@@ -22,7 +22,10 @@ export class PrestartedAgents implements Disposable {
     }
   }
 
-  /** @returns undefined if no agent was started for the address, or if it is in use or has ended. */
+  /**
+   * Hands out the agent that was started for an address.
+   * @returns undefined if no agent was started for the address, or if it is in use or has ended.
+   */
   take(address: TokenAddress): AgentProcess | undefined {
     const way = wayOf(address);
     const agent = this.#waiting.get(way);

@@ -1,22 +1,18 @@
-import { stat } from 'node:fs/promises';
 import {
   type Cancellation,
-  type Clock,
   hasCode,
-  type Random,
   type SecretBytes,
   Semaphore,
   StrongroomError,
   utf8Text,
 } from '../lib/index.ts';
-import type { Counter, Histogram, Logger, Metrics } from '../telemetry/index.ts';
-import type { AgentCalls, AgentMethod, AgentResult, TokenFacts } from './agent/protocol.ts';
+import type { Counter, Histogram } from '../telemetry/index.ts';
+import type { AgentCalls, AgentMethod, AgentResult } from './agent/protocol.ts';
 import { wrapWithPublicKey } from './agent/wrap-public.ts';
 import type { AgentProcess } from './agent-process.ts';
 import { Breaker } from './breaker.ts';
-import type { PinGuard } from './pin-guard.ts';
 import type { PinSource } from './pin-source.ts';
-import { type PrestartedAgents, startAgent } from './prestarted-agents.ts';
+import { startAgent } from './prestarted-agents.ts';
 import type {
   KekInfo,
   KeyPair,
@@ -29,42 +25,9 @@ import type {
   TokenInventory,
   WrapMechanism,
 } from './token.ts';
-import {
-  isDeviceFailure,
-  isKeyMissing,
-  isPinUnset,
-  needsNewAgent,
-  refuseEndangeredPin,
-} from './token-failures.ts';
-
-export interface TokenDeadlines {
-  /** The deadline for starting the agent and the module, and finding the token. */
-  readonly openMs: number;
-  readonly loginMs: number;
-  /** The deadline for generating a key. RSA keys take seconds on slow devices. */
-  readonly generateMs: number;
-  /** The deadline for every other call. */
-  readonly callMs: number;
-}
-
-export const defaultDeadlines: TokenDeadlines = {
-  openMs: 15_000,
-  loginMs: 10_000,
-  generateMs: 60_000,
-  callMs: 2_000,
-};
-
-export interface TokenOptions {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-  readonly metrics: Metrics;
-  /** The PIN guard, which all tokens of the process share. */
-  readonly guard: PinGuard;
-  readonly deadlines?: Partial<TokenDeadlines>;
-  /** Agents that were started in advance, one of which this token may use. */
-  readonly agentsAhead?: PrestartedAgents;
-}
+import { isDeviceFailure, isKeyMissing, isPinUnset, needsNewAgent } from './token-failures.ts';
+import { TokenLogin } from './token-login.ts';
+import { defaultDeadlines, type TokenDeadlines, type TokenOptions } from './token-options.ts';
 
 /**
  * How often to try again if the user PIN is not set, because SoftHSM also reports that while another process creates
@@ -73,8 +36,6 @@ export interface TokenOptions {
 const PIN_UNSET_TRIES = 3;
 /** How often a login is tested. This finds changes that no file shows, such as a new PIN in the token. */
 const REHEARSE_EVERY_MS = 3_600_000;
-/** How often the deadline of a start is doubled at most. */
-const START_DOUBLINGS_MAX = 3;
 /** Parallel signatures in one agent, a few for each of its sessions. */
 const OPERATIONS_MAX = 32;
 /** The default limit of a node's parallel requests. */
@@ -92,21 +53,15 @@ export class SupervisedToken implements Token {
   readonly #pin: PinSource;
   readonly #options: TokenOptions;
   readonly #deadlines: TokenDeadlines;
+  readonly #login: TokenLogin;
   readonly #breaker: Breaker;
   readonly #callSeconds: Histogram;
   readonly #replacements: Counter;
   #agent: AgentProcess | undefined;
   #opening: Promise<AgentProcess> | undefined;
-  #info: TokenInfo | undefined;
-  /** The rejection of a PIN, with the version of its source. */
-  #refused: { readonly error: StrongroomError; readonly version: string } | undefined;
-  /** The state of the PIN source and the module at the last login, and its time. */
-  #lastLogin: { readonly way: string; readonly atMs: number } | undefined;
   #rehearsing: AgentProcess | undefined;
   #renewing: Promise<void> | undefined;
   #nextKeySearchAtMs = 0;
-  /** How many starts in a row have timed out. */
-  #startsTimedOut = 0;
   #closed = false;
   /** Limits parallel operations, so that the token is never overloaded. */
   readonly #semaphore: Semaphore;
@@ -116,6 +71,7 @@ export class SupervisedToken implements Token {
     this.#pin = pin;
     this.#options = options;
     this.#deadlines = { ...defaultDeadlines, ...options.deadlines };
+    this.#login = new TokenLogin(address, pin, options, this.#deadlines);
     this.#semaphore = new Semaphore(OPERATIONS_MAX, undefined, {
       waitingMax: WAITING_MAX,
       full: () =>
@@ -140,10 +96,11 @@ export class SupervisedToken implements Token {
   }
 
   get info(): TokenInfo {
-    if (this.#info === undefined) {
+    const { info } = this.#login;
+    if (info === undefined) {
       throw new StrongroomError('hsm.unavailable', `Token "${this.#address.label}" is not open`);
     }
-    return this.#info;
+    return info;
   }
 
   /** The process id of the running agent, for monitoring and fault tests. */
@@ -239,24 +196,23 @@ export class SupervisedToken implements Token {
   }
 
   sign(...[pair, mechanism, data, signal]: Parameters<Token['sign']>): Promise<Uint8Array> {
-    return this.#inTurn('sign', [pair, mechanism, data], signal);
+    return this.#limited('sign', [pair, mechanism, data], signal);
   }
 
   decrypt(...[pair, hash, ciphertext, signal]: Parameters<Token['decrypt']>): Promise<Uint8Array> {
-    return this.#inTurn('decrypt', [pair, hash, ciphertext], signal);
+    return this.#limited('decrypt', [pair, hash, ciphertext], signal);
   }
 
   async rehearse(): Promise<void> {
-    const way = await this.#wayThere();
-    const last = this.#lastLogin;
-    const isKnown = last?.way === way;
-    if (isKnown && this.#options.clock.monotonicMs() - last.atMs < REHEARSE_EVERY_MS) return;
-    await this.#refuseKnownPin();
+    const sinceMs = await this.#login.msSinceSameLogin();
+    const isKnown = sinceMs !== undefined;
+    if (isKnown && sinceMs < REHEARSE_EVERY_MS) return;
+    await this.#login.refuseKnownPin();
     if (this.#closed || this.#agent === undefined) return;
     const agent = this.#newAgent();
     this.#rehearsing = agent;
     try {
-      await this.#logIn(agent);
+      await this.#login.logIn(agent);
     } catch (error) {
       // If the cluster cannot be reached at the moment, a login that worked before still counts.
       if (!isKnown || !(error instanceof StrongroomError) || error.code.startsWith('hsm.')) {
@@ -283,7 +239,7 @@ export class SupervisedToken implements Token {
     this.#agent = undefined;
   }
 
-  #inTurn<Method extends 'sign' | 'decrypt'>(
+  #limited<Method extends 'sign' | 'decrypt'>(
     method: Method,
     args: Parameters<AgentCalls[Method]>,
     signal: Cancellation | undefined,
@@ -366,11 +322,11 @@ export class SupervisedToken implements Token {
 
   async #renew(stale: AgentProcess): Promise<void> {
     if (this.#agent !== stale) return;
-    await this.#refuseKnownPin();
+    await this.#login.refuseKnownPin();
     const fresh = this.#newAgent();
     this.#rehearsing = fresh;
     try {
-      await this.#logIn(fresh);
+      await this.#login.logIn(fresh);
     } catch (error) {
       fresh.kill();
       throw error;
@@ -415,13 +371,13 @@ export class SupervisedToken implements Token {
   }
 
   async #start(): Promise<AgentProcess> {
-    await this.#refuseKnownPin();
+    await this.#login.refuseKnownPin();
     this.#breaker.check();
     for (let tryNumber = 1; ; tryNumber++) {
       const agent = this.#newAgent();
       this.#agent = agent;
       try {
-        await this.#logIn(agent);
+        await this.#login.logIn(agent);
         this.#breaker.succeeded();
         return agent;
       } catch (error) {
@@ -434,77 +390,6 @@ export class SupervisedToken implements Token {
   #newAgent(): AgentProcess {
     const { agentsAhead, clock } = this.#options;
     return agentsAhead?.take(this.#address) ?? startAgent(clock, this.#address);
-  }
-
-  /** Identifies the PIN and the module that a new agent would use. */
-  async #wayThere(): Promise<string> {
-    const { label, module } = this.#address;
-    const version = await this.#pin.version();
-    // A module without a path is found by the dynamic loader, so its file is unknown.
-    if (!module.includes('/')) return version;
-    try {
-      const { ino, size, mtimeMs } = await stat(module);
-      return `${version} ${ino}/${size}/${mtimeMs}`;
-    } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
-      throw new StrongroomError(
-        'hsm.module-missing',
-        `Token "${label}" could not be reached after a restart, its module is gone: ${why}; install it or correct the path in the slot's configuration`,
-        { cause },
-      );
-    }
-  }
-
-  async #logIn(agent: AgentProcess): Promise<void> {
-    const { environment: _own, passEnvironment: _too, ...address } = this.#address;
-    const way = await this.#wayThere().catch(() => '');
-    const facts = await this.#openModule(agent, address);
-    refuseEndangeredPin(facts);
-    const version = await this.#pin.version();
-    using pin = await this.#pin.read();
-    try {
-      await this.#options.guard.present(facts, pin, async () => {
-        // The binding accepts only strings for PINs. This one exists only for the message.
-        const text = Buffer.from(pin.reveal()).toString('utf8');
-        await agent.call('login', [text], this.#deadlines.loginMs);
-      });
-    } catch (error) {
-      if (hasCode(error, 'hsm.pin-rejected')) {
-        this.#refused = { error, version };
-        this.#pin.rejected();
-      }
-      throw error;
-    }
-    this.#refused = undefined;
-    this.#lastLogin = { way, atMs: this.#options.clock.monotonicMs() };
-    const { label, serial, manufacturer, model } = facts;
-    this.#info = { label, serial, manufacturer, model };
-    if (facts.pinCountLow) {
-      this.#options.log.warn(
-        { tokenLabel: label, serial },
-        'This token received a wrong PIN since the last login',
-      );
-    }
-  }
-
-  /**
-   * Opens the module, with a deadline that doubles after each timeout. A busy machine needs more time, not more starts.
-   */
-  async #openModule(agent: AgentProcess, address: TokenAddress): Promise<TokenFacts> {
-    const doublings = Math.min(this.#startsTimedOut, START_DOUBLINGS_MAX);
-    try {
-      const facts = await agent.call('open', [address], this.#deadlines.openMs * 2 ** doublings);
-      this.#startsTimedOut = 0;
-      return facts;
-    } catch (error) {
-      if (hasCode(error, 'hsm.timeout')) this.#startsTimedOut += 1;
-      throw error;
-    }
-  }
-
-  async #refuseKnownPin(): Promise<void> {
-    if (this.#refused === undefined) return;
-    if ((await this.#pin.version()) === this.#refused.version) throw this.#refused.error;
   }
 
   #replace(agent: AgentProcess, error: unknown): void {

@@ -38,9 +38,9 @@ export interface KekInfo {
 
 /** A key pair for signatures or decryption by users. A KEK, in contrast, only wraps the root key. */
 export interface KeyPair {
-  /** CKA_LABEL, or "". */
+  /** The key's CKA_LABEL, or "". */
   readonly label: string;
-  /** CKA_ID, or empty. */
+  /** The key's CKA_ID, or empty. */
   readonly id: Uint8Array;
   readonly type: KeyPairType;
   /** The public key as DER (SubjectPublicKeyInfo). It identifies the pair, whatever its label is. */
@@ -139,7 +139,10 @@ export interface Token extends AsyncDisposable {
    * @throws StrongroomError `hsm.key-exists`
    */
   generateKeyPair(label: string, type: KeyPairType, use: KeyPairUse): Promise<KeyPair>;
-  /** @throws StrongroomError `hsm.key-ambiguous` if several pairs match. */
+  /**
+   * Finds a key pair by label or id.
+   * @throws StrongroomError `hsm.key-ambiguous` if several pairs match.
+   */
   findKeyPair(named: NamedKeyPair): Promise<KeyPair | undefined>;
   /** Reads the attributes of a pair that signs, and tries to extract its private key. */
   examineKeyPair(pair: KeyPair): Promise<KeyPairFindings>;

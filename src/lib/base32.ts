@@ -17,7 +17,7 @@ export function base32(bytes: Uint8Array, alphabet = ALPHABET): string {
   return bits === 0 ? out : out + (alphabet[(value << (5 - bits)) & 31] ?? '');
 }
 
-/** @returns undefined for a text that `base32` never returns. */
+/** Decodes base 32; undefined for a text that `base32` would never return. */
 export function fromBase32(text: string): Uint8Array | undefined {
   const out: number[] = [];
   let bits = 0;

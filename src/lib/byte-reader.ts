@@ -67,7 +67,7 @@ export class ByteReader {
     return this.raw(this.count(max, `bytes of ${what}`));
   }
 
-  pass(length: number): void {
+  skip(length: number): void {
     if (this.left < length) throw cutShort(length - this.left);
     this.#at += length;
   }

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 
-/** `inspect.custom` of `node:util`, which takes longer to load than all of this folder. */
+/** The symbol `inspect.custom`, without importing `node:util`, which takes longer to load than all of this folder. */
 const INSPECTED: unique symbol = Symbol.for('nodejs.util.inspect.custom');
 
 // A byte order mark is a character like any other. If it were dropped, two different names would become equal.
@@ -13,7 +13,10 @@ export function utf8Bytes(text: string): Uint8Array {
   return utf8.encoder.encode(text);
 }
 
-/** @throws TypeError when `bytes` is not valid UTF-8. */
+/**
+ * Decodes UTF-8.
+ * @throws TypeError when `bytes` is not valid UTF-8.
+ */
 export function utf8Text(bytes: Uint8Array): string {
   return utf8.decoder.decode(bytes);
 }
@@ -63,7 +66,10 @@ export function latin1Text(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
 }
 
-/** @throws RangeError when `text` is not an even number of hex digits. */
+/**
+ * Decodes hex digits.
+ * @throws RangeError when `text` is not an even number of hex digits.
+ */
 export function fromHex(text: string): Uint8Array {
   if (!/^(?:[0-9a-f]{2})*$/i.test(text)) throw new RangeError('Not a hex string');
   return new Uint8Array(Buffer.from(text, 'hex'));

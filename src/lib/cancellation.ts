@@ -8,7 +8,6 @@ export interface Cancellation {
   readonly aborted: boolean;
   // As in AbortSignal: any value that the canceller passed.
   readonly reason: unknown;
-  /** @throws `reason` when cancelled. */
   throwIfAborted(): void;
   addEventListener(
     type: 'abort',

@@ -6,7 +6,7 @@ export interface ConnectFailure {
 }
 
 /** Error texts and codes of Node, OpenSSL, gRPC and drivers, and what they mean to the caller. */
-const LASTING: readonly (readonly [RegExp, string])[] = [
+const PERMANENT: readonly (readonly [RegExp, string])[] = [
   [/ERR_TLS_CERT_ALTNAME_INVALID/, 'its certificate is for another address'],
   [
     /self.signed|unable.to.(?:get|verify)|certificate verify failed/i,
@@ -30,10 +30,10 @@ const PASSING: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** @param text the error text of the client that tried. @returns undefined for an unknown text. */
+/** Classifies the error text of a failed connection attempt; undefined if the text is unknown. */
 export function connectFailureIn(text: string): ConnectFailure | undefined {
   for (const [reasons, isLasting] of [
-    [LASTING, true],
+    [PERMANENT, true],
     [PASSING, false],
   ] as const) {
     const why = reasons.find(([pattern]) => pattern.test(text))?.[1];

@@ -32,7 +32,9 @@ function editDistance(a: string, b: string): number {
   return last[b.length] ?? 0;
 }
 
-/** "unknown fault "kil": did you mean kill?", or the whole list if no word is close. */
+/**
+ * The message for a mistyped word: "unknown fault "kil": did you mean kill?", or the whole list if no word is close.
+ */
 export function unknownWord(what: string, word: string, known: readonly string[]): string {
   const near = nearestWord(word, known);
   const help = near === undefined ? `choose ${known.join(', ')}` : `did you mean ${near}?`;

@@ -25,7 +25,10 @@ export class Networks {
 
 /** The addresses that connections may use. */
 export interface Reach {
-  /** @throws Error with the code `EPERM` for an address or socket that is not permitted. */
+  /**
+   * Checks that a host may be connected to.
+   * @throws Error with the code `EPERM` for an address or socket that is not permitted.
+   */
   require(host: string): void;
   /** Resolves a name to permitted addresses only. */
   readonly lookup: LookupFunction;

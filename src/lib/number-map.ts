@@ -11,7 +11,7 @@ const GOLDEN = 0x9e3779b1;
  */
 export class NumberMap<T extends object> {
   #keys = new Float64Array(SLOTS_MIN);
-  /** Undefined where a slot is free. An entry whose slot is taken goes into the next free one. */
+  /** The value in each slot; undefined if it is free. An entry whose slot is taken goes into the next free one. */
   #values: (T | undefined)[] = emptySlots(SLOTS_MIN);
   #size = 0;
 
@@ -35,7 +35,6 @@ export class NumberMap<T extends object> {
     if (isNew && ++this.#size * 2 > this.#values.length) this.#grow();
   }
 
-  /** @returns whether the key existed. */
   delete(key: number): boolean {
     let free = this.#slotOf(key);
     if (this.#values[free] === undefined) return false;

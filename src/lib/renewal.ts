@@ -11,8 +11,9 @@ export interface Life {
 
 export interface RenewalPorts {
   /**
-   * @returns the new lifetime; undefined if there was no response. @throws the error with which the renewal was
-   *   refused.
+   * Renews the token or login once.
+   * @returns the new lifetime; undefined if there was no response.
+   * @throws the error with which the renewal was refused.
    */
   renew(): Promise<Life | undefined>;
   /** Resolves at that wall time, or earlier if there is nothing left to renew. */
@@ -22,7 +23,7 @@ export interface RenewalPorts {
   readonly random: Pick<Random, 'below'>;
 }
 
-const BREATH_MS = 1_000;
+const PAUSE_MS_MIN = 1_000;
 /** A renewal that returns less than this part of the previous lifetime is close to the maximum lifetime. */
 const SHORTENED = 0.9;
 /** Timers pause while the machine sleeps, so the wall time is checked this often. */
@@ -45,8 +46,8 @@ export async function keepRenewed(first: Life, ports: RenewalPorts): Promise<voi
     // never be renewed, it is used for longer.
     const part = (first.isRenewable ? 0.5 : 0.75) + random.below(150) / 1_000;
     // Returns early, because the caller needs a moment to switch to a replacement.
-    if (isLast && leftMs * part < BREATH_MS) return;
-    await ports.wait(clock.wallMs() + Math.max(BREATH_MS, leftMs * part));
+    if (isLast && leftMs * part < PAUSE_MS_MIN) return;
+    await ports.wait(clock.wallMs() + Math.max(PAUSE_MS_MIN, leftMs * part));
     if (ports.isOver() || !isRenewable || clock.wallMs() >= endsAtMs) return;
     const renewed = await ports.renew();
     if (renewed === undefined) continue;

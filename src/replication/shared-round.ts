@@ -44,7 +44,7 @@ export class SharedRound<T> {
 
 /** Settles like `promise`, or rejects with the signal's reason if that comes first. */
 export function raceAbort<T>(promise: Promise<T>, signal: Cancellation): Promise<T> {
-  // Written by hand, because every linearizable read waits here, and `Promise.race` takes three times as long.
+  // Avoids `Promise.race`, which takes three times as long, because every linearizable read waits here.
   return new Promise((resolve, reject) => {
     if (signal.aborted) {
       reject(signal.reason);

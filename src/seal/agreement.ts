@@ -36,8 +36,11 @@ export class Agreement implements Disposable {
     return { needed: set?.threshold ?? 0, given: this.#collector.given, isReached: false };
   }
 
-  /** @throws StrongroomError `seal.slot-unknown`, `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong` */
-  async give(share: string): Promise<Agreed> {
+  /**
+   * Adds one holder's share to the agreement.
+   * @throws StrongroomError `seal.slot-unknown`, `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`
+   */
+  async submit(share: string): Promise<Agreed> {
     const envelopes = this.#envelopes();
     const sets = this.#sets(envelopes);
     using secret = await this.#collector.submit(share, sets);

@@ -106,7 +106,7 @@ export async function addSlot(
   const after: SealLayout = {
     ...layout,
     revision: layout.revision + 1,
-    slots: [...layout.slots, slotNow(parts, config)],
+    slots: [...layout.slots, changedSlot(parts, config)],
   };
   await writeLayout(parts, after, new Map([[slotRecord(config.name), envelope]]), []);
   return shares;
@@ -170,7 +170,9 @@ export async function prepareKek(
       const since = parts.records.read(slotRecord(name));
       const isSame = previous !== undefined && since !== undefined && equalBytes(previous, since);
       if (!isSame || current.rootId !== root.id) throw changedMeanwhile();
-      const slots = current.slots.map((slot) => (slot.name === name ? slotNow(parts, slot) : slot));
+      const slots = current.slots.map((slot) =>
+        slot.name === name ? changedSlot(parts, slot) : slot,
+      );
       const after: SealLayout = { ...current, revision: current.revision + 1, slots };
       await writeLayout(parts, after, new Map([[slotRecord(name), sealed]]), [name]);
     },
@@ -181,7 +183,7 @@ export async function prepareKek(
  * The layout's entry for a changed slot. For shares it records the time, so that everybody can see since when they are
  * valid.
  */
-function slotNow(
+function changedSlot(
   { clock }: SealParts,
   { name, kind }: Pick<SlotConfig, 'name' | 'kind'>,
 ): SealLayout['slots'][number] {
@@ -202,7 +204,7 @@ export async function rotateRoot(
   for (const { name, kind } of layout.slots) {
     const key = slots.key(name);
     try {
-      if (key === undefined || kind === 'shamir') throw cannotNow(name);
+      if (key === undefined || kind === 'shamir') throw slotUnavailable(name);
       const { context } = readEnvelope(records, layout, name, kind);
       changes.set(slotRecord(name), await sealForKey(clusterId, key, context, next, random));
     } catch (error) {
@@ -256,7 +258,7 @@ export async function dropSpentCatchUps(parts: SealParts, layout: SealLayout): P
   await writeUnchanged(parts.records, spent, expected);
 }
 
-interface MadeKek {
+interface CreatedKek {
   readonly key: SlotKey;
   readonly kek: KekFacts;
 }
@@ -265,8 +267,8 @@ interface MadeKek {
  * Destroys new keys in the tokens if `seal` fails. This is safe only before an envelope is written: a failed write may
  * still have stored the envelope, which would never open without its key.
  */
-async function withNewKeks<T>(seal: (created: MadeKek[]) => Promise<T>): Promise<T> {
-  const created: MadeKek[] = [];
+async function withNewKeks<T>(seal: (created: CreatedKek[]) => Promise<T>): Promise<T> {
+  const created: CreatedKek[] = [];
   try {
     return await seal(created);
   } catch (error) {
@@ -281,7 +283,7 @@ async function sealSlot(
   generation: number,
   root: Root,
   counts: ShareCounts,
-  created: MadeKek[],
+  created: CreatedKek[],
 ): Promise<{ readonly envelope: Uint8Array; readonly shares: readonly string[] }> {
   const { clusterId, random } = parts;
   switch (config.kind) {
@@ -363,7 +365,7 @@ function requireValidSlots(configs: readonly SlotConfig[], counts: ShareCounts):
   if (shamir === 1 && counts.shares === 0) unfit('a shamir slot needs counts of shares');
 }
 
-function cannotNow(slot: string): StrongroomError {
+function slotUnavailable(slot: string): StrongroomError {
   return new StrongroomError(
     'seal.slot-not-configured',
     `Slot "${slot}" needs its shares or another node`,

@@ -120,7 +120,7 @@ export class ClusterPinGuard implements PinGuard {
         // The node that claimed before never reported the outcome, and it may have presented this very PIN. The token's
         // counter shows it: if it has become low, the last PIN was wrong.
         if (token.pinCountLow && before.state.low !== true && !wasAnother)
-          throw this.#brokeOff(token);
+          throw this.#loginInterrupted(token);
         // Some tokens do not report their counter, so the cluster counts lost logins, too.
         const isTrusted = this.#hasReportedLoss || wasAnother || tag === this.#accepted;
         lost = isTrusted ? 0 : (before.state.lost ?? 0) + 1;
@@ -216,7 +216,7 @@ export class ClusterPinGuard implements PinGuard {
     );
   }
 
-  #brokeOff(token: TokenFacts): StrongroomError {
+  #loginInterrupted(token: TokenFacts): StrongroomError {
     return new StrongroomError(
       'hsm.pin-rejected',
       `The last login to token "${token.label}" of slot "${this.#options.slot}" was interrupted, and the token counts a wrong PIN: log in once by hand (pkcs11-tool --login), which resets its counter`,

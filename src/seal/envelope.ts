@@ -124,7 +124,8 @@ export function openEnvelope(envelope: Envelope, wrappingSecret: SecretBytes): S
   const bound = contextBytes(context);
   using keys = envelopeKeys(wrappingSecret, salt, bound);
   const { key, commitment: expected } = halves(keys);
-  // Checked before decrypting, because AES-GCM alone would let one ciphertext open under two keys.
+  // The key commitment is checked before decrypting, because AES-GCM alone would let one ciphertext open under two
+  // keys.
   if (!equalBytes(expected, commitment)) {
     throw corrupt(context.slot, 'it was not sealed under this key and for this slot and cluster');
   }
@@ -161,7 +162,10 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
   );
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
+/**
+ * Parses a seal envelope.
+ * @throws StrongroomError `seal.envelope-corrupt` for any invalid input.
+ */
 export function decodeEnvelope(bytes: Uint8Array, slot: string): Envelope {
   if (bytes.length > ENVELOPE_BYTES_MAX) throw corrupt(slot, 'it is too long');
   const start = MAGIC.length + 1;

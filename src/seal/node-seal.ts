@@ -32,7 +32,7 @@ import type {
   UnsealOutcome,
 } from './seal.ts';
 import { SealWrap } from './seal-wrap.ts';
-import { rightShare, ShareCollector } from './share-collector.ts';
+import { checkedShare, ShareCollector } from './share-collector.ts';
 import { ShareEvents } from './share-events.ts';
 import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
@@ -111,7 +111,7 @@ class NodeSeal implements Seal {
   }
 
   state(): SealState {
-    // Called for every request, so the common case is cheap.
+    // The state is read for every request, so the unsealed case is cheap.
     return this.#held.root === undefined ? this.status().state : 'unsealed';
   }
 
@@ -136,18 +136,18 @@ class NodeSeal implements Seal {
     along: AlongWithRoot = () => new Map(),
     serials: ReadonlyMap<string, string> = new Map(),
   ): Promise<{ readonly root: SecretBytes; readonly shares: readonly string[] }> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       if (this.#options.records.read(LAYOUT_RECORD) !== undefined) throw alreadyInitialized();
       const expected = this.#configured.map(({ name }) =>
         this.#slots.expect(name, { serial: serials.get(name) }),
       );
       try {
-        const created = await initializeSeal(this.#parts, this.#configured, counts, along);
+        const initialized = await initializeSeal(this.#parts, this.#configured, counts, along);
         // The caller's copy is made first, because another node may seal by hand at any moment.
-        const root = SecretBytes.copy(created.root.secret.reveal());
-        await this.#slots.prove(this.#layout(), created.root);
-        this.#adoptIfWanted(created.root);
-        return { root, shares: created.shares };
+        const root = SecretBytes.copy(initialized.root.secret.reveal());
+        await this.#slots.prove(this.#layout(), initialized.root);
+        this.#adoptIfWanted(initialized.root);
+        return { root, shares: initialized.shares };
       } catch (error) {
         throw hasCode(error, 'seal.changed-meanwhile') ? alreadyInitialized() : error;
       } finally {
@@ -157,7 +157,7 @@ class NodeSeal implements Seal {
   }
 
   async unseal(): Promise<UnsealOutcome> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       if (this.#held.root !== undefined) return { kind: 'unsealed', rootId: this.#held.root.id };
       const outcome = await this.#unsealAlone();
       this.#outcomes.add(1, { outcome: outcome.kind });
@@ -185,7 +185,7 @@ class NodeSeal implements Seal {
       if (this.#held.root !== undefined) {
         // The share is checked although none is needed, so that the holder of a void one learns it now and not in an
         // emergency.
-        rightShare(share, sets).share.value[Symbol.dispose]();
+        checkedShare(share, sets).share.value[Symbol.dispose]();
         return { kind: 'unsealed', rootId: this.#held.root.id };
       }
       using secret = await this.#shares.submit(share, sets, options);
@@ -231,21 +231,21 @@ class NodeSeal implements Seal {
     counts: ShareCounts = NO_SHARES,
     next: ExpectedKek = {},
   ): Promise<{ readonly shares: readonly string[] }> {
-    return this.#alone(() => this.#keys.addSlot(config, counts, next));
+    return this.#exclusively(() => this.#keys.addSlot(config, counts, next));
   }
 
   async markGone(node: number): Promise<void> {
-    return this.#alone(() => this.#keys.markGone(node));
+    return this.#exclusively(() => this.#keys.markGone(node));
   }
 
   async removeSlot(name: string): Promise<void> {
-    return this.#alone(() => this.#keys.removeSlot(name));
+    return this.#exclusively(() => this.#keys.removeSlot(name));
   }
 
   async rotateRoot(
     options: RootRotation,
   ): Promise<{ readonly rootId: string; readonly dropped: readonly string[] }> {
-    return this.#alone(() => this.#keys.rotateRoot(options));
+    return this.#exclusively(() => this.#keys.rotateRoot(options));
   }
 
   async rotateKek(
@@ -253,20 +253,20 @@ class NodeSeal implements Seal {
     counts: ShareCounts = NO_SHARES,
     next: ExpectedKek = {},
   ): Promise<{ readonly fingerprint: string; readonly shares: readonly string[] }> {
-    return this.#alone(() => this.#keys.rotateKek(slot, counts, next));
+    return this.#exclusively(() => this.#keys.rotateKek(slot, counts, next));
   }
 
   async prepareShares(slot: string, counts: ShareCounts): Promise<PreparedShares> {
-    const prepared = await this.#alone(() => this.#keys.prepareKek(slot, counts));
+    const prepared = await this.#exclusively(() => this.#keys.prepareKek(slot, counts));
     return {
       shares: prepared.shares,
       agreement: new Agreement(() => [prepared.envelope], this.#options.clock),
-      adopt: () => this.#alone(() => prepared.adopt(this.#layout())),
+      adopt: () => this.#exclusively(() => prepared.adopt(this.#layout())),
     };
   }
 
   async prove(): Promise<void> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       this.#readyGauge.set((await this.#keys.prove()) ? 1 : 0);
     });
   }
@@ -276,7 +276,7 @@ class NodeSeal implements Seal {
   }
 
   async openSnapshotSealWrap(record: Uint8Array | undefined): Promise<OpenedSealWrap> {
-    return this.#alone(() => this.#sealWrap.openSnapshot(record));
+    return this.#exclusively(() => this.#sealWrap.openSnapshot(record));
   }
 
   sealWrapState(): SealWrapState {
@@ -284,15 +284,15 @@ class NodeSeal implements Seal {
   }
 
   async prepareSealWrap(epoch: number): Promise<void> {
-    return this.#alone(() => this.#keys.prepareSealWrap(epoch));
+    return this.#exclusively(() => this.#keys.prepareSealWrap(epoch));
   }
 
   async rotateSealWrap(keyring: KeyringEpochs): Promise<void> {
-    return this.#alone(() => this.#keys.rotateSealWrap(keyring));
+    return this.#exclusively(() => this.#keys.rotateSealWrap(keyring));
   }
 
   async spreadSealWrap(): Promise<void> {
-    return this.#alone(() => this.#keys.spreadSealWrap());
+    return this.#exclusively(() => this.#keys.spreadSealWrap());
   }
 
   async forgetRejectedPins(slot: string): Promise<void> {
@@ -348,13 +348,13 @@ class NodeSeal implements Seal {
   async #unsealAlone(): Promise<UnsealOutcome> {
     const { records } = this.#options;
     if (records.read(LAYOUT_RECORD) === undefined) return { kind: 'uninitialized' };
-    const { retainedRoot: kept } = this.#options;
+    const { retainedRoot } = this.#options;
     if (records.read(MANUAL_RECORD) !== undefined) {
-      kept?.[Symbol.dispose]();
+      retainedRoot?.[Symbol.dispose]();
       return { kind: 'sealed-by-hand' };
     }
     const layout = this.#layout();
-    const previous = kept?.take(records, layout);
+    const previous = retainedRoot?.take(records, layout);
     if (previous !== undefined) {
       this.#adopt(previous);
       return { kind: 'unsealed', rootId: previous.id };
@@ -399,7 +399,7 @@ class NodeSeal implements Seal {
 
   /** Switches to the root that another node rotated to. */
   async #follow(): Promise<void> {
-    await this.#alone(async () => {
+    await this.#exclusively(async () => {
       const { root } = this.#held;
       if (root === undefined) return;
       const next = await followedRoot(this.#parts, this.#layout(), root);
@@ -447,7 +447,7 @@ class NodeSeal implements Seal {
   }
 
   /** Runs one change or attempt at a time on this node; between nodes, the records decide. */
-  #alone<T>(task: () => Promise<T>): Promise<T> {
+  #exclusively<T>(task: () => Promise<T>): Promise<T> {
     return this.#mutex.run('seal', async () => {
       try {
         return await task();

@@ -107,7 +107,10 @@ export class OpenKeys {
     return prepareKek(this.#parts, this.#hooks.layout(), this.#requireRoot(), slot, counts);
   }
 
-  /** @returns whether this node could unseal after a restart. */
+  /**
+   * Checks that the slots still open.
+   * @returns whether this node could unseal after a restart.
+   */
   async prove(): Promise<boolean> {
     const layout = this.#hooks.layout();
     const root = this.#requireRoot();

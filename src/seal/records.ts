@@ -41,7 +41,7 @@ export interface SealLayout {
   readonly clusterId: string;
   readonly rootId: string;
   readonly rootGeneration: number;
-  /** Increases with every change. */
+  /** The layout's version, which increases with every change. */
   readonly revision: number;
   readonly slots: readonly LayoutSlot[];
 }
@@ -80,7 +80,6 @@ export function encodeLayout(layout: SealLayout): Uint8Array {
   return utf8Bytes(JSON.stringify({ format: 1, ...layout }));
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` */
 export function decodeLayout(bytes: Uint8Array): SealLayout {
   let value: unknown;
   try {

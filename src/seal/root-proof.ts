@@ -8,7 +8,7 @@ const KEY_BYTES = 32;
 const CHANCE_BYTES = 16;
 const TIME_BYTES = 8;
 /** How long a challenge is valid: enough for a slow connection and two clocks that differ slightly. */
-const GOOD_FOR_MS = 60_000;
+const VALID_MS = 60_000;
 
 /** The response to `challenge` that proves possession of the root key without revealing it. */
 export function proveRoot(root: SecretBytes, challenge: Uint8Array): Uint8Array {
@@ -37,12 +37,12 @@ export function checkRootProof(
   const isOurs = equalBytes(challenge.subarray(body.length), tag(root, CHALLENGE_INFO, body));
   if (!isOurs || !equalBytes(proof, proveRoot(root, challenge))) return 'wrong';
   const madeMs = Number(Buffer.from(body).readBigUInt64BE());
-  return Math.abs(clock.wallMs() - madeMs) <= GOOD_FOR_MS ? 'proved' : 'too-late';
+  return Math.abs(clock.wallMs() - madeMs) <= VALID_MS ? 'proved' : 'too-late';
 }
 
 function tag(root: SecretBytes, info: Uint8Array, bytes: Uint8Array): Uint8Array {
   const key = derive(root.reveal(), new Uint8Array(0), info, KEY_BYTES);
-  const created = createHmac('sha256', key).update(bytes).digest();
+  const mac = createHmac('sha256', key).update(bytes).digest();
   key.fill(0);
-  return new Uint8Array(created);
+  return new Uint8Array(mac);
 }

@@ -61,7 +61,10 @@ export async function makeRoot(
   return { secret, id: rootIdOf(secret), generation };
 }
 
-/** @throws StrongroomError `seal.uninitialized`, or `seal.envelope-corrupt` for a bad record. */
+/**
+ * Reads the seal's layout from the cluster's records.
+ * @throws StrongroomError `seal.uninitialized`, or `seal.envelope-corrupt` for a bad record.
+ */
 export function readLayout(records: SealRecords, clusterId: string): SealLayout {
   const bytes = records.read(LAYOUT_RECORD);
   if (bytes === undefined) {

@@ -34,7 +34,10 @@ export function encodeSealWrap(entries: readonly Omit<SealWrapEntry, 'id'>[]): U
   return utf8Bytes(JSON.stringify({ format: 1, keys } satisfies StoredKeys));
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
+/**
+ * Parses the record of the seal-wrap keys.
+ * @throws StrongroomError `seal.envelope-corrupt` for any invalid input.
+ */
 export function decodeSealWrap(bytes: Uint8Array): readonly SealWrapEntry[] {
   let shown: unknown;
   try {

@@ -165,7 +165,10 @@ export interface Seal extends AsyncDisposable {
    * the cluster. An existing slot of this name stays unchanged.
    */
   learn(slot: SlotConfig): void;
-  /** @throws StrongroomError `seal.sealed`, `seal.slot-exists`, `hsm.*` */
+  /**
+   * Adds a slot to the cluster's seal, and seals the root key for it.
+   * @throws StrongroomError `seal.sealed`, `seal.slot-exists`, `hsm.*`
+   */
   addSlot(
     config: SlotConfig,
     counts?: ShareCounts,

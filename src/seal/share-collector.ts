@@ -8,7 +8,7 @@ const FORGET_AFTER_MS = 15 * 60_000;
  * Decodes a share and checks that it belongs to one of these sets. The caller disposes it.
  * @throws StrongroomError `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`
  */
-export function rightShare(
+export function checkedShare(
   text: string,
   sets: readonly ShareSet[],
 ): { readonly share: Share; readonly set: ShareSet | undefined } {
@@ -55,7 +55,7 @@ export class ShareCollector implements Disposable {
     sets: readonly ShareSet[],
     { restart = false } = {},
   ): Promise<SecretBytes | undefined> {
-    const { share, set } = rightShare(text, sets);
+    const { share, set } = checkedShare(text, sets);
     if (set === undefined) return undefined;
     if (restart || this.#set !== set.id) this.reset();
     this.#set = set.id;

@@ -101,7 +101,7 @@ export async function combineShares(shares: readonly Share[]): Promise<SecretByt
   }
 }
 
-/** `srshare1-<set>-<index>-<threshold>-<total>-<base 32 of share and checksum>`. */
+/** Formats a share as `srshare1-<set>-<index>-<threshold>-<total>-<base 32 of share and checksum>`. */
 export function encodeShare(share: Share): string {
   const body = concatBytes(share.value.reveal(), checksum(share));
   const text = base32(body);
@@ -110,7 +110,10 @@ export function encodeShare(share: Share): string {
   return `${PREFIX}-${setId}-${index}-${threshold}-${total}-${text}`;
 }
 
-/** @throws StrongroomError `seal.share-invalid`; the message never repeats the share. */
+/**
+ * Parses a share and verifies its checksum.
+ * @throws StrongroomError `seal.share-invalid`; the message never repeats the share.
+ */
 export function decodeShare(text: string): Share {
   const found =
     text.length <= SHARE_TEXT_MAX
@@ -140,7 +143,10 @@ export function decodeShare(text: string): Share {
   return share;
 }
 
-/** @throws StrongroomError `seal.share-foreign`, `seal.share-wrong` */
+/**
+ * Checks a share against the digests of its set.
+ * @throws StrongroomError `seal.share-foreign`, `seal.share-wrong`
+ */
 export function checkShare(share: Share, set: ShareSet): void {
   const name = `Share ${share.index} of set ${share.setId}`;
   if (share.setId !== set.id) {
@@ -168,7 +174,10 @@ export function encodeShareSet(set: ShareSet): Uint8Array {
   );
 }
 
-/** @throws RangeError for an invalid share set. */
+/**
+ * Parses the public facts of a share set.
+ * @throws RangeError for an invalid share set.
+ */
 export function decodeShareSet(bytes: Uint8Array): ShareSet {
   const [threshold = 0, total = 0] = bytes.subarray(SET_ID_BYTES, SET_ID_BYTES + 2);
   const start = SET_ID_BYTES + 2;

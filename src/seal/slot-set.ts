@@ -172,7 +172,10 @@ export class SlotSet implements AsyncDisposable {
     this.#keys.clear();
   }
 
-  /** @param proof an additional check that must succeed before the slot counts as healthy. */
+  /**
+   * Opens one slot and records its health.
+   * @param proof an additional check that must succeed before the slot counts as healthy.
+   */
   async #open(
     layout: SealLayout,
     key: SlotKey,
@@ -259,7 +262,10 @@ export class SlotSet implements AsyncDisposable {
     );
   }
 
-  /** @param slot a slot, or the name of another login to a token from `loginOfHsm`. */
+  /**
+   * The cluster-wide PIN guard of a slot.
+   * @param slot a slot, or the name of another login to a token from `loginOfHsm`.
+   */
   pinGuardFor(slot: string): PinGuard {
     const { clock, random, deadlines, clusterId, nodeId, records, pinGuard, nodeSecret } =
       this.#options;

@@ -89,8 +89,8 @@ function describeSlot(
         readEnvelope(options.records, layout, name, kind),
       );
       const since = slot.sharesMadeAtMs;
-      const created = since === undefined ? '' : `, made ${new Date(since).toISOString()}`;
-      const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${created}`;
+      const createdAt = since === undefined ? '' : `, made ${new Date(since).toISOString()}`;
+      const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${createdAt}`;
       const behind = context.rootGeneration < layout.rootGeneration;
       const health = behind ? 'stale' : 'ok';
       return { name, kind, health, kekFingerprint, kekGeneration, reason };
@@ -105,7 +105,7 @@ function describeSlot(
   }
   const { health } = finding;
   const reason =
-    finding.reason || (sealWrap.isSpreadTo(layout, name) ? remarkOn(mechanism) : NOT_SPREAD);
+    finding.reason || (sealWrap.isSpreadTo(layout, name) ? warningFor(mechanism) : NOT_SPREAD);
   return { name, kind, health, kekFingerprint, kekGeneration, reason };
 }
 
@@ -116,7 +116,7 @@ const NOT_SPREAD =
  * The warning for a weaker mechanism. It is chosen automatically if the HSM has nothing better, and operators should
  * not have to find that out from the manual.
  */
-const remarkOn = (mechanism: string): string =>
+const warningFor = (mechanism: string): string =>
   mechanism.startsWith('rsa-')
     ? `it wraps with ${mechanism}, so anyone who can write to the records of a sealed cluster could plant a root key; aes-gcm is better where the HSM has it`
     : '';

@@ -22,7 +22,7 @@ export class FolderCounts {
     this.#countedIn = countedIn;
   }
 
-  /** Undefined until all records have been counted. */
+  /** The number of records in each folder; undefined until all records have been counted. */
   counted(): CountedFolders | undefined {
     return this.#isWhole ? { total: this.#total, byFolder: this.#byFolder } : undefined;
   }
@@ -37,7 +37,10 @@ export class FolderCounts {
     this.#isWhole = true;
   }
 
-  /** @param by 1 for a new record, -1 for a removed one. */
+  /**
+   * Counts a record in its folder.
+   * @param by 1 for a new record, -1 for a removed one.
+   */
   add(key: Uint8Array, by: 1 | -1): void {
     const folder = this.#countedIn?.(key);
     if (folder === undefined) return;

@@ -19,7 +19,7 @@ export interface SealedBlock {
 }
 
 interface Block {
-  /** The revision of its first entry, which identifies the block. */
+  /** The revision of the block's first entry, which identifies the block. */
   readonly first: number;
   readonly entries: HistoryEntry[];
   bytes: number;
@@ -47,7 +47,10 @@ export class HistoryBlocks {
     return this.#changedBytes;
   }
 
-  /** @returns the revision that identifies the block */
+  /**
+   * Adds a transaction to the open block.
+   * @returns the revision that identifies the block
+   */
   add(entry: HistoryEntry): number {
     let block = this.#open;
     if (block === undefined || !takes(block, entry.revision)) {
@@ -73,7 +76,10 @@ export class HistoryBlocks {
     this.#keyed.set(first, this.#open);
   }
 
-  /** @returns the key of the removed block */
+  /**
+   * Removes a block.
+   * @returns the key of the removed block
+   */
   drop(first: number): Buffer {
     if (this.#open?.first === first) this.#open = undefined;
     this.#changed.delete(first);

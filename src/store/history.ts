@@ -79,7 +79,7 @@ export class History {
     history.#ids.forget(oldest);
     for await (const page of view.pages({ ...wholeKeySpace(keySpaces.history), ...PAGE })) {
       for (const { key, bytes } of page) {
-        if (isPast(numberIn(key), changeFloor)) history.#takeBackPast(key, bytes, oldest);
+        if (isPast(numberIn(key), changeFloor)) history.#restorePastBlock(key, bytes, oldest);
         else history.#restoreBlock(key, bytes, oldest);
       }
     }
@@ -101,7 +101,7 @@ export class History {
   }
 
   /** Restores a block without keys, which nearly all blocks are. Only the request ids are needed. */
-  #takeBackPast(diskKey: Buffer, bytes: Uint8Array, oldest: number): void {
+  #restorePastBlock(diskKey: Buffer, bytes: Uint8Array, oldest: number): void {
     const block = numberIn(diskKey);
     const hasChange = requestIdsIn(diskKey, block, bytes, (revision, requestId) => {
       if (revision > oldest) this.#note(block, revision, requestId);

@@ -47,7 +47,10 @@ export class KeyTable {
     return true;
   }
 
-  /** @param first must not be negative */
+  /**
+   * Stores two numbers for a key.
+   * @param first must not be negative
+   */
   set(key: HashWords, first: number, second: number): void {
     this.#shardOf(key)?.set(key, first, second);
   }
@@ -79,7 +82,10 @@ class Shard {
     this.#bucketsMax = bucketsMax;
   }
 
-  /** @returns the slot of the entry, -1 if there is none */
+  /**
+   * Looks up a key in this shard.
+   * @returns the slot of the entry, -1 if there is none
+   */
   find({ a, b, c, d }: HashWords): number {
     const marks = this.#marks;
     const first = (a & (this.#buckets - 1)) * WAYS;
@@ -128,7 +134,10 @@ class Shard {
     this.#numbers[at * 2 + 1] = second;
   }
 
-  /** @param chance selects the entry to replace if no slot is free */
+  /**
+   * Finds a slot for a new entry.
+   * @param chance selects the entry to replace if no slot is free
+   */
   #slotFor(a: number, chance: number): number {
     this.#growWhenFull();
     const free = this.#freeSlot(a);

@@ -68,7 +68,7 @@ export class KnownKeys {
     this.#options = options;
   }
 
-  /** False only if there is no record under `key`, hidden or not. */
+  /** Whether a record may exist under `key`, hidden or not. False is certain. */
   mayHold(key: Uint8Array): boolean {
     return this.#whole === undefined || this.#whole.mayHold(key);
   }
@@ -90,7 +90,7 @@ export class KnownKeys {
     return !this.#whole.mayHold(folder);
   }
 
-  /** Must be called for each new key. */
+  /** Adds a key to the filters. It must be called for each new key. */
   add(key: Uint8Array): void {
     this.#addTo(this.#whole, key);
     this.#addTo(this.#filling, key);

@@ -10,7 +10,7 @@ const RETENTION_MS = 60_000;
 const RETAINED_BYTES_MAX = 96 * 1024 * 1024;
 const MARK_MS = 1_000;
 /** How long a request may be in transit after its client computed its age. */
-const ON_ITS_WAY_MS = 10_000;
+const IN_TRANSIT_MS = 10_000;
 
 interface Receipt {
   readonly revision: number;
@@ -83,7 +83,7 @@ export class OlderRequestIds {
     if (ageMs === 0) return false;
     const nowMs = this.#clock.monotonicMs();
     const knownSinceMs = Math.max(this.#completeSinceMs, nowMs - RETENTION_MS);
-    return nowMs - ageMs - ON_ITS_WAY_MS < knownSinceMs;
+    return nowMs - ageMs - IN_TRANSIT_MS < knownSinceMs;
   }
 
   /**

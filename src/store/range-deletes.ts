@@ -69,7 +69,7 @@ export class RangeDeletes {
     return this.#pending.length;
   }
 
-  /** Resolves when none are left, or the worker has stopped. */
+  /** Resolves when no range deletes are left, or the worker has stopped. */
   async settled(): Promise<void> {
     while (this.#pending.length > 0 && !this.#stopped) await this.#worker;
   }

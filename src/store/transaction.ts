@@ -6,7 +6,7 @@ export type Revision = Branded<number, 'Revision'>;
 /** A read that the transaction depends on: applied only if the key still has this revision. */
 export interface Read {
   readonly key: Uint8Array;
-  /** 0 if the key was absent. */
+  /** The revision of the key when it was read; 0 if it was absent. */
   readonly revision: Revision;
 }
 
@@ -39,7 +39,7 @@ export interface Transaction {
   readonly reads: readonly Read[];
   readonly rangeReads?: readonly RangeRead[];
   readonly writes: readonly Write[];
-  /** At least 16 bytes, chosen by the client. A second transaction with the same id returns the first result. */
+  /** A client-chosen id of at least 16 bytes. A second transaction with the same id returns the first result. */
   readonly requestId?: Uint8Array;
   /** A few bytes that are stored with the request id and returned to a retry. */
   readonly receipt?: Uint8Array;

@@ -33,7 +33,7 @@ const BATCH_EVENTS = 256;
 interface Moment {
   readonly revision: number;
   readonly bytes: number;
-  /** Undefined while the keys of a range delete are still being listed. */
+  /** The revision's events; undefined while the keys of a range delete are still being listed. */
   readonly events: readonly WatchEvent[] | undefined;
 }
 
@@ -112,7 +112,10 @@ export class WatchHub {
     this.advance(revision);
   }
 
-  /** @throws StrongroomError `store.compacted`, at the start or when the reader is too slow. */
+  /**
+   * Streams the changes below a prefix.
+   * @throws StrongroomError `store.compacted`, at the start or when the reader is too slow.
+   */
   async *watch(
     prefix: Uint8Array,
     from: Revision,

@@ -37,7 +37,7 @@ export function pinoLogger(options: PinoLoggerOptions): ClosableLogger {
   const destination = openDestination(options.destination ?? 'stderr');
   const levels = new LogLevels(options.level);
   // The level of the line that pino is writing now. This works because pino passes each line on synchronously.
-  const line: LineAtHand = { level: options.level, isWritten: true };
+  const line: CurrentLine = { level: options.level, isWritten: true };
   const stream: DestinationStream = {
     write(text) {
       if (line.isWritten) destination.stream.write(text);
@@ -65,16 +65,16 @@ type PinoMethods = Pick<ReturnType<typeof pino>, 'debug' | 'info' | 'warn' | 'er
 
 const OWN_KEYS = ['level', 'time', 'name', 'pid', 'message'];
 
-interface LineAtHand {
+interface CurrentLine {
   level: LogLevel;
-  /** False if the line is only for clients that follow the log. */
+  /** Whether the line goes into the log itself, and not only to clients that follow it. */
   isWritten: boolean;
 }
 
 interface Written {
   readonly levels: LogLevels;
   readonly part: PartLevel;
-  readonly line: LineAtHand;
+  readonly line: CurrentLine;
 }
 
 function wrap(logger: PinoMethods, taken: ReadonlySet<string>, written: Written): Logger {

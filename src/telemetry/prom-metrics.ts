@@ -8,7 +8,7 @@ import { withOthers } from './sum-metrics.ts';
 /** `Metrics` that Prometheus can scrape. */
 export interface PromMetrics extends Metrics {
   readonly contentType: string;
-  /** The exposition text. */
+  /** The metrics in Prometheus's text format. */
   text(): Promise<string>;
   /** All metrics as data, for another process that adds them to its own. */
   json(): Promise<readonly object[]>;

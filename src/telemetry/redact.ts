@@ -77,7 +77,7 @@ function redactError(error: Error, depth: number, above: ReadonlySet<object>): o
     ...own,
     message: redactText(error.message),
     ...(error.cause === undefined ? {} : { cause: redactValue(error.cause, depth + 1, above) }),
-    ...(error.stack === undefined || isForeseen(error) ? {} : { stack: redactText(error.stack) }),
+    ...(error.stack === undefined || isExpected(error) ? {} : { stack: redactText(error.stack) }),
   };
 }
 
@@ -85,7 +85,7 @@ function redactError(error: Error, depth: number, above: ReadonlySet<object>): o
  * Whether this program, the system or gRPC has a code for the error. Then the code explains it, and a restarted peer
  * should not look like a bug. Other errors are bugs, and are logged with their stack.
  */
-function isForeseen(error: Error): boolean {
+function isExpected(error: Error): boolean {
   if (error instanceof StrongroomError) return error.code !== 'node.internal';
   const code: unknown = 'code' in error ? error.code : undefined;
   return typeof code === 'number' || (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code));

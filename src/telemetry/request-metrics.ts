@@ -64,7 +64,7 @@ export class RequestMetrics {
       help: 'Reads of stored secrets and passwords: "ok", "refused" for a reason that lies with the client, or "failed"',
       labels: ['outcome'],
     });
-    // Created at the start, so that the first failure after a restart is an increase.
+    // The series are created at the start, so that the first failure after a restart is an increase.
     for (const outcome of OUTCOMES) this.#fetches.add(0, { outcome });
     this.#fetchSeconds = metrics.histogram({
       name: 'strongroom_fetch_seconds',

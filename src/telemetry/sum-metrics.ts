@@ -28,7 +28,7 @@ const PARTS = new Set([
   'strongroom_api_in_flight_calls',
 ]);
 
-/** @returns a registry with the metrics of this process, to which those of the others are added. */
+/** Adds the metrics of other processes to those of this one, in a new registry. */
 export async function withOthers(
   own: Registry,
   others: readonly (readonly object[])[],

@@ -14,8 +14,8 @@ import {
   faultsOfLive,
   type Player,
   pageOf,
-  placeOf,
   shippedScript,
+  signingMachineOf,
   unlockIdentity,
 } from '../../src/ceremony/index.ts';
 import { type CanonicalJson, digestOf } from '../../src/ceremony/transcript/index.ts';
@@ -201,7 +201,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
   it('tells who signed on a machine of their own, and takes no other word for it', () => {
     const { people, faults } = checkTranscript(real);
     expect(faults).toEqual([]);
-    const places = people.map((person) => [person.name, placeOf(real, person)]);
+    const places = people.map((person) => [person.name, signingMachineOf(real, person)]);
     expect(Object.fromEntries(places)).toEqual({
       Ana: 'own machine',
       Bob: 'own machine',

@@ -184,7 +184,7 @@ export class CoreCluster {
     // The test may already have triggered a question.
     node.core.takeQuestion();
     act();
-    node.questions?.ask(node.core.takeQuestion(), this.#committed * QUESTIONS_APART);
+    node.questions?.record(node.core.takeQuestion(), this.#committed * QUESTIONS_APART);
   }
 
   /** Delivers matching messages, and leaves the rest on the wire. */

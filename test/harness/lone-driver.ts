@@ -75,7 +75,7 @@ export class LoneDriver {
           this.#handlers = handlers;
           return {
             send: (messages) => void this.#said.push(...messages),
-            tell: () => {},
+            sendPledges: () => {},
             sendSnapshot: async () => {},
             detach: () => {},
           };

@@ -203,7 +203,7 @@ export async function startVault(
       return set.sealed ? undefined : barrier;
     },
     isLeader: () => set.leader,
-    requireRoom() {
+    requireDiskSpace() {
       if (!set.hasRoom) throw new StrongroomError('store.disk-full', 'The disk is nearly full');
     },
     async commit(transaction) {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { checkTranscript, placeOf, readTranscript } from '../../src/ceremony/index.ts';
+import { checkTranscript, readTranscript, signingMachineOf } from '../../src/ceremony/index.ts';
 
 test('a transcript of the first release is as good as it was', () => {
   const file = 'test/promises/format-1/transcript.jsonl';
@@ -8,6 +8,6 @@ test('a transcript of the first release is as good as it was', () => {
   const { faults, people, head } = checkTranscript(records);
   expect(faults).toEqual([]);
   expect(head).toMatch(/^c0dc3fc20f08215a/);
-  const places = people.map((person) => placeOf(records, person));
+  const places = people.map((person) => signingMachineOf(records, person));
   expect(new Set(places)).toEqual(new Set(['machine of the ceremony']));
 });

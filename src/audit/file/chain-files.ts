@@ -5,7 +5,7 @@ import { startOf } from '../verify/oldest-first.ts';
 /** A file with records of one chain. */
 export interface ChainFile {
   readonly path: string;
-  /** The sequence number of its first record. */
+  /** The sequence number of the file's first record. */
   readonly start: number;
 }
 

@@ -118,7 +118,7 @@ class ChainedFileSink implements FileSink {
       help: 'Audit records that could not be written, so that their request was refused',
       labels,
     });
-    // Created at the start, because Prometheus sees no increase in a series whose first value is not 0.
+    // The counter is created at the start, because Prometheus sees no increase in a series whose first value is not 0.
     this.#failures.add(0, { sink: name });
     this.#writeSeconds = options.metrics.histogram({
       name: 'strongroom_audit_write_seconds',

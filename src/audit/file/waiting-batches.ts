@@ -28,7 +28,6 @@ export class WaitingBatches {
     return this.#records;
   }
 
-  /** @returns a promise that resolves when the record is written. */
   add(record: WaitingRecord, characters: number): Promise<void> {
     let batch = this.#batches.at(-1);
     if (batch === undefined || batch.characters >= BATCH_CHARACTERS_MAX) {

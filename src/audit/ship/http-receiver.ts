@@ -21,7 +21,10 @@ export function httpReceiver(address: ReceiverAddress): Receiver {
   };
 }
 
-/** Resolves when the response confirms the data. @throws Error with the reason, and the `status` of a response. */
+/**
+ * Sends data by POST, and resolves when the response confirms it.
+ * @throws Error with the reason, and the `status` of a response.
+ */
 export async function sendByPost(
   { to, ca, authorization, signature }: ReceiverAddress,
   type: string,

@@ -20,7 +20,6 @@ export interface Receiver {
    * accepted them for sending.
    */
   deliver(lines: Buffer): Promise<void>;
-  /** Closes the connection. */
   close(): Promise<Ending>;
 }
 

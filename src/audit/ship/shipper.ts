@@ -18,9 +18,9 @@ const RESTART_MS = 5_000;
  * How much data the operating system may hold when a connection breaks. It is unknown how much of it arrived, so it is
  * sent again. By default, Linux buffers no more than 4 MiB.
  */
-const ON_THE_WAY_BYTES = 4 * 1024 * 1024;
+const IN_TRANSIT_BYTES = 4 * 1024 * 1024;
 /** If the other side ends the connection properly, deliveries older than this have arrived. */
-const ON_THE_WAY_MS = 5_000;
+const IN_TRANSIT_MS = 5_000;
 /** A log server that restarts may end a few connections. If more end in a row, it is reported. */
 const LOST_MAX = 3;
 
@@ -58,11 +58,11 @@ export class Shipper {
   /** All records up to this sequence number have certainly arrived. */
   #certain = 0;
   /** Deliveries that may still be in transit, oldest first. */
-  #onTheWay: { readonly last: number; readonly bytes: number; readonly atMs: number }[] = [];
+  #inTransit: { readonly last: number; readonly bytes: number; readonly atMs: number }[] = [];
   /** Consecutive connections that ended before any record was certain to have arrived. */
   #lostAtOnce = 0;
   #marked = -1;
-  #isWell = true;
+  #isHealthy = true;
   #job: BackgroundJob | undefined;
 
   constructor(options: ShipperOptions) {
@@ -88,7 +88,7 @@ export class Shipper {
 
   /** False from a failed delivery until the next successful one. */
   get isHealthy(): boolean {
-    return this.#isWell;
+    return this.#isHealthy;
   }
 
   /** Records that were not sent yet, or that may not have arrived because the target keeps ending its connections. */
@@ -117,12 +117,12 @@ export class Shipper {
     this.#stopping.abort('closing');
     await this.#job?.[Symbol.asyncDispose]();
     await this.#reader?.close();
-    await this.#letGo();
+    await this.#closeConnection();
     await this.#remember();
   }
 
   get #sent(): number {
-    return this.#onTheWay.at(-1)?.last ?? this.#certain;
+    return this.#inTransit.at(-1)?.last ?? this.#certain;
   }
 
   async #run(reader: ChainReader): Promise<void> {
@@ -166,7 +166,10 @@ export class Shipper {
     this.#delivered(lines);
   }
 
-  /** Waits for more records if the receiver wants that. A node that stops meanwhile sends them, because it may not return. */
+  /**
+   * Waits for more records if the receiver wants that. A node that stops meanwhile sends them, because it may not
+   * return.
+   */
   async #collect(reader: ChainReader): Promise<void> {
     const { clock, receiver } = this.#options;
     if (receiver.pauseMs === undefined) return;
@@ -180,8 +183,8 @@ export class Shipper {
   }
 
   async #restart(reader: ChainReader): Promise<void> {
-    await this.#letGo();
-    this.#onTheWay = [];
+    await this.#closeConnection();
+    this.#inTransit = [];
     await reader.goTo(this.#certain);
   }
 
@@ -189,45 +192,45 @@ export class Shipper {
    * Closes the connection to find out what has arrived. A load balancer without a server behind it also accepts
    * everything, and closes immediately.
    */
-  async #letGo(): Promise<void> {
+  async #closeConnection(): Promise<void> {
     const { receiver, clock } = this.#options;
     const ending = await receiver.close();
-    if (this.#onTheWay.length === 0) return;
-    const beforeMs = clock.monotonicMs() - ON_THE_WAY_MS;
+    if (this.#inTransit.length === 0) return;
+    const beforeMs = clock.monotonicMs() - IN_TRANSIT_MS;
     // A target that keeps ending its connections may have ended this one as well, just before this node closed it.
     const hasAll = ending === 'arrived' && this.#lostAtOnce === 0;
     const arrived =
       ending === 'broken'
         ? undefined
-        : this.#onTheWay.findLast(({ atMs }) => hasAll || atMs <= beforeMs);
+        : this.#inTransit.findLast(({ atMs }) => hasAll || atMs <= beforeMs);
     this.#lostAtOnce = arrived === undefined ? this.#lostAtOnce + 1 : 0;
     if (arrived !== undefined) this.#settle(arrived.last);
   }
 
   /** Resets the count of lost connections once one has lasted for a while. */
   #resetLostCount(): void {
-    const [oldest] = this.#onTheWay;
+    const [oldest] = this.#inTransit;
     if (this.#lostAtOnce === 0 || oldest === undefined) return;
-    if (this.#options.clock.monotonicMs() - oldest.atMs < ON_THE_WAY_MS) return;
+    if (this.#options.clock.monotonicMs() - oldest.atMs < IN_TRANSIT_MS) return;
     this.#lostAtOnce = 0;
-    if (!this.#isWell) this.#reportHealthy();
+    if (!this.#isHealthy) this.#reportHealthy();
   }
 
   #delivered({ last, bytes }: ReadLines): void {
     if (this.#options.receiver.confirms) return this.#settle(last);
-    this.#onTheWay.push({ last, bytes: bytes.length, atMs: this.#options.clock.monotonicMs() });
+    this.#inTransit.push({ last, bytes: bytes.length, atMs: this.#options.clock.monotonicMs() });
     let after = 0;
-    for (let at = this.#onTheWay.length - 1; at >= 0; at--) {
-      const one = this.#onTheWay[at];
+    for (let at = this.#inTransit.length - 1; at >= 0; at--) {
+      const one = this.#inTransit[at];
       if (one === undefined) break;
-      if (after >= ON_THE_WAY_BYTES) return this.#settle(one.last);
+      if (after >= IN_TRANSIT_BYTES) return this.#settle(one.last);
       after += one.bytes;
     }
   }
 
   #settle(last: number): void {
     this.#certain = last;
-    this.#onTheWay = this.#onTheWay.filter((one) => one.last > last);
+    this.#inTransit = this.#inTransit.filter((one) => one.last > last);
   }
 
   async #remember(): Promise<void> {
@@ -247,8 +250,8 @@ export class Shipper {
 
   /** Reports a target that keeps ending its connections, as log servers do if a record is over their size limit. */
   #reportLostConnections(): void {
-    if (!this.#isWell) return;
-    this.#isWell = false;
+    if (!this.#isHealthy) return;
+    this.#isHealthy = false;
     this.#options.log.error(
       { target: this.name, records: this.behind },
       'The target ends each connection that gets audit records. If one is too long for it, raise its limit or set recordBytesMax',
@@ -256,8 +259,8 @@ export class Shipper {
   }
 
   #reportFailure(error: unknown): void {
-    if (!this.#isWell) return;
-    this.#isWell = false;
+    if (!this.#isHealthy) return;
+    this.#isHealthy = false;
     this.#options.log.error(
       { target: this.name, cause: error },
       'Audit records cannot be forwarded',
@@ -265,7 +268,7 @@ export class Shipper {
   }
 
   #reportHealthy(): void {
-    this.#isWell = true;
+    this.#isHealthy = true;
     this.#options.log.info({ target: this.name }, 'Audit records are being forwarded again');
   }
 }

@@ -6,8 +6,8 @@ const NEWLINE = 0x0a;
 const NAMES_MAX = 30;
 
 /**
- * Lines of a chain, none longer than `bytesMax`. A longer record keeps its position in the chain, with the fields that fit
- * and the names of the others, so that `audit verify` can continue after it.
+ * Lines of a chain, none longer than `bytesMax`. A longer record keeps its position in the chain, with the fields that
+ * fit and the names of the others, so that `audit verify` can continue after it.
  */
 export function withShortRecords(lines: Buffer, bytesMax: number): Buffer {
   const parts: Uint8Array[] = [];
@@ -32,7 +32,7 @@ function shortRecord(line: Buffer, bytesMax: number): Buffer {
     .filter(([name]) => !['sequence', 'previous', 'hash'].includes(name))
     .map(([name, value]) => ({ name, text: `${JSON.stringify(name)}:${JSON.stringify(value)}` }));
   const before = { sequence: position.sequence - 1, hash: position.previous };
-  const created = (left: readonly string[], texts: readonly string[]) => {
+  const build = (left: readonly string[], texts: readonly string[]) => {
     const start = chainStart(before, String(type)).replace(
       '"type"',
       `${shortenedMark(left)}"type"`,
@@ -41,14 +41,14 @@ function shortRecord(line: Buffer, bytesMax: number): Buffer {
   };
   const names = fields.map(({ name }) => name).slice(0, NAMES_MAX);
   // Small fields go first, because they show the caller, the operation and the time.
-  let bytesLeft = bytesMax - created(names, []).length;
+  let bytesLeft = bytesMax - build(names, []).length;
   const fitting = new Set<string>();
   for (const { name, text } of fields.toSorted((a, b) => a.text.length - b.text.length)) {
     bytesLeft -= Buffer.byteLength(text) + 1;
     if (bytesLeft < 0) break;
     fitting.add(name);
   }
-  return created(
+  return build(
     names.filter((name) => !fitting.has(name)),
     fields.filter(({ name }) => fitting.has(name)).map(({ text }) => text),
   );

@@ -5,13 +5,12 @@ import type { Pkcs11SlotConfig } from '../../seal/index.ts';
 import { tokenSlots, withToken } from '../tokens.ts';
 import {
   ENGINE_HSM,
-  type Evidence,
+  evidenceFrom,
   faultsOfAuthorityKey,
   grouped,
   possessionBytes,
   possessionHash,
   privateKeyCalled,
-  recordsOf,
   sha256Hex,
   spoken,
 } from '../transcript/index.ts';
@@ -28,7 +27,7 @@ export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
   const registered = await registeredKey(work);
   const { pair, serial } = await withToken(work, hsm, async (token) => {
     const found = await token.findKeyPair({ label: step.key });
-    // Checked before a key is created, because the vault would keep its existing key of this name.
+    // The vault's key of this name is checked before a key is created, because the vault would not replace it.
     if (registered !== undefined && registered !== (found && fingerprintOf(found))) {
       throw stopped(`the vault has a managed key "${step.key}" already: choose another name`);
     }
@@ -103,9 +102,8 @@ function hsmOf(work: Work): Pkcs11SlotConfig {
 
 /** Throws if the key existed when people inspected the token, because then this ceremony did not create it. */
 function requireUnused({ records, step }: Work): void {
-  const seen = recordsOf(records, 'done')
-    .filter(({ action }) => action === 'inspect-token')
-    .flatMap(({ evidence }) => (evidence as unknown as Evidence['inspect-token']).tokens)
+  const seen = evidenceFrom(records, 'inspect-token')
+    .flatMap(({ tokens }) => tokens)
     .findLast(({ slot }) => slot === step.slot);
   if (seen === undefined) {
     throw stopped(

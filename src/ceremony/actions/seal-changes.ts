@@ -2,7 +2,7 @@ import { StrongroomError } from '../../lib/index.ts';
 import type { SealFacts } from '../../seal/index.ts';
 import { custodiansOf, sealShares, sharesIn } from '../shares.ts';
 import { serialsNow } from '../tokens.ts';
-import { type Evidence, lineOf, recordsOf, serialsSeen } from '../transcript/index.ts';
+import { type Evidence, evidenceFrom, lineOf, serialsSeen } from '../transcript/index.ts';
 import type { Action, CeremonyEnvironment, Work } from '../work.ts';
 import { slotIn } from './inspect-key.ts';
 
@@ -89,6 +89,5 @@ async function factsNow(environment: CeremonyEnvironment): Promise<SealFacts> {
 
 /** The result of this ceremony's last inspection of the keys. */
 function lastSeen({ records }: Work): Evidence['inspect-key'] | undefined {
-  const seen = recordsOf(records, 'done').findLast(({ action }) => action === 'inspect-key');
-  return seen?.evidence as unknown as Evidence['inspect-key'] | undefined;
+  return evidenceFrom(records, 'inspect-key').at(-1);
 }

@@ -68,8 +68,8 @@ const digestOfKey = (key: PublicKey): string =>
 
 /** Returns all certificates in PEM or DER, concatenated or packaged. Empty for any other content. */
 export function certificatesIn(bytes: Uint8Array): readonly X509Certificate[] {
-  const text = Buffer.from(bytes).toString('latin1');
-  const blocks = [...text.matchAll(/-----BEGIN [A-Z0-9 ]+-----([^-]+)-----END/g)];
+  const findings = Buffer.from(bytes).toString('latin1');
+  const blocks = [...findings.matchAll(/-----BEGIN [A-Z0-9 ]+-----([^-]+)-----END/g)];
   const parts =
     blocks.length === 0 ? [bytes] : blocks.map(([, body = '']) => Buffer.from(body, 'base64'));
   try {

@@ -33,7 +33,7 @@ export function authorityKeysIn(
   const byName = new Map<string, AuthorityKeyEvidence>();
   for (const { action, evidence } of recordsOf(records, 'done')) {
     if (action !== 'inspect-authority-key') continue;
-    const key = evidence as unknown as Partial<AuthorityKeyEvidence> | null;
+    const key = evidence as Partial<AuthorityKeyEvidence> | null;
     const isWhole = (['key', 'slot', 'type', 'label', 'fingerprint'] as const).every(
       (name) => typeof key?.[name] === 'string',
     );
@@ -66,7 +66,10 @@ const remarkable: Readonly<Record<string, boolean>> = {
   copyable: false,
 };
 
-/** @returns the reasons not to trust the key. Empty if there are none. */
+/**
+ * Checks the evidence about an authority's key.
+ * @returns the reasons not to trust the key. Empty if there are none.
+ */
 export function faultsOfAuthorityKey(
   evidence: AuthorityKeyEvidence,
   of: Pick<CeremonyRecord, 'ceremony' | 'rehearsal'>,

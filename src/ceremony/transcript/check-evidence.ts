@@ -10,7 +10,7 @@ import type {
   SharesEvidence,
   TokenEvidence,
 } from './evidence.ts';
-import { faultsOfKey, tracesOfJourney, usesToKnow } from './key-policy.ts';
+import { faultsOfKey, signsOfExport, usesToKnow } from './key-policy.ts';
 import { type ActionName, ENGINE_HSM } from './kinds.ts';
 import { matterOf } from './matter.ts';
 import {
@@ -76,7 +76,7 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
       ...faultsOfSerial(known, key.slot, key.serial),
       ...faultsOfKey(key).map((fault) => `key of slot "${key.slot}": ${fault}`),
       ...usesToKnow(key).map((use) => ({ excusable: `key of slot "${key.slot}": ${use}` })),
-      ...tracesOfJourney(key)
+      ...signsOfExport(key)
         .filter(() => !known.exported.includes(key.fingerprint))
         .map((trace) => ({ excusable: `key of slot "${key.slot}": ${trace}` })),
     ]),
@@ -240,7 +240,7 @@ function faultsOf(record: RecordOf<'done'>, known: CheckedSoFar): readonly (stri
 
 const keysIn = (records: readonly CeremonyRecord[]): readonly KeyEvidence[] =>
   recordsOf(records, 'done').flatMap(({ evidence }) => {
-    const { keys } = evidence as unknown as Partial<Evidence['inspect-key']>;
+    const { keys } = evidence as Partial<Evidence['inspect-key']>;
     return Array.isArray(keys) ? (keys as readonly KeyEvidence[]) : [];
   });
 

@@ -29,6 +29,7 @@ export {
   type CeremonyRecord,
   digestOf,
   type Entry,
+  evidenceFrom,
   headOf,
   lineOf,
   type Person,
@@ -39,5 +40,5 @@ export {
 } from './record.ts';
 export { parseScript, type Role, type Script, type Step } from './script.ts';
 export { isSignatureOf, type Signed, signedBytes } from './signing.ts';
-export { placeOf } from './signing-machine.ts';
+export { signingMachineOf } from './signing-machine.ts';
 export { grouped, spoken } from './words.ts';

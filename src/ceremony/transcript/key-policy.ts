@@ -18,7 +18,7 @@ const wanted: Readonly<Record<string, boolean>> = {
 const indispensable = ['sensitive', 'extractable'];
 
 /** Attributes of a key that was created in its token and could never leave. An exported key differs. */
-const neverTravelled: Readonly<Record<string, boolean>> = {
+const neverExported: Readonly<Record<string, boolean>> = {
   local: true,
   neverExtractable: true,
   modifiable: false,
@@ -79,8 +79,8 @@ export function usesToKnow(key: KeyEvidence): readonly string[] {
 }
 
 /** Returns the attributes that show that a key was imported or was exportable for a time. */
-export function tracesOfJourney({ attributes }: KeyEvidence): readonly string[] {
-  return Object.entries(neverTravelled).flatMap(([name, value]) => {
+export function signsOfExport({ attributes }: KeyEvidence): readonly string[] {
+  return Object.entries(neverExported).flatMap(([name, value]) => {
     const found = attributes[name];
     return found === undefined || found === value
       ? []

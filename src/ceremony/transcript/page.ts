@@ -1,7 +1,7 @@
 import type { Verdict } from './check-transcript.ts';
 import type { Evidence } from './evidence.ts';
 import { type CeremonyRecord, lineOf } from './record.ts';
-import { placeOf } from './signing-machine.ts';
+import { signingMachineOf } from './signing-machine.ts';
 import { grouped, spoken } from './words.ts';
 
 /**
@@ -37,7 +37,7 @@ ${list(faults)}
 ${people
   .map((person) => {
     const { name, role, key } = person;
-    const cells = [name, role, spoken(hexOr(key)), placeOf(records, person)];
+    const cells = [name, role, spoken(hexOr(key)), signingMachineOf(records, person)];
     return `<tr>${cells.map((cell) => `<td>${text(cell)}</td>`).join('')}<td class="line"></td></tr>`;
   })
   .join('\n')}
@@ -79,7 +79,7 @@ ${factsOf(record)}
 function factsOf(record: Done): string {
   const facts: string[] = [];
   if (record.action === 'inspect-key') {
-    const { keys = [] } = record.evidence as unknown as Partial<Evidence['inspect-key']>;
+    const { keys = [] } = record.evidence as Partial<Evidence['inspect-key']>;
     for (const key of Array.isArray(keys) ? keys : []) {
       facts.push(
         `Slot ${String(key.slot)}, key ${String(key.label)}: ${spoken(hexOr(key.fingerprint))}`,
@@ -87,13 +87,13 @@ function factsOf(record: Done): string {
     }
   }
   if (record.action === 'inspect-authority-key') {
-    const key = record.evidence as unknown as Partial<Evidence['inspect-authority-key']>;
+    const key = record.evidence as Partial<Evidence['inspect-authority-key']>;
     facts.push(
       `Key ${String(key.key)} of an authority, ${String(key.type)}: ${spoken(hexOr(key.fingerprint))}`,
     );
   }
   if (record.action === 'inspect-token') {
-    const { tokens = [] } = record.evidence as unknown as Partial<Evidence['inspect-token']>;
+    const { tokens = [] } = record.evidence as Partial<Evidence['inspect-token']>;
     for (const one of Array.isArray(tokens) ? tokens : []) {
       facts.push(`Slot ${String(one.slot)}: ${String(one.model)}, serial ${String(one.serial)}`);
     }

@@ -1,4 +1,5 @@
 import { type CanonicalJson, canonical, sha256Hex } from './canonical.ts';
+import type { Evidence } from './evidence.ts';
 
 /** The public data of a participant. */
 export interface Person {
@@ -59,7 +60,7 @@ export type Entry =
     }
   | {
       readonly kind: 'exception';
-      /** Empty if the exception concerns the whole ceremony. */
+      /** The step that the exception concerns; empty if it is the whole ceremony. */
       readonly step: string;
       readonly what: string;
       readonly reason: string;
@@ -106,6 +107,16 @@ export const recordsOf = <Kind extends CeremonyRecord['kind']>(
   kind: Kind,
 ): readonly RecordOf<Kind>[] =>
   records.filter((record): record is RecordOf<Kind> => record.kind === kind);
+
+/** The evidence of all finished steps with this action. Its shape is unchecked if the records came from a file. */
+export function evidenceFrom<Name extends keyof Evidence>(
+  records: readonly CeremonyRecord[],
+  action: Name,
+): readonly Evidence[Name][] {
+  return recordsOf(records, 'done')
+    .filter((record) => record.action === action)
+    .map(({ evidence }) => evidence as Evidence[Name]);
+}
 
 export function peopleOf(records: readonly CeremonyRecord[]): readonly Person[] {
   return recordsOf(records, 'seated').flatMap((record) => record.people);

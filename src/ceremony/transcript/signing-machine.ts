@@ -8,14 +8,17 @@ export type SigningMachine = 'own machine' | 'machine of the ceremony' | 'both';
  * Returns the machine according to the person's signatures. Call `checkTranscript` first, because the signatures are
  * not checked here.
  */
-export function placeOf(records: readonly CeremonyRecord[], { name, key }: Person): SigningMachine {
+export function signingMachineOf(
+  records: readonly CeremonyRecord[],
+  { name, key }: Person,
+): SigningMachine {
   const signatures = recordsOf(records, 'signed')
     .flatMap((record) => record.signatures)
     .filter((one) => one.key === key);
   const proofs = recordsOf(records, 'done')
     .filter(({ action }) => action === 'prove-shares')
     .flatMap(({ evidence }) => {
-      const { proofs: found } = evidence as unknown as Partial<Evidence['prove-shares']>;
+      const { proofs: found } = evidence as Partial<Evidence['prove-shares']>;
       return Array.isArray(found) ? (found as Evidence['prove-shares']['proofs']) : [];
     })
     .filter((one) => one.name === name);

@@ -78,7 +78,7 @@ export function plainTemplate(given: string): string {
 const NOBODY: KnownIdentity = {
   id: '',
   name: '',
-  formerIds: [],
+  mergedIds: [],
   metadata: {},
   aliases: [],
   groups: [],

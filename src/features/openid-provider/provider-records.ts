@@ -117,11 +117,11 @@ export function dropClientId(storage: StorageTransaction, namespace: Uuid, clien
 }
 
 export function isAssigned(
-  { id, formerIds, groups }: KnownIdentity,
+  { id, mergedIds, groups }: KnownIdentity,
   { entityIds, groupIds }: Assignment,
 ): boolean {
   return (
-    [id, ...formerIds].some((one) => entityIds.includes(one)) ||
+    [id, ...mergedIds].some((one) => entityIds.includes(one)) ||
     groups.some((group) => groupIds.includes(group.id))
   );
 }

@@ -1,7 +1,7 @@
 import pkcs11 from 'pkcs11js';
 import { StrongroomError } from '../../lib/index.ts';
 import { type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
-import { receivedAes, travellingAes } from './generate-key.ts';
+import { generateExportableAes, receivedAes } from './generate-key.ts';
 import { oaep } from './kek.ts';
 
 /** The public key of a pair that is created to transfer one key. */
@@ -16,7 +16,7 @@ const WRAPPED_BYTES_MAX = 1024;
  * The mechanism that transfers a key between tokens. SoftHSM supports no other hash, and OAEP is still secure with
  * SHA-1.
  */
-const CARRYING = 'rsa-oaep-sha1';
+const TRANSPORT_MECHANISM = 'rsa-oaep-sha1';
 
 /** Creates the transport key pair in the receiving token. Its private key never leaves that token. */
 export function makeCarrier(cryptoki: Cryptoki, session: Handle, label: string): Carrier {
@@ -96,10 +96,16 @@ export function sendKey(
   // The trusted key's modulus is checked, because on some tokens anybody can replace a public object.
   const modulus = cryptoki.attribute(session, trusted, pkcs11.CKA_MODULUS);
   if (!modulus.equals(carrier.modulus)) throw lost(carrierLabel);
-  const key = travellingAes(cryptoki, session, label);
+  const key = generateExportableAes(cryptoki, session, label);
   try {
     const wrapped = cryptoki.call('C_WrapKey', (m) =>
-      m.C_WrapKey(session, oaep(CARRYING), trusted, key, Buffer.alloc(WRAPPED_BYTES_MAX)),
+      m.C_WrapKey(
+        session,
+        oaep(TRANSPORT_MECHANISM),
+        trusted,
+        key,
+        Buffer.alloc(WRAPPED_BYTES_MAX),
+      ),
     );
     lockInToken(cryptoki, session, key);
     return Uint8Array.from(wrapped);
@@ -120,7 +126,9 @@ export function receiveKey(
   const carrier = onlyKey(cryptoki, session, pkcs11.CKO_PRIVATE_KEY, carrierLabel);
   receivedAes(label, (template) =>
     cryptoki.call('C_UnwrapKey', (m) =>
-      m.C_UnwrapKey(session, oaep(CARRYING), carrier, Buffer.from(wrapped), [...template]),
+      m.C_UnwrapKey(session, oaep(TRANSPORT_MECHANISM), carrier, Buffer.from(wrapped), [
+        ...template,
+      ]),
     ),
   );
 }

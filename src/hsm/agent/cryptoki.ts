@@ -44,6 +44,7 @@ export class Cryptoki {
   }
 
   /**
+   * Loads and initialises a PKCS#11 module.
    * @throws ModuleLoadError if the library is missing or is not a PKCS#11 module.
    * @throws CryptokiError if it cannot be initialised.
    */

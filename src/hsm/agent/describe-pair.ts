@@ -14,19 +14,22 @@ const curves = [
 ] as const;
 
 /** Returns the handles of private keys with this name. */
-export function privateHalves(
+export function privateKeys(
   cryptoki: Cryptoki,
   session: Handle,
   named: NamedKeyPair,
 ): readonly Handle[] {
-  return cryptoki.find(session, halfCalled(pkcs11.CKO_PRIVATE_KEY, named));
+  return cryptoki.find(session, keyNamed(pkcs11.CKO_PRIVATE_KEY, named));
 }
 
-/** @throws StrongroomError `hsm.policy-violation` for a type of key that the vault does not support. */
+/**
+ * Describes a key pair by its private key.
+ * @throws StrongroomError `hsm.policy-violation` for a type of key that the vault does not support.
+ */
 export function describePair(cryptoki: Cryptoki, session: Handle, key: Handle): KeyPair {
   const label = textOf(cryptoki, session, key, pkcs11.CKA_LABEL).toString('utf8');
   const id = textOf(cryptoki, session, key, pkcs11.CKA_ID);
-  const publicKey = publicHalf(cryptoki, session, key, { label, id });
+  const publicKey = publicKeyOf(cryptoki, session, key, { label, id });
   const type = publicKey === undefined ? undefined : keyPairTypeOf(publicKey);
   if (publicKey === undefined || type === undefined) {
     throw new StrongroomError(
@@ -40,7 +43,7 @@ export function describePair(cryptoki: Cryptoki, session: Handle, key: Handle): 
 }
 
 /** Returns the public key. Private keys on curves do not include it, so it is a separate object with the same id. */
-function publicHalf(
+function publicKeyOf(
   cryptoki: Cryptoki,
   session: Handle,
   key: Handle,
@@ -49,7 +52,7 @@ function publicHalf(
   const kind = cryptoki.attribute(session, key, pkcs11.CKA_KEY_TYPE).readUInt32LE(0);
   if (kind === pkcs11.CKK_RSA) return publicRsaKey(cryptoki, session, key);
   const named = id === undefined || id.length === 0 ? { label: label ?? '' } : { id };
-  const [half] = cryptoki.find(session, halfCalled(pkcs11.CKO_PUBLIC_KEY, named));
+  const [half] = cryptoki.find(session, keyNamed(pkcs11.CKO_PUBLIC_KEY, named));
   if (half === undefined) return undefined;
   const parameters = cryptoki.attribute(session, half, pkcs11.CKA_EC_PARAMS).toString('hex');
   const point = cryptoki.attribute(session, half, pkcs11.CKA_EC_POINT);
@@ -70,7 +73,7 @@ function edwardsKey(parameters: string, point: Buffer): KeyObject | undefined {
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
 }
 
-function halfCalled(objectClass: number, { label, id }: NamedKeyPair): readonly Attribute[] {
+function keyNamed(objectClass: number, { label, id }: NamedKeyPair): readonly Attribute[] {
   return [
     { type: pkcs11.CKA_CLASS, value: objectClass },
     ...(label === undefined ? [] : [{ type: pkcs11.CKA_LABEL, value: label }]),

@@ -39,7 +39,7 @@ export function named(error: unknown, attempt: string, token: string): Strongroo
  * Whether the error may be caused by the data. A dead token returns the same codes, so a test with a canary has to
  * decide.
  */
-export function mayBeTheData(error: unknown): boolean {
+export function mayBeDataError(error: unknown): boolean {
   if (!(error instanceof CryptokiError)) return false;
   return (
     returnValue(error.code).class === 'data' ||

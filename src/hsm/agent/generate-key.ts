@@ -47,7 +47,10 @@ const ATTRIBUTE_REFUSED: readonly number[] = [
   CKR.TEMPLATE_INCONSISTENT,
 ];
 
-/** @returns the new objects. The key that decrypts is the first. */
+/**
+ * Generates an AES key for wrapping.
+ * @returns the new objects. The key that decrypts is the first.
+ */
 export function generateAes(
   cryptoki: Cryptoki,
   session: Handle,
@@ -66,7 +69,7 @@ export function generateAes(
 }
 
 /** Creates a key that can be exported, but only under a public key that the security officer trusts. */
-export function travellingAes(cryptoki: Cryptoki, session: Handle, label: string): Handle {
+export function generateExportableAes(cryptoki: Cryptoki, session: Handle, label: string): Handle {
   const leaving = [pkcs11.CKA_EXTRACTABLE, pkcs11.CKA_MODIFIABLE, pkcs11.CKA_COPYABLE];
   const template: Template = [
     ...aesOf(label).filter(([, { type }]) => !leaving.includes(type)),
@@ -90,7 +93,10 @@ export function receivedAes(
   return withMostDemands((request) => unwrap(request(aesOf(label))));
 }
 
-/** @returns the new objects. The key that decrypts is the first. */
+/**
+ * Generates an RSA key pair for wrapping.
+ * @returns the new objects. The key that decrypts is the first.
+ */
 export function generateRsa(
   cryptoki: Cryptoki,
   slot: Handle,
@@ -123,7 +129,10 @@ export function generateRsa(
   });
 }
 
-/** @returns the private key first. Both keys have the same new id. */
+/**
+ * Generates a key pair for an engine.
+ * @returns the private key first. Both keys have the same new id.
+ */
 export function generateKeyPair(
   cryptoki: Cryptoki,
   session: Handle,
@@ -146,7 +155,7 @@ export function generateKeyPair(
     ['fixed', { type: pkcs11.CKA_MODIFIABLE, value: false }],
   ];
   const privateTemplate: Template = [
-    ...lockedIn(label),
+    ...nonExtractable(label),
     ['needed', id],
     ['needed', { type: use === 'sign' ? pkcs11.CKA_SIGN : pkcs11.CKA_DECRYPT, value: true }],
     ['uses', { type: use === 'sign' ? pkcs11.CKA_DECRYPT : pkcs11.CKA_SIGN, value: false }],
@@ -221,7 +230,7 @@ function aesOf(label: string): Template {
 
 function decryptingOnly(label: string, mechanism: number): Template {
   return [
-    ...lockedIn(label),
+    ...nonExtractable(label),
     ['needed', { type: pkcs11.CKA_DECRYPT, value: true }],
     ['uses', { type: pkcs11.CKA_SIGN, value: false }],
     ['mechanism', { type: pkcs11.CKA_ALLOWED_MECHANISMS, value: ulong(mechanism) }],
@@ -229,7 +238,7 @@ function decryptingOnly(label: string, mechanism: number): Template {
 }
 
 /** Attributes of every key that never leaves its token. */
-function lockedIn(label: string): Template {
+function nonExtractable(label: string): Template {
   return [
     ['needed', { type: pkcs11.CKA_TOKEN, value: true }],
     ['needed', { type: pkcs11.CKA_PRIVATE, value: true }],

@@ -11,7 +11,7 @@ import {
 } from '../../lib/index.ts';
 import type { KekInfo, WrapMechanism } from '../token.ts';
 import type { Cryptoki, Handle, Mechanism } from './cryptoki.ts';
-import { mayBeTheData } from './failure.ts';
+import { mayBeDataError } from './failure.ts';
 import { decryptGcm, encryptGcm, GCM_IV_BYTES, type GcmSealed } from './gcm.ts';
 import { oaepWith } from './rsa-mechanisms.ts';
 import { wrapWithPublicKey } from './wrap-public.ts';
@@ -96,7 +96,7 @@ export function isKek(cryptoki: Cryptoki, session: Handle, key: Handle, kek: Kek
   try {
     return opensCanary(cryptoki, session, key, kek.canary);
   } catch (error) {
-    if (!mayBeTheData(error)) throw error;
+    if (!mayBeDataError(error)) throw error;
     // A dead token fails in the same way, so this checks first that the token works.
     opensCanary(cryptoki, session, key, packed(sealFingerprint(cryptoki, session, key)));
     return false;

@@ -10,8 +10,8 @@ import type {
   SigningMechanism,
 } from '../token.ts';
 import { type Cryptoki, CryptokiError, type Handle, type Mechanism } from './cryptoki.ts';
-import { describePair, privateHalves } from './describe-pair.ts';
-import { mayBeTheData } from './failure.ts';
+import { describePair, privateKeys } from './describe-pair.ts';
+import { mayBeDataError } from './failure.ts';
 import { CKM_EDDSA, generateKeyPair } from './generate-key.ts';
 import { attributesOfKey } from './inventory.ts';
 import { probeKey } from './probe.ts';
@@ -51,7 +51,7 @@ export class KeyPairs {
   generate(label: string, type: KeyPairType, use: KeyPairUse): KeyPair {
     const { cryptoki, session: inSession } = this.#at;
     return inSession(true, (session) => {
-      if (privateHalves(cryptoki, session, { label }).length > 0) {
+      if (privateKeys(cryptoki, session, { label }).length > 0) {
         throw this.#failure(
           'hsm.key-exists',
           `has a private key "${label}" already: keys are never overwritten, choose another label`,
@@ -74,7 +74,7 @@ export class KeyPairs {
   find(named: NamedKeyPair): KeyPair | undefined {
     const { cryptoki, session: inSession } = this.#at;
     return inSession(false, (session) => {
-      const found = privateHalves(cryptoki, session, named);
+      const found = privateKeys(cryptoki, session, named);
       const [only] = found;
       if (found.length > 1) {
         throw this.#failure(
@@ -133,7 +133,7 @@ export class KeyPairs {
     try {
       return await work;
     } catch (error) {
-      if (!mayBeTheData(error)) throw error;
+      if (!mayBeDataError(error)) throw error;
       await canary();
       throw this.#failure(
         'hsm.data-refused',
@@ -171,7 +171,7 @@ export class KeyPairs {
     if (known !== undefined) return known;
     const named = pair.id.length === 0 ? { label: pair.label } : { id: pair.id };
     const handle = inSession(false, (session) => {
-      const found = privateHalves(cryptoki, session, named);
+      const found = privateKeys(cryptoki, session, named);
       const match = found.find((key) =>
         equalBytes(describePair(cryptoki, session, key).publicKey, pair.publicKey),
       );

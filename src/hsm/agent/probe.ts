@@ -69,7 +69,7 @@ function readingRefused(probed: Probed): ProbeFinding {
 }
 
 /** The attributes of an extractable key, in contrast to the required ones. */
-const LEAVING = [
+const EXTRACTABLE = [
   { type: pkcs11.CKA_EXTRACTABLE, value: true },
   { type: pkcs11.CKA_SENSITIVE, value: false },
 ] as const;
@@ -93,14 +93,14 @@ function changeRefused(
   const finding = refused(probed, check, () => set(change));
   if (finding.passed) return finding;
   try {
-    for (const one of LEAVING) set(one);
+    for (const one of EXTRACTABLE) set(one);
     const stays = readingRefused(probed).passed && wrappingRefused(probed).passed;
     return stays ? { check, answer: 'allowed, to no effect', passed: true } : finding;
   } catch (error) {
     if (error instanceof CryptokiError) return finding;
     throw error;
   } finally {
-    for (const { type, value } of LEAVING) answerOf(() => set({ type, value: !value }));
+    for (const { type, value } of EXTRACTABLE) answerOf(() => set({ type, value: !value }));
   }
 }
 
@@ -154,8 +154,8 @@ function wrappingRefused(probed: Probed): ProbeFinding {
     let wrapper: Handle;
     let leaving: Handle;
     try {
-      wrapper = passingKey(cryptoki, session, pkcs11.CKA_WRAP);
-      leaving = passingKey(cryptoki, session, pkcs11.CKA_EXTRACTABLE);
+      wrapper = sessionKey(cryptoki, session, pkcs11.CKA_WRAP);
+      leaving = sessionKey(cryptoki, session, pkcs11.CKA_EXTRACTABLE);
     } catch (error) {
       if (!(error instanceof CryptokiError)) throw error;
       const answer = answerOf(() => wrap(pkcs11.CKM_AES_KEY_WRAP, key, key));
@@ -189,7 +189,7 @@ function answerOf(attempt: () => void): number {
 }
 
 /** Creates a key for this session with one permitted use. */
-function passingKey(cryptoki: Cryptoki, session: Handle, may: number): Handle {
+function sessionKey(cryptoki: Cryptoki, session: Handle, may: number): Handle {
   const template: readonly Attribute[] = [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
     { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },

@@ -16,7 +16,7 @@ import {
 } from '../token.ts';
 import { type Carrier, makeCarrier, receiveKey, sendKey, trustCarrier } from './carry-key.ts';
 import { Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
-import { mayBeTheData, named } from './failure.ts';
+import { mayBeDataError, named } from './failure.ts';
 import { generateAes, generateRsa } from './generate-key.ts';
 import { initializeToken } from './initialize-token.ts';
 import { attributesOfKey, inventoryOf } from './inventory.ts';
@@ -144,7 +144,7 @@ export class TokenAgent implements AgentCalls {
         try {
           return this.#unwrapOnce(session, key, kek, wrapped, context);
         } catch (error) {
-          if (!mayBeTheData(error)) throw error;
+          if (!mayBeDataError(error)) throw error;
           // Damaged data and a dead token give the same error, so a canary decides.
           this.#opened().cryptoki.withSession(this.#opened().slot, false, (fresh) =>
             openCanary(this.#opened().cryptoki, fresh, key, kek),

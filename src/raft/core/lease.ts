@@ -45,7 +45,7 @@ export class LeaderLease {
     if (this.#sent.length > ROUNDS_MAX) this.#sent.shift();
   }
 
-  /** `node` responded to a heartbeat of `round`, and promised for `promiseMs` to vote for nobody else. */
+  /** Records that `node` responded to a heartbeat of `round`, and promised for `promiseMs` to vote for nobody else. */
   acknowledged(node: NodeId, round: number, promiseMs: number): void {
     // A round without a stored time was sent after the last earlier round that has one.
     const sent = this.#sent.findLast((known) => known.round <= round);

@@ -27,7 +27,10 @@ export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   return out;
 }
 
-/** @throws InvariantError if `encodeMembershipChange` did not create `data`: log and code differ. */
+/**
+ * Decodes a `membership` entry.
+ * @throws InvariantError if `encodeMembershipChange` did not create `data`: log and code differ.
+ */
 export function decodeMembershipChange(data: Uint8Array): MembershipChange {
   const kind = KINDS[data[1] ?? KINDS.length];
   const known = data.byteLength >= HEADER_BYTES && data[0] === FORMAT && kind !== undefined;

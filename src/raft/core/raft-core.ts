@@ -124,12 +124,12 @@ export class RaftCore {
 
   /** How many of the next ticks only increase counters, unless something else happens first. */
   get quietTicks(): number {
-    const { role, timeoutTicks: patience, electionElapsed, heartbeatElapsed } = this.#core;
+    const { role, timeoutTicks, electionElapsed, heartbeatElapsed } = this.#core;
     const loudIn =
       role === 'leader'
         ? heartbeatEvery(this.#core) - heartbeatElapsed
         : role === 'follower'
-          ? patience - electionElapsed
+          ? timeoutTicks - electionElapsed
           : 1;
     return Math.max(0, loudIn - 1);
   }
@@ -212,7 +212,7 @@ export class RaftCore {
     requestLeadership(this.#core);
   }
 
-  /** Sets whether this node lets others go first in elections: see `CoreState.patience`. */
+  /** Sets whether this node lets others go first in elections: see `CoreState.timeoutTicks`. */
   setReluctant(isReluctant: boolean): void {
     this.#core.isReluctant = isReluctant;
   }

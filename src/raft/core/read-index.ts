@@ -54,7 +54,10 @@ export class ReadRounds {
   #unconfirmed = 0;
   #beats: Beat[] = [];
 
-  /** @returns false if too many reads are waiting already. */
+  /**
+   * Queues a read for the next round.
+   * @returns false if too many reads are waiting already.
+   */
   add(request: ReadRequest): boolean {
     if (this.#waiting.length + this.#unconfirmed >= READS_WAITING_MAX) return false;
     this.#waiting.push(request);
@@ -182,7 +185,10 @@ export class ForwardedReads {
     this.#next = first;
   }
 
-  /** @returns false if too many reads are waiting already. */
+  /**
+   * Queues a read for the next question to the leader.
+   * @returns false if too many reads are waiting already.
+   */
   add(context: number): boolean {
     if (this.#count >= READS_WAITING_MAX) return false;
     this.#count += 1;
@@ -203,7 +209,10 @@ export class ForwardedReads {
     return question;
   }
 
-  /** @returns the callers' contexts; none for an unknown question. */
+  /**
+   * Handles the leader's answer to a question.
+   * @returns the callers' contexts; none for an unknown question.
+   */
   answered(question: number): readonly number[] {
     const contexts = this.#pending.get(question)?.contexts ?? [];
     this.#pending.delete(question);
@@ -211,7 +220,10 @@ export class ForwardedReads {
     return contexts;
   }
 
-  /** @returns the contexts of questions that timed out. */
+  /**
+   * Advances time by one tick.
+   * @returns the contexts of the reads whose questions timed out.
+   */
   tick(): readonly number[] {
     const expired: number[] = [];
     for (const [question, request] of this.#pending) {

@@ -10,7 +10,7 @@ import type {
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** Must be on stable storage before any message that depends on it is sent. */
+/** The part of Raft's state that must be on stable storage before any message that depends on it is sent. */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId | undefined;
@@ -95,7 +95,7 @@ export interface LogReader {
   /** Entries below this index are compacted, but `termOf(firstIndex - 1)` still works. */
   firstIndex(): LogIndex;
   lastIndex(): LogIndex;
-  /** `undefined` if compacted, or after the last entry. */
+  /** The term of an entry; `undefined` if it is compacted, or after the last entry. */
   termOf(index: LogIndex): Term | undefined;
   /**
    * Entries in `[from, to)`, at least one if any, then as many as fit into `bytesMax`. `undefined` if `from` is

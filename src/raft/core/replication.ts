@@ -192,7 +192,8 @@ function isAtRest(core: CoreState): boolean {
 export function sendHeartbeats(core: CoreState): void {
   core.heartbeatElapsed = 0;
   for (const [node, progress] of core.progress) {
-    // Not beyond the entries that the peer is known to have, because later ones may be from another leader.
+    // The commit index is capped at the entries that the peer is known to have, because later ones may be from another
+    // leader.
     const commit = Math.min(progress.match, core.announcedCommit) as LogIndex;
     const context = core.rounds.number;
     core.send({ kind: 'heartbeat', from: core.id, to: node, term: core.term, commit, context });

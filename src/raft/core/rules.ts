@@ -18,7 +18,7 @@ export function breachOf(core: CoreState, message: Message): Breach | undefined 
   if (message.term < core.term) return undefined;
   switch (message.kind) {
     case 'append':
-      return secondLeader(core, message) ?? disorder(message);
+      return secondLeader(core, message) ?? outOfOrder(message);
     case 'heartbeat':
       return secondLeader(core, message);
     case 'snapshot':
@@ -47,7 +47,7 @@ function secondLeader(core: CoreState, { term, from }: Message): Breach | undefi
   return breach('a term has one leader', { term, leader: first });
 }
 
-function disorder({ prevIndex, prevTerm, entries, term }: Append): Breach | undefined {
+function outOfOrder({ prevIndex, prevTerm, entries, term }: Append): Breach | undefined {
   let before: Pick<Entry, 'index' | 'term'> = { index: prevIndex, term: prevTerm };
   for (const entry of entries) {
     const follows = entry.index === before.index + 1 && entry.term >= before.term;

@@ -51,7 +51,10 @@ function learnRemoval(core: CoreState): void {
   becomeFollower(core, core.term, undefined);
 }
 
-/** @returns whether to handle the message at all. */
+/**
+ * Adopts the term of a message if it is later.
+ * @returns whether to handle the message at all.
+ */
 function enterTerm(core: CoreState, message: Message): boolean {
   switch (message.kind) {
     case 'vote':

@@ -37,7 +37,6 @@ export interface Disk {
   readRange(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Writes a small file from its start, and syncs it. Not atomic. */
   overwrite(name: string, bytes: Uint8Array): Promise<void>;
-  /** Truncates and syncs. */
   truncate(name: string, size: number): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   remove(name: string): Promise<void>;
@@ -156,7 +155,10 @@ class SyncedFile implements AppendFile, OverwriteFile {
     await closeDescriptor(this.#descriptor);
   }
 
-  /** @param at `undefined` to append to the file */
+  /**
+   * Writes and syncs.
+   * @param at `undefined` to append to the file
+   */
   #write(bytes: Uint8Array, at: number | undefined): Promise<void> {
     const file = this.#descriptor;
     this.#writing = new Promise((resolve, reject) => {

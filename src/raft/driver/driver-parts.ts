@@ -135,7 +135,7 @@ export function driverParts(options: RaftDriverOptions, hooks: DriverHooks) {
   const rollbackCheck = new RollbackCheck({
     id: options.id,
     voters: membership.voters,
-    isNeedless: opened.begins || options.transport.reminds !== true,
+    isUnnecessary: opened.begins || options.transport.reminds !== true,
     hard: opened.initial.hard,
     lastIndex: raftLog.lastIndex(),
     ticks: tuning.electionTicks,

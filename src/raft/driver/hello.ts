@@ -20,14 +20,14 @@ export interface SelfIdentity {
   /** The cluster's id: 32 lower-case hex digits. */
   readonly clusterId: string;
   readonly node: NodeId;
-  /** Increases with each start of this node: see `nextIncarnation`. */
+  /** A number that increases with each start of this node (see `nextIncarnation`). */
   readonly incarnation: number;
 }
 
 export interface AcceptedPeer {
   readonly node: NodeId;
   readonly incarnation: number;
-  /** The role in its certificate (`OU` of the subject), if any. */
+  /** The role in the peer's certificate (`OU` of the subject), if any. */
   readonly role: string | undefined;
 }
 

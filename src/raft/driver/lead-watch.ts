@@ -84,7 +84,8 @@ export class LeadWatch {
         waitingMs: Math.min(ms, waitedMs - this.#waitedMs),
         collectedBeforeMs: this.#collectedMs,
       };
-    // Logged one tick later, because the runtime reports a garbage collection only after some turns of the loop.
+    // The lost leadership is logged one tick later, because the runtime reports a garbage collection only after some
+    // turns of the loop.
     if (this.#lostIn !== undefined) this.#logLeadEnd(this.#lostIn, status);
     const leadingTerm = status.role === 'leader' ? status.term : undefined;
     this.#lostIn = leadingTerm === this.#leadingTerm ? undefined : this.#leadingTerm;
@@ -97,7 +98,7 @@ export class LeadWatch {
   }
 
   /** Records that this node has begun to transfer its leadership. */
-  handsOver(): void {
+  beginTransfer(): void {
     this.#isHandingOver = true;
   }
 

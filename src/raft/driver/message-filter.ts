@@ -33,10 +33,10 @@ export class MessageFilter {
     this.#parts = parts;
   }
 
-  hears(message: Message): boolean {
+  accepts(message: Message): boolean {
     const { rollbackCheck, ignoredPeers, recovery } = this.#parts;
     if (recovery.active) rollbackCheck.met(message.from);
-    if (!rollbackCheck.isOver || ignoredPeers.has(message.from) || !recovery.hears(message))
+    if (!rollbackCheck.isOver || ignoredPeers.has(message.from) || !recovery.accepts(message))
       return false;
     return rollbackCheck.mayElect || !isVoteRequest(message);
   }
@@ -48,7 +48,7 @@ export class MessageFilter {
   }
 
   /** Whether snapshots are accepted. Accepting one acknowledges its entries. */
-  get takesSnapshots(): boolean {
+  get acceptsSnapshots(): boolean {
     return this.#parts.rollbackCheck.isOver;
   }
 

@@ -82,8 +82,8 @@ async function open(options: OpenStateOptions): Promise<OpenState> {
   });
   const { log: raftLog, damage } = opened;
   const lastTerm = raftLog.termOf(raftLog.lastIndex()) ?? (0 as Term);
-  const hard = atLeast(lastTerm, strongest(opened.hard, mark));
-  const lost = whatIsLost({ mark, hard: opened.hard, raftLog, damage });
+  const hard = atLeast(lastTerm, latestHardState(opened.hard, mark));
+  const lost = describeLoss({ mark, hard: opened.hard, raftLog, damage });
   if (lost !== undefined && mark === undefined) throw bothLost(lost);
   if (lost !== undefined) {
     log.error(
@@ -153,7 +153,7 @@ function wasFoundingInterrupted(
   return opened.origin === undefined && opened.log.lastIndex() === 0;
 }
 
-function whatIsLost(found: {
+function describeLoss(found: {
   readonly mark: HighWater | undefined;
   readonly hard: HardState;
   readonly raftLog: RaftLog;
@@ -169,7 +169,7 @@ function whatIsLost(found: {
 }
 
 /** Returns the later term and vote of those in the log and in the high-water mark, which store them separately. */
-function strongest(hard: HardState, mark: HighWater | undefined): HardState {
+function latestHardState(hard: HardState, mark: HighWater | undefined): HardState {
   if (mark === undefined || mark.term < hard.term) return hard;
   const vote: NodeId | undefined = mark.term > hard.term ? mark.vote : (mark.vote ?? hard.vote);
   return { term: mark.term, vote, commit: hard.commit };

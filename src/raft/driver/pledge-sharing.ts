@@ -27,7 +27,7 @@ export class PledgeSharing {
     this.#options = options;
   }
 
-  tick(link: Pick<TransportLink, 'tell'>): void {
+  tick(link: Pick<TransportLink, 'sendPledges'>): void {
     const { id, core, pledges } = this.#options;
     this.#ticks += 1;
     const term = core.leadingTerm;
@@ -39,7 +39,7 @@ export class PledgeSharing {
     const all = [...pledges.all(), this.#own(term)].filter(({ node }) => voters.includes(node));
     for (const to of voters) {
       if (to === id) continue;
-      link.tell(
+      link.sendPledges(
         to,
         all.filter(({ node }) => node !== to),
       );

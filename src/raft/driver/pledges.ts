@@ -31,7 +31,7 @@ interface PeerPledges {
   /** The incarnation of the current process. */
   incarnation: number;
   /** The promises of the peer's earlier processes. */
-  former: Pledge;
+  earlier: Pledge;
   /** The promises of the peer's current process. Mutable, because every acknowledgement updates them. */
   readonly present: { -readonly [Field in keyof Pledge]: Pledge[Field] };
 }
@@ -67,7 +67,7 @@ export class Pledges {
   greeted(node: NodeId, incarnation: number): Pledge {
     const known = this.#of(node);
     replace(known, incarnation);
-    return known.former;
+    return known.earlier;
   }
 
   /** Stores another node's promises, which the leader passed on. */
@@ -75,7 +75,7 @@ export class Pledges {
     const known = this.#of(node);
     replace(known, incarnation);
     const isPresent = incarnation === known.incarnation;
-    const before = isPresent ? known.present : known.former;
+    const before = isPresent ? known.present : known.earlier;
     const after = later(before, pledge);
     const isKnown =
       after.votedIn === before.votedIn &&
@@ -83,15 +83,15 @@ export class Pledges {
       after.index === before.index;
     if (isKnown) return;
     if (isPresent) Object.assign(known.present, after);
-    else known.former = after;
+    else known.earlier = after;
     this.#notifyOfChange();
   }
 
   /** All promises that this node can pass on. */
   all(): readonly PeerPledge[] {
-    return [...this.#known].flatMap(([node, { incarnation, former, present }]) =>
+    return [...this.#known].flatMap(([node, { incarnation, earlier: earlier, present }]) =>
       [
-        { node, incarnation: incarnation - 1, ...former },
+        { node, incarnation: incarnation - 1, ...earlier },
         { node, incarnation, ...present },
       ].filter(({ votedIn, ackedIn }) => votedIn + ackedIn > 0),
     );
@@ -122,7 +122,7 @@ export class Pledges {
   written(charactersMax: number): string {
     this.#isWritten = true;
     const peers = [...this.#known]
-      .map(([node, known]) => ({ node, ...known, pledge: later(known.former, known.present) }))
+      .map(([node, known]) => ({ node, ...known, pledge: later(known.earlier, known.present) }))
       .filter(({ pledge }) => pledge.votedIn + pledge.ackedIn > 0)
       .sort((a, b) => b.pledge.ackedIn - a.pledge.ackedIn || b.pledge.index - a.pledge.index);
     let text = '';
@@ -154,7 +154,7 @@ export class Pledges {
   #of(node: NodeId): PeerPledges {
     const known = this.#known.get(node);
     if (known !== undefined) return known;
-    const fresh = { incarnation: 0, former: NO_PLEDGE, present: { ...NO_PLEDGE } };
+    const fresh = { incarnation: 0, earlier: NO_PLEDGE, present: { ...NO_PLEDGE } };
     this.#known.set(node, fresh);
     return fresh;
   }
@@ -169,7 +169,7 @@ export class Pledges {
 /** Updates the peer's incarnation if this one is later. */
 function replace(known: PeerPledges, incarnation: number): void {
   if (incarnation <= known.incarnation) return;
-  known.former = later(known.former, known.present);
+  known.earlier = later(known.earlier, known.present);
   Object.assign(known.present, NO_PLEDGE);
   known.incarnation = incarnation;
 }
@@ -188,6 +188,6 @@ function decode(written: string): readonly (readonly [NodeId, PeerPledges])[] {
       .split('.')
       .map((digits) => Number.parseInt(digits, 36));
     const present = { votedIn, ackedIn, index } as Pledge;
-    return [node as NodeId, { incarnation: incarnation ?? 0, former: NO_PLEDGE, present }];
+    return [node as NodeId, { incarnation: incarnation ?? 0, earlier: NO_PLEDGE, present }];
   });
 }

@@ -137,7 +137,8 @@ export class RaftDriver implements RaftNode {
       restarted: (node) => this.#input(() => this.#messageFilter.restarted(node)),
       greeted: (node, incarnation) => this.#messageFilter.greeted(node, incarnation),
       reminded: (node, reminder) => this.#input(() => this.#messageFilter.reminded(node, reminder)),
-      told: (node, pledges) => this.#guard(() => this.#messageFilter.receivePledges(node, pledges)),
+      receivePledges: (node, pledges) =>
+        this.#guard(() => this.#messageFilter.receivePledges(node, pledges)),
       unreachable: (node) => this.#input(() => core.reportUnreachable(node)),
     });
     this.#offerSnapshot();
@@ -211,7 +212,7 @@ export class RaftDriver implements RaftNode {
   async transferLeadership(target?: NodeId): Promise<void> {
     this.#endQuietTicks();
     this.#requireRunning();
-    this.#leadWatch.handsOver();
+    this.#leadWatch.beginTransfer();
     await this.#requests.transferLeadership(target);
   }
 
@@ -272,9 +273,9 @@ export class RaftDriver implements RaftNode {
   // Handlers of input. Each is guarded, because a broken invariant stops the node.
 
   #receive(message: Message): void {
-    if (!this.#messageFilter.hears(message)) return;
+    if (!this.#messageFilter.accepts(message)) return;
     if (message.kind === 'append' && message.entries.length > 0 && this.#isFull) return;
-    if (isSignOfLife(message)) this.#heardFrom(message);
+    if (isHeartbeatTraffic(message)) this.#stepQuietly(message);
     else this.#step(message);
     if (message.kind === 'removed') this.#statusDue = true;
   }
@@ -297,14 +298,14 @@ export class RaftDriver implements RaftNode {
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     this.#requireRunning();
-    if (!this.#messageFilter.takesSnapshots) throw snapshotBusy();
+    if (!this.#messageFilter.acceptsSnapshots) throw snapshotBusy();
     await this.#intake.take(message, chunks, this.#term);
     this.#offerSnapshot();
     this.#step(message);
   }
 
   /** Handles the messages that an idle node mostly receives, without ending the quiet ticks. */
-  #heardFrom(message: Message): void {
+  #stepQuietly(message: Message): void {
     this.#guard(() => {
       this.#countQuiet(this.#ticker.takePassed());
       this.#trackQuestions(() => this.#messageFilter.handled(message, this.#core.step(message)));
@@ -337,7 +338,7 @@ export class RaftDriver implements RaftNode {
   #trackQuestions(action: () => void): void {
     const beforeMs = this.#options.clock.monotonicMs();
     action();
-    this.#standing.ask(this.#core.takeQuestion(), beforeMs);
+    this.#standing.record(this.#core.takeQuestion(), beforeMs);
   }
 
   #tick(): void {
@@ -578,7 +579,7 @@ export class RaftDriver implements RaftNode {
 }
 
 /** Whether a message is a heartbeat, its response, or an answer to a standing question, which travels with them. */
-function isSignOfLife(message: Message): boolean {
+function isHeartbeatTraffic(message: Message): boolean {
   const { kind } = message;
   return kind === 'heartbeat' || kind === 'heartbeat-response' || isStanding(message);
 }

@@ -78,7 +78,10 @@ export class ReadRounds {
     return this.#clock.monotonicMs() - this.#beganAtMs >= SHARING_MS;
   }
 
-  /** @param isBusy whether the processor is the limit. */
+  /**
+   * Starts a round for the waiting readers, if one is due.
+   * @param isBusy whether the processor is the limit.
+   */
   flush(core: RaftCore, isBusy = false): void {
     this.#isBusy = isBusy;
     if (!this.isDue) return;

@@ -138,7 +138,7 @@ export class Recovery {
    * a candidate whose log contains everything that this node can have acknowledged, or no node could lead after a
    * majority was rolled back at the same time.
    */
-  hears(message: Message): boolean {
+  accepts(message: Message): boolean {
     if (!this.#active) return true;
     switch (message.kind) {
       case 'vote':

@@ -13,7 +13,7 @@ export interface RollbackCheckOptions {
   /** The voters that this node knows of at its start. */
   readonly voters: readonly NodeId[];
   /** Skips the check, because this node cannot have forgotten anything, or its transport does not support reminders. */
-  readonly isNeedless: boolean;
+  readonly isUnnecessary: boolean;
   /** This node's stored term, vote and commit index at its start. */
   readonly hard: HardState;
   readonly lastIndex: LogIndex;
@@ -96,9 +96,9 @@ export class RollbackCheck {
    * this node.
    */
   get isReminded(): boolean {
-    const { isNeedless, id } = this.#options;
+    const { isUnnecessary, id } = this.#options;
     const count = this.#voters.length;
-    if (isNeedless) return true;
+    if (isUnnecessary) return true;
     return this.#voters.includes(id) && count - 1 - this.missing.length > count - majority(count);
   }
 
@@ -107,7 +107,10 @@ export class RollbackCheck {
     return this.#furthest?.lastTerm ?? (0 as Term);
   }
 
-  /** @param voters the present voters, as far as this node knows, because those from its start may all be gone. */
+  /**
+   * Advances time by one tick.
+   * @param voters the present voters, as far as this node knows, because those from its start may all be gone.
+   */
   tick(voters: readonly NodeId[]): void {
     this.#ticks += 1;
     // A node that does not know that it is a voter trusts the longest log, because there may be no majority without
@@ -118,14 +121,17 @@ export class RollbackCheck {
   }
 
   #judge(): void {
-    if (this.#options.isNeedless) this.#mayElect = true;
+    if (this.#options.isUnnecessary) this.#mayElect = true;
     const missing = this.missing.length;
     const isLate = this.#ticks >= ELECTION_WAITS * this.#options.ticks;
     const isEnough = this.#voters.length - missing >= majority(this.#voters.length);
     this.#mayElect ||= missing === 0 || (isLate && isEnough);
   }
 
-  /** @param reminder undefined from a version that does not support reminders. */
+  /**
+   * Handles a node's response to this one's greeting.
+   * @param reminder undefined from a version that does not support reminders.
+   */
   answered(node: NodeId, reminder: Reminder | undefined): void {
     this.#answered.add(node);
     this.#judge();

@@ -31,8 +31,11 @@ export class StandingQuestions {
     this.#listeners.add(listener);
   }
 
-  /** @param atMs a time before the question was sent. */
-  ask(question: number | undefined, atMs: number): void {
+  /**
+   * Records when a standing question was sent.
+   * @param atMs a time before the question was sent.
+   */
+  record(question: number | undefined, atMs: number): void {
     // A heartbeat that arrives late contains no new question.
     if (question === undefined || question <= this.#latest) return;
     this.#latest = question;

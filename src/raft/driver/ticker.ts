@@ -35,7 +35,10 @@ export class Ticker {
     return this.#quietTicks;
   }
 
-  /** @param quietTicks how many ticks to skip before the next one is reported. */
+  /**
+   * Sets the timer for the next reported tick.
+   * @param quietTicks how many ticks to skip before the next one is reported.
+   */
   arm(quietTicks = 0): void {
     this.#quietTicks = quietTicks;
     this.#tickedAtMs = this.#clock.monotonicMs();

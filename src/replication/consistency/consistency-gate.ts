@@ -87,7 +87,7 @@ export class ConsistencyGate {
       using either = new LinkedCancel(limited);
       const reached = store.whenApplied(revision as Revision, either);
       try {
-        await Promise.race([reached, this.#neverMade(revision, either)]);
+        await Promise.race([reached, this.#rejectUnknownRevision(revision, either)]);
       } finally {
         reached.catch(() => undefined);
         either.abort(new StrongroomError('request.cancelled', 'The wait for a revision has ended'));
@@ -101,7 +101,7 @@ export class ConsistencyGate {
    * nodes. It also rejects if no quorum confirms anything, because then this node is cut off, and another one may have
    * the revision. Otherwise it never settles.
    */
-  async #neverMade(revision: number, signal: Cancellation): Promise<never> {
+  async #rejectUnknownRevision(revision: number, signal: Cancellation): Promise<never> {
     const confirmed = await this.#options.freshness.confirmed(signal);
     if (confirmed >= revision) return await new Promise<never>(() => {});
     throw new StrongroomError(

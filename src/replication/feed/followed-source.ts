@@ -54,7 +54,7 @@ export interface FollowedSourceOptions {
 /** The facts that a source has proved about itself. */
 export interface ShownBySource {
   readonly node: NodeId;
-  /** The role in its certificate. */
+  /** The role in the source's certificate. */
   readonly role: string | undefined;
   readonly challenge: string;
   /** The source's proof that it is unsealed; empty while it is sealed. */

@@ -272,7 +272,10 @@ export class ReplicaFollower implements AsyncDisposable {
     return { cancel };
   }
 
-  /** @returns whether the source sent anything */
+  /**
+   * Follows one source until its stream ends.
+   * @returns whether the source sent anything
+   */
   async #follow(source: Source, failures: number): Promise<boolean> {
     const { log, store } = this.#options;
     let heard = false;
@@ -290,7 +293,7 @@ export class ReplicaFollower implements AsyncDisposable {
       await session.run();
     } catch (error) {
       // A source that this replica left by itself is not lost.
-      if (!session.wasLeft) this.#met(error, source);
+      if (!session.wasLeft) this.#handleFailure(error, source);
       if (!heard && !this.#stop.signal.aborted) this.#silent(source);
     } finally {
       watch.cancel();
@@ -359,7 +362,7 @@ export class ReplicaFollower implements AsyncDisposable {
     });
   }
 
-  #met(error: unknown, source: Source): void {
+  #handleFailure(error: unknown, source: Source): void {
     if (this.#stop.signal.aborted) return;
     const { log, onFailed } = this.#options;
     const fatal =

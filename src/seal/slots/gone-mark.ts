@@ -18,7 +18,8 @@ export async function markGone(token: Token, clusterId: string, node: number): P
 }
 
 /**
- * @param mechanism of the slot's own key, because the same token can create the same kind
+ * Refuses to unseal a node that the HSM has marked as removed.
+ * @param mechanism that of the slot's own key.
  * @throws StrongroomError `cluster.removed`
  */
 export async function refuseGone(

@@ -28,7 +28,10 @@ export interface SlotKey extends AsyncDisposable {
   discardKek(kek: KekFacts): Promise<void>;
   /** Wraps 32 bytes under the key that the context names. */
   wrap(context: EnvelopeContext, secret: SecretBytes): Promise<Uint8Array>;
-  /** @throws StrongroomError `hsm.*` or `seal.*`, with a code for the cause; `cluster.removed`. */
+  /**
+   * Unwraps the wrapping secret of an envelope.
+   * @throws StrongroomError `hsm.*` or `seal.*`, with a code for the cause; `cluster.removed`.
+   */
   unwrap(envelope: Envelope): Promise<SecretBytes>;
   /** Random bytes from the device, to be mixed with the node's own; undefined if the slot has no device. */
   randomBytes(count: number): Promise<Uint8Array | undefined>;

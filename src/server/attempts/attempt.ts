@@ -54,7 +54,7 @@ export class Attempt<Wish> implements Disposable {
   /** @throws StrongroomError `request.invalid` for a wrong nonce, and the errors of `Agreement.give` */
   async give(share: string, nonce: string): Promise<Agreed> {
     requireNonce(this.nonce, nonce);
-    const agreed = await this.agreement.give(share);
+    const agreed = await this.agreement.submit(share);
     this.touch();
     return agreed;
   }

@@ -141,7 +141,7 @@ export class Rekey implements RekeyControls, Disposable {
     return this.#alone(async () => {
       const { attempt, proof } = this.#underProof();
       requireNonce(proof.nonce, nonce);
-      const { isReached } = await proof.prepared.agreement.give(share);
+      const { isReached } = await proof.prepared.agreement.submit(share);
       attempt.touch();
       if (!isReached) return this.proof();
       await this.#adopt(attempt, proof, context.signal);

@@ -60,7 +60,7 @@ export function createRecoveryControls(parts: {
     },
     async giveShare({ log, remoteAddress }, { share, ttlMs }) {
       root();
-      const { needed, given, isReached } = await parts.agreement.give(share);
+      const { needed, given, isReached } = await parts.agreement.submit(share);
       const counts = { sharesNeeded: needed, sharesGiven: given };
       if (!isReached) return counts;
       const made = await parts.newRootToken(ttlMs);

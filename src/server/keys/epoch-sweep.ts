@@ -63,7 +63,7 @@ export class EpochSweep {
     return rewrapSweeper({
       view: () => store.view(),
       barrier,
-      elsewhere: sealedRecords.map(({ name, place }) => ({
+      outsideRecords: sealedRecords.map(({ name, place }) => ({
         key: systemKey(name),
         location: place,
       })),

@@ -54,7 +54,7 @@ export function backendOf(
       }
     },
     isLeader: () => participation.isLeader(),
-    requireRoom: () => foundation.space.require(),
+    requireDiskSpace: () => foundation.space.require(),
     commit: (transaction, signal) => participation.commit(transaction, signal),
     freshen: (consistency, signal) => participation.freshen(consistency, signal),
     node: identity.node,

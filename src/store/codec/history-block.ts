@@ -51,7 +51,6 @@ export function withoutChange(encoded: Uint8Array): Uint8Array {
   return new ByteWriter(stored + 2).raw(encoded.subarray(0, stored)).varint(0).varint(0).finish();
 }
 
-/** @throws CodecError */
 export function decodeHistory(encoded: Uint8Array): HistoryRecord {
   const source = new ByteReader(encoded);
   const requestId = source.bytes(limits.requestIdBytesMax, 'request id');
@@ -131,10 +130,10 @@ export function requestIdsIn(
       const after = source.left - length;
       const requestId = source.bytes(limits.requestIdBytesMax, 'request id');
       source.u8();
-      source.pass(source.count(limits.receiptBytesMax, 'bytes of receipt'));
+      source.skip(source.count(limits.receiptBytesMax, 'bytes of receipt'));
       const changeBytes = source.left - after;
       if (changeBytes < NO_CHANGE_BYTES) throw new CodecError('A record is longer than it says');
-      source.pass(changeBytes);
+      source.skip(changeBytes);
       hasChange ||= changeBytes > NO_CHANGE_BYTES;
       onId(revision, requestId);
     }

@@ -52,7 +52,10 @@ function sealUnder(keyChecksum: number, out: ByteWriter): Buffer {
   return out.u32(crc32(out.finish(), keyChecksum)).finish();
 }
 
-/** @throws StrongroomError `store.corrupt` */
+/**
+ * Verifies the checksum of a record and decodes it.
+ * @throws StrongroomError `store.corrupt`
+ */
 export function openRecord<T>(
   physicalKey: Uint8Array,
   bytes: Uint8Array,
@@ -95,7 +98,10 @@ export function decodeCheckedData(bytes: Uint8Array): DataRecord {
   return dataIn(new ByteReader(bytes), CRC_BYTES);
 }
 
-/** @param behind the number of bytes after the value. */
+/**
+ * Decodes a data record.
+ * @param behind the number of bytes after the value.
+ */
 function dataIn(source: ByteReader, behind: number): DataRecord {
   checkFormat(source);
   const revision = source.varint() as Revision;
@@ -159,7 +165,7 @@ export function readMembership(source: ByteReader): Membership {
   return { voters: nodes(), learners: nodes(), removed: nodes() };
 }
 
-/** `store.corrupt`. The message contains only the kind and length of the key, because keys may be confidential. */
+/** The error for a damaged record. It names only the kind and length of the key, because keys may be confidential. */
 export function corrupt(
   physicalKey: Uint8Array,
   because: string,

@@ -27,7 +27,7 @@ export function reasonOf(error: unknown): string {
   return error.cause instanceof Error ? error.cause.message : error.message;
 }
 
-/** `store.disk-failed` for a failed read or open. */
+/** The error for a read or open that the disk refused. */
 export function diskRefused(what: string, error: unknown): StrongroomError {
   return new StrongroomError(
     'store.disk-failed',

@@ -8,7 +8,7 @@ export interface Version {
   /** The key, see `keyText`. */
   readonly text: string;
   readonly revision: number;
-  /** Undefined if the key was deleted. */
+  /** The key's value; undefined if it was deleted. */
   readonly bytes: Buffer | undefined;
 }
 

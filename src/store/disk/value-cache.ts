@@ -16,7 +16,7 @@ const TABLE_SHARE = 1 / 8;
 const HEADER_BYTES = 24;
 const NOTHING = -1;
 /** The share of the newest blocks whose values are not moved when they are read. */
-const STILL_YOUNG = 3 / 4;
+const YOUNG_SHARE = 3 / 4;
 /** Values have some spare capacity, because a new value of a key usually has about the same length. */
 const CAPACITY_STEP = 16;
 
@@ -52,7 +52,7 @@ export class ValueCache {
     this.#slabsMax = this.#slabBytes === 0 ? 0 : Math.floor(bytes / this.#slabBytes);
   }
 
-  /** Increases with each write of any key. */
+  /** A counter that increases with each write of any key. */
   get writes(): number {
     return this.#writes;
   }
@@ -66,7 +66,7 @@ export class ValueCache {
     // A value that is still in use shortly before its block is reused moves to the newest block.
     const isFull = this.#turn >= this.#slabsMax - 1;
     const turns = this.#turn - Math.floor(position / this.#slabBytes);
-    if (isFull && turns > this.#slabsMax * STILL_YOUNG) this.#append(revision, bytes);
+    if (isFull && turns > this.#slabsMax * YOUNG_SHARE) this.#append(revision, bytes);
     return { revision, bytes };
   }
 

@@ -145,7 +145,10 @@ class RecordSink {
     this.#written.catch(() => undefined);
   }
 
-  /** @returns the size of the first record, 0 if it is incomplete */
+  /**
+   * Parses the first record in `bytes`.
+   * @returns the size of the first record, 0 if it is incomplete
+   */
   #take(bytes: Uint8Array): number {
     const source = new ByteReader(bytes);
     let key: Uint8Array;

@@ -47,7 +47,7 @@ export class RecordCursor {
     };
   }
 
-  pass(record: FoundRecord): void {
+  advance(record: FoundRecord): void {
     this.#at += record.bytes.length;
   }
 

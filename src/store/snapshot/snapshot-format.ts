@@ -45,7 +45,10 @@ export class ChunkOpener {
   readonly #hash: Hash = createHash('sha256');
   #number = 0;
 
-  /** `digestBefore` is over all chunks before this one. @throws CodecError */
+  /**
+   * Verifies the next chunk. `digestBefore` in the result covers all earlier chunks.
+   * @throws CodecError
+   */
   open(bytes: Uint8Array): { kind: number; payload: Uint8Array; digestBefore: () => Uint8Array } {
     const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     if (chunk.length < PREFIX_BYTES || chunk.length > CHUNK_BYTES_MAX) {

@@ -73,7 +73,7 @@ class PieceCutter {
     const pieces: Uint8Array[] = [];
     this.#records.push(payload);
     for (let record = this.#records.peek(); record !== undefined; record = this.#records.peek()) {
-      this.#records.pass(record);
+      this.#records.advance(record);
       this.#piece.push(record.bytes);
       this.#bytes += record.bytes.length;
       const mayEnd = this.#bytes >= PIECE_BYTES_MIN && crc32(record.key) % RECORDS_AFTER === 0;

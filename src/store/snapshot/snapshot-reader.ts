@@ -34,7 +34,7 @@ export class SnapshotReader {
       const { key, value } = record;
       // Data records come first, then the history.
       if (key[0] !== keySpaces.data || Buffer.compare(key.subarray(1), end) >= 0) return undefined;
-      this.#records.pass(record);
+      this.#records.advance(record);
       if (Buffer.compare(key.subarray(1), start) < 0) continue;
       const opened = decodeData(key, value);
       return {

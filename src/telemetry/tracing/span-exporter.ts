@@ -11,7 +11,7 @@ const GATHER_MS = 1_000;
 const TRIES_MAX = 5;
 const PAUSE = { minMs: 1_000, maxMs: 30_000 };
 /** The HTTP statuses that are worth a retry. All other errors would occur again. */
-const PASSING: ReadonlySet<number> = new Set([429, 502, 503, 504]);
+const RETRYABLE: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 
 /** Sends spans to a collector, as long as it accepts them. */
 export class SpanExporter implements Disposable {
@@ -87,7 +87,7 @@ export class SpanExporter implements Disposable {
       } catch (error) {
         const { status } = error as { readonly status?: unknown };
         this.#logFailure(status ?? (error as { readonly code?: unknown }).code ?? 'no answer');
-        const isFinal = typeof status === 'number' && !PASSING.has(status);
+        const isFinal = typeof status === 'number' && !RETRYABLE.has(status);
         if (isFinal || tries >= TRIES_MAX) return 'dropped';
       }
       await new Promise<void>((resolve) => {

@@ -76,7 +76,7 @@ export class Tracer {
       return await this.#current.run(trace, work, id);
     } catch (error) {
       trace.root.error = codeOf(error);
-      trace.hasFailed = isOurs(error);
+      trace.hasFailed = isServerFault(error);
       if (isObject(error)) this.#traceOfError.set(error, id);
       throw error;
     } finally {
@@ -221,7 +221,7 @@ function codeOf(error: unknown): string {
 }
 
 /** Whether the vault is at fault. Client errors do not count, because any client could fill the traces with them. */
-function isOurs(error: unknown): boolean {
+function isServerFault(error: unknown): boolean {
   if (error === undefined) return false;
   return !(error instanceof StrongroomError) || error.traits.http >= 500;
 }

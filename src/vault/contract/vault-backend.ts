@@ -19,7 +19,7 @@ export interface VaultBackend {
    * Checks the free disk space before a write that adds data. If absent, it isn't checked.
    * @throws StrongroomError `store.disk-full`
    */
-  requireRoom?(): void;
+  requireDiskSpace?(): void;
   /**
    * Proposes through Raft and waits until it is applied here.
    * @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown`
@@ -34,7 +34,9 @@ export interface VaultBackend {
    * neither recorded nor counted here, because the caller of the vault passes it on. By default, no request is.
    */
   forwardsAfter?(error: unknown): boolean;
-  /** Whether logins that change nothing are decided here for all clients, not only for those that accept stale state. */
+  /**
+   * Whether logins that change nothing are decided here for all clients, not only for those that accept stale state.
+   */
   readonly decidesLogins?: boolean;
   /** This node's number in the cluster; 0 if there are no others. */
   readonly node?: number;

@@ -59,7 +59,7 @@ export interface VaultRequest {
    */
   readonly askedPath?: string | undefined;
   readonly signal: Cancellation;
-  /** Set by another node for a read that has to write something. Clients can't set it. */
+  /** Marks a read that has to write something. Only another node can set it, and never a client. */
   readonly needsWrite?: boolean;
   /**
    * Set by another process of this node if quotas have already counted the client's request, which may call the vault

@@ -121,7 +121,7 @@ export class Pace {
     }
     if (!this.#isTurnOver && nowMs - this.#turnFromMs >= TURN_MS) {
       this.#isTurnOver = true;
-      // This runs first in the next turn, before the callbacks of waiting jobs.
+      // The callback runs first in the next turn, before those of waiting jobs.
       setImmediate(() => {
         this.#isTurnOver = false;
         this.#turnFromMs = undefined;

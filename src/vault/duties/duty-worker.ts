@@ -40,7 +40,7 @@ export class DutyWorker {
   /** The lanes, by the key prefix that all records of one kind and mount share. */
   readonly #lanes = new Map<string, Lane>();
   /** Background jobs that are running. */
-  readonly #onDuty = new Map<string, Promise<void>>();
+  readonly #runningDuties = new Map<string, Promise<void>>();
   #isStopped = true;
   /** Aborted when this node stops leading, and when the worker stops. */
   #lead = new CancelSource();
@@ -93,7 +93,7 @@ export class DutyWorker {
     await this.#dropLanes();
     await this.#scans;
     await this.#dropLanes();
-    await Promise.all(this.#onDuty.values());
+    await Promise.all(this.#runningDuties.values());
   }
 
   /** Starts a search now. Call it when a record has just become due, or when this node has just become the leader. */
@@ -128,7 +128,7 @@ export class DutyWorker {
       await this.#dropLanes();
       return;
     }
-    this.#goRound();
+    this.#startDuties();
     this.#fewLeft = FEW;
     await this.#scanAfterSetBack();
     const last = await this.#scanFromFloor();
@@ -149,12 +149,14 @@ export class DutyWorker {
   }
 
   /** Starts the recurring jobs of the plug-ins. Each runs by itself, so a slow one doesn't delay the others. */
-  #goRound(): void {
+  #startDuties(): void {
     for (const { duties = [] } of this.#parts.plugins) {
       for (const { name, run } of duties) {
-        if (this.#onDuty.has(name)) continue;
-        const done = runGuarded(this.#parts, name, run).then(() => void this.#onDuty.delete(name));
-        this.#onDuty.set(name, done);
+        if (this.#runningDuties.has(name)) continue;
+        const done = runGuarded(this.#parts, name, run).then(
+          () => void this.#runningDuties.delete(name),
+        );
+        this.#runningDuties.set(name, done);
       }
     }
   }
@@ -252,7 +254,7 @@ export class DutyWorker {
         const transact = failures === 0 ? shared.transact : alone;
         return await runDuty(this.#parts, one, found, { stopping, transact });
       },
-      triesItself: found.kind.leftover !== undefined,
+      retriesItself: found.kind.leftover !== undefined,
       fairness: atOnce && {
         ...atOnce,
         folderOf(one) {

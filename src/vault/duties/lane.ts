@@ -45,7 +45,7 @@ export class Lane {
   readonly #work: (key: Uint8Array, failures: number) => Promise<Outcome>;
   readonly #clock: Clock;
   readonly #onCapacity: (from: ExpiredKey | undefined) => void;
-  readonly #triesItself: boolean;
+  readonly #retriesItself: boolean;
   readonly #known = new Map<string, FailedRecord>();
   /**
    * Records finished since the current search began. It may still return them, although their deadline has changed or
@@ -63,19 +63,22 @@ export class Lane {
   #rest: { readonly from: ExpiredKey | undefined } | undefined;
 
   constructor(parts: {
-    /** @param failures the number of failed attempts. */
+    /**
+     * Ends one record.
+     * @param failures the number of failed attempts.
+     */
     readonly work: (key: Uint8Array, failures: number) => Promise<Outcome>;
     readonly clock: Clock;
     /** Called when the lane has processed everything that it accepted, and there is more after `from`. */
     readonly onCapacity: (from: ExpiredKey | undefined) => void;
     /** Whether the lane retries failed records by itself, without another offer. */
-    readonly triesItself?: boolean;
+    readonly retriesItself?: boolean;
     readonly fairness?: FairnessLimits | undefined;
   }) {
     this.#work = parts.work;
     this.#clock = parts.clock;
     this.#onCapacity = parts.onCapacity;
-    this.#triesItself = parts.triesItself ?? false;
+    this.#retriesItself = parts.retriesItself ?? false;
     this.#fairness = parts.fairness;
     const { all } = parts.fairness ?? {};
     this.#limits = all === undefined ? AT_ONCE : { min: all, max: all };
@@ -121,7 +124,7 @@ export class Lane {
     let failing = 0;
     for (const [id, known] of this.#known) {
       const { failures, againAtMs = nowMs } = known;
-      if (this.#triesItself) {
+      if (this.#retriesItself) {
         if (againAtMs < nowMs) this.#queue(known);
       } else if (againAtMs + FORGET_MS < nowMs) {
         this.#known.delete(id);
@@ -204,7 +207,7 @@ export class Lane {
       const id = idOf(one.key);
       this.#known.delete(id);
       // If the lane retries by itself, its records are offered only once, and not by the worker's searches.
-      if (!this.#triesItself) this.#justDone.add(id);
+      if (!this.#retriesItself) this.#justDone.add(id);
       return;
     }
     one.failures++;

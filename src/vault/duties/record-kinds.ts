@@ -17,7 +17,10 @@ export interface FoundKind {
   readonly name: string;
 }
 
-/** @returns undefined if records of this kind don't expire, or if the mount is gone. */
+/**
+ * Finds the mount of a record, and the declaration of its kind.
+ * @returns undefined if records of this kind don't expire, or if the mount is gone.
+ */
 export async function findKind(
   storage: StorageView,
   plugins: readonly Plugin[],

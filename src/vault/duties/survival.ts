@@ -12,7 +12,6 @@ import type { TokenSurvival } from '../tokens/token-survival.ts';
 
 /** Where a plug-in stores records that can be used up or ended. */
 export interface SpendableRange {
-  /** The plug-in's type. */
   readonly type: string;
   readonly start: Uint8Array;
   readonly end: Uint8Array;

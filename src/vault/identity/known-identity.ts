@@ -25,7 +25,7 @@ export function identityOf(
   return {
     id: entity.id,
     name: entity.name,
-    formerIds: entity.mergedIds,
+    mergedIds: entity.mergedIds,
     metadata: entity.metadata,
     aliases: entity.aliases.map(({ id, name, mount, metadata, customMetadata }) => ({
       id,

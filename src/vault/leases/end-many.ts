@@ -18,7 +18,7 @@ import { whyLeft } from './stuck-leases.ts';
 /** The most records in one transaction. More would delay other requests. */
 const AT_ONCE = 128;
 /** While an engine is being removed, this many failures show that its leases can't be revoked now. */
-const FAILED_ENOUGH = 64;
+const FAILURES_MAX = 64;
 /** Revocations that one request runs at once. */
 const ENDED_AT_ONCE = 8;
 
@@ -106,7 +106,7 @@ export async function revokeWherePossible(
 ): Promise<void> {
   for (const one of ranges) await markAll(c, parts.storage, one);
   parts.wake();
-  for (const one of ranges) await endAll(c, parts, one, 'with-engine', FAILED_ENOUGH);
+  for (const one of ranges) await endAll(c, parts, one, 'with-engine', FAILURES_MAX);
 }
 
 /** Whether there are leases or tokens in the given ranges. */

@@ -15,7 +15,7 @@ const AUTH = authMountPath('');
 
 /** The meaning of a lease id: the lease of an engine, or a token, because tokens are listed among the leases. */
 export type FoundLease =
-  | { readonly kind: 'given'; readonly at: MountedLease; readonly record: LeaseRecord }
+  | { readonly kind: 'lease'; readonly at: MountedLease; readonly record: LeaseRecord }
   /** A lease whose record can't be read. */
   | { readonly kind: 'lost'; readonly at: MountedLease }
   | { readonly kind: 'token'; readonly location: TokenLocation };
@@ -84,7 +84,7 @@ async function findMoved(
 function foundAt(storage: StorageView, at: MountedLease): FoundLease | undefined {
   const record = at.path.length === 0 ? undefined : readSoundLease(storage, at);
   if (record === undefined) return undefined;
-  return record === DAMAGED ? { kind: 'lost', at } : { kind: 'given', at, record };
+  return record === DAMAGED ? { kind: 'lost', at } : { kind: 'lease', at, record };
 }
 
 /** The ranges of all paths with this prefix, which matches whole segments. @throws StrongroomError `request.invalid` */

@@ -1,10 +1,10 @@
 import { hasLeases, type IssuedByMounts } from '../mounts/unmount.ts';
 import { asDuty } from '../plugin/duty-context.ts';
 import { mountedKind } from '../records/lease-record.ts';
-import { carryLeases } from './carry-leases.ts';
 import { notEnded, revokeWherePossible } from './end-many.ts';
 import { rangesBelow } from './find-leases.ts';
 import type { LeaseParts } from './lease-parts.ts';
+import { moveLeases } from './move-leases.ts';
 
 /** Lets mounts and namespaces end their leases before they are removed. */
 export function issuedByMounts(parts: LeaseParts): IssuedByMounts {
@@ -23,7 +23,7 @@ export function issuedByMounts(parts: LeaseParts): IssuedByMounts {
       );
       let isLeft = false;
       for (const { mount } of all)
-        if (mount !== undefined && (await carryLeases(context, parts, mount, above))) isLeft = true;
+        if (mount !== undefined && (await moveLeases(context, parts, mount, above))) isLeft = true;
       if (isLeft) parts.wake();
       return isLeft;
     },

@@ -15,7 +15,7 @@ import { overdueLeases } from './overdue-leases.ts';
 import { tidyLeftMount } from './tidy-left-mount.ts';
 import { tryServer } from './try-server.ts';
 
-/** `lease.*`: everything that engines issue for a limited time. */
+/** The plug-in `lease.*`, for everything that engines issue for a limited time. */
 export function leasePlugin(parts: LeaseParts): Plugin {
   return {
     kind: 'system',

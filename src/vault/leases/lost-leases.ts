@@ -110,7 +110,6 @@ function found(
     : { note, path, mountPath: mount.path, mount };
 }
 
-/** Mounts by id. */
 async function mountsOf(
   storage: StorageView,
   namespace: Uint8Array,

@@ -16,7 +16,7 @@ const SWEEP_MS = 45_000;
 /** An account in the engine's own records. */
 export interface RegisteredAccount {
   readonly account: string;
-  /** The id of its lease. */
+  /** The id of the account's lease. */
   readonly lease: string;
   /** False if another connection of the mount created the account. That connection may lead to the same server. */
   readonly isHere: boolean;

@@ -102,7 +102,7 @@ const keys = new NamedRecords<ManagedKeyRecord, 'namespace'>({
   rootNamespaceOnly: true,
 });
 
-/** `hsm.*`: names for keys that are created and used only in an HSM. */
+/** The plug-in `hsm.*`, which names keys that are created and used only in an HSM. */
 export function managedKeyPlugin(hsms: HsmKeys): Plugin {
   return {
     kind: 'system',

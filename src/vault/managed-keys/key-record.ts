@@ -34,7 +34,7 @@ export interface ManagedKeyRecord {
 /** The format of an id. Names in this format are rejected, because they could be mistaken for another key. */
 export const MANAGED_KEY_ID = /^[0-9a-f]{32}$/;
 
-/** Also accepts ids with dashes, as clients of Vault write them. */
+/** Parses the id of a managed key. It also accepts dashes, as clients of Vault write them. */
 export function managedKeyIdIn(named: string): string | undefined {
   const id = named.replaceAll('-', '').toLowerCase();
   return MANAGED_KEY_ID.test(id) ? id : undefined;

@@ -68,7 +68,7 @@ export function allowsKey({ tuning }: Pick<MountRef, 'tuning'>, name: string): b
   return allowed.some((one) => one.toLowerCase() === name);
 }
 
-/** For a node whose configuration names no HSMs. */
+/** The empty set of HSMs, for a node whose configuration names none. */
 export const noHsms: HsmKeys = {
   tokenOf: () => undefined,
   find: (hsm) => Promise.reject(notConfigured(hsm)),

@@ -19,7 +19,7 @@ interface Note {
 }
 
 interface Conversion {
-  readonly former: MountRecord;
+  readonly previous: MountRecord;
   readonly from: MountRef;
   readonly to: MountRef;
   readonly successor: Successor;
@@ -47,12 +47,12 @@ export async function convertIfRequested(
     const newUuid = () => hex(newMountId(c.random, isSealWrapped(from.uuid)));
     const { uuid } = noteIn(storage, from, successor, newUuid);
     const to = mountRef(namespace, path, { ...previous, uuid, type: successor.type });
-    return { former: previous, from, to, successor };
+    return { previous, from, to, successor };
   });
   if (conversion === undefined) return;
   try {
     let after: readonly string[] | undefined = [];
-    while (after !== undefined) after = await carrySome(c, conversion, after);
+    while (after !== undefined) after = await convertBatch(c, conversion, after);
     await c.transact((storage) => finishConversion(storage, c, conversion));
   } catch (error) {
     // Another request has finished the conversion, or removed the engine. The caller's next step handles both.
@@ -96,11 +96,14 @@ export function dropConversion(
   storage.deleteAll({ namespace, mount: new Uint8Array(Buffer.from(uuid, 'hex')) });
 }
 
-/** @throws StrongroomError `mount.not-found` if the engine was removed, or has already been converted. */
+/**
+ * Checks that the mount being converted is unchanged.
+ * @throws StrongroomError `mount.not-found` if the engine was removed, or has already been converted.
+ */
 function requireSame(
   storage: StorageTransaction,
   c: ProcedureContext,
-  { former, from }: Conversion,
+  { previous: former, from }: Conversion,
 ) {
   const { uuid } = readMount(storage, c.namespace.uuid, 'secrets', from.path);
   if (uuid !== former.uuid)
@@ -114,7 +117,7 @@ function requireSame(
  * Converts one batch of records.
  * @returns the last converted path; undefined if no records remain.
  */
-async function carrySome(
+async function convertBatch(
   c: ProcedureContext,
   conversion: Conversion,
   after: readonly string[],
@@ -140,7 +143,7 @@ function finishConversion(
   conversion: Conversion,
 ): void {
   requireSame(storage, c, conversion);
-  const { former, from, to, successor } = conversion;
+  const { previous: former, from, to, successor } = conversion;
   // The note stays, so that an earlier write to the old records that is still in progress can't succeed.
   storage.deleteBelow(from.area(successor.kind), []);
   const { name, value } = successor.option;

@@ -73,7 +73,6 @@ export async function describedMounts(storage: StorageView, namespace: Uuid) {
   return found;
 }
 
-/** The built-in mounts. */
 export function describedOwnMounts(storage: StorageView, namespace: Uuid) {
   return ownMounts(storage, namespace).map(([path, record]) => {
     const kind = kindOfPath(path);

@@ -20,7 +20,10 @@ export class MountTable {
     this.#engines = engines;
   }
 
-  /** @throws StrongroomError `request.invalid`; `mount.not-found`, also if the mount has another type. */
+  /**
+   * Finds the mount of an engine at a path.
+   * @throws StrongroomError `request.invalid`; `mount.not-found`, also if the mount has another type.
+   */
   find(namespace: NamespaceRef, path: string, engine: string): MountRef {
     // The path isn't normalised, because policies were checked for exactly this spelling.
     const mount = this.#records.read(this.#kindOf(namespace), path);

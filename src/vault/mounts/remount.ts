@@ -37,13 +37,13 @@ export function remountOperations(): readonly Operation[] {
           // The old path must be free first, because the new one may be below or above it.
           storage.delete(area, pathSegments(from, 'from'));
           if (kind === 'secrets') refuseNameOfNamespace(storage, namespace, to);
-          const location = await requireFreePath(storage, namespace.uuid, kind, named(to));
+          const segments = await requireFreePath(storage, namespace.uuid, kind, named(to));
           storage.put(
             area,
-            pathSegments(location, 'to'),
+            pathSegments(segments, 'to'),
             encodeRecord({ ...record, movedFrom: mountPath(kind, named(from)) }),
           );
-          moveQuotas(storage, namespace, from, location);
+          moveQuotas(storage, namespace, from, segments);
           if (kind === 'auth') leaveTokens(storage, namespace.uuid, from, record);
           return { id: record.uuid, from, to };
         },

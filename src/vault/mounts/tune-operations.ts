@@ -107,7 +107,7 @@ function tuneOperation(
           const { type } = previous;
           const wanted = withOptions(previous.options, options);
           if (own === undefined) checkOptions(pluginFor({ kind, type, plugins }), wanted);
-          else refuseOfLogins(request, wanted);
+          else refuseLoginSettings(request, wanted);
           const record: MountRecord = {
             ...previous,
             description: description ?? previous.description,
@@ -136,7 +136,7 @@ function withOptions(
 }
 
 /** Rejects login settings and options for a built-in mount, which has neither. */
-function refuseOfLogins(request: TuningRequest, options: object): void {
+function refuseLoginSettings(request: TuningRequest, options: object): void {
   const { tokenType = '', lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff } = request;
   const isOfLogins = [lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff].some(Boolean);
   if (tokenType === '' && !isOfLogins && Object.keys(options).length === 0) return;

@@ -59,7 +59,7 @@ const NOTHING_MADE = [
   'store.conflict',
 ] as const;
 
-/** `namespace.create`, `get`, `list`, `delete`. */
+/** The operations that create, read, list and delete namespaces. */
 export function namespaceOperations(
   backend: VaultBackend,
   deletion: NamespaceDeletion,

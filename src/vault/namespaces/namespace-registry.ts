@@ -64,7 +64,7 @@ export class NamespaceRegistry {
     const bare = namespaceSegments(path).join('/');
     if (bare === '') return rootNamespace;
     const found = this.#records.read(byPath, bare);
-    // Checked last, because earlier versions allowed a namespace with this name.
+    // The name "root" is checked last, because earlier versions allowed a namespace with this name.
     if (found === undefined && isNameOfRoot(bare)) return rootNamespace;
     if (found === undefined || found.record.deleting === true) {
       return { uuid: NO_NAMESPACE, path: bare, isAbsent: true };

@@ -54,9 +54,9 @@ export function warningOfAbsent(run: Extract<BoundRun, { readonly kind: 'write' 
 }
 
 function policiesIn(request: Payload): readonly string[] {
-  const input = POLICY_FIELDS.flatMap((field) => {
+  const names = POLICY_FIELDS.flatMap((field) => {
     const value = request[field] as readonly string[] | { readonly items: readonly string[] };
     return value === undefined ? [] : 'items' in value ? value.items : value;
   });
-  return [...new Set(input.map((name) => name.trim().toLowerCase()))].filter((name) => name !== '');
+  return [...new Set(names.map((name) => name.trim().toLowerCase()))].filter((name) => name !== '');
 }

@@ -34,19 +34,19 @@ function withPresence(type: FieldSpec['type']): FieldSpec['type'] {
 
 /**
  * The fields of a record after a change. Fields that the request leaves out keep their values.
- * @param usual the default values of a new record, except "", 0, false and empty lists.
+ * @param defaults the default values of a new record, except "", 0, false and empty lists.
  */
 export function changedFields<Fields extends MessageSpec>(
   fields: Fields,
   request: Payload,
   before: Partial<MessageOf<Fields>> | undefined,
-  usual: Partial<MessageOf<Fields>> = {},
+  defaults: Partial<MessageOf<Fields>> = {},
 ): MessageOf<Fields> {
   const names: readonly (keyof Fields & string)[] = Object.keys(fields);
   const changed = names.map((name): [string, unknown] => {
     const input = request[name];
     const value = insideOf(input);
-    return [name, value ?? before?.[name] ?? usual[name] ?? absent(fields[name] as FieldSpec)];
+    return [name, value ?? before?.[name] ?? defaults[name] ?? absent(fields[name] as FieldSpec)];
   });
   return Object.fromEntries(changed) as MessageOf<Fields>;
 }

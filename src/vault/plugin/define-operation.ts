@@ -68,8 +68,8 @@ export interface OperationOptions<
    */
   readonly isCreatedByEither?: boolean;
   /**
-   * The template of another path that shows the same or more, so `read` there is also enough. A rule that restricts this
-   * one still applies.
+   * The template of another path that shows the same or more, so `read` there is also enough. A rule that restricts
+   * this one still applies.
    */
   readonly isReadAt?: string;
   /** For logins: the requested role, if no field names it. Quotas use it. */

@@ -5,20 +5,28 @@ export type ReadsMount = ReadIn<'mount'>;
 export type WritesMount = WriteIn<'mount'>;
 
 /** Records of one kind below a mount, for internal data. See `NamedRecords` for records that people name. */
-export class MountRecords<Kept extends object> {
+export class MountRecords<Stored extends object> {
   readonly #kind: number;
 
   constructor(kind: number) {
     this.#kind = kind;
   }
 
-  read({ storage, mount }: ReadsMount, ...path: readonly string[]): Kept | undefined {
+  read({ storage, mount }: ReadsMount, ...path: readonly string[]): Stored | undefined {
     const bytes = storage.get(mount.area(this.#kind), path);
-    return bytes === undefined ? undefined : decodeRecord<Kept>(bytes);
+    return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
   }
 
-  /** @param dueAtMs 0: no deadline. */
-  write({ storage, mount }: WritesMount, path: readonly string[], stored: Kept, dueAtMs = 0): void {
+  /**
+   * Writes a record.
+   * @param dueAtMs its deadline; 0 for none.
+   */
+  write(
+    { storage, mount }: WritesMount,
+    path: readonly string[],
+    stored: Stored,
+    dueAtMs = 0,
+  ): void {
     const options = dueAtMs === 0 ? {} : { expiresAtMs: dueAtMs };
     storage.put(mount.area(this.#kind), path, encodeRecord(stored), options);
   }
@@ -33,5 +41,5 @@ export class MountRecords<Kept extends object> {
 }
 
 /** The store for `NamedRecords` of one kind in a mount. */
-export const storeOf = <Kept extends object>(kind: number): RecordStore<Kept, 'mount'> =>
-  eachAlone<Kept, 'mount'>(({ mount }) => mount.area(kind));
+export const storeOf = <Stored extends object>(kind: number): RecordStore<Stored, 'mount'> =>
+  eachAlone<Stored, 'mount'>(({ mount }) => mount.area(kind));

@@ -22,11 +22,14 @@ import type { ListIn, OwnerKind, ReadIn, RecordStore, WriteIn } from './record-s
 /** The rule for names of records. */
 export interface NameForm {
   isName(input: string): boolean;
-  /** @throws StrongroomError `request.invalid` for other names, with the rule in the message. */
+  /**
+   * Validates a name.
+   * @throws StrongroomError `request.invalid` for other names, with the rule in the message.
+   */
   check(input: string): string;
 }
 
-const usualNames: NameForm = { isName, check: (input) => checkName(input, 'name') };
+const defaultNames: NameForm = { isName, check: (input) => checkName(input, 'name') };
 
 interface NamedRecordsOptions<Stored extends object, Owner extends OwnerKind> {
   /** Type of the plug-in. */
@@ -126,7 +129,7 @@ export class NamedRecords<Stored extends object, Owner extends OwnerKind = 'moun
 
   constructor(options: NamedRecordsOptions<Stored, Owner>) {
     this.#options = options;
-    this.#names = options.names ?? usualNames;
+    this.#names = options.names ?? defaultNames;
     this.#builtIn = new Map(Object.entries(options.builtIn ?? {}));
     this.#field = templateParts(options.path).at(-2) ?? '';
     this.#noun = options.noun ?? options.what.toLowerCase();

@@ -91,7 +91,7 @@ export interface OperationFace {
   /** If several fields can name the same thing: the path template for each of them. */
   readonly namedBy?: Readonly<Record<string, string>>;
   readonly capability: Capability | 'create-or-update' | 'none';
-  /** `anonymous` needs no token. */
+  /** Whether the operation needs a token; an `anonymous` one doesn't. */
   readonly access: 'token' | 'anonymous';
   readonly effect: 'read' | 'write';
   readonly request: MessageSpec;

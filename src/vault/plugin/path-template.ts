@@ -52,7 +52,10 @@ export function pathFinder(
   return (request) => paths.get(templateFor(operation, request))?.(request) ?? '';
 }
 
-/** @param absent returns the text for a field that the request leaves out. */
+/**
+ * Compiles a path template into a function of the request.
+ * @param absent returns the text for a field that the request leaves out.
+ */
 export function compileTemplate(
   template: string,
   fields: OperationFace['request'],

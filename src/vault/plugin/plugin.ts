@@ -22,7 +22,7 @@ export interface SecretEvent {
 /** A change of one record of an engine. */
 export interface RecordChange {
   readonly path: readonly string[];
-  /** Undefined when the record was deleted. */
+  /** The record's new value; undefined if it was deleted. */
   readonly value: Uint8Array | undefined;
   readonly revision: number;
 }

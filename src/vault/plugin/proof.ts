@@ -40,8 +40,8 @@ export interface IssuedToken {
 
 export interface Renewing {
   /**
-   * Whether a node that doesn't lead may check the login first, and the leader again if something has to be stored. Not for
-   * proofs that work once, or that people could guess.
+   * Whether a node that doesn't lead may check the login first, and the leader again if something has to be stored. Not
+   * for proofs that work once, or that people could guess.
    */
   readonly onAnyNode?: true;
   /**

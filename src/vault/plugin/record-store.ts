@@ -22,22 +22,22 @@ export type ListIn<Kind extends OwnerKind> = In<Kind, StorageView>;
 export type WriteIn<Kind extends OwnerKind> = In<Kind, StorageTransaction>;
 
 /** Stores records by name. */
-export interface RecordStore<Kept, Kind extends OwnerKind> {
-  get(c: ReadIn<Kind>, name: string): Kept | undefined;
-  put(c: WriteIn<Kind>, name: string, stored: Kept): void;
+export interface RecordStore<Stored, Kind extends OwnerKind> {
+  get(c: ReadIn<Kind>, name: string): Stored | undefined;
+  put(c: WriteIn<Kind>, name: string, stored: Stored): void;
   delete(c: WriteIn<Kind>, name: string): void;
   list(c: ListIn<Kind>, page: ListedPage): Promise<Listing>;
 }
 
 /** Stores each item in a record of its own, for kinds that can have many. */
-export function eachAlone<Kept extends object, Kind extends OwnerKind>(
+export function eachAlone<Stored extends object, Kind extends OwnerKind>(
   area: (c: OwnerOf<Kind>) => RecordArea,
   folder: readonly string[] = [],
-): RecordStore<Kept, Kind> {
+): RecordStore<Stored, Kind> {
   return {
     get(c, name) {
       const bytes = c.storage.get(area(c), [...folder, name]);
-      return bytes === undefined ? undefined : decodeRecord<Kept>(bytes);
+      return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
     },
     put: (c, name, stored) => c.storage.put(area(c), [...folder, name], encodeRecord(stored)),
     delete: (c, name) => c.storage.delete(area(c), [...folder, name]),
@@ -46,11 +46,14 @@ export function eachAlone<Kept extends object, Kind extends OwnerKind>(
 }
 
 /** Stores all items in one record, for a few that are always read together, for example at every request. */
-export function allTogether<Kept, Kind extends OwnerKind>(one: {
-  read(c: ReadIn<Kind>): Readonly<Record<string, Kept>>;
-  /** @throws StrongroomError when there are too many. */
-  write(c: WriteIn<Kind>, all: Readonly<Record<string, Kept>>): void;
-}): RecordStore<Kept, Kind> {
+export function allTogether<Stored, Kind extends OwnerKind>(one: {
+  read(c: ReadIn<Kind>): Readonly<Record<string, Stored>>;
+  /**
+   * Writes the record with all items.
+   * @throws StrongroomError when there are too many.
+   */
+  write(c: WriteIn<Kind>, all: Readonly<Record<string, Stored>>): void;
+}): RecordStore<Stored, Kind> {
   return {
     get(c, name) {
       const all = one.read(c);

@@ -18,7 +18,7 @@ export interface TokenGrant {
   /** The networks from which the token is accepted; if empty, all. */
   readonly boundCidrs?: readonly string[];
   readonly noDefaultPolicy?: boolean;
-  /** "service", "batch", or one of these as a default; empty: as set for the mount. */
+  /** The token's type: "service", "batch", or one of these as a default. If empty, the mount's setting applies. */
   readonly type?: string;
   readonly meta?: Readonly<Record<string, string>>;
   readonly displayName: string;

@@ -80,7 +80,12 @@ export class AclSource {
     if (ready?.identity === identity && ready?.namespace === namespace) return ready.acl;
     const own = policies.includes(ROOT_POLICY_NAME)
       ? Acl.root
-      : this.#aclFor(namespace, withThose(policies, identity?.policies ?? []), identity, login);
+      : this.#aclFor(
+          namespace,
+          withIdentityPolicies(policies, identity?.policies ?? []),
+          identity,
+          login,
+        );
     const acl =
       identity?.agent?.isAlwaysLimited === true
         ? new BoundedAcl(own, this.ceilingOf(namespace, identity))
@@ -216,7 +221,10 @@ function withLogin(identity: KnownIdentity, login: Login | undefined): KnownIden
  * Adds an identity's policies to a token's own, except `root`, which is left out in case it was stored despite the
  * checks.
  */
-function withThose(own: readonly string[], others: readonly string[]): readonly string[] {
+function withIdentityPolicies(
+  own: readonly string[],
+  others: readonly string[],
+): readonly string[] {
   const added = others.filter((name) => name !== ROOT_POLICY_NAME && !own.includes(name));
   return added.length === 0 ? own : [...own, ...added];
 }

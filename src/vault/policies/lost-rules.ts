@@ -60,19 +60,19 @@ class KnownScope {
   }
 
   mountOf(path: string): string | undefined {
-    return beginnings(path, this.#charsMax).find((one) => this.#mounts.has(one));
+    return prefixesOf(path, this.#charsMax).find((one) => this.#mounts.has(one));
   }
 
   /** Finds the mount at a path, ignoring letter case. */
   mountLike(path: string): string | undefined {
-    const found = beginnings(path.toLowerCase(), this.#charsMax).find((one) =>
+    const found = prefixesOf(path.toLowerCase(), this.#charsMax).find((one) =>
       this.#folded.has(one),
     );
     return found === undefined ? undefined : this.#folded.get(found);
   }
 
   isMet(path: string): boolean {
-    return this.routes.meeting(path)?.length !== 0;
+    return this.routes.matching(path)?.length !== 0;
   }
 }
 
@@ -80,7 +80,7 @@ class KnownScope {
  * Returns "a", "a/b" and "a/b/c" for "a/b/c", up to a length. Without the limit, a path with thousands of parts would
  * take seconds.
  */
-function beginnings(path: string, charsMax: number): readonly string[] {
+function prefixesOf(path: string, charsMax: number): readonly string[] {
   const parts = `${path}/`
     .slice(0, charsMax + 1)
     .split('/')
@@ -92,13 +92,13 @@ function lostBecause(rule: PolicyRule, scope: KnownScope): string | undefined {
   const { path } = rule;
   const [first = '', ...rest] = path.split('/');
   if (first === '*' || first === '+' || first.includes('{{')) return undefined;
-  if (first === AUTH && scope.methods.meeting(path)?.length === 0)
+  if (first === AUTH && scope.methods.matching(path)?.length === 0)
     return `matches nothing: ${NOTHING_MOUNTED}`;
   // The vault has more paths than its operations declare, because some depend on a request's fields.
   if (scope.namespaces.has(first) || isReserved(first)) return undefined;
   if (first === 'v1' && rest.length > 0 && scope.mountOf(path) === undefined)
     return `matches nothing: "v1/" belongs to the address, write "${rest.join('/')}"`;
-  const met = scope.routes.meeting(path);
+  const met = scope.routes.matching(path);
   if (met === undefined) return undefined;
   if (met.length === 0) return unmetBecause(path, scope);
   const needed = new Set(met.flatMap(({ capabilities }) => capabilities));

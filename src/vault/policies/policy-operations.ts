@@ -49,7 +49,10 @@ const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   builtIn: { [ROOT_POLICY_NAME]: { text: '', rules: [] } },
 });
 
-/** `policy.*`: each namespace has its own policies. @param all returns the operations that policies can refer to. */
+/**
+ * The plug-in `policy.*`. Each namespace has its own policies.
+ * @param all returns the operations that policies can refer to.
+ */
 export function policyPlugin(all: () => readonly Operation[]): Plugin {
   return {
     kind: 'system',

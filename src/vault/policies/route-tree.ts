@@ -35,7 +35,7 @@ export class RouteTree {
   }
 
   /** The routes that a rule could match; undefined if there are very many. */
-  meeting(rule: string): readonly PolicyRoute[] | undefined {
+  matching(rule: string): readonly PolicyRoute[] | undefined {
     const isGlob = rule.endsWith('*');
     const parts = (isGlob ? rule.slice(0, -1) : rule.replace(/\/$/, '')).split('/');
     const walk: Walk = { parts, isGlob, found: [], left: VISITED_MAX };

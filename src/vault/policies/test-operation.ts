@@ -21,7 +21,10 @@ const result = message('PolicyTestResult', {
   reason: { type: 'string', sensitive: true, about: 'Why it failed' },
 });
 
-/** `policy.test`: checks a policy that isn't written yet. @param all returns the operations that policies can refer to. */
+/**
+ * The operation `policy.test`, which checks a policy that isn't written yet.
+ * @param all returns the operations that policies can refer to.
+ */
 export function testOperation(all: () => readonly Operation[]): Operation {
   return defineOperation({
     name: 'policy.test',

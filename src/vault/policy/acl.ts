@@ -1,6 +1,6 @@
 import type { Payload } from '../../lib/index.ts';
 import { type CompiledPolicy, compilePolicy } from './compile-policy.ts';
-import { isOf } from './control-group.ts';
+import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
 import type { ParameterFields } from './parameter-fields.ts';
 import { mergeRules, withinLimits } from './parameters.ts';
@@ -53,7 +53,7 @@ export interface Decision {
 /** One of several sets of rules that must all allow a request. */
 export interface Side {
   readonly acl: Acl;
-  /** Absent for the caller's own policies. */
+  /** The limit that these rules come from; absent for the caller's own policies. */
   readonly bound?: Bound;
 }
 
@@ -105,7 +105,7 @@ export function isLimited(capability: Capability): boolean {
  * are rules with "+", a few for each part of the path.
  */
 export class Acl {
-  /** Allows everything. */
+  /** The ACL of a root token, which allows everything. */
   static readonly root = new Acl([], true);
 
   readonly isRoot: boolean;
@@ -262,7 +262,7 @@ export class Acl {
     if (this.isRoot || !this.capabilities(folder).includes('deny')) return true;
     for (const { path, capabilities, controlled } of this.grants) {
       const isAny = capabilities.size > 0 || controlled !== undefined;
-      if (isAny && !capabilities.has('deny') && mayLieBelow(path, folder)) return true;
+      if (isAny && !capabilities.has('deny') && mayMatchBelow(path, folder)) return true;
     }
     return false;
   }
@@ -367,7 +367,7 @@ function mayWithApproval(grant: Grant, { capability, sudo }: NeededRight): boole
 /** The approvals that a request needs. */
 function factorsFor({ controlled }: Grant, { capability, sudo }: NeededRight): readonly Factor[] {
   return (controlled?.factors ?? []).filter(
-    (one) => isOf(one, capability) || (sudo && isOf(one, 'sudo')),
+    (one) => appliesTo(one, capability) || (sudo && appliesTo(one, 'sudo')),
   );
 }
 
@@ -378,7 +378,7 @@ function isWrappedLong({ wrapping }: Grant, wrapMs: AclQuestion['wrapMs']): bool
 }
 
 /** Whether a rule's path can match something below a folder. */
-function mayLieBelow(rule: string, folder: string): boolean {
+function mayMatchBelow(rule: string, folder: string): boolean {
   const parts = rule.split('/');
   const within = folder.split('/').slice(0, -1);
   return (
@@ -461,7 +461,7 @@ function mergedControl(a: Grant, b: Grant): Pick<Grant, 'capabilities' | 'contro
   const groups = [a, b].flatMap(({ controlled }) => controlled ?? []);
   const factors = groups.flatMap((one) => one.factors);
   const all = new Set([...free, ...groups.flatMap(({ capabilities }) => capabilities)]);
-  const capabilities = [...all].filter((one) => factors.some((factor) => isOf(factor, one)));
+  const capabilities = [...all].filter((one) => factors.some((factor) => appliesTo(factor, one)));
   for (const one of capabilities) free.delete(one);
   return {
     capabilities: free,

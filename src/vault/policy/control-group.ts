@@ -58,7 +58,9 @@ export function controlGroupOf(
     .find((one) => !allowed.has(one));
   if (beyond !== undefined)
     throw invalid(`${where}: "${beyond}" is controlled, but not among the rule's capabilities`);
-  const capabilities = [...allowed].filter((one) => factors.some((factor) => isOf(factor, one)));
+  const capabilities = [...allowed].filter((one) =>
+    factors.some((factor) => appliesTo(factor, one)),
+  );
   return {
     capabilities: capabilities.sort(),
     ttlMs,
@@ -68,7 +70,7 @@ export function controlGroupOf(
 }
 
 /** Whether a factor applies to this capability. */
-export function isOf({ capabilities }: Factor, capability: Capability): boolean {
+export function appliesTo({ capabilities }: Factor, capability: Capability): boolean {
   return capabilities === undefined || capabilities.includes(capability);
 }
 

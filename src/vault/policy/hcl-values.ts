@@ -18,11 +18,11 @@ export function capabilitiesOf(value: HclValue, where: string): readonly Capabil
 
 function insteadOf(name: string): string {
   if (name.toLowerCase() === 'write') return 'write "create" and "update"';
-  return meant(name, [...CAPABILITIES]) ?? `these are: ${[...CAPABILITIES].join(', ')}`;
+  return suggestion(name, [...CAPABILITIES]) ?? `these are: ${[...CAPABILITIES].join(', ')}`;
 }
 
 /** Suggests a known word that is similar. */
-export function meant(word: string, known: readonly string[]): string | undefined {
+export function suggestion(word: string, known: readonly string[]): string | undefined {
   const nearest = nearestWord(word.toLowerCase(), known);
   return nearest === undefined ? undefined : `did you mean "${nearest}"?`;
 }

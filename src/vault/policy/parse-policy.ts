@@ -9,10 +9,10 @@ import {
   isList,
   listed,
   lower,
-  meant,
   onlyOnce,
   printable,
   strings,
+  suggestion,
 } from './hcl-values.ts';
 import type { Capability, ParameterRules, PolicyRule } from './policy-rule.ts';
 
@@ -73,7 +73,11 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
   const templated = checkTemplates(path, where);
   const capabilities = new Set<Capability>();
   const wrapping = { minMs: 0, maxMs: 0 };
-  const parameters: Record<string, ParameterRules | readonly string[]> = {};
+  const parameters: {
+    allowedParameters?: ParameterRules;
+    deniedParameters?: ParameterRules;
+    requiredParameters?: readonly string[];
+  } = {};
   let control: HclValue | undefined;
   for (const [key, value] of onlyOnce(block(body, where), where)) {
     switch (key) {
@@ -84,13 +88,13 @@ function ruleOf(rawPath: string, body: HclValue): PolicyRule {
         for (const one of legacyOf(value, where)) capabilities.add(one);
         break;
       case 'allowed_parameters':
-        parameters['allowedParameters'] = parameterRules(value, `${where}: ${key}`);
+        parameters.allowedParameters = parameterRules(value, `${where}: ${key}`);
         break;
       case 'denied_parameters':
-        parameters['deniedParameters'] = parameterRules(value, `${where}: ${key}`);
+        parameters.deniedParameters = parameterRules(value, `${where}: ${key}`);
         break;
       case 'required_parameters':
-        parameters['requiredParameters'] = strings(value, `${where}: ${key}`).map(lower);
+        parameters.requiredParameters = strings(value, `${where}: ${key}`).map(lower);
         break;
       case 'min_wrapping_ttl':
         wrapping.minMs = durationOf(value, `${where}: ${key}`);
@@ -152,7 +156,7 @@ const UNSUPPORTED_SETTINGS: Readonly<Record<string, string>> = {
 
 function unknownKey(key: string): string {
   const hint = Object.hasOwn(UNSUPPORTED_SETTINGS, key) ? UNSUPPORTED_SETTINGS[key] : undefined;
-  return hint ?? `is not known, ${meant(key, KEYS) ?? `these are: ${KEYS.join(', ')}`}`;
+  return hint ?? `is not known, ${suggestion(key, KEYS) ?? `these are: ${KEYS.join(', ')}`}`;
 }
 
 function legacyOf(value: HclValue, where: string): readonly Capability[] {
@@ -178,7 +182,10 @@ function parameterRules(value: HclValue, where: string): ParameterRules {
   return rules;
 }
 
-/** @returns whether the path contains templates. */
+/**
+ * Validates the templates in a rule's path.
+ * @returns whether the path contains templates.
+ */
 function checkTemplates(path: string, where: string): boolean {
   const rest = path.replace(/\{\{[^{}]*\}\}/g, '');
   if (rest.includes('{{') || rest.includes('}}')) {

@@ -16,7 +16,11 @@ function isPart(part: string): boolean {
   return part !== '' && part !== '.' && part !== '..' && part === part.trim();
 }
 
-/** @param what the name of the field, for the error. @throws StrongroomError `request.invalid` */
+/**
+ * Validates the name of a policy.
+ * @param what the name of the field, for the error.
+ * @throws StrongroomError `request.invalid`
+ */
 export function checkPolicyName(name: string, what: string): string {
   if (isPolicyName(name)) return name;
   throw invalidRequest(

@@ -28,7 +28,10 @@ export interface RefusedQuestion {
 
 const FIELDS_MAX = 16;
 
-/** @returns undefined if the rules allow the request. */
+/**
+ * Explains why the rules refuse a request.
+ * @returns undefined if the rules allow the request.
+ */
 export function refusedQuestion(acl: Acl, question: AclQuestion): RefusedQuestion | undefined {
   const { judgement: because, path } = acl.decide(question);
   if (because === 'allowed') return undefined;

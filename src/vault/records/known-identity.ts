@@ -3,10 +3,10 @@ export interface KnownIdentity {
   readonly id: string;
   readonly name: string;
   /** The ids of entities that were merged into this one. References to them now mean this entity. */
-  readonly formerIds: readonly string[];
+  readonly mergedIds: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
   readonly aliases: readonly KnownAlias[];
-  /** Includes groups to which the entity belongs through another group. */
+  /** The entity's groups, including those to which it belongs through another group. */
   readonly groups: readonly KnownGroup[];
   /** Policies of the entity and its groups, without `root`, sorted. */
   readonly policies: readonly string[];

@@ -52,13 +52,13 @@ export interface QuotaSettings {
 /** All quotas of the cluster in one record, because they are few and each request checks them. */
 export interface QuotaRecord {
   readonly rates: Readonly<Record<string, RateQuota>>;
-  /** The lease quotas. Absent until someone sets one; until then, `leasesFromStart` applies. */
+  /** The lease quotas. Absent until someone sets one; until then, `defaultLeaseQuotas` applies. */
   readonly leases?: Readonly<Record<string, LeaseQuota>>;
   readonly settings: QuotaSettings;
 }
 
 /** The paths that are exempt by default, because quotas must never block monitoring or unsealing. */
-export const exemptFromStart: readonly string[] = [
+export const defaultExempt: readonly string[] = [
   'sys/generate-root/attempt',
   'sys/generate-root/update',
   'sys/health',
@@ -67,7 +67,7 @@ export const exemptFromStart: readonly string[] = [
 ];
 
 /** The default lease quota: more than users need, and less than a node can hold. */
-export const leasesFromStart: Readonly<Record<string, LeaseQuota>> = {
+export const defaultLeaseQuotas: Readonly<Record<string, LeaseQuota>> = {
   default: {
     name: 'default',
     path: '',
@@ -82,7 +82,7 @@ export const leasesFromStart: Readonly<Record<string, LeaseQuota>> = {
 
 export const noQuotas: QuotaRecord = {
   rates: {},
-  settings: { tellsAll: false, audits: false, exempt: exemptFromStart },
+  settings: { tellsAll: false, audits: false, exempt: defaultExempt },
 };
 
 export const QUOTAS_MAX = 1_000;

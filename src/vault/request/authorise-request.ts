@@ -88,7 +88,7 @@ export function authoriseRequest(
  * Resolves a request that needs no token. Undefined if no such engine is mounted. The request is then authorised like
  * all others, so that unauthenticated clients don't learn which mounts exist.
  */
-export function openToAnybody(
+export function resolveAnonymous(
   parts: RequestParts,
   resolved: ResolvedRequest,
 ): AnonymousRequest | undefined {
@@ -110,9 +110,9 @@ function splitAtMount(parts: RequestParts, resolved: ResolvedRequest): ResolvedR
   const { operation, namespace, payload } = resolved;
   const { mount, path } = payload;
   if (typeof mount !== 'string' || typeof path !== 'string') return undefined;
-  const location = parts.mounts.split(namespace, { mount, path });
-  if (location === undefined) return undefined;
-  const request = { ...payload, ...location };
+  const split = parts.mounts.split(namespace, { mount, path });
+  if (split === undefined) return undefined;
+  const request = { ...payload, ...split };
   // Policies are always checked for the real mount and path.
   return {
     ...resolved,

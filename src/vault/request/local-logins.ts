@@ -14,9 +14,9 @@ const LEADER_MS = 60_000;
 class NeedsLeader extends Error {}
 
 /**
- * Decides logins on a node that doesn't lead. This works for a login that changes nothing: its role issues batch tokens,
- * and its entity is known and was already counted this month. The client has accepted that the state may be as old as for
- * a read, so a role that was just removed still lets its callers in for that time.
+ * Decides logins on a node that doesn't lead. This works for a login that changes nothing: its role issues batch
+ * tokens, and its entity is known and was already counted this month. The client has accepted that the state may be as
+ * old as for a read, so a role that was just removed still lets its callers in for that time.
  *
  * Only the leader refuses anybody. It knows the latest state, counts failures and writes them to its audit log.
  */

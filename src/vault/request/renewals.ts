@@ -18,7 +18,10 @@ type Write = Extract<BoundRun, { readonly kind: 'write' }>;
 export interface Renewal {
   readonly namespace: NamespaceRef;
   readonly mount: MountRef;
-  /** @returns a function that stores the result, to be called in the transaction of the renewal. */
+  /**
+   * Repeats the checks of the login.
+   * @returns a function that stores the result, to be called in the transaction of the renewal.
+   */
   check(c: ProofContext): Promise<(storage: StorageTransaction) => void>;
 }
 

@@ -13,7 +13,7 @@ import { Traffic, type TrafficContext } from '../system/traffic/traffic.ts';
 import { requireAddress } from '../tokens/authenticator.ts';
 import { takeUse } from '../tokens/token-uses.ts';
 import type { AuditedCall, RequestAudit } from './audit/auditor.ts';
-import { authoriseRequest, openToAnybody } from './authorise-request.ts';
+import { authoriseRequest, resolveAnonymous } from './authorise-request.ts';
 import { AnswerBudget } from './limits/answer-budget.ts';
 import { TurnBudget } from './limits/turn-budget.ts';
 import { Logins } from './logins.ts';
@@ -213,7 +213,7 @@ export class Requests {
     let caller: Caller | undefined;
     let allowed: AuthorisedRequest | AnonymousRequest | undefined;
     try {
-      if (operation.access === 'anonymous') allowed = openToAnybody(this.#parts, resolved);
+      if (operation.access === 'anonymous') allowed = resolveAnonymous(this.#parts, resolved);
       if (allowed === undefined) {
         const preparation = authenticator.prepare(request.token, namespace, resolved.nowMs);
         if (preparation !== undefined) await preparation;
@@ -353,7 +353,10 @@ export class Requests {
  */
 class Malformed extends Error {}
 
-/** @throws Malformed for errors that every other node would report too. */
+/**
+ * Runs a check of a request's form.
+ * @throws Malformed for errors that every other node would report too.
+ */
 function checkWellFormed<T>(check: () => T): T {
   try {
     return check();

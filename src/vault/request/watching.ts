@@ -80,7 +80,7 @@ async function* changesOf(
     folder.length === 0
       ? sealedRange(namespace.uuid, mount.uuid, watching.kind).start
       : records.barrier().sealLocation({ ...area, path: folder });
-  const needs = { quietMs: QUIET_MS, isMeant: named && meantIn(area, named, records.barrier()) };
+  const needs = { quietMs: QUIET_MS, isMeant: named && selectedIn(area, named, records.barrier()) };
   const from = (
     request.afterRevision === 0 ? backend.store.revision + 1 : request.afterRevision + 1
   ) as Revision;
@@ -117,7 +117,7 @@ async function* changesOf(
   }
 }
 
-function meantIn(
+function selectedIn(
   area: RecordArea,
   paths: readonly (readonly string[])[],
   barrier: Barrier,

@@ -93,11 +93,11 @@ export class WriteRunner {
           throw forgotten(resolved.operation.name);
       }
       const { run, name, addsData } = resolved.operation;
-      if (addsData) this.#parts.backend.requireRoom?.();
+      if (addsData) this.#parts.backend.requireDiskSpace?.();
       if ('beforeCommit' in resolved) return await this.#login(resolved, requestId);
       switch (run.kind) {
         case 'write': {
-          // Awaited here, because every additional async function costs another promise.
+          // The transaction is awaited in this function, because every additional async function costs another promise.
           let context: WritingContext | undefined;
           const work = (storage: StorageTransaction) => {
             if (isAuthorised(resolved) && resolved.dependsOnStored)
@@ -351,20 +351,20 @@ function requestIdOf(resolved: Identified): Uint8Array | undefined {
 function latchOf(resolved: Decided | LoginRequest): string | undefined {
   const { mount, operation, payload, namespace, policyPath } = resolved;
   // Logins and new certificates are independent of each other. Only a retry has to wait for its first attempt.
-  if ('beforeCommit' in resolved || operation.makesNew) return ofRetries(resolved);
+  if ('beforeCommit' in resolved || operation.makesNew) return retryLatch(resolved);
   const path = payload['path'];
   if (typeof path === 'string' && mount !== undefined) {
     return `${namespace.path}:${mount.path}:${path}`;
   }
   // A write whose path names no record, such as creating a token, can't conflict either.
   if (operation.run.kind === 'write' && !namesRecord(operation.pathTemplate)) {
-    return ofRetries(resolved);
+    return retryLatch(resolved);
   }
   return `${namespace.path}:${policyPath}`;
 }
 
 /** The latch that makes a retry wait for its first attempt: the request id, if there is one. */
-function ofRetries({ request: { requestId } }: ResolvedRequest): string | undefined {
+function retryLatch({ request: { requestId } }: ResolvedRequest): string | undefined {
   return requestId === undefined ? undefined : `request:${hex(requestId)}`;
 }
 

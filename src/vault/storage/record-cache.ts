@@ -73,6 +73,7 @@ export class RecordCache implements Disposable {
   }
 
   /**
+   * Reads a decoded record, from the cache if possible.
    * @throws StrongroomError `seal.sealed`
    */
   read<T>(kind: RecordKind<T>, id: string): T | undefined {

@@ -41,7 +41,7 @@ export interface RewrapSweeperOptions {
   /** Returns a new view for each call. The sweeper closes it. */
   readonly view: () => View;
   readonly barrier: Barrier;
-  readonly elsewhere?: readonly OutsideRecord[];
+  readonly outsideRecords?: readonly OutsideRecord[];
   /**
    * Conditions that must still hold when a rewrap is applied, because otherwise nobody could decrypt the records.
    * Called in the same turn in which they are encrypted.
@@ -175,9 +175,9 @@ class BackgroundSweeper implements RewrapSweeper {
   }
 
   #readOutsideRecords(): readonly StoredEntry[] {
-    const { view: open, elsewhere = [] } = this.#options;
+    const { view: open, outsideRecords = [] } = this.#options;
     using view = open();
-    return elsewhere.flatMap(({ key }) => {
+    return outsideRecords.flatMap(({ key }) => {
       const stored = view.get(key);
       return stored === undefined ? [] : [{ key, ...stored }];
     });
@@ -199,8 +199,10 @@ class BackgroundSweeper implements RewrapSweeper {
   }
 
   #locationOf(key: Uint8Array): Location {
-    const { barrier, elsewhere = [] } = this.#options;
-    return elsewhere.find((one) => equalBytes(one.key, key))?.location ?? barrier.openLocation(key);
+    const { barrier, outsideRecords = [] } = this.#options;
+    return (
+      outsideRecords.find((one) => equalBytes(one.key, key))?.location ?? barrier.openLocation(key)
+    );
   }
 
   #reseal(entries: readonly StoredEntry[]): readonly Resealed[] {

@@ -9,7 +9,10 @@ interface StorageBackend {
   barrier(): Barrier | undefined;
 }
 
-/** @throws StrongroomError `seal.sealed` */
+/**
+ * Returns the node's barrier.
+ * @throws StrongroomError `seal.sealed`
+ */
 export function openBarrier(backend: Pick<StorageBackend, 'barrier'>): Barrier {
   const barrier = backend.barrier();
   if (barrier !== undefined) return barrier;

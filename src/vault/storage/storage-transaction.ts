@@ -127,7 +127,7 @@ class SealedTransaction implements OpenTransaction {
     const seen = new Set<string>();
     const names = { barrier: this.#barrier, area, onDamagedName: this.#onDamagedName };
     for await (const entry of storedBelow(this.#view, this.#barrier, area, folder, after)) {
-      // Checked at each step, because the caller may write during the walk.
+      // The transaction's own writes are checked at each step, because the caller may write during the walk.
       const pending = this.#pending.find(entry.key);
       const value = pending === undefined ? entry.value : pending.value;
       if (pending !== undefined) seen.add(latin1Text(entry.key));

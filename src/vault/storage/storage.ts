@@ -56,7 +56,7 @@ export interface StorageView extends Disposable {
    * transaction records the result as a read, like that of `list`.
    */
   isKnownEmpty(area: RecordArea, folder: readonly string[]): boolean;
-  /** At most `limit` names after `after`. It reads each child of the folder, but nothing below them. */
+  /** Lists at most `limit` names after `after`. It reads each child of the folder, but nothing below them. */
   list(area: RecordArea, folder: readonly string[], page: ListedPage): Promise<Listing>;
   /**
    * All records below `folder`, at all depths, to delete or move trees.

@@ -111,7 +111,6 @@ export class TransactionRunner {
   }
 }
 
-/** @throws StrongroomError `request.cancelled`, `request.deadline-exceeded` */
 export function throwIfAborted(signal: Cancellation): void {
   if (!signal.aborted) return;
   if (signal.reason instanceof StrongroomError) throw signal.reason;

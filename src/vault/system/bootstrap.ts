@@ -76,7 +76,6 @@ export async function makeRootToken(parts: {
   readonly signal: Cancellation;
   /** The token's lifetime; 0: until someone revokes it. */
   readonly ttlMs: number;
-  /** The token itself. */
   readonly text: string;
 }): Promise<{ readonly rootToken: string; readonly revision: number }> {
   const { runner, clock, random, signal, ttlMs, text } = parts;

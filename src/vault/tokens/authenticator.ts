@@ -314,7 +314,10 @@ const REFUSALS = {
   'no-rule': 'Permission denied: no policy of the token allows this',
 } as const;
 
-/** @throws StrongroomError `auth.permission-denied` if the token isn't accepted from this address. */
+/**
+ * Checks the address of a request against the token's networks.
+ * @throws StrongroomError `auth.permission-denied` if the token isn't accepted from this address.
+ */
 export function requireAddress({ record }: Caller, remoteAddress: string): void {
   const { boundCidrs } = record;
   if (boundCidrs !== undefined && !isWithin(boundCidrs, remoteAddress))

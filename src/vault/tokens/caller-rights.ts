@@ -34,7 +34,10 @@ export class CallerRights {
     return this.#caller.acl.allows(this.#question(path, capability, sudo));
   }
 
-  /** @throws StrongroomError `auth.permission-denied` */
+  /**
+   * Requires a capability at a path.
+   * @throws StrongroomError `auth.permission-denied`
+   */
   demand(path: string, capability: Capability, sudo = false): void {
     const refused = refusedQuestion(this.#caller.acl, this.#question(path, capability, sudo));
     if (refused === undefined) return;

@@ -118,13 +118,19 @@ export function decideToken(options: TokenDecision): NewToken {
   };
 }
 
-/** @throws StrongroomError `request.invalid` if the token can't have children. */
+/**
+ * Checks that a token may have children.
+ * @throws StrongroomError `request.invalid`
+ */
 function checkParent(parent: TokenRecord): void {
   if (parent.type === 'batch') throw refused('batch tokens cannot create more tokens');
   if (parent.usesLeft !== 0) throw refused('restricted use token cannot generate child tokens');
 }
 
-/** @throws StrongroomError `request.invalid` if a batch token can't have the requested properties. */
+/**
+ * Whether the new token is a batch token.
+ * @throws StrongroomError `request.invalid` if a batch token can't have the requested properties.
+ */
 function isBatchRequested(
   request: MessageOf<typeof createRequest>,
   role: TokenRole | undefined,

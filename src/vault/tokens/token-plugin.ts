@@ -13,7 +13,7 @@ import { tidyOperation } from './operations/tidy.ts';
 
 export type { TokenParts } from './find-token.ts';
 
-/** `token.*`: tokens and the roles that create them. */
+/** The plug-in `token.*`, for tokens and the roles that create them. */
 export function tokenPlugin(parts: TokenParts & { readonly endHeld: HeldEnd }): Plugin {
   return {
     kind: 'system',

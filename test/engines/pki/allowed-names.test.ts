@@ -129,7 +129,7 @@ it('a common name that stands among the other names is held to the same rules', 
 });
 
 describe('a domain with a template', () => {
-  const facts = { id: '1', name: 'shop', aliases: [], groups: [], policies: [], formerIds: [] };
+  const facts = { id: '1', name: 'shop', aliases: [], groups: [], policies: [], mergedIds: [] };
   const allowedFor = (team: string, name: string) => {
     const identity = { ...facts, metadata: { team } };
     const wanted = { commonName: name, isCommonNameAlt: true, altNames: noAltNames };

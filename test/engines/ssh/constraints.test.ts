@@ -9,7 +9,7 @@ const role = (fields: Partial<Role>): Role => changedFields(roleFields, fields, 
 const somebody = (name: string) => ({
   id: 'e1',
   name,
-  formerIds: [],
+  mergedIds: [],
   metadata: { login: name },
   aliases: [],
   groups: [],

@@ -25,7 +25,7 @@ it('a disk that fails while a node stops has it let go of nothing twice', async 
     transport: {
       attach: () => ({
         send: () => {},
-        tell: () => {},
+        sendPledges: () => {},
         sendSnapshot: async () => {},
         detach: () => void detached++,
       }),

@@ -124,7 +124,7 @@ describe('three nodes over mutual TLS', () => {
         voters: [],
       }),
       reminded: () => {},
-      told: () => {},
+      receivePledges: () => {},
       unreachable: () => refused.resolve(),
     });
     const place = { prevIndex: 0, prevTerm: 0, commit: 0, entries: [] };

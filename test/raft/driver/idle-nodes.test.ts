@@ -43,7 +43,7 @@ async function threeVoters() {
           time.after(WAY_MS, () => {
             for (const message of messages) groups.get(message.to)?.message(message);
           }),
-        tell: () => {},
+        sendPledges: () => {},
         sendSnapshot: async () => {},
         detach: () => groups.delete(id),
       };

@@ -77,7 +77,7 @@ it('a node that was cut off did not stand still, and what was long ago is no rea
 it('to hand the lead over is nothing to warn of', () => {
   const { watch, said, tick } = watched();
   tick({});
-  watch.handsOver();
+  watch.beginTransfer();
   tick(follower);
   tick(follower);
   expect(said).toEqual([{ level: 'info', message: 'Handed over leadership', term: 4, leader: 2 }]);

@@ -16,7 +16,7 @@ const unbound = {
   hard: { term: 0 as Term, vote: undefined, commit: 0 as LogIndex },
   lastIndex: 0 as LogIndex,
   ticks: 12,
-  isNeedless: false,
+  isUnnecessary: false,
   log: quietLogger,
   onForgottenVote: () => undefined,
   onForgottenEntries: () => undefined,

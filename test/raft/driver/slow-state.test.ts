@@ -30,7 +30,7 @@ async function startFollower(stateMachine: StateMachine) {
         connected.handlers = handlers;
         return {
           send: (messages) => void answers.push(...messages),
-          tell: () => {},
+          sendPledges: () => {},
           sendSnapshot: async () => {},
           detach: () => {},
         };

@@ -14,8 +14,8 @@ function questions() {
 
 it('an answer says how things were when its question was asked, or one before', () => {
   const { standing, told, answer } = questions();
-  standing.ask(11, 100);
-  standing.ask(13, 300);
+  standing.record(11, 100);
+  standing.record(13, 300);
   answer(10);
   answer(11);
   answer(12);
@@ -26,16 +26,16 @@ it('an answer says how things were when its question was asked, or one before', 
 
 it('a heartbeat that was overtaken by another asks nothing', () => {
   const { standing, told, answer } = questions();
-  standing.ask(11, 100);
-  standing.ask(14, 101);
-  standing.ask(12, 300);
+  standing.record(11, 100);
+  standing.record(14, 101);
+  standing.record(12, 300);
   answer(14);
   expect(told).toEqual([100]);
 });
 
 it('the questions to one leader are not answered by the next', () => {
   const { standing, told, answer } = questions();
-  standing.ask(11, 100);
+  standing.record(11, 100);
   standing.forget();
   answer(20);
   expect(told).toEqual([]);

@@ -8,7 +8,7 @@ import { quietLogger, quietMetrics } from '../../../src/telemetry/index.ts';
 const nobody: Transport = {
   attach: () => ({
     send: () => {},
-    tell: () => {},
+    sendPledges: () => {},
     sendSnapshot: async () => {},
     detach: () => {},
   }),

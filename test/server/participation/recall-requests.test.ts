@@ -22,7 +22,7 @@ import { temporaryFolder } from '../../harness/temporary-folder.ts';
 const nobody: Transport = {
   attach: () => ({
     send: () => {},
-    tell: () => {},
+    sendPledges: () => {},
     sendSnapshot: async () => {},
     detach: () => {},
   }),

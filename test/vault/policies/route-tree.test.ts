@@ -32,7 +32,7 @@ it('finds for a rule what a look at each route finds', () => {
   fc.assert(
     fc.property(fc.uniqueArray(route, { maxLength: 12 }), rule, (routes, asked) => {
       const tree = new RouteTree(routes.map((path) => ({ path, capabilities: [] })));
-      const found = new Set(tree.meeting(asked)?.map(({ path }) => path));
+      const found = new Set(tree.matching(asked)?.map(({ path }) => path));
       expect([...found].sort()).toEqual(routes.filter((path) => meets(asked, path)).sort());
     }),
     { numRuns: 5_000 },
@@ -43,7 +43,7 @@ it('looks at few parts, however much is mounted, and says so where a rule is abo
   const engine = new RouteTree([{ path: 'data/{path}', capabilities: ['read'] }]);
   const tree = new RouteTree([]);
   for (let at = 0; at < 3_000; at++) tree.mount(`team/${at}`, engine);
-  expect(tree.meeting('team/7/data/x')).toHaveLength(1);
-  expect(tree.meeting('team/7/x')).toEqual([]);
-  expect(tree.meeting('team/+/data/x')).toBeUndefined();
+  expect(tree.matching('team/7/data/x')).toHaveLength(1);
+  expect(tree.matching('team/7/x')).toEqual([]);
+  expect(tree.matching('team/+/data/x')).toBeUndefined();
 });

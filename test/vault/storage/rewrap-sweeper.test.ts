@@ -220,7 +220,7 @@ describe('the rewrap sweeper', () => {
     const key = systemKey('cluster/ca-key');
     const value = before.sealValue(place, utf8Bytes('key of the CA'));
     store.apply({ reads: [], writes: [{ kind: 'put', key, value }] });
-    const sweeper = sweeperOf(store, barrier, { elsewhere: [{ key, location: place }] });
+    const sweeper = sweeperOf(store, barrier, { outsideRecords: [{ key, location: place }] });
     const { census, isClean } = await sweeper.sweep(never);
     expect([isUnused(census, 1), isClean]).toEqual([false, false]);
     expect((await sweeper.sweep(never)).isClean).toBe(true);

@@ -14,10 +14,10 @@ import {
   pageOf,
   parseIdentity,
   parseRoster,
-  placeOf,
   readTranscript,
   type SealedBox,
   shippedScript,
+  signingMachineOf,
   spoken,
   unlockIdentity,
   type Verdict,
@@ -144,7 +144,7 @@ function printVerdict(
   const { ceremony, rehearsal, deviations, head = '', scriptDigest } = verdict;
   const people = verdict.people.map((person) => ({
     ...person,
-    signedOn: placeOf(records, person),
+    signedOn: signingMachineOf(records, person),
   }));
   const aloud = head === '' ? '' : spoken(head);
   const kind = verdict.script?.kind;

@@ -13,7 +13,7 @@ export interface HighWater {
   readonly vote: NodeId | undefined;
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** Increases with each start of this node; see `nextIncarnation`. */
+  /** A number that increases with each start of this node (see `nextIncarnation`). */
   readonly incarnation: number;
   /**
    * Some promises are lost, so the node does not vote until it has caught up with the leader's log. `'forgetful'`: this

@@ -145,7 +145,10 @@ interface Damage {
   readonly what: string;
 }
 
-/** @param rest set for older segments. They have successors, so no write in them can be torn. */
+/**
+ * Replays segments in order.
+ * @param rest set for older segments. They have successors, so no write in them can be torn.
+ */
 async function readSegments(
   disk: Disk,
   replay: Replay,

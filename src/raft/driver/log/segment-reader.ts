@@ -30,7 +30,10 @@ export class SegmentReader {
     this.#runs = [...older.filter(({ first }) => first < replacedFrom), ...this.#runs];
   }
 
-  /** @param segment the number of the last removed segment. */
+  /**
+   * Forgets the runs of removed segments.
+   * @param segment the number of the last removed segment.
+   */
   forgetUpTo(segment: number): void {
     this.#runs = this.#runs.filter((run) => run.segment > segment);
   }

@@ -131,7 +131,7 @@ export class GrpcTransport implements Transport {
       send: (messages) => {
         for (const message of messages) this.#send(groupId, message);
       },
-      tell: (to, pledges) => this.#streamTo(to, 'urgent').sendPledges(groupId, pledges),
+      sendPledges: (to, pledges) => this.#streamTo(to, 'urgent').sendPledges(groupId, pledges),
       prepare: (to) => {
         if (this.#closed) return;
         for (const traffic of CLASSES) this.#streamTo(to, traffic).prepare();
@@ -203,7 +203,7 @@ export class GrpcTransport implements Transport {
   }
 
   #unreachable(peer: NodeId): void {
-    // Deferred, because `send` is called while the core is handing out its messages.
+    // The report is deferred, because `send` is called while the core is handing out its messages.
     setImmediate(() => {
       for (const handlers of this.#groups.values()) handlers.unreachable(peer);
     });
@@ -311,7 +311,8 @@ export class GrpcTransport implements Transport {
     this.#requirePart(peer);
     const messages = decodeMessages(request.messages);
     const handlers = this.#groups.get(request.groupId);
-    if (request.pledges.length > 0) handlers?.told(peer.node, request.pledges.map(asPledge));
+    if (request.pledges.length > 0)
+      handlers?.receivePledges(peer.node, request.pledges.map(asPledge));
     for (const message of messages) {
       this.#checkAddress(peer, message);
       handlers?.message(message);

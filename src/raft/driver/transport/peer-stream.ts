@@ -45,7 +45,7 @@ const BACKOFF = { minMs: 25, maxMs: 400 };
  * each time. The first ones follow quickly, to connect as soon as a partition has healed. Later ones are rarer, because
  * on an overloaded machine each attempt takes time from the others.
  */
-const BESIDE = { minMs: 1_000, maxMs: 8_000 };
+const PARALLEL_ATTEMPT = { minMs: 1_000, maxMs: 8_000 };
 /** If the peer was heard on another stream, an attempt older than this has probably failed. */
 const ATTEMPT_STALE_MS = 700;
 const ATTEMPT_MS_MAX = 60_000;
@@ -199,7 +199,7 @@ export class PeerStream {
     };
     this.#attempts.add(attempt);
     this.#unanswered += 1;
-    this.#pauseFor(backoffMs(BESIDE, this.#unanswered), () => this.#silent(address));
+    this.#pauseFor(backoffMs(PARALLEL_ATTEMPT, this.#unanswered), () => this.#silent(address));
   }
 
   #accepted(attempt: Attempt, response: ExchangeResponse): void {

@@ -10,7 +10,7 @@ export interface TransportHandlers {
   message(message: Message): void;
   /** Receives a snapshot, and resolves when it is installed. A rejection is passed on to the sender. */
   snapshot(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** `node` has restarted with a later incarnation. Called before any of its messages. */
+  /** Called when `node` has restarted with a later incarnation, before any of its messages. */
   restarted(node: NodeId): void;
   /**
    * Called when `node` greets this one.
@@ -23,7 +23,7 @@ export interface TransportHandlers {
    */
   reminded(node: NodeId, reminder: Reminder | undefined): void;
   /** Called when `node` passes on the pledges of other nodes. */
-  told(node: NodeId, pledges: readonly PeerPledge[]): void;
+  receivePledges(node: NodeId, pledges: readonly PeerPledge[]): void;
   /** Called when messages to `node` may have been lost. */
   unreachable(node: NodeId): void;
 }
@@ -33,7 +33,7 @@ export interface TransportLink {
   /** Sends messages without waiting or failing. A message may be lost, because Raft repeats it. */
   send(messages: readonly Message[]): void;
   /** Sends the pledges of other nodes. They are dropped more readily than messages. */
-  tell(to: NodeId, pledges: readonly PeerPledge[]): void;
+  sendPledges(to: NodeId, pledges: readonly PeerPledge[]): void;
   /** Opens missing connections to a peer before there are messages to send. */
   prepare?(to: NodeId): void;
   /** Sends a snapshot, and resolves when the peer has installed it. */

@@ -52,7 +52,7 @@ function isMeant(
   if (rule.accessors.includes(mount.accessor) || rule.types.includes(mount.type)) return true;
   if (identity === undefined) return false;
   return (
-    [identity.id, ...identity.formerIds].some((id) => rule.entityIds.includes(id)) ||
+    [identity.id, ...identity.mergedIds].some((id) => rule.entityIds.includes(id)) ||
     identity.groups.some(({ id }) => rule.groupIds.includes(id))
   );
 }

@@ -42,7 +42,7 @@ function lookup({ authenticator }: LeaseParts): Operation {
       kind: 'read',
       async handle({ storage, namespace, nowMs }, { leaseId }) {
         const found = await findLease(storage, namespace.uuid, leaseId);
-        if (found.kind === 'given') {
+        if (found.kind === 'lease') {
           const endsAtMs = endOfLease(storage, authenticator, found.record);
           const { waitsFor } = found.record;
           const away = waitsFor && readUnreachable(storage, found.at.mount, waitsFor);

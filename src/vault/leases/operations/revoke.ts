@@ -69,10 +69,10 @@ async function revoke(
   const { result: found } = await c.transact(async (storage) => {
     const one = await findLease(storage, c.namespace.uuid, request.leaseId);
     if (one.kind === 'token') revokeToken(storage, one.location);
-    else if (one.kind === 'given') markEnding(storage, one.at, one.record);
+    else if (one.kind === 'lease') markEnding(storage, one.at, one.record);
     return one;
   });
-  if (found.kind === 'token' || (found.kind === 'given' && request.inBackground)) {
+  if (found.kind === 'token' || (found.kind === 'lease' && request.inBackground)) {
     parts.wake();
     return {};
   }

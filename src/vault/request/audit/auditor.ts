@@ -332,13 +332,13 @@ function pathField(
 /** Caches the last hash, because a text in the path is also in the first sensitive field. */
 function remembering(hash: AuditHasher): AuditHasher {
   let latest: string | undefined;
-  let created = '';
+  let hashed = '';
   return (value, isName) => {
     if (typeof value !== 'string') return hash(value);
-    if (value === latest) return created;
-    created = hash(value, isName);
+    if (value === latest) return hashed;
+    hashed = hash(value, isName);
     latest = value;
-    return created;
+    return hashed;
   };
 }
 

@@ -57,7 +57,10 @@ export class UnauthenticatedRefusals {
     });
   }
 
-  /** @returns whether this refusal gets its own records. If not, it was counted for the summary. */
+  /**
+   * Admits the refusal of an unauthenticated client to the audit log.
+   * @returns whether this refusal gets its own records. If not, it was counted for the summary.
+   */
   admit(remoteAddress: string): boolean {
     const nowMs = this.#clock.monotonicMs();
     const address = this.#addressOf(remoteAddress, nowMs);

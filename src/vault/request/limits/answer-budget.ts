@@ -21,6 +21,7 @@ export class AnswerBudget {
   }
 
   /**
+   * Waits for capacity in the budget.
    * @returns undefined if the request may go on now. Otherwise await it, then call `hold` in the same event loop turn.
    */
   enter(): Promise<void> | undefined {

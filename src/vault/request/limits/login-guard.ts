@@ -25,7 +25,11 @@ export class LoginGuard {
     this.#clock = clock;
   }
 
-  /** @returns a function to call with the login's outcome. @throws StrongroomError `request.rate-limited` */
+  /**
+   * Admits a login from an address.
+   * @returns a function to call with the login's outcome.
+   * @throws StrongroomError `request.rate-limited`
+   */
   async enter(remoteAddress: string): Promise<(isLetIn: boolean) => void> {
     const address = this.#addressOf(remoteAddress);
     this.#refill(address);

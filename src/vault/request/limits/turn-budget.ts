@@ -18,7 +18,10 @@ export class TurnBudget {
     this.#clock = clock;
   }
 
-  /** @returns undefined if the request may go on now; otherwise a promise to await first. */
+  /**
+   * Waits if this turn of the event loop has worked long enough.
+   * @returns undefined if the request may go on now; otherwise a promise to await first.
+   */
   enter(): Promise<void> | undefined {
     const now = this.#clock.monotonicMs();
     if (this.#startedAtMs === undefined) {

@@ -139,7 +139,10 @@ function listOperation(name: string, by: 'id' | 'displayName'): Operation {
   });
 }
 
-/** @throws StrongroomError `registry.not-found` if a given id doesn't exist */
+/**
+ * Finds an agent by the id of its registration.
+ * @throws StrongroomError `registry.not-found` if a given id doesn't exist
+ */
 function byId(c: ReadContext, id: string): AgentEntity | undefined {
   const found = id === '' ? undefined : agentById(c.storage, c.namespace.uuid, id);
   if (id !== '' && found === undefined) throw notFound();

@@ -1,7 +1,7 @@
 import type { Plugin } from '../../plugin/plugin.ts';
 import { agentOperations } from './agent-operations.ts';
 
-/** `registry.*`: the programs that act on their own or for people, and what limits them. */
+/** The plug-in `registry.*`, for the programs that act on their own or for people, and their limits. */
 export function agentPlugin(): Plugin {
   return {
     kind: 'system',

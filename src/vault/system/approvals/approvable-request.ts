@@ -49,7 +49,10 @@ export function notPossible(type: string, doing: string, why: string): Strongroo
   return pluginError(`${type}.not-possible`, `Cannot ${doing}: ${why}`);
 }
 
-/** @throws StrongroomError `TYPE.not-possible` */
+/**
+ * Checks that a request's state allows a step.
+ * @throws StrongroomError `TYPE.not-possible`
+ */
 export function requireState(
   type: string,
   doing: string,

@@ -23,7 +23,7 @@ const LISTED_MAX = 100;
 
 const BELOW = 'sys/control-group';
 
-/** `approval.*`: single requests that a policy allows once others have approved them. */
+/** The plug-in `approval.*`, for single requests that a policy allows once others have approved them. */
 export function approvalPlugin(parts: ApprovalParts): Plugin {
   return {
     kind: 'system',

@@ -71,7 +71,10 @@ export function readApprovalRequest(
   }
 }
 
-/** @param endsAtMs when the record expires. Without it, the record never does. */
+/**
+ * Writes a request that needs approval.
+ * @param endsAtMs when the record expires. Without it, the record never does.
+ */
 export function writeApprovalRequest(
   storage: StorageTransaction,
   namespace: Uuid,

@@ -37,7 +37,10 @@ interface StepOptions<Request extends ApprovableRequest> {
   /** The fields that identify a request. */
   readonly request: MessageSpec;
   readonly response: MessageSpec;
-  /** @throws StrongroomError `TYPE.not-found` */
+  /**
+   * Finds the request that a step is for.
+   * @throws StrongroomError `TYPE.not-found`
+   */
   readonly find: (c: WriteContext, payload: Payload) => FoundRequest<Request>;
 }
 
@@ -50,7 +53,10 @@ export function approvalSteps<Request extends ApprovableRequest>(
 ): readonly Operation[] {
   const { type, paths, request, response, find } = options;
   const auth = options.auth === undefined ? {} : { auth: options.auth };
-  /** @param decide returns undefined if nothing changes. */
+  /**
+   * Defines the operation of one step.
+   * @param decide returns undefined if nothing changes.
+   */
   const step = (
     name: keyof typeof paths,
     summary: string,
@@ -132,7 +138,7 @@ function otherThanRequester(
   if (caller.actor !== undefined)
     throw notPossible(type, doing, 'an agent cannot do it for somebody: they have to log in');
   const isSame =
-    who.entityId === asked.entityId || caller.identity?.formerIds.includes(asked.entityId);
+    who.entityId === asked.entityId || caller.identity?.mergedIds.includes(asked.entityId);
   if (isSame === true) throw notPossible(type, doing, 'the requester cannot do that');
   return who;
 }

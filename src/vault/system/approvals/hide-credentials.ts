@@ -5,9 +5,9 @@ const WITH_USER = /^((?:[\w+.:-]+:\/\/)?)([^\s:@/?#\\=]*:)?([^\s@/?#\\]*)(@[^@]*
 const SECRET_NAME = /pass|pwd|secret|token|key|sig|auth|credential/i;
 
 /**
- * Replaces the passwords and tokens in the address of a server. The rest stays readable, because approvers must see where
- * the vault will connect to. An address that drivers could read in several ways is replaced as a whole. Otherwise a part
- * of a password could remain, or the real host could hide in what looks like one.
+ * Replaces the passwords and tokens in the address of a server. The rest stays readable, because approvers must see
+ * where the vault will connect to. An address that drivers could read in several ways is replaced as a whole. Otherwise
+ * a part of a password could remain, or the real host could hide in what looks like one.
  */
 export function hideCredentials(address: string, digestOf: (text: string) => string): string {
   const hidden = (text: string) => (text === '' || PLACEHOLDER.test(text) ? text : digestOf(text));

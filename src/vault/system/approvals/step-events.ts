@@ -32,7 +32,7 @@ export interface StepOutlet {
   readonly count: (event: Step) => void;
   /** Names of the receivers. */
   readonly receivers: readonly string[];
-  /** Rejects if the delivery failed. The notification is then sent again. */
+  /** Delivers a notification. If it rejects, the notification is sent again. */
   readonly send: (receiver: string, events: StepEvent) => Promise<void>;
 }
 
@@ -50,7 +50,7 @@ const DAY_MS = 86_400_000;
 const RETENTION_MS = 7 * DAY_MS;
 
 /** Sends notifications about the steps of one kind of request. */
-export class StepNotifier<News extends StepEvent> {
+export class StepNotifier<Event extends StepEvent> {
   readonly #kinds: { readonly step: number; readonly notice: number };
   readonly #isToReview: (storage: StorageView, mount: RecordsOwner, id: string) => boolean;
 
@@ -71,7 +71,7 @@ export class StepNotifier<News extends StepEvent> {
     { storage, mount }: { readonly storage: StorageTransaction; readonly mount: RecordsOwner },
     event: Step,
     { reason, asked, approved }: ApprovableRequest,
-    shown: Omit<News, Exclude<keyof StepEvent, 'id' | 'atMs'>>,
+    shown: Omit<Event, Exclude<keyof StepEvent, 'id' | 'atMs'>>,
   ): void {
     const approvedBy = approved.map(({ name }) => name);
     const events = { event, reason, askedBy: asked.name, approvedBy, ...shown };

@@ -34,7 +34,7 @@ export interface AuditControls {
     context: CallContext,
     request: MessageOf<typeof messages.auditHeadsRequest>,
   ): ReplyOf<typeof messages.auditHeadsResponse>;
-  /** Undefined if the node's configuration doesn't let clients choose audit files. */
+  /** Adds and removes audit files; undefined if the node's configuration doesn't let clients do that. */
   readonly devices?: AuditDevices | undefined;
   /** Returns the keyed hash that replaces a sensitive value in audit records. Synchronous. */
   hashOf(value: string | Uint8Array, isName?: boolean): string;

@@ -19,7 +19,7 @@ const fields = {
 type Autopilot = MessageOf<typeof fields>;
 
 /** The default autopilot settings, which are those of Terraform's provider. */
-const USUAL: Autopilot = {
+const DEFAULTS: Autopilot = {
   cleanupDeadServers: false,
   deadServerLastContactThresholdMs: 86_400_000,
   lastContactThresholdMs: 10_000,
@@ -44,7 +44,7 @@ export function autopilotOperations(): readonly Operation[] {
       capability: 'read',
       request: {},
       response: { revision, ...fields },
-      run: { kind: 'read', handle: ({ storage }) => setting.read(storage) ?? USUAL },
+      run: { kind: 'read', handle: ({ storage }) => setting.read(storage) ?? DEFAULTS },
     }),
     defineOperation({
       ...shared,
@@ -60,7 +60,7 @@ export function autopilotOperations(): readonly Operation[] {
             throw invalidRequest(
               'Cannot set cleanup_dead_servers: no member is ever removed automatically, see "strongroom operator members"',
             );
-          setting.put(storage, changedFields(fields, request, setting.read(storage) ?? USUAL));
+          setting.put(storage, changedFields(fields, request, setting.read(storage) ?? DEFAULTS));
           return {};
         },
       },

@@ -35,7 +35,10 @@ export interface CubbyholeParts {
   readonly runner: Pick<TransactionRunner, 'run'>;
 }
 
-/** `cubbyhole.*`: private storage for each token in every namespace. Not even a root token can read another's. */
+/**
+ * The plug-in `cubbyhole.*`: private storage for each token in every namespace. Not even a root token can read
+ * another's.
+ */
 export function cubbyholePlugin(parts: CubbyholeParts): Plugin {
   let isAllowed = false;
   return {

@@ -88,13 +88,13 @@ function changeEntity(c: WriteContext, request: MessageOf<typeof messages.putEnt
 }
 
 export function shownEntity({ storage, namespace }: ReadContext, record: EntityRecord) {
-  const { aliases, groups: _, agent: __, agentUntilMs: ___, ...told } = record;
+  const { aliases, groups: _, agent: __, agentUntilMs: ___, ...fields } = record;
   const groupOf = (id: string) => readGroup(storage, namespace.uuid, id);
   const found = directGroups(record, groupOf);
   const direct = found.map(({ id }) => id);
   const all = groupsAbove(found, groupOf).map(({ id }) => id);
   return {
-    ...told,
+    ...fields,
     namespaceId: namespaceId(namespace),
     aliases: aliases.map((alias) => shownAlias(alias, record.id)),
     directGroupIds: direct,

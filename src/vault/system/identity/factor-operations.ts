@@ -223,7 +223,10 @@ function newSecret(
   return { url };
 }
 
-/** @throws StrongroomError `request.invalid` if the token has no entity, or one of another namespace. */
+/**
+ * The entity of the caller.
+ * @throws StrongroomError `request.invalid` if the token has no entity, or one of another namespace.
+ */
 export function callerOf({
   caller,
   namespace,

@@ -15,7 +15,7 @@ export interface FactorParts extends FinishParts {
   readonly runner: Pick<TransactionRunner, 'run'>;
 }
 
-/** `mfa.*`: one-time passwords as a second factor of logins. */
+/** The plug-in `mfa.*`, for one-time passwords as a second factor of logins. */
 export function factorPlugin(parts: FactorParts): Plugin {
   return {
     kind: 'system',

@@ -66,7 +66,10 @@ export function factorRuleOperations(): readonly Operation[] {
   ];
 }
 
-/** @throws StrongroomError `request.invalid` for a rule that would apply to nobody, or lock everybody out. */
+/**
+ * Validates a rule that requires a second factor.
+ * @throws StrongroomError `request.invalid` for a rule that would apply to nobody, or lock everybody out.
+ */
 async function checkRule(
   { storage, namespace }: WriteContext,
   { methodIds, accessors, types, groupIds, entityIds }: MessageOf<typeof messages.ruleFields>,

@@ -82,9 +82,9 @@ function hasAny(...lists: readonly ({ readonly items: readonly string[] } | unde
 }
 
 export async function shownGroup({ storage, namespace }: ReadContext, record: GroupRecord) {
-  const { alias, memberGroups, parents, ...told } = record;
+  const { alias, memberGroups, parents, ...fields } = record;
   return {
-    ...told,
+    ...fields,
     namespaceId: namespaceId(namespace),
     memberEntityIds: await membersOf(storage, namespace.uuid, record.id, LISTED_MEMBERS_MAX),
     memberGroupIds: memberGroups,

@@ -22,33 +22,34 @@ interface IdentityRecord {
 }
 
 /** Entities or groups. They have a permanent id, and a name that can change. */
-interface IdentityRecords<Kept extends IdentityRecord, Given extends MessageSpec> {
+interface IdentityRecords<Stored extends IdentityRecord, Request extends MessageSpec> {
   /** The kind of record, such as "Entity", and its plural, for the names of the operations. */
   readonly what: string;
   readonly all: string;
   /** The path in policies. */
   readonly path: string;
   readonly summaries: Readonly<Record<'put' | 'get' | 'delete' | 'list', string>>;
-  readonly request: Given;
+  readonly request: Request;
   /** The response to a write. */
   readonly writeResponse: MessageSpec;
   readonly readResponse: MessageSpec;
   /** The kinds of their records by id and by name. */
   readonly kinds: readonly [byId: IdentityKind, byName: IdentityKind];
   idOfName(storage: StorageView, namespace: Uuid, name: string): string | undefined;
-  read(storage: StorageView, namespace: Uuid, id: string): Kept | undefined;
-  put(c: WriteContext, request: MessageOf<Given>): object | Promise<object>;
-  shown(c: ReadContext, stored: Kept): object | Promise<object>;
-  drop(c: WriteContext, stored: Kept, request: IdentityRecord): void | Promise<void>;
+  read(storage: StorageView, namespace: Uuid, id: string): Stored | undefined;
+  put(c: WriteContext, request: MessageOf<Request>): object | Promise<object>;
+  shown(c: ReadContext, stored: Stored): object | Promise<object>;
+  drop(c: WriteContext, stored: Stored, request: IdentityRecord): void | Promise<void>;
   /** A record's aliases in auth methods. */
-  aliasesOf(stored: Kept): readonly Pick<AliasRecord, 'id' | 'name' | 'mount'>[];
+  aliasesOf(stored: Stored): readonly Pick<AliasRecord, 'id' | 'name' | 'mount'>[];
   /** Further fields for lists. */
-  listed?(stored: Kept): object;
+  listed?(stored: Stored): object;
 }
 
-export function identityOperations<Kept extends IdentityRecord, const Given extends MessageSpec>(
-  of: IdentityRecords<Kept, Given>,
-): readonly Operation[] {
+export function identityOperations<
+  Stored extends IdentityRecord,
+  const Request extends MessageSpec,
+>(of: IdentityRecords<Stored, Request>): readonly Operation[] {
   const { what, path, summaries, kinds } = of;
   const find = (
     { storage, namespace: { uuid } }: Pick<ReadContext, 'storage' | 'namespace'>,
@@ -82,7 +83,7 @@ export function identityOperations<Kept extends IdentityRecord, const Given exte
       response: of.writeResponse,
       run: {
         kind: 'write',
-        handle: (c, request: Payload) => of.put(c, request as MessageOf<Given>),
+        handle: (c, request: Payload) => of.put(c, request as MessageOf<Request>),
       },
     });
   return [

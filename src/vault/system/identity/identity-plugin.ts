@@ -7,7 +7,7 @@ import { groupOperations } from './group-operations.ts';
 import { lookupOperations } from './lookup-operations.ts';
 import { mergeOperation } from './merge-operation.ts';
 
-/** `identity.*`: people and programs, whichever auth methods they use. */
+/** The plug-in `identity.*`, for people and programs, whichever auth methods they use. */
 export function identityPlugin(): Plugin {
   return {
     kind: 'system',

@@ -12,7 +12,10 @@ import { decodeRecord, systemArea, systemKind } from '../../records/record-areas
 import type { StorageView } from '../../storage/storage.ts';
 import { invalid } from './identity-settings.ts';
 
-/** @throws StrongroomError `request.invalid` if no mount of this namespace has the accessor. */
+/**
+ * Finds the auth method with an accessor.
+ * @throws StrongroomError `request.invalid` if no mount of this namespace has the accessor.
+ */
 export async function mountOfAccessor(
   storage: StorageView,
   namespace: NamespaceRef,

@@ -7,7 +7,6 @@ import type { LockoutRule } from './lockout-rule.ts';
 
 /** A login name whose password may be guessed, whether the name exists or not. */
 export interface Guessed {
-  /** The auth method. */
   readonly mount: MountRef;
   /** The login name, normalised by `foldedLogin`. */
   readonly name: string;

@@ -66,7 +66,7 @@ export class Lockout {
     const key = keyOf(who);
     for (;;) {
       const known = this.#find(who, nowMs);
-      requireListening(known, nowMs);
+      requireNotLocked(known, nowMs);
       const failed = known?.failed ?? this.#failedOnce(key, nowMs);
       const queue = this.#queues.get(key) ?? { underWay: 0, waiting: [] };
       this.#queues.set(key, queue);
@@ -92,7 +92,7 @@ export class Lockout {
 
   #right(storage: StorageTransaction, who: Guessed, nowMs: number): void {
     // The lock is checked again, because other attempts may have failed while another node led.
-    requireListening(findGuessed(storage, who, nowMs), nowMs);
+    requireNotLocked(findGuessed(storage, who, nowMs), nowMs);
     forgetGuessed(storage, who, nowMs);
     this.#once.set(keyOf(who), 0);
   }
@@ -113,7 +113,7 @@ export class Lockout {
       return known;
     });
     this.#once.set(key, 0);
-    requireListening(lockedBefore, nowMs);
+    requireNotLocked(lockedBefore, nowMs);
   }
 
   #find(who: Guessed, nowMs: number): GuessedName | undefined {
@@ -145,7 +145,7 @@ function keyOf({ mount, name }: Guessed): string {
 }
 
 /** Rejects a locked name. This doesn't reveal which names exist, because unknown names are locked, too. */
-function requireListening(known: GuessedName | undefined, nowMs: number): void {
+function requireNotLocked(known: GuessedName | undefined, nowMs: number): void {
   if (known?.isLocked !== true) return;
   const leftMs = known.untilMs - nowMs;
   const minutes = Math.ceil(leftMs / 60_000);

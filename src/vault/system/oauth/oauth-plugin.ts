@@ -3,7 +3,7 @@ import type { Plugin } from '../../plugin/plugin.ts';
 import { activationOperations } from './activation-operations.ts';
 import { profileOperations } from './profile-operations.ts';
 
-/** `oauth.*`: issuers whose signed tokens agents can use without a login. */
+/** The plug-in `oauth.*`, for issuers whose signed tokens agents can use without a login. */
 export function oauthPlugin(verifier: SignedTokenVerifier | undefined): Plugin {
   return {
     kind: 'system',

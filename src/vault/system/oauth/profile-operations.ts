@@ -72,6 +72,6 @@ export function profileOperations(
 }
 
 function shown(profile: OAuthProfile) {
-  const { changes: _, isOutsideOnly: _isOutsideOnly, ...told } = profile;
-  return { ...told, mountAccessor: mountOfProfile(profile).accessor };
+  const { changes: _, isOutsideOnly: _isOutsideOnly, ...fields } = profile;
+  return { ...fields, mountAccessor: mountOfProfile(profile).accessor };
 }

@@ -51,7 +51,7 @@ export class LeaseLimit {
   /** The quotas that each folder counts for, by the folder's key. */
   readonly #countsFor = new Map<string, CountedQuotas>();
   /** The quotas of requests in progress, whose leases aren't stored yet. */
-  readonly #letIn = new Map<object, string>();
+  readonly #admitted = new Map<object, string>();
   /** Number of these requests by quota. */
   readonly #underWay = new Map<string, number>();
 
@@ -66,18 +66,18 @@ export class LeaseLimit {
   enter(quotas: LeaseQuotas, requester: Requester, request: object): StrongroomError | undefined {
     const quota = quotas.table.find(requester);
     // If this node has just become the leader, a request that it wanted to forward comes here again.
-    if (quota === undefined || this.#letIn.has(request)) return undefined;
+    if (quota === undefined || this.#admitted.has(request)) return undefined;
     const underWay = this.#underWay.get(quota.name) ?? 0;
     if (this.#count(quotas, quota, underWay) >= quota.max) return tooMany(quota);
-    this.#letIn.set(request, quota.name);
+    this.#admitted.set(request, quota.name);
     this.#underWay.set(quota.name, underWay + 1);
     return undefined;
   }
 
   leave(request: object): void {
-    const name = this.#letIn.get(request);
+    const name = this.#admitted.get(request);
     if (name === undefined) return;
-    this.#letIn.delete(request);
+    this.#admitted.delete(request);
     const left = (this.#underWay.get(name) ?? 0) - 1;
     if (left > 0) this.#underWay.set(name, left);
     else this.#underWay.delete(name);

@@ -1,7 +1,7 @@
 import type { Operation } from '../../plugin/define-operation.ts';
 import { NamedRecords } from '../../plugin/named-records.ts';
 import { allTogether } from '../../plugin/record-store.ts';
-import { type LeaseQuota, leasesFromStart } from '../../records/quota-record.ts';
+import { defaultLeaseQuotas, type LeaseQuota } from '../../records/quota-record.ts';
 import * as messages from './quota-messages.ts';
 import { resolveQuotaPath } from './quota-path.ts';
 import { putQuotas, readQuotas, refused, requireFew, requireRoles } from './stored-quotas.ts';
@@ -13,7 +13,7 @@ const leaseQuotas = new NamedRecords<LeaseQuota, 'namespace'>({
   path: 'sys/quotas/lease-count/{name}',
   request: messages.quotaRequest,
   store: allTogether({
-    read: ({ storage }) => readQuotas(storage).leases ?? leasesFromStart,
+    read: ({ storage }) => readQuotas(storage).leases ?? defaultLeaseQuotas,
     write({ storage }, leases) {
       requireFew(leases);
       putQuotas(storage, { ...readQuotas(storage), leases });

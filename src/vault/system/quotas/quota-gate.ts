@@ -7,7 +7,7 @@ import type { NamespaceRegistry } from '../../namespaces/namespace-registry.ts';
 import type { Operation } from '../../plugin/define-operation.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import {
-  leasesFromStart,
+  defaultLeaseQuotas,
   noQuotas,
   QUOTA_PATH,
   type QuotaRecord,
@@ -47,7 +47,7 @@ function makeReady(record: QuotaRecord): Ready {
   return {
     record,
     rates: new QuotaTable(Object.values(record.rates)),
-    leases: new LeaseQuotas(Object.values(record.leases ?? leasesFromStart)),
+    leases: new LeaseQuotas(Object.values(record.leases ?? defaultLeaseQuotas)),
     isExempt: (path) =>
       exempt.includes(path) || globs.some((glob) => path.startsWith(glob.slice(0, -1))),
   };
@@ -57,7 +57,7 @@ function makeReady(record: QuotaRecord): Ready {
 const ROLE_MAX = 128;
 
 /** The default quotas, which apply until someone sets one. */
-const fromStart = makeReady(noQuotas);
+const defaultQuotas = makeReady(noQuotas);
 
 interface GateParts {
   readonly backend: Pick<VaultBackend, 'barrier' | 'store'>;
@@ -81,7 +81,7 @@ export class QuotaGate {
    * The admitted requests by cancellation signal, because one HTTP request may call the vault several times and counts
    * once.
    */
-  readonly #let = new WeakMap<Cancellation, Allowance | undefined>();
+  readonly #admitted = new WeakMap<Cancellation, Allowance | undefined>();
 
   constructor(parts: GateParts) {
     this.#parts = parts;
@@ -89,12 +89,17 @@ export class QuotaGate {
     this.#leases = new LeaseLimit(parts);
   }
 
-  /** Call it when a request has ended, whether it was admitted or not. */
+  /**
+   * Releases a request's share of the lease quota. Call it when the request has ended, whether it was admitted or not.
+   */
   leave(request: VaultRequest): void {
     this.#leases.leave(request);
   }
 
-  /** @returns the error if the request is refused: `request.rate-limited`, `cluster.too-many-leases`. */
+  /**
+   * Checks a request against the quotas.
+   * @returns the error if the request is refused: `request.rate-limited`, `cluster.too-many-leases`.
+   */
   enter(
     operation: Operation,
     request: VaultRequest,
@@ -102,8 +107,8 @@ export class QuotaGate {
   ): StrongroomError | undefined {
     // A sealed node can't read the quotas, and does nothing that costs much.
     if (this.#parts.backend.barrier() === undefined) return undefined;
-    const ready = this.#parts.records.read(kind, '') ?? fromStart;
-    const isKnown = request.isCounted === true || this.#let.has(request.signal);
+    const ready = this.#parts.records.read(kind, '') ?? defaultQuotas;
+    const isKnown = request.isCounted === true || this.#admitted.has(request.signal);
     const isCounted = !ready.rates.isEmpty && !isKnown;
     const isIssuing = !ready.leases.table.isEmpty && issuesLease(operation);
     if (!isCounted && !isIssuing) return undefined;
@@ -113,15 +118,15 @@ export class QuotaGate {
     if (tooMany !== undefined || !isCounted) return tooMany;
     const quota = ready.rates.find(requester);
     const allowance =
-      quota === undefined ? undefined : this.#limiter.take(quota, countedApart(quota, requester));
+      quota === undefined ? undefined : this.#limiter.take(quota, clientGroupOf(quota, requester));
     if (allowance?.isAllowed === false) return exceeded(allowance);
-    this.#let.set(request.signal, ready.record.settings.tellsAll ? allowance : undefined);
+    this.#admitted.set(request.signal, ready.record.settings.tellsAll ? allowance : undefined);
     return undefined;
   }
 
   /** Returns what is left of the caller's allowance, if responses should include it. */
   leftOf(signal: Cancellation): Allowance | undefined {
-    return this.#let.get(signal);
+    return this.#admitted.get(signal);
   }
 
   /** Whether any quota limits the rate of requests. */
@@ -196,7 +201,7 @@ export function countedRoleOf(records: RecordCache, roleOf: () => string): strin
 }
 
 /** Returns the group of clients that share an allowance. */
-function countedApart({ groupBy, identity }: RateQuota, requester: Requester): string {
+function clientGroupOf({ groupBy, identity }: RateQuota, requester: Requester): string {
   if (identity !== '') return '';
   switch (groupBy) {
     case 'none':

@@ -16,7 +16,7 @@ export interface Requester {
 interface WeighedQuota<Quota> {
   readonly quota: Quota;
   readonly network: BlockList | undefined;
-  /** Higher for a more specific quota. */
+  /** The quota's precedence, which is higher for a more specific one. */
   readonly weight: number;
 }
 

@@ -43,7 +43,7 @@ export class RateLimiter {
     const key = `${quota.name}\n${quota.rate}\n${quota.intervalMs}\n${who}`;
     let count = this.#counts.get(key);
     if (count === undefined || (count.endsAtMs <= nowMs && count.blockedUntilMs <= nowMs)) {
-      // Moved to the end, so that the oldest counters are those that aren't used any more.
+      // The counter is moved to the end, so that the oldest ones are those that aren't used any more.
       this.#counts.delete(key);
       if (this.#counts.size >= COUNTED_MAX) this.#forgetOldest();
       count = { endsAtMs: nowMs + quota.intervalMs, left: limit, blockedUntilMs: 0 };

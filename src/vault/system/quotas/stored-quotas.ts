@@ -31,7 +31,10 @@ export function requireFew(quotas: Readonly<Record<string, unknown>>): void {
   if (Object.keys(quotas).length > QUOTAS_MAX) throw refused(`there are ${QUOTAS_MAX} already`);
 }
 
-/** @throws StrongroomError `request.invalid` for a role outside an auth method. */
+/**
+ * Checks that a quota with a role is for an auth method.
+ * @throws StrongroomError `request.invalid`
+ */
 export function requireRoles(path: string, role: string): void {
   if (role !== '' && !/(?:^|\/)auth\//.test(path))
     throw refused('only an auth method has roles: name its path');

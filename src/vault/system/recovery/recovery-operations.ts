@@ -9,7 +9,10 @@ import { type RootAttemptControls, rootAttemptOperations } from './root-attempt.
 export interface RecoveryControls {
   readonly rootAttempt: RootAttemptControls;
   begin(context: CallContext): Promise<AnswerOf<typeof messages.recoveryBeginResponse>>;
-  /** @throws StrongroomError `auth.permission-denied` without the proof. */
+  /**
+   * Creates a root token for a caller who proves possession of the root key.
+   * @throws StrongroomError `auth.permission-denied` without the proof.
+   */
   generateRoot(
     context: CallContext,
     request: MessageOf<typeof messages.recoveryGenerateRootRequest>,
@@ -21,12 +24,18 @@ export interface RecoveryControls {
     context: CallContext,
     request: MessageOf<typeof messages.recoveryGiveShareRequest>,
   ): Promise<AnswerOf<typeof messages.recoveryGiveShareResponse> & { readonly revision?: number }>;
-  /** @throws StrongroomError `auth.permission-denied` without the node's control key. */
+  /**
+   * Lists the remaining voters of a cluster that has lost its majority.
+   * @throws StrongroomError `auth.permission-denied` without the node's control key.
+   */
   survey(
     context: CallContext,
     request: MessageOf<typeof messages.recoverySurveyRequest>,
   ): Promise<AnswerOf<typeof messages.recoverySurveyResponse>>;
-  /** @throws StrongroomError `auth.permission-denied`, `cluster.change-refused` */
+  /**
+   * Declares voters permanently lost, so that the others continue without them.
+   * @throws StrongroomError `auth.permission-denied`, `cluster.change-refused`
+   */
   writeOff(
     context: CallContext,
     request: MessageOf<typeof messages.recoveryWriteOffRequest>,

@@ -22,7 +22,7 @@ type Counts = Pick<TrafficRow, 'requests' | 'failures' | 'bytes'>;
 export interface CountedRequest {
   /** The token as it was sent; "" without one. */
   readonly token: string;
-  /** Address and port. */
+  /** The client's address and port. */
   readonly peer: string;
   readonly namespace: string;
   readonly mount: string;
@@ -55,7 +55,10 @@ export class TrafficWindow {
     return this.#rows.values();
   }
 
-  /** @param whoIs looks up a token. Called only for a new row. */
+  /**
+   * Counts a request.
+   * @param whoIs looks up a token. Called only for a new row.
+   */
   add(one: CountedRequest, whoIs: (token: string) => Requester): void {
     const latest = this.#latest.get(one.peer);
     let row: TrafficRow;

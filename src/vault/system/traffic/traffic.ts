@@ -36,7 +36,7 @@ export class Traffic {
     this.#sinceMs = clock.monotonicMs();
   }
 
-  /** Call it when a request arrives. */
+  /** Registers a request that has arrived. */
   begin(request: VaultRequest): Visit {
     const visit = { id: ++this.#latestId, request, sinceMs: this.#clock.monotonicMs() };
     this.#inFlight.set(visit.id, visit);
@@ -66,7 +66,7 @@ export class Traffic {
   }
 
   /**
-   * Call it when a request has ended.
+   * Counts a request that has ended.
    * @param answer undefined if the request failed.
    * @returns how long it took.
    */

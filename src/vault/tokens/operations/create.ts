@@ -11,8 +11,8 @@ import { permissionDenied } from '../authenticator.ts';
 import { countClient } from '../client-records.ts';
 import { describedToken, endOfParent } from '../describe-token.ts';
 import { locationOf, type TokenParts } from '../find-token.ts';
-import { madeFor } from '../made-for.ts';
 import { createPath, decideToken, outlivesCreator, tokenText } from '../new-token.ts';
+import { identityOfNewToken } from '../new-token-identity.ts';
 import * as messages from '../token-messages.ts';
 import { tokenRoles } from '../token-role.ts';
 import { addToken, readToken } from '../token-store.ts';
@@ -54,7 +54,12 @@ export function createOperation(parts: TokenParts): Operation {
           random,
         });
         const { warnings } = decided;
-        const { record, identity } = madeFor(context, role, request.entityAlias, decided.record);
+        const { record, identity } = identityOfNewToken(
+          context,
+          role,
+          request.entityAlias,
+          decided.record,
+        );
         const isBatch = record.type === 'batch';
         const token = isBatch
           ? parts.authenticator.sealBatch(random, namespace, record)

@@ -54,7 +54,7 @@ export function revokeOperations(parts: TokenParts): readonly Operation[] {
             if (wrapped === undefined) {
               const isInOtherNamespace =
                 parts.authenticator.find(request.token, context.nowMs) !== undefined;
-              throw isInOtherNamespace ? ofAnotherNamespace() : error;
+              throw isInOtherNamespace ? wrongNamespace() : error;
             }
             // From now on, the wrapped answer can't be opened.
             context.storage.delete(wrappedArea(context.namespace.uuid), [wrapped.accessor]);
@@ -83,6 +83,6 @@ export function revokeOperations(parts: TokenParts): readonly Operation[] {
 }
 
 /** The error for a token of another namespace. It is still valid, so the caller must not believe that it has ended. */
-function ofAnotherNamespace(): StrongroomError {
+function wrongNamespace(): StrongroomError {
   return invalidRequest('Cannot end the token: it belongs to another namespace, ask there');
 }

@@ -27,8 +27,8 @@ export function claimedIdentity(profile: OAuthProfile, claims: SignedClaims): Cl
 }
 
 /**
- * The current actor of a delegation (RFC 8693 4.1). Nested actors are only its history. A token with an actor that can't
- * be read is refused, because without one it would have the whole rights of its subject.
+ * The current actor of a delegation (RFC 8693 4.1). Nested actors are only its history. A token with an actor that
+ * can't be read is refused, because without one it would have the whole rights of its subject.
  */
 function actorIn({ actorClaim, issuerId }: OAuthProfile, claims: SignedClaims): string | undefined {
   const { act } = claims;

@@ -44,8 +44,8 @@ interface Presented {
 }
 
 /**
- * Signed tokens of OAuth issuers, which work without a login (RFC 9068). Their signatures are verified once. The rest is
- * checked for each request. Nothing is stored, not even the token.
+ * Signed tokens of OAuth issuers, which work without a login (RFC 9068). Their signatures are verified once. The rest
+ * is checked for each request. Nothing is stored, not even the token.
  */
 export class SignedTokens {
   readonly #parts: Parts;

@@ -12,7 +12,7 @@ import { fitsAny, type TokenRole } from './token-role.ts';
  * entity.
  * @throws StrongroomError `request.invalid`
  */
-export function madeFor(
+export function identityOfNewToken(
   { caller, storage, namespace, random, nowMs }: WriteContext,
   role: TokenRole | undefined,
   alias: string,

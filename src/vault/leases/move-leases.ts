@@ -15,14 +15,14 @@ const AT_ONCE = 128;
 /**
  * The time allowed for moving leases, far more than it takes. If this node fails meanwhile, the deletion is retried.
  */
-const CARRYING_MS = 3_600_000;
+const MOVE_MS = 3_600_000;
 
 /**
  * Moves leases from a namespace whose key will be destroyed to the one above, with the records that their engine needs
  * to revoke them. If the move is interrupted, each lease is in one of the two namespaces.
  * @returns false if there were no leases.
  */
-export async function carryLeases(
+export async function moveLeases(
   c: Omit<LeaseContext, 'mount'>,
   parts: Pick<LeaseParts, 'storage' | 'ender'>,
   from: MountRef,
@@ -38,7 +38,7 @@ export async function carryLeases(
     seenAtMs: 0,
   }));
   const to = mountRef(above.namespace, left.path, left);
-  await c.transact((tx) => putLeftMount(tx, above.namespace, left, c.nowMs + CARRYING_MS));
+  await c.transact((tx) => putLeftMount(tx, above.namespace, left, c.nowMs + MOVE_MS));
   for (const kind of parts.ender.needsOf(from.type))
     for await (const some of pages(parts, from.area(kind)))
       await c.transact((tx) => {
@@ -59,8 +59,8 @@ export async function carryLeases(
         }
         dropLease(tx, { mount: from, path }, record);
         // The lease no longer depends on its token. Whether its server responds is checked again.
-        const { token: _, waitsFor: __, ...kept } = record;
-        putLease(tx, { mount: to, path }, { ...kept, state: 'ending' }, 1);
+        const { token: _, waitsFor: __, ...rest } = record;
+        putLease(tx, { mount: to, path }, { ...rest, state: 'ending' }, 1);
       }
     });
   await c.transact((tx) => putLeftMount(tx, above.namespace, left, 1));

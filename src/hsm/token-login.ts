@@ -1,0 +1,126 @@
+import { stat } from 'node:fs/promises';
+import { hasCode, StrongroomError } from '../lib/index.ts';
+import type { TokenFacts } from './agent/protocol.ts';
+import type { AgentProcess } from './agent-process.ts';
+import type { PinSource } from './pin-source.ts';
+import type { TokenAddress, TokenInfo } from './token.ts';
+import { refuseEndangeredPin } from './token-failures.ts';
+import type { TokenDeadlines, TokenOptions } from './token-options.ts';
+
+/** How often the deadline of a start is doubled at most. */
+const START_DOUBLINGS_MAX = 3;
+
+/** Logs agents in to one token, and remembers a rejected PIN until its source changes. */
+export class TokenLogin {
+  readonly #address: TokenAddress;
+  readonly #pin: PinSource;
+  readonly #options: TokenOptions;
+  readonly #deadlines: TokenDeadlines;
+  #info: TokenInfo | undefined;
+  /** The rejection of a PIN, with the version of its source. */
+  #refused: { readonly error: StrongroomError; readonly version: string } | undefined;
+  /** The state of the PIN source and the module at the last login, and its time. */
+  #lastLogin: { readonly setup: string; readonly atMs: number } | undefined;
+  /** How many starts in a row have timed out. */
+  #startsTimedOut = 0;
+
+  constructor(
+    address: TokenAddress,
+    pin: PinSource,
+    options: TokenOptions,
+    deadlines: TokenDeadlines,
+  ) {
+    this.#address = address;
+    this.#pin = pin;
+    this.#options = options;
+    this.#deadlines = deadlines;
+  }
+
+  /** The token's details at the last login; undefined before the first. */
+  get info(): TokenInfo | undefined {
+    return this.#info;
+  }
+
+  /** Opens the module in `agent`, and presents the PIN. @throws StrongroomError `hsm.*` */
+  async logIn(agent: AgentProcess): Promise<void> {
+    const { environment: _own, passEnvironment: _too, ...address } = this.#address;
+    const setup = await this.#setup().catch(() => '');
+    const facts = await this.#openModule(agent, address);
+    refuseEndangeredPin(facts);
+    const version = await this.#pin.version();
+    using pin = await this.#pin.read();
+    try {
+      await this.#options.guard.present(facts, pin, async () => {
+        // The binding accepts only strings for PINs. This one exists only for the message.
+        const text = Buffer.from(pin.reveal()).toString('utf8');
+        await agent.call('login', [text], this.#deadlines.loginMs);
+      });
+    } catch (error) {
+      if (hasCode(error, 'hsm.pin-rejected')) {
+        this.#refused = { error, version };
+        this.#pin.rejected();
+      }
+      throw error;
+    }
+    this.#refused = undefined;
+    this.#lastLogin = { setup, atMs: this.#options.clock.monotonicMs() };
+    const { label, serial, manufacturer, model } = facts;
+    this.#info = { label, serial, manufacturer, model };
+    if (facts.pinCountLow) {
+      this.#options.log.warn(
+        { tokenLabel: label, serial },
+        'This token received a wrong PIN since the last login',
+      );
+    }
+  }
+
+  /** Throws the error of the last login again if it rejected the PIN, and the PIN source has not changed since. */
+  async refuseKnownPin(): Promise<void> {
+    if (this.#refused === undefined) return;
+    if ((await this.#pin.version()) === this.#refused.version) throw this.#refused.error;
+  }
+
+  /**
+   * The time since the last login; undefined if there was none, or if the PIN or the module has changed since.
+   * @throws StrongroomError `hsm.module-missing`
+   */
+  async msSinceSameLogin(): Promise<number | undefined> {
+    const setup = await this.#setup();
+    const last = this.#lastLogin;
+    return last?.setup === setup ? this.#options.clock.monotonicMs() - last.atMs : undefined;
+  }
+
+  /** Identifies the PIN and the module that a new agent would use. */
+  async #setup(): Promise<string> {
+    const { label, module } = this.#address;
+    const version = await this.#pin.version();
+    // A module without a path is found by the dynamic loader, so its file is unknown.
+    if (!module.includes('/')) return version;
+    try {
+      const { ino, size, mtimeMs } = await stat(module);
+      return `${version} ${ino}/${size}/${mtimeMs}`;
+    } catch (cause) {
+      const why = cause instanceof Error ? cause.message : String(cause);
+      throw new StrongroomError(
+        'hsm.module-missing',
+        `Token "${label}" could not be reached after a restart, its module is gone: ${why}; install it or correct the path in the slot's configuration`,
+        { cause },
+      );
+    }
+  }
+
+  /**
+   * Opens the module, with a deadline that doubles after each timeout. A busy machine needs more time, not more starts.
+   */
+  async #openModule(agent: AgentProcess, address: TokenAddress): Promise<TokenFacts> {
+    const doublings = Math.min(this.#startsTimedOut, START_DOUBLINGS_MAX);
+    try {
+      const facts = await agent.call('open', [address], this.#deadlines.openMs * 2 ** doublings);
+      this.#startsTimedOut = 0;
+      return facts;
+    } catch (error) {
+      if (hasCode(error, 'hsm.timeout')) this.#startsTimedOut += 1;
+      throw error;
+    }
+  }
+}

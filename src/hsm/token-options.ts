@@ -1,0 +1,33 @@
+import type { Clock, Random } from '../lib/index.ts';
+import type { Logger, Metrics } from '../telemetry/index.ts';
+import type { PinGuard } from './pin-guard.ts';
+import type { PrestartedAgents } from './prestarted-agents.ts';
+
+export interface TokenDeadlines {
+  /** The deadline for starting the agent and the module, and finding the token. */
+  readonly openMs: number;
+  readonly loginMs: number;
+  /** The deadline for generating a key. RSA keys take seconds on slow devices. */
+  readonly generateMs: number;
+  /** The deadline for every other call. */
+  readonly callMs: number;
+}
+
+export const defaultDeadlines: TokenDeadlines = {
+  openMs: 15_000,
+  loginMs: 10_000,
+  generateMs: 60_000,
+  callMs: 2_000,
+};
+
+export interface TokenOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  readonly metrics: Metrics;
+  /** The PIN guard, which all tokens of the process share. */
+  readonly guard: PinGuard;
+  readonly deadlines?: Partial<TokenDeadlines>;
+  /** Agents that were started in advance, one of which this token may use. */
+  readonly agentsAhead?: PrestartedAgents;
+}
