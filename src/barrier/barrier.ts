@@ -32,24 +32,15 @@ export interface Barrier extends Disposable {
    * do not displace the names that requests use. It is sealed together with this one, and never disposed itself.
    */
   aside(): Barrier;
-  /**
-   * Decrypts a store key to its location.
-   * @throws StrongroomError `barrier.tampered`
-   */
+  /** Decrypts a store key to its location. @throws StrongroomError `barrier.tampered` */
   openLocation(key: Uint8Array): Location;
   /** The store keys of everything strictly below a folder. */
   rangeBelow(folder: Location): { readonly start: Uint8Array; readonly end: Uint8Array };
-  /**
-   * Opens only the one name of `key` that lies directly below `folder`.
-   * @throws StrongroomError `barrier.tampered`
-   */
+  /** Opens only the one name of `key` that lies directly below `folder`. @throws StrongroomError `barrier.tampered` */
   childOf(folder: Location, key: Uint8Array): Child;
 
   sealValue(location: Location, plaintext: Uint8Array): Uint8Array;
-  /**
-   * Decrypts a stored value.
-   * @throws StrongroomError `barrier.tampered` when it was changed, moved or swapped.
-   */
+  /** Decrypts a stored value. @throws StrongroomError `barrier.tampered` when it was changed, moved or swapped. */
   openValue(location: Location, ciphertext: Uint8Array): Uint8Array;
   /**
    * Like `openValue`, but without a copy, for a value that is decoded at once. `read` receives plaintext that is

@@ -109,10 +109,7 @@ interface Derivation {
   readonly aad: WriteAad;
 }
 
-/**
- * Derives the message's key and the commitment to it from the label, the nonce and the AAD.
- * @returns where the AAD is.
- */
+/** Derives the message's key and its commitment from the label, the nonce and the AAD. @returns where the AAD is. */
 function derive(draft: Draft, { derivedAt, key, nonceAt, aad }: Derivation): ByteRange {
   const secretAt = draft.bytes(key);
   const inputAt = draft.length;

@@ -313,9 +313,7 @@ class KeyringBarrier implements Barrier {
     return isWrapped ? wrappedValueKey(this.#held.sealWrapKey(epoch), key, mount) : key;
   }
 
-  /**
-   * Validates a location. The last one is skipped, because a writer passes the same object for the key and the value.
-   */
+  /** Validates a location, unless it was the last one: a writer passes the same object for the key and the value. */
   #check(location: Location): void {
     if (location === this.#checked) return;
     checkLocation(location);
@@ -416,9 +414,7 @@ function valueContext(epoch: number, namespace: Uuid, mount: Uuid): ValueContext
   };
 }
 
-/**
- * Everything that a value is bound to. Never the Raft index, because a rewrapped value or a restored backup must open.
- */
+/** What a value is bound to. This excludes the Raft index, because a rewrapped value or a restored backup must open. */
 function valueAad(location: Location, context: ValueContext): WriteAad {
   return (draft) => {
     draft.bytes(context.aad);

@@ -58,10 +58,7 @@ export class Draft {
     return this;
   }
 
-  /**
-   * Appends bytes.
-   * @returns their offset, as all methods that write do.
-   */
+  /** Appends bytes. @returns their offset, as all methods that write do. */
   bytes(bytes: Uint8Array): number {
     const at = this.reserve(bytes.length);
     this.#heap.set(bytes, this.#start + at);

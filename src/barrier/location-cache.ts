@@ -125,10 +125,7 @@ export class LocationCache {
     return folder;
   }
 
-  /**
-   * Keys from the old tree are copied, because a name in use would otherwise keep the block with all its old neighbours
-   * alive.
-   */
+  /** Copies keys from the old tree, because one name in use would otherwise keep its whole block alive. */
   #keyOf(
     location: Location,
     folder: SealedName,

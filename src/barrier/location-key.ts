@@ -29,10 +29,7 @@ export function locationHead(location: Omit<Location, 'path'>): Uint8Array {
   );
 }
 
-/**
- * The prefix that a store key shares with all records of its kind in one mount; undefined for a record that is not
- * sealed.
- */
+/** The prefix that all records of one kind in a mount share; undefined for a record that is not sealed. */
 export function areaOfKey(key: Uint8Array): Uint8Array | undefined {
   if (key[0] !== SEALED_SPACE || key.length < LOCATION_HEAD_BYTES) return undefined;
   return key.subarray(0, LOCATION_HEAD_BYTES);

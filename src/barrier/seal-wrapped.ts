@@ -26,10 +26,7 @@ const LABEL = utf8Bytes('strongroom/barrier/seal-wrapped/v1');
  */
 export type SealWrapKey = (epoch: number) => Uint8Array;
 
-/**
- * Creates the id of a mount.
- * @param isWrapped whether the mount's values also need the seal's HSMs.
- */
+/** Creates the id of a mount. @param isWrapped whether the mount's values also need the seal's HSMs. */
 export function newMountId(random: Random, isWrapped: boolean): Uuid {
   return isWrapped ? concatBytes(random.bytes(MARK_AT), MARK) : random.bytes(UUID_BYTES);
 }

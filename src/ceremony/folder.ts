@@ -62,10 +62,7 @@ export class CeremonyFolder {
     return join(this.path, 'reserved-space');
   }
 
-  /**
-   * Creates the folder of a new ceremony.
-   * @throws StrongroomError `cli.file-exists` if the folder already has a ceremony.
-   */
+  /** Creates the folder of a new ceremony. @throws StrongroomError `cli.file-exists` if it already has one. */
   create(): void {
     const isBegun = (statSync(this.transcript, { throwIfNoEntry: false })?.size ?? 0) > 0;
     if (isBegun) {

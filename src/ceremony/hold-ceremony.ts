@@ -132,10 +132,7 @@ async function lead(parts: CeremonyParts, writer: TranscriptWriter, script: Scri
   ]);
 }
 
-/**
- * Identifies the rehearsal that a new ceremony refers to.
- * @throws StrongroomError `ceremony.stopped` for a transcript of another script.
- */
+/** Identifies a ceremony's rehearsal. @throws StrongroomError `ceremony.stopped` if it has another script. */
 function rehearsalOf({ rehearsed, script }: NewCeremony) {
   if (rehearsed === undefined) return null;
   const verdict = checkTranscript(rehearsed);

@@ -36,15 +36,9 @@ export interface LockedIdentity extends Card {
 /** An unlocked identity, for the duration of one action. */
 export interface Identity extends Disposable {
   readonly card: Card;
-  /**
-   * Signs a statement.
-   * @param where the machine on which the person signs. The signature includes it.
-   */
+  /** Signs a statement. @param where the machine on which the person signs. The signature includes it. */
   sign(what: Signed, where: 'here' | 'elsewhere'): Signature;
-  /**
-   * Opens a box that is sealed to this identity.
-   * @throws StrongroomError `ceremony.identity-unusable` for another person's.
-   */
+  /** Opens a box that is sealed to this identity. @throws StrongroomError `ceremony.identity-unusable` */
   open(box: Uint8Array): SecretBytes;
 }
 
@@ -60,10 +54,7 @@ const COST_MAX = 20;
 /** The DER prefix of an Ed25519 private key, before its 32 bytes (RFC 8410). */
 const ED25519_PRIVATE = fromHex('302e020100300506032b657004220420');
 
-/**
- * Creates an identity that is protected by a passphrase.
- * @throws StrongroomError `cli.usage` for an invalid name or passphrase.
- */
+/** Creates an identity. @throws StrongroomError `cli.usage` for an invalid name or passphrase. */
 export async function makeIdentity(
   name: string,
   passphrase: string,
@@ -91,10 +82,7 @@ export async function makeIdentity(
   return { ...card, made: createdAt, cost, salt: hex(salt), sealed: hex(sealed) };
 }
 
-/**
- * Decrypts an identity with its passphrase.
- * @throws StrongroomError `ceremony.identity-unusable` for a wrong passphrase.
- */
+/** Decrypts an identity. @throws StrongroomError `ceremony.identity-unusable` for a wrong passphrase. */
 export async function unlockIdentity(
   locked: LockedIdentity,
   passphrase: string,
@@ -158,10 +146,7 @@ export function identityText(identity: LockedIdentity): string {
   return `${JSON.stringify({ strongroomIdentity: 1, ...identity }, undefined, 2)}\n`;
 }
 
-/**
- * Reads a participant's identity or card.
- * @throws StrongroomError `ceremony.identity-unusable`
- */
+/** Reads a participant's identity or card. @throws StrongroomError `ceremony.identity-unusable` */
 export function parseIdentityOrCard(text: string, source: string): LockedIdentity | Card {
   if (fieldsOf(text)?.['strongroomIdentity'] !== undefined) return parseIdentity(text, source);
   const [card, ...others] = parseRoster(text, source);

@@ -10,10 +10,7 @@ export function shareToProve(set: ShareSet, index: number, sealed: string): Shar
   return { index, set: id, threshold, digest, sealed };
 }
 
-/**
- * Opens a share, and checks that the cluster has the same one.
- * @throws StrongroomError `ceremony.identity-unusable`, `seal.share-*`
- */
+/** Opens a share and checks its digest. @throws StrongroomError `ceremony.identity-unusable`, `seal.share-*` */
 export function requireOwnShare(
   identity: Pick<Identity, 'card' | 'open'>,
   { index, set, threshold, digest, sealed }: ShareToProve,

@@ -59,10 +59,7 @@ export async function withToken<T>(
   return await task(token);
 }
 
-/**
- * Proves that the token has the slot's key.
- * @throws StrongroomError `hsm.key-missing`, `hsm.key-mismatch`, naming the slot.
- */
+/** Proves that the token has the slot's key. @throws StrongroomError `hsm.key-missing`, `hsm.key-mismatch` */
 export async function proveKey(token: Token, slot: string, kek: KekInfo): Promise<void> {
   try {
     await token.proveKek(kek);

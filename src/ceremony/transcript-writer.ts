@@ -45,10 +45,7 @@ export class TranscriptWriter {
     return new TranscriptWriter(folder, clock, { ceremony: hex(random.bytes(16)), rehearsal }, []);
   }
 
-  /**
-   * Opens an existing transcript to continue it.
-   * @throws StrongroomError `ceremony.transcript-invalid` if the records were changed.
-   */
+  /** Reopens a transcript. @throws StrongroomError `ceremony.transcript-invalid` if its records were changed. */
   static goOn(folder: CeremonyFolder, clock: Clock): TranscriptWriter {
     const records = folder.records();
     const [first] = records;

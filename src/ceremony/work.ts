@@ -8,10 +8,7 @@ import type { CeremonyRecord, Evidence, Person, Script, Step } from './transcrip
 
 /** The actions that run on the machine of the ceremony, with the configuration of a node. */
 export interface NodeActions {
-  /**
-   * Writes a new PIN to the file from which the node reads it.
-   * @returns that file. Undefined if the node gets its PIN from another source.
-   */
+  /** Writes a new PIN to the node's PIN file, and returns its path; undefined if the node has another source. */
   putPin(slot: string, pin: SecretBytes): Promise<string | undefined>;
   /** Returns the security officer's PIN of a rehearsal's token. People know all others. */
   officerPin(slot: string): Promise<SecretBytes | undefined>;
@@ -23,14 +20,9 @@ export interface NodeActions {
 export interface CeremonyEnvironment extends NodeActions {
   /** How this machine reaches the tokens of the cluster's slots. */
   readonly slots: readonly SlotConfig[];
-  /**
-   * How this machine reaches the HSMs whose keys engines use. Each name is `hsm/` and its name in the configuration.
-   */
+  /** How this machine reaches the HSMs whose keys engines use. Their names begin with `hsm/`. */
   readonly hsms: readonly Pkcs11SlotConfig[];
-  /**
-   * Calls an operation of the cluster.
-   * @param token the first token of a new cluster. Without it, the operator's own login is used.
-   */
+  /** Calls an operation of the cluster, with a new cluster's first `token` or else the operator's own login. */
   readonly call: CallOperation<[token?: string]>;
   /** The public facts of the cluster's seal; undefined if it has no root key yet. */
   sealFacts(): Promise<SealFacts | undefined>;

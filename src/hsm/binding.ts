@@ -4,10 +4,7 @@ import { createRequire } from 'node:module';
 export const BINDING_REMEDY =
   'install python3, make and g++, then run "npm run build" in a checkout, or "npm install" where Strongroom is a package, which compiles it';
 
-/**
- * Whether the PKCS#11 binding is compiled. It is installed as source code. Without a compiler, everything except HSMs
- * works.
- */
+/** Whether the PKCS#11 binding is compiled. Without a compiler, everything except HSMs works. */
 export function isBindingCompiled(): boolean {
   try {
     createRequire(import.meta.url).resolve('pkcs11js/build/Release/pkcs11.node');

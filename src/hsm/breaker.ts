@@ -25,10 +25,7 @@ export class Breaker {
     this.#token = token;
   }
 
-  /**
-   * Checks that the device may be called.
-   * @throws StrongroomError `hsm.unavailable` or `hsm.module-crashed` during the backoff.
-   */
+  /** Rejects a call during the backoff. @throws StrongroomError `hsm.unavailable`, `hsm.module-crashed` */
   check(): void {
     const now = this.#clock.monotonicMs();
     this.#crashesAtMs = this.#crashesAtMs.filter((at) => now - at < CRASH_WINDOW_MS);
@@ -51,10 +48,7 @@ export class Breaker {
     this.#closedUntilMs = 0;
   }
 
-  /**
-   * Records a failed call.
-   * @param error included in the errors of calls during the backoff.
-   */
+  /** Records a failed call. @param error included in the errors of calls during the backoff. */
   failed(error: unknown, crashed: boolean): void {
     this.#lastReason = error instanceof Error ? error.message : String(error);
     const now = this.#clock.monotonicMs();

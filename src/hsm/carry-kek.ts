@@ -57,10 +57,7 @@ async function requireFree(token: SupervisedToken, label: string): Promise<void>
 
 type Carrier = Awaited<ReturnType<SupervisedToken['makeCarrier']>>;
 
-/**
- * Has the security officer trust the transport key. This needs a separate agent, because a process can be logged in
- * only as one user.
- */
+/** Has the security officer trust the transport key, in a separate agent, because a process has one login. */
 async function trustCarrier(
   { address, officerPin }: Pick<Login, 'address'> & { readonly officerPin: SecretBytes },
   label: string,

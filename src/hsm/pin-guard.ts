@@ -11,10 +11,7 @@ import type { TokenFacts } from './agent/protocol.ts';
 
 const REJECTED_MAX = 1024;
 
-/**
- * Checks every PIN before a login. A token may lock or erase itself after a few wrong PINs, so a rejected one must
- * never be tried again.
- */
+/** Prevents a rejected PIN from being tried again, because a token may lock itself after a few wrong ones. */
 export interface PinGuard {
   /**
    * Runs `login`, unless this PIN is known to be wrong for this token.

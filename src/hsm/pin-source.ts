@@ -14,10 +14,7 @@ export interface PinSource {
   readonly description: string;
   /** Changes when the source may have another PIN. A rejected PIN is not read again before that. */
   version(): Promise<string>;
-  /**
-   * Reads the PIN.
-   * @throws StrongroomError `hsm.pin-unreadable`
-   */
+  /** Reads the PIN. @throws StrongroomError `hsm.pin-unreadable` */
   read(): Promise<SecretBytes>;
   /** Called when the token has rejected the PIN. */
   rejected(): void;
@@ -91,9 +88,7 @@ function readOnce(descriptor: number): PinSource {
   };
 }
 
-/**
- * Asks for a PIN at the terminal. It stays in memory until it is rejected, because later agents have to log in, too.
- */
+/** Asks for a PIN at the terminal. It stays in memory until it is rejected, for the logins of later agents. */
 export function pinFromPrompt(prompt: () => Promise<string>): PinSource {
   let stored: SecretBytes | undefined;
   let prompts = 0;

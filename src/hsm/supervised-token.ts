@@ -29,10 +29,7 @@ import { isDeviceFailure, isKeyMissing, isPinUnset, needsNewAgent } from './toke
 import { TokenLogin } from './token-login.ts';
 import { defaultDeadlines, type TokenDeadlines, type TokenOptions } from './token-options.ts';
 
-/**
- * How often to try again if the user PIN is not set, because SoftHSM also reports that while another process creates
- * tokens.
- */
+/** The tries if the user PIN is not set, which SoftHSM also reports while another process creates tokens. */
 const PIN_UNSET_TRIES = 3;
 /** How often a login is tested. This finds changes that no file shows, such as a new PIN in the token. */
 const REHEARSE_EVERY_MS = 3_600_000;
@@ -40,9 +37,7 @@ const REHEARSE_EVERY_MS = 3_600_000;
 const OPERATIONS_MAX = 32;
 /** The default limit of a node's parallel requests. */
 const WAITING_MAX = 4096;
-/**
- * How many deadlines one signature may take while others are answered, because some tokens sign only twice in a second.
- */
+/** How many deadlines a signature may take while others are answered. Some tokens sign only twice a second. */
 const SIGNATURE_DEADLINES = 10;
 /** After a new agent did not find a key either, another one looks for it only after this time. */
 const SEARCH_AGAIN_AFTER_MS = 300_000;

@@ -51,10 +51,7 @@ export function tokenKey(
   };
 }
 
-/**
- * Converts a refusal of the token. If the HSM lacks or forbids an operation, the request is invalid and the HSM has not
- * failed.
- */
+/** Converts a token's refusal of an operation to an invalid request, because the HSM has not failed. */
 async function unlessRefused(work: Promise<Uint8Array>, what: () => string): Promise<Uint8Array> {
   try {
     return await work;

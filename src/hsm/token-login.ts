@@ -109,9 +109,7 @@ export class TokenLogin {
     }
   }
 
-  /**
-   * Opens the module, with a deadline that doubles after each timeout. A busy machine needs more time, not more starts.
-   */
+  /** Opens the module. The deadline doubles after each timeout, because a busy machine needs more time. */
   async #openModule(agent: AgentProcess, address: TokenAddress): Promise<TokenFacts> {
     const doublings = Math.min(this.#startsTimedOut, START_DOUBLINGS_MAX);
     try {

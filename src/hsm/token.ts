@@ -23,9 +23,7 @@ export type WrapMechanism = (typeof wrapMechanisms)[number];
 export interface KekInfo {
   readonly label: string;
   readonly mechanism: WrapMechanism;
-  /**
-   * Identifies the key without its label: SHA-256 over a GCM encryption of zeros, over the canary, or over the SPKI.
-   */
+  /** Identifies the key without its label: SHA-256 over a GCM encryption of zeros, the canary, or the SPKI. */
   readonly fingerprint: Uint8Array;
   /** The public key as DER (SubjectPublicKeyInfo), only for RSA. It is sufficient for wrapping. */
   readonly publicKey?: Uint8Array;
@@ -118,10 +116,7 @@ export interface Token extends AsyncDisposable {
   destroyKek(label: string, kek?: KekInfo): Promise<void>;
   /** Wraps at most 64 bytes. `context` is authenticated if the mechanism supports that (AES-GCM). */
   wrap(kek: KekInfo, secret: Uint8Array, context: Uint8Array): Promise<Uint8Array>;
-  /**
-   * @throws StrongroomError `hsm.data-refused` only if the same key can still decrypt its canary, so the data is
-   *   damaged and not the token.
-   */
+  /** Unwraps a secret. @throws StrongroomError `hsm.data-refused` only if the key still decrypts its canary. */
   unwrap(kek: KekInfo, wrapped: Uint8Array, context: Uint8Array): Promise<Uint8Array>;
   /** Proves that the exact key exists and decrypts, with a canary that belongs to its fingerprint. */
   proveKek(kek: KekInfo): Promise<void>;
@@ -139,10 +134,7 @@ export interface Token extends AsyncDisposable {
    * @throws StrongroomError `hsm.key-exists`
    */
   generateKeyPair(label: string, type: KeyPairType, use: KeyPairUse): Promise<KeyPair>;
-  /**
-   * Finds a key pair by label or id.
-   * @throws StrongroomError `hsm.key-ambiguous` if several pairs match.
-   */
+  /** Finds a key pair by label or id. @throws StrongroomError `hsm.key-ambiguous` if several pairs match. */
   findKeyPair(named: NamedKeyPair): Promise<KeyPair | undefined>;
   /** Reads the attributes of a pair that signs, and tries to extract its private key. */
   examineKeyPair(pair: KeyPair): Promise<KeyPairFindings>;
@@ -157,10 +149,7 @@ export interface Token extends AsyncDisposable {
     data: Uint8Array,
     signal?: Cancellation,
   ): Promise<Uint8Array>;
-  /**
-   * Decrypts with RSA-OAEP.
-   * @throws StrongroomError `hsm.data-refused` for data that was not encrypted for this key.
-   */
+  /** Decrypts with RSA-OAEP. @throws StrongroomError `hsm.data-refused` for data of another key. */
   decrypt(
     pair: KeyPair,
     hash: HashName,

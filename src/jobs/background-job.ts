@@ -5,10 +5,7 @@ import { untilBeat } from './shared-beat.ts';
 /** The longest pause of a job, however slow its last round was. */
 const REST_MS_MAX = 3_600_000;
 
-/**
- * When a job runs next. `again` or undefined: after the usual pause. `done`: not before `wake`. A number: after this
- * many milliseconds.
- */
+/** When a job runs next: after the usual pause (`again`), not before `wake` (`done`), or in milliseconds. */
 export type NextRound = 'again' | 'done' | number;
 type Outcome = NextRound | void;
 
@@ -19,9 +16,7 @@ export interface BackgroundJobOptions {
   readonly everyMs: number;
   /** When the first round begins. Default: immediately. */
   readonly first?: NextRound;
-  /**
-   * The pause after a long round is at least its duration times this factor, which leaves the node time for requests.
-   */
+  /** The pause after a round is at least its duration times this factor, which leaves time for requests. */
   readonly restFactor?: number;
   /** Runs one round. Errors are logged and counted, and the next round begins as usual. */
   readonly run: (signal: Cancellation) => Outcome | Promise<Outcome>;

@@ -6,10 +6,7 @@ export interface JobParts {
   readonly metrics: Metrics;
 }
 
-/**
- * Errors that mean that the node is sealed, restores a snapshot, starts or stops, or cannot reach a leader. A later
- * round succeeds.
- */
+/** Errors of a node that is sealed, restoring, starting, stopping or without a leader. A later round succeeds. */
 const UNAVAILABLE = [
   'barrier.sealed',
   'cluster.restoring',

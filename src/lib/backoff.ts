@@ -12,10 +12,7 @@ export function backoffMs({ minMs, maxMs }: Backoff, failures: number): number {
   return Math.min(maxMs, minMs * 2 ** Math.max(0, failures - 1));
 }
 
-/**
- * As {@link backoffMs}, but random between half of it and all of it, so that clients that lost the same server do not
- * all return at once.
- */
+/** Like {@link backoffMs}, with jitter, so that clients that lost the same server do not all return at once. */
 export function spreadBackoffMs(
   backoff: Backoff,
   failures: number,

@@ -13,10 +13,7 @@ export function utf8Bytes(text: string): Uint8Array {
   return utf8.encoder.encode(text);
 }
 
-/**
- * Decodes UTF-8.
- * @throws TypeError when `bytes` is not valid UTF-8.
- */
+/** Decodes UTF-8. @throws TypeError when `bytes` is not valid UTF-8. */
 export function utf8Text(bytes: Uint8Array): string {
   return utf8.decoder.decode(bytes);
 }
@@ -66,10 +63,7 @@ export function latin1Text(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
 }
 
-/**
- * Decodes hex digits.
- * @throws RangeError when `text` is not an even number of hex digits.
- */
+/** Decodes hex digits. @throws RangeError when `text` is not an even number of hex digits. */
 export function fromHex(text: string): Uint8Array {
   if (!/^(?:[0-9a-f]{2})*$/i.test(text)) throw new RangeError('Not a hex string');
   return new Uint8Array(Buffer.from(text, 'hex'));
@@ -93,10 +87,7 @@ export function lengthPrefixed(...parts: readonly Uint8Array[]): Uint8Array {
   return out;
 }
 
-/**
- * Secret bytes that print as `[secret]` and are overwritten when their scope ends:
- * `using key = SecretBytes.take(bytes)`.
- */
+/** Secret bytes that print as `[secret]`, and are overwritten when the scope of their `using` ends. */
 export class SecretBytes implements Disposable {
   #bytes: Uint8Array | undefined;
 
@@ -114,10 +105,7 @@ export class SecretBytes implements Disposable {
     return new SecretBytes(Uint8Array.from(bytes));
   }
 
-  /**
-   * Returns the secret bytes, which are valid until disposal.
-   * @throws Error after disposal.
-   */
+  /** Returns the secret bytes, which are valid until disposal. @throws Error after disposal. */
   reveal(): Uint8Array {
     if (this.#bytes === undefined) throw new Error('Secret bytes were already overwritten');
     return this.#bytes;

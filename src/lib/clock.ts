@@ -25,10 +25,7 @@ export const systemClock: Clock = {
   },
 };
 
-/**
- * The machine's clock with timers that keep the process alive, for a program that has nothing else to do
- * while it waits.
- */
+/** The machine's clock with timers that keep the process alive, for a program that only waits. */
 export const waitingClock: Clock = {
   ...systemClock,
   after(delayMs, callback) {

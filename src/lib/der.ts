@@ -5,10 +5,7 @@ export interface DerValue {
   readonly whole: Uint8Array;
 }
 
-/**
- * Parses consecutive DER values, such as the content of a sequence.
- * @throws RangeError for invalid DER.
- */
+/** Parses consecutive DER values, such as the content of a sequence. @throws RangeError for invalid DER. */
 export function derValues(bytes: Uint8Array): readonly DerValue[] {
   const values: DerValue[] = [];
   for (let at = 0; at < bytes.length; ) {

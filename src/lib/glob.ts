@@ -1,6 +1,4 @@
-/**
- * Whether a text matches a pattern in which each "*" matches any text. It needs one pass, however many "*" there are.
- */
+/** Whether a text matches a pattern in which each "*" matches any text. It needs one pass, however many there are. */
 export function isLike(pattern: string, text: string): boolean {
   const [first = '', ...rest] = pattern.split('*');
   const last = rest.pop();

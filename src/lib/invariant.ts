@@ -1,7 +1,4 @@
-/**
- * A broken invariant: a bug, never an outcome. Only the top level of the process catches it, logs the facts and exits
- * with `EXIT_STATUS`.
- */
+/** A broken invariant, which is a bug. Only the top level of the process catches it, logs it and exits. */
 export class InvariantError extends Error {
   static readonly EXIT_STATUS = 70;
   override readonly name = 'InvariantError';

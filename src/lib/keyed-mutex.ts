@@ -14,10 +14,7 @@ export class KeyedMutex {
     }
   }
 
-  /**
-   * Returns undefined if the caller holds the key now; otherwise the caller holds it once the promise resolves. Release
-   * it afterwards.
-   */
+  /** Locks the key, which the caller must release. Returns a promise to await if somebody else holds it. */
   acquire(key: string): Promise<void> | undefined {
     if (!this.#waiting.has(key)) {
       this.#waiting.set(key, undefined);

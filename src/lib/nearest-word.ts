@@ -32,9 +32,7 @@ function editDistance(a: string, b: string): number {
   return last[b.length] ?? 0;
 }
 
-/**
- * The message for a mistyped word: "unknown fault "kil": did you mean kill?", or the whole list if no word is close.
- */
+/** The message for a typo: "unknown fault "kil": did you mean kill?", or the whole list if no word is close. */
 export function unknownWord(what: string, word: string, known: readonly string[]): string {
   const near = nearestWord(word, known);
   const help = near === undefined ? `choose ${known.join(', ')}` : `did you mean ${near}?`;

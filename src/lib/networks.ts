@@ -25,10 +25,7 @@ export class Networks {
 
 /** The addresses that connections may use. */
 export interface Reach {
-  /**
-   * Checks that a host may be connected to.
-   * @throws Error with the code `EPERM` for an address or socket that is not permitted.
-   */
+  /** Checks that a host may be connected to. @throws Error with the code `EPERM` if not. */
   require(host: string): void;
   /** Resolves a name to permitted addresses only. */
   readonly lookup: LookupFunction;

@@ -10,11 +10,7 @@ export const packageFolder = findPackage(new URL('.', import.meta.url));
 /** The folder of the running program: `src/` or `dist/`. */
 const programFolder = new URL(isSource ? 'src/' : 'dist/', packageFolder);
 
-/**
- * A file that comes with the program.
- *
- * @param path below `src/`; the build copies the file to the same path of `dist/`.
- */
+/** A file that comes with the program. @param path below `src/`; the build copies the file to that path in `dist/`. */
 export function programFile(path: string): URL {
   return new URL(path, programFolder);
 }

@@ -1,9 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { packageFolder, programFile } from './program-files.ts';
 
-/**
- * The version of Vault whose HTTP API and command line this program supports. Tools check it to see what they may use.
- */
+/** The version of Vault whose HTTP API and command line this program supports. Tools check it for features. */
 export const VAULT_SPOKEN = '1.17.0';
 
 /**

@@ -70,10 +70,7 @@ export class SystemRandom implements Random {
   }
 }
 
-/**
- * A seeded generator (xoshiro128**, Blackman and Vigna 2018) for simulations and tests: never for
- * keys or nonces.
- */
+/** A seeded generator (xoshiro128**, Blackman and Vigna 2018) for simulations and tests: never for keys or nonces. */
 export class SeededRandom implements Random {
   readonly #state: [number, number, number, number];
 

@@ -9,10 +9,7 @@ const UNANSWERED_MAX = 4;
 /** Probes continue for this long after the last report of silence. */
 const PROBE_FOR_MS = 10_000;
 
-/**
- * Called when a silent address responds again.
- * @param probedAtMs the monotonic time at which the successful probe was sent.
- */
+/** Called when a silent address responds again, with the monotonic time at which that probe was sent. */
 export type OnBack = (probedAtMs: number) => void;
 
 export interface ProbeOptions {

@@ -10,10 +10,7 @@ export class SharedLimit {
     this.#maxOfOne = maxOfOne;
   }
 
-  /**
-   * Admits one piece of work for a key.
-   * @returns a function to call at the end; undefined if a limit is reached.
-   */
+  /** Admits one piece of work for a key. @returns a function to call at the end; undefined if a limit is reached. */
   enter(key: string): (() => void) | undefined {
     const here = this.#underWay.get(key) ?? 0;
     if (this.#count >= this.#max || here >= this.#maxOfOne) return undefined;

@@ -6,9 +6,7 @@ import { open } from 'node:fs/promises';
  * instead of two. Only Linux is known to give the same guarantee for both.
  */
 export const SYNCS_BY_WRITE = process.platform === 'linux';
-/**
- * The flag to open a file whose writes are durable. On other systems than Linux, `fdatasync` must follow each write.
- */
+/** The flag to open a file whose writes are durable. Except on Linux, `fdatasync` must follow each write. */
 export const SYNCED_WRITES = SYNCS_BY_WRITE ? constants.O_DSYNC : 0;
 
 /** Makes names that were created, renamed or removed in the folder survive a power cut. */

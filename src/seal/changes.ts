@@ -139,10 +139,7 @@ export interface PreparedKek {
   readonly fingerprint: string;
   readonly shares: readonly string[];
   readonly envelope: Envelope;
-  /**
-   * Switches the slot to the new key.
-   * @throws StrongroomError `seal.changed-meanwhile` if the root or the slot has changed since.
-   */
+  /** Switches the slot to the new key. @throws StrongroomError `seal.changed-meanwhile` */
   adopt(layout: SealLayout): Promise<void>;
 }
 
@@ -179,10 +176,7 @@ export async function prepareKek(
   };
 }
 
-/**
- * The layout's entry for a changed slot. For shares it records the time, so that everybody can see since when they are
- * valid.
- */
+/** The layout's entry for a changed slot. For shares, it records since when they are valid. */
 function changedSlot(
   { clock }: SealParts,
   { name, kind }: Pick<SlotConfig, 'name' | 'kind'>,

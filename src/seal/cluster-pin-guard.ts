@@ -32,10 +32,7 @@ export interface ClusterPinGuardOptions {
   readonly random: Random;
   /** The PIN guard of this process, which is checked in addition to the cluster's record. */
   readonly local: PinGuard;
-  /**
-   * A secret of this node that survives restarts. Without it, a restarted node does not know which PIN it presented
-   * last.
-   */
+  /** A secret of this node that survives restarts, so that the node knows which PIN it presented last. */
   readonly nodeSecret?: Uint8Array;
   /** How long a login may take. */
   readonly loginMs: number;
@@ -61,14 +58,9 @@ export class ClusterPinGuard implements PinGuard {
   /** Distinguishes the claims of this process from those that the same node made before a restart. */
   readonly #self: string;
   #claims = 0;
-  /**
-   * Set once the caller has received the error about lost logins. The next call is trusted, because somebody has
-   * checked the PIN.
-   */
+  /** Set once the caller got the error about lost logins. The next call is trusted to have a checked PIN. */
   #hasReportedLoss = false;
-  /**
-   * The tag of the PIN that the token accepted since this node started. A stalled login does not make it a wrong one.
-   */
+  /** The tag of the PIN that the token accepted since this node started. A stalled login doesn't refute it. */
   #accepted: string | undefined;
   /** Another node's claim that is older than a login may take, so that node will not report the outcome. */
   #unanswered: string | undefined;
@@ -96,10 +88,7 @@ export class ClusterPinGuard implements PinGuard {
     void this.#settle(claim, undefined);
   }
 
-  /**
-   * Claims the right to log in.
-   * @returns the claim, which no other node holds now.
-   */
+  /** Claims the right to log in. @returns the claim, which no other node holds now. */
   async #claim(token: TokenFacts, tag: string, mark: string | undefined): Promise<string> {
     const { clock } = this.#options;
     const refusedAtFirst = this.#record.read().state.rejected;

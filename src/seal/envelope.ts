@@ -26,10 +26,7 @@ const VERSION = 1;
 const SEAL_INFO = utf8Bytes('strongroom/seal/v1');
 const ROOT_ID_INFO = utf8Bytes('strongroom/root-id/v1');
 
-/**
- * The kind of slot that an envelope is for; `catch-up` leads to the next root, `seal-wrap` holds the key of
- * seal-wrapped mounts.
- */
+/** The kind of an envelope's slot. `catch-up` leads to the next root, and `seal-wrap` holds a seal-wrap key. */
 const KINDS = [
   'pkcs11',
   'shamir',
@@ -115,10 +112,7 @@ export function sealEnvelope(
   return { context, wrapped, salt, commitment: Uint8Array.from(commitment), ciphertext };
 }
 
-/**
- * Decrypts the root key in an envelope.
- * @throws StrongroomError `seal.envelope-corrupt`
- */
+/** Decrypts the root key in an envelope. @throws StrongroomError `seal.envelope-corrupt` */
 export function openEnvelope(envelope: Envelope, wrappingSecret: SecretBytes): SecretBytes {
   const { context, salt, commitment, ciphertext } = envelope;
   const bound = contextBytes(context);
@@ -162,10 +156,7 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
   );
 }
 
-/**
- * Parses a seal envelope.
- * @throws StrongroomError `seal.envelope-corrupt` for any invalid input.
- */
+/** Parses a seal envelope. @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
 export function decodeEnvelope(bytes: Uint8Array, slot: string): Envelope {
   if (bytes.length > ENVELOPE_BYTES_MAX) throw corrupt(slot, 'it is too long');
   const start = MAGIC.length + 1;

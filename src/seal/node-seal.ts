@@ -42,10 +42,7 @@ import type { ExpectedKek } from './slots/slot-key.ts';
 import { describeSeal } from './status.ts';
 import { UnsealLoop } from './unseal-loop.ts';
 
-/**
- * A slot counts as silent after this time. A healthy HSM is faster, and a silent one times out only after half a
- * minute.
- */
+/** A slot counts as silent after this time. A healthy HSM is faster, and a timeout takes half a minute. */
 const SILENT_MS = 3_000;
 
 /** A seal over this node's slots and the cluster's records. */

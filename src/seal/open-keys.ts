@@ -24,10 +24,7 @@ export interface RootRotation {
 
 interface Hooks {
   layout(): SealLayout;
-  /**
-   * Makes `root` this node's root key.
-   * @returns false if the cluster was sealed by hand meanwhile.
-   */
+  /** Makes `root` this node's root key. @returns false if the cluster was sealed by hand meanwhile. */
   adopt(root: Root): boolean;
   readonly sealWrap: SealWrap;
 }
@@ -107,10 +104,7 @@ export class OpenKeys {
     return prepareKek(this.#parts, this.#hooks.layout(), this.#requireRoot(), slot, counts);
   }
 
-  /**
-   * Checks that the slots still open.
-   * @returns whether this node could unseal after a restart.
-   */
+  /** Checks that the slots still open. @returns whether this node could unseal after a restart. */
   async prove(): Promise<boolean> {
     const layout = this.#hooks.layout();
     const root = this.#requireRoot();

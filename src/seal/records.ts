@@ -1,10 +1,7 @@
 import { hasCode, StrongroomError, utf8Bytes, utf8Text } from '../lib/index.ts';
 import { corrupt } from './envelope.ts';
 
-/**
- * Small replicated records that can be read while sealed. The node stores them as plain system records; their names
- * begin with `seal/`.
- */
+/** Small replicated records that can be read while sealed. They are stored in clear, below `seal/`. */
 export interface SealRecords {
   /** Reads a record from this node's own copy of the state. */
   read(name: string): Uint8Array | undefined;

@@ -12,9 +12,7 @@ export interface SealWrapEntry {
   readonly fromEpoch: number;
   /** Identifies the key without revealing anything about it. */
   readonly id: string;
-  /**
-   * One envelope for each slot that opens by itself. Those of previous slot keys stay until all slots have a new one.
-   */
+  /** One envelope for each slot that opens by itself. Those of old keys stay until all slots have a new one. */
   readonly envelopes: readonly Envelope[];
 }
 
@@ -34,10 +32,7 @@ export function encodeSealWrap(entries: readonly Omit<SealWrapEntry, 'id'>[]): U
   return utf8Bytes(JSON.stringify({ format: 1, keys } satisfies StoredKeys));
 }
 
-/**
- * Parses the record of the seal-wrap keys.
- * @throws StrongroomError `seal.envelope-corrupt` for any invalid input.
- */
+/** Parses the record of the seal-wrap keys. @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
 export function decodeSealWrap(bytes: Uint8Array): readonly SealWrapEntry[] {
   let shown: unknown;
   try {

@@ -227,10 +227,7 @@ export class SealWrap implements Disposable {
     }
   }
 
-  /**
-   * Checks that a slot can be removed.
-   * @throws StrongroomError `seal.last-slot` if a seal-wrap key would not open anywhere else.
-   */
+  /** Checks that each seal-wrap key opens without this slot. @throws StrongroomError `seal.last-slot` */
   requireWithout(layout: SealLayout, name: string): void {
     const record = this.#parts.records.read(SEAL_WRAP_RECORD);
     if (record === undefined) return;
@@ -301,10 +298,7 @@ export class SealWrap implements Disposable {
     return firstOpened(tries, (late) => late[Symbol.dispose]());
   }
 
-  /**
-   * The slot keys to try for an envelope: all of them for another cluster's snapshot, because the HSM may have any name
-   * here.
-   */
+  /** The slot keys to try for an envelope: all for another cluster's snapshot, whose HSM may have any name here. */
   #keysFor({ context: { clusterId, slot } }: Envelope): readonly SlotKey[] {
     const { slots } = this.#parts;
     if (clusterId !== this.#parts.clusterId) return slots.keys;
@@ -312,10 +306,7 @@ export class SealWrap implements Disposable {
     return key === undefined ? [] : [key];
   }
 
-  /**
-   * Creates a seal-wrap key.
-   * @returns undefined if no HSM responds.
-   */
+  /** Creates a seal-wrap key. @returns undefined if no HSM responds. */
   async #make(
     layout: SealLayout,
     fromEpoch: number,

@@ -13,10 +13,7 @@ import type { ExpectedKek } from './slots/slot-key.ts';
 export interface OpenedSealWrap extends Disposable {
   /** Whether all of the snapshot's seal-wrap keys could be opened. */
   readonly isWhole: boolean;
-  /**
-   * The seal-wrap key for an epoch of the snapshot's keyring.
-   * @throws StrongroomError `seal.wrap-unavailable`
-   */
+  /** The seal-wrap key for an epoch of the snapshot's keyring. @throws StrongroomError `seal.wrap-unavailable` */
   keyFor(epoch: number): Uint8Array;
 }
 
@@ -116,10 +113,7 @@ export interface PreparedShares {
   readonly shares: readonly string[];
   /** Collects enough of the new shares to prove that their holders have received them. */
   readonly agreement: Agreement;
-  /**
-   * Switches the slot to the new shares.
-   * @throws StrongroomError `seal.changed-meanwhile` if the root or the slot has changed since.
-   */
+  /** Switches the slot to the new shares. @throws StrongroomError `seal.changed-meanwhile` */
   adopt(): Promise<void>;
 }
 
@@ -165,10 +159,7 @@ export interface Seal extends AsyncDisposable {
    * the cluster. An existing slot of this name stays unchanged.
    */
   learn(slot: SlotConfig): void;
-  /**
-   * Adds a slot to the cluster's seal, and seals the root key for it.
-   * @throws StrongroomError `seal.sealed`, `seal.slot-exists`, `hsm.*`
-   */
+  /** Adds a slot that opens the root key. @throws StrongroomError `seal.sealed`, `seal.slot-exists`, `hsm.*` */
   addSlot(
     config: SlotConfig,
     counts?: ShareCounts,
@@ -201,10 +192,7 @@ export interface Seal extends AsyncDisposable {
   ): Promise<{ readonly fingerprint: string; readonly shares: readonly string[] }>;
   /** As `rotateKek` of a shamir slot, but nothing changes until the new shares are adopted. */
   prepareShares(slot: string, counts: ShareCounts): Promise<PreparedShares>;
-  /**
-   * Opens every slot once to prove that it works, and renews the key of seal-wrapped mounts for an hour. Repairs
-   * damaged envelopes.
-   */
+  /** Opens every slot to prove that it works, renews the seal-wrap keys, and repairs damaged envelopes. */
   prove(): Promise<void>;
   /**
    * The key that seals values of seal-wrapped mounts in addition to the keyring. Valid only until the caller's next
@@ -224,18 +212,11 @@ export interface Seal extends AsyncDisposable {
   prepareSealWrap(epoch: number): Promise<void>;
   /** Called on the leader after each rotation of the keyring: see `SealWrap.rotate`. */
   rotateSealWrap(keyring: KeyringEpochs): Promise<void>;
-  /**
-   * Has the present key of every slot protect the seal-wrap keys. Called on the leader; cheap if nothing is missing.
-   */
+  /** Has every slot's present key protect the seal-wrap keys. Called on the leader; cheap if none is missing. */
   spreadSealWrap(): Promise<void>;
-  /**
-   * Allows refused PINs of a slot to be tried again, because one in 256 right PINs has the same tag as a refused one.
-   */
+  /** Allows a slot's refused PINs again, because one in 256 right PINs has the same tag as a refused one. */
   forgetRejectedPins(slot: string): Promise<void>;
-  /**
-   * The guard for logins to an HSM that the seal does not use. There, too, the whole cluster presents a wrong PIN only
-   * once.
-   */
+  /** The cluster-wide PIN guard for logins to an HSM that the seal does not use. */
   pinGuardOfHsm(hsm: string): PinGuard;
   /**
    * Called with the root immediately if it is open, and whenever it is opened or replaced. It is valid until `onSealed`

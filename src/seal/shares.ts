@@ -110,10 +110,7 @@ export function encodeShare(share: Share): string {
   return `${PREFIX}-${setId}-${index}-${threshold}-${total}-${text}`;
 }
 
-/**
- * Parses a share and verifies its checksum.
- * @throws StrongroomError `seal.share-invalid`; the message never repeats the share.
- */
+/** Parses a share. @throws StrongroomError `seal.share-invalid`, whose message never repeats the share. */
 export function decodeShare(text: string): Share {
   const found =
     text.length <= SHARE_TEXT_MAX
@@ -143,10 +140,7 @@ export function decodeShare(text: string): Share {
   return share;
 }
 
-/**
- * Checks a share against the digests of its set.
- * @throws StrongroomError `seal.share-foreign`, `seal.share-wrong`
- */
+/** Checks a share against the digests of its set. @throws StrongroomError `seal.share-foreign`, `seal.share-wrong` */
 export function checkShare(share: Share, set: ShareSet): void {
   const name = `Share ${share.index} of set ${share.setId}`;
   if (share.setId !== set.id) {
@@ -174,10 +168,7 @@ export function encodeShareSet(set: ShareSet): Uint8Array {
   );
 }
 
-/**
- * Parses the public facts of a share set.
- * @throws RangeError for an invalid share set.
- */
+/** Parses the public facts of a share set. @throws RangeError for an invalid share set. */
 export function decodeShareSet(bytes: Uint8Array): ShareSet {
   const [threshold = 0, total = 0] = bytes.subarray(SET_ID_BYTES, SET_ID_BYTES + 2);
   const start = SET_ID_BYTES + 2;

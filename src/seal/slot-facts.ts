@@ -26,10 +26,7 @@ export interface SealFacts {
   readonly slots: readonly SlotFacts[];
 }
 
-/**
- * The public facts in the seal's records, for tools that inspect it from outside of a node.
- * @throws StrongroomError `seal.envelope-corrupt`
- */
+/** The seal's public facts, for tools outside of a node. @throws StrongroomError `seal.envelope-corrupt` */
 export function sealFactsOf(records: Pick<SealRecords, 'read'>): SealFacts | undefined {
   const bytes = records.read(LAYOUT_RECORD);
   if (bytes === undefined) return undefined;

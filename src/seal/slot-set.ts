@@ -172,10 +172,7 @@ export class SlotSet implements AsyncDisposable {
     this.#keys.clear();
   }
 
-  /**
-   * Opens one slot and records its health.
-   * @param proof an additional check that must succeed before the slot counts as healthy.
-   */
+  /** Opens one slot and records its health. It counts as healthy only if `proof` succeeds, too. */
   async #open(
     layout: SealLayout,
     key: SlotKey,
@@ -262,10 +259,7 @@ export class SlotSet implements AsyncDisposable {
     );
   }
 
-  /**
-   * The cluster-wide PIN guard of a slot.
-   * @param slot a slot, or the name of another login to a token from `loginOfHsm`.
-   */
+  /** The cluster-wide PIN guard of a slot, or of another login to a token (`loginOfHsm`). */
   pinGuardFor(slot: string): PinGuard {
     const { clock, random, deadlines, clusterId, nodeId, records, pinGuard, nodeSecret } =
       this.#options;

@@ -20,10 +20,7 @@ export class ByteQueue {
   #used = 0;
   #spare: Uint8Array<ArrayBuffer> | undefined;
 
-  /**
-   * Copies bytes into the queue.
-   * @returns a copy, which may be overwritten some time after `shift` has released it.
-   */
+  /** Copies bytes into the queue. @returns a copy, which may be overwritten some time after `shift` has released it. */
   push(bytes: Uint8Array): Uint8Array {
     let block = this.#blocks.at(-1);
     if (block === undefined || this.#used + bytes.length > block.bytes.length) {

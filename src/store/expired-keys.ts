@@ -6,10 +6,7 @@ import type { ExpiredKey, ExpiredSearch } from './view.ts';
 
 const PAGE_MAX = 256;
 
-/**
- * Whether a range delete hides the key. The expiry index contains only keys with a deadline, and only range deletes
- * update it late.
- */
+/** Whether a range delete hides a key. The expiry index may still list it, because it is updated later. */
 function isHidden(view: PhysicalView, tombstones: readonly Tombstone[], key: Uint8Array): boolean {
   const diskKey = dataKey(key);
   const bytes = view.get(diskKey);

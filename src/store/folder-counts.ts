@@ -37,10 +37,7 @@ export class FolderCounts {
     this.#isWhole = true;
   }
 
-  /**
-   * Counts a record in its folder.
-   * @param by 1 for a new record, -1 for a removed one.
-   */
+  /** Counts a record in its folder. @param by 1 for a new record, -1 for a removed one. */
   add(key: Uint8Array, by: 1 | -1): void {
     const folder = this.#countedIn?.(key);
     if (folder === undefined) return;

@@ -36,10 +36,7 @@ export class HistoryBlocks {
   /** Blocks that the tables do not contain yet. */
   readonly #changed = new Map<number, Block>();
   #changedBytes = 0;
-  /**
-   * Stored blocks that still list their changed keys, oldest first. Each is rewritten without the keys when they are no
-   * longer needed.
-   */
+  /** Stored blocks that still list their changed keys, oldest first. They are rewritten without them later. */
   readonly #keyed = new Map<number, Block>();
 
   /** The most bytes that `settle` would return. */
@@ -47,10 +44,7 @@ export class HistoryBlocks {
     return this.#changedBytes;
   }
 
-  /**
-   * Adds a transaction to the open block.
-   * @returns the revision that identifies the block
-   */
+  /** Adds a transaction to the open block. @returns the revision that identifies the block */
   add(entry: HistoryEntry): number {
     let block = this.#open;
     if (block === undefined || !takes(block, entry.revision)) {
@@ -76,10 +70,7 @@ export class HistoryBlocks {
     this.#keyed.set(first, this.#open);
   }
 
-  /**
-   * Removes a block.
-   * @returns the key of the removed block
-   */
+  /** Removes a block. @returns the key of the removed block */
   drop(first: number): Buffer {
     if (this.#open?.first === first) this.#open = undefined;
     this.#changed.delete(first);

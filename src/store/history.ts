@@ -34,10 +34,7 @@ interface StoredBlock {
 /** The size of the memory blocks that changes share. */
 const BLOCK_BYTES = 64 * 1024;
 
-/**
- * The history is loaded in large pages, because each needs a turn of the event loop, and a starting node reads nothing
- * else.
- */
+/** The history is loaded in large pages, because a starting node reads nothing else meanwhile. */
 const PAGE = { pageSize: 256, pageBytes: 1024 * 1024 };
 
 /** Dropped entries at the front of a list are removed when there are this many. */
@@ -129,9 +126,7 @@ export class History {
     return this.#ids.isSpent(requestId);
   }
 
-  /**
-   * Marks all request ids as spent. Call it when another history, which may not reach as far back, replaces this one.
-   */
+  /** Marks all request ids as spent, because the history that replaces this one may not reach as far back. */
   leave(): void {
     this.#ids.spendAll();
   }
@@ -240,10 +235,7 @@ export class History {
   }
 }
 
-/**
- * Removes the dropped items of a list in place, because a copy would be copied again at the next push.
- * @returns how many were removed
- */
+/** Removes the dropped items of a list in place, which avoids two copies. Returns their number. */
 function cutOff(list: unknown[], dropped: number): number {
   if (dropped <= SLACK) return 0;
   list.splice(0, dropped);

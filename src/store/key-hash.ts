@@ -78,10 +78,7 @@ export class KeyHash {
   }
 }
 
-/**
- * The number of four-word blocks that a key takes. Zeros fill the last one; the length distinguishes them from zeros in
- * a key.
- */
+/** The number of four-word blocks that a key takes. The last one is padded with zeros. */
 function endOf(length: number): number {
   const end = (length + 15) >> 4;
   words.fill(0, (end << 2) - 4, end << 2);

@@ -10,10 +10,7 @@ export interface HashWords {
 const ENTRY_BYTES = 32;
 /** The number of adjacent slots in which a key can be. */
 const WAYS = 8;
-/**
- * The number of shards. Each grows by itself in a millisecond or two, while a single table would stop the node for 100
- * ms.
- */
+/** The number of shards. Each grows in a millisecond or two, while one table would stop the node for 100 ms. */
 const SHARDS = 512;
 
 /**
@@ -47,10 +44,7 @@ export class KeyTable {
     return true;
   }
 
-  /**
-   * Stores two numbers for a key.
-   * @param first must not be negative
-   */
+  /** Stores two numbers for a key. @param first must not be negative */
   set(key: HashWords, first: number, second: number): void {
     this.#shardOf(key)?.set(key, first, second);
   }
@@ -82,10 +76,7 @@ class Shard {
     this.#bucketsMax = bucketsMax;
   }
 
-  /**
-   * Looks up a key in this shard.
-   * @returns the slot of the entry, -1 if there is none
-   */
+  /** Looks up a key in this shard. @returns the slot of the entry, -1 if there is none */
   find({ a, b, c, d }: HashWords): number {
     const marks = this.#marks;
     const first = (a & (this.#buckets - 1)) * WAYS;
@@ -134,20 +125,14 @@ class Shard {
     this.#numbers[at * 2 + 1] = second;
   }
 
-  /**
-   * Finds a slot for a new entry.
-   * @param chance selects the entry to replace if no slot is free
-   */
+  /** Finds a slot for a new entry. @param chance selects the entry to replace if no slot is free */
   #slotFor(a: number, chance: number): number {
     this.#growWhenFull();
     const free = this.#freeSlot(a);
     return free < 0 ? (a & (this.#buckets - 1)) * WAYS + (chance & (WAYS - 1)) : free;
   }
 
-  /**
-   * Takes a free slot in the key's bucket.
-   * @returns -1 if there is none
-   */
+  /** Takes a free slot in the key's bucket. @returns -1 if there is none */
   #freeSlot(a: number): number {
     const first = (a & (this.#buckets - 1)) * WAYS;
     for (let at = first; at < first + WAYS; at++) {

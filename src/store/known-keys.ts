@@ -28,15 +28,9 @@ interface KnownKeysOptions {
 
 /** Keys are read in large pages, because each page needs a turn of the event loop. */
 const PAGE = { pageSize: 256, pageBytes: 256 * 1024 };
-/**
- * The pause between two pages, as a multiple of the time for the first, because a node that returns has more urgent
- * work.
- */
+/** The pause between two pages, as a multiple of the time for one, because a starting node has urgent work. */
 const REST = 3;
-/**
- * Filling starts after a delay of one millisecond for this many records, so that a node first joins its cluster and
- * serves requests.
- */
+/** Filling is delayed by a millisecond for this many records, so that a node first serves requests. */
 const RECORDS_PER_MS = 100;
 const FIRST_REST_MS_MAX = 3_000;
 
@@ -55,9 +49,7 @@ export class KnownKeys {
   #whole: KeyFilter | undefined;
   /** The revision of the view from which the complete filter was filled. */
   #wholeSince = 0;
-  /**
-   * The filter being filled. It contains the keys read from its view so far, and those added since the view was opened.
-   */
+  /** The filter being filled, with the keys read from its view so far and those added since it was opened. */
   #filling: KeyFilter | undefined;
   #capacity = 0;
   #worker: Promise<void> | undefined;

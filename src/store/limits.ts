@@ -15,9 +15,7 @@ export const transactionLimits = {
   encodedBytesMax: 4 * 1024 * 1024,
 } as const;
 
-/**
- * Limits of the transaction history. They are part of the protocol, because every node must forget at the same entry.
- */
+/** Limits of the transaction history. Every node needs the same, so that all forget at the same entry. */
 export interface HistoryLimits {
   /** The number of entries for which a request id is remembered. */
   readonly requestRevisions: number;

@@ -35,9 +35,7 @@ export class OlderRequestIds {
   /** Blocks of retained request ids, oldest first. */
   readonly #blocks: Block[] = [];
   #bytes = 0;
-  /**
-   * The revision reached at certain times, about once a second. The first mark is at least as old as the stored ids.
-   */
+  /** The revision reached about once a second. The first mark is at least as old as the stored ids. */
   readonly #marks: { readonly revision: number; readonly atMs: number }[] = [];
   /** All requests applied since this time are known, unless they are older than `RETENTION_MS`. */
   #completeSinceMs = Number.NEGATIVE_INFINITY;

@@ -36,10 +36,7 @@ export interface Store extends StateMachine, AsyncDisposable {
     signal: Cancellation,
     needs?: WatchNeeds,
   ): AsyncIterable<readonly WatchEvent[]>;
-  /**
-   * Calls the listener after each applied batch, for caches that must never be stale.
-   * @returns a function that unsubscribes
-   */
+  /** Calls the listener after each applied batch, for caches. Returns a function that unsubscribes. */
   onApplied(listener: AppliedListener): () => void;
   /**
    * The first result of a transaction that was applied here under `requestId`, while it is remembered. The leader uses
@@ -73,10 +70,7 @@ export interface Store extends StateMachine, AsyncDisposable {
   digest(): { readonly revision: Revision; readonly digest: Uint8Array };
   /** The digest at an earlier revision, while it is remembered. */
   digestAt(revision: Revision): Uint8Array | undefined;
-  /**
-   * Reads every record and checks it, the counts, and the expiry index.
-   * @throws StrongroomError `store.corrupt`
-   */
+  /** Reads every record and checks it, the counts, and the expiry index. @throws StrongroomError `store.corrupt` */
   verify(signal: Cancellation): Promise<{ readonly records: number }>;
   /**
    * Reads and checks every record as it was at `revision`, which must be in the last applied batch. Call it in an

@@ -24,10 +24,7 @@ export interface VerifyOptions {
   readonly tombstones: readonly Tombstone[];
   /** The expected number of records, including hidden ones; not checked if undefined. */
   readonly expectedRecords?: number;
-  /**
-   * Whether to check the expiry index. Off during range deletes, which remove records and deadlines one after the
-   * other.
-   */
+  /** Whether to check the expiry index. Off during range deletes, which remove records before deadlines. */
   readonly checkDeadlines: boolean;
   /** Awaited after each page, to limit the speed of reading. */
   readonly pause?: (records: number) => Promise<void>;

@@ -24,16 +24,10 @@ export interface RangeOptions {
   readonly deadlines?: boolean;
 }
 
-/**
- * The state at one revision: reads see neither earlier nor later changes. Dispose it soon, because it keeps old data
- * alive.
- */
+/** The state at one revision, unaffected by later changes. Dispose it soon, because it keeps old data alive. */
 export interface View extends Disposable {
   readonly revision: Revision;
-  /**
-   * Reads a key synchronously, in about 5 to 20 microseconds.
-   * @throws StrongroomError `store.corrupt`
-   */
+  /** Reads a key synchronously, in about 5 to 20 microseconds. @throws StrongroomError `store.corrupt` */
   get(key: Uint8Array): StoredValue | undefined;
   range(options: RangeOptions): Promise<readonly StoredEntry[]>;
   /** Whether the range is known to be empty without reading the disk. */
@@ -69,10 +63,7 @@ export interface ExpiredSearch {
   /** The search starts after this key. */
   readonly after?: ExpiredKey | undefined;
   readonly isMeant?: (one: ExpiredKey) => boolean;
-  /**
-   * Searches only the disk, which is far cheaper under load. It omits the last few seconds, and may include removed
-   * records.
-   */
+  /** Searches only the disk, which is far cheaper under load, but is some seconds out of date. */
   readonly onDisk?: boolean;
   /** Awaited before each page of the index, because the index may be long. */
   readonly goOn?: () => Promise<void>;

@@ -112,10 +112,7 @@ export class WatchHub {
     this.advance(revision);
   }
 
-  /**
-   * Streams the changes below a prefix.
-   * @throws StrongroomError `store.compacted`, at the start or when the reader is too slow.
-   */
+  /** Streams the changes below a prefix. @throws StrongroomError `store.compacted` if the reader is behind. */
   async *watch(
     prefix: Uint8Array,
     from: Revision,

@@ -1,10 +1,7 @@
 import type { Metric, Registry } from 'prom-client';
 import type { Labels, MetricOptions } from './metrics.ts';
 
-/**
- * The limit of label sets per metric. Labels come from small closed sets, so more are a bug, which must not fill the
- * memory.
- */
+/** The limit of label sets per metric. More would be a bug, which must not fill the memory. */
 const SERIES_MAX = 2000;
 
 interface ExportedValue {

@@ -10,10 +10,7 @@ export interface PartLevel {
 /** The default part for log lines that name none. */
 const NODE = 'node';
 
-/**
- * The level from which each part of a node writes log lines: the configured one, until somebody changes it. Changes are
- * lost at a restart.
- */
+/** The log level of each part of a node. Changes to the configured one are lost at a restart. */
 export class LogLevels {
   /** The last log lines, for clients that follow the log at levels of their choice. */
   readonly tail = new LogTail(() => systemClock.monotonicMs());

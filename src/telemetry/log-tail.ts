@@ -44,10 +44,7 @@ export class LogTail {
     for (const one of this.#waiting) one.abort(undefined);
   }
 
-  /**
-   * Reads the stored lines.
-   * @param after `next` from the previous response; 0: starts now.
-   */
+  /** Reads the stored lines. @param after `next` from the previous response; 0: starts now. */
   read(
     level: LogLevel,
     after: number,

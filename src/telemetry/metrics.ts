@@ -21,9 +21,7 @@ export interface MetricOptions {
   readonly name: string;
   readonly help: string;
   readonly labels?: readonly string[];
-  /**
-   * Additional names for the same numbers, from earlier releases. Their labels may have other names, in the same order.
-   */
+  /** Names for the same numbers from earlier releases. Their labels may have other names, in the same order. */
   readonly alsoAs?: readonly { readonly name: string; readonly labels?: readonly string[] }[];
 }
 

@@ -4,10 +4,7 @@ import { LogLevels, type PartLevel } from './log-levels.ts';
 import type { LogLevel } from './log-ranks.ts';
 import { redactFields, redactText } from './redact.ts';
 
-/**
- * The most bytes that wait for a slow reader of the log; further lines are dropped, so that logging cannot fill the
- * memory.
- */
+/** The most bytes that wait for a slow reader of the log. Further lines are dropped to save memory. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024;
 /** How long an exit waits for the log, because a log without a reader must not keep the process alive. */
 const FLUSH_MS = 2_000;

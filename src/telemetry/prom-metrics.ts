@@ -18,20 +18,14 @@ export interface PromMetrics extends Metrics {
    * @returns a function that unregisters it.
    */
   addFrom(collect: () => Promise<readonly (readonly object[])[]>): () => void;
-  /**
-   * Runs `collector` before each scrape, for values that have to be measured.
-   * @returns a function that unregisters it.
-   */
+  /** Runs `collector` before each scrape, to measure values. Returns a function that unregisters it. */
   beforeCollect(collector: () => Promise<void>): () => void;
 }
 
 /** A sampling interval so long that Node's own monitor of the event loop is practically off (see `reportLoopDelay`). */
 const LOOP_SAMPLED_MS = 3_600_000;
 
-/**
- * Metrics by prom-client, with Node's own (event-loop delay quantiles, garbage collection, memory,
- * CPU) in the same registry.
- */
+/** Metrics by prom-client, together with Node's own: event-loop delay, garbage collection, memory and CPU. */
 export function promMetrics(registry: Registry = new Registry()): PromMetrics {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LOOP_SAMPLED_MS });
   reportLoopDelay(registry);

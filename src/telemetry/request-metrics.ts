@@ -5,9 +5,7 @@ const SECONDS = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.2, 0.25, 0.5, 1, 2.5, 5, 10, 30,
 ];
 
-/**
- * The operations with which programs read stored secrets and passwords. The service level objectives are about these.
- */
+/** The operations with which programs read secrets and passwords, which the service level objectives cover. */
 const FETCHES: ReadonlySet<string> = new Set([
   'kv.get',
   'kv1.get',
@@ -25,10 +23,7 @@ const REFUSALS: ReadonlySet<string> = new Set([
 type FetchOutcome = 'ok' | 'refused' | 'failed';
 const OUTCOMES: readonly FetchOutcome[] = ['ok', 'refused', 'failed'];
 
-/**
- * The metrics of all requests on a node, whatever their protocol: how many there are, their outcomes, and how long they
- * took, by operation.
- */
+/** The number, outcomes and duration of all requests on a node, by operation and whatever their protocol. */
 export class RequestMetrics {
   readonly #requests;
   readonly #seconds;

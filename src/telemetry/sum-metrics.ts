@@ -14,10 +14,7 @@ interface Value {
   readonly value: number;
 }
 
-/**
- * The types of metrics that are summed over a node's processes. Others, such as a limit or the state of a seal, are the
- * same in all.
- */
+/** The types of metrics that are summed over a node's processes. Gauges are usually the same in all. */
 const SUMMED = new Set(['counter', 'histogram']);
 /** Gauges that are summed as well, because each process has its own part. */
 const PARTS = new Set([

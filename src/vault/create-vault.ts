@@ -71,10 +71,7 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
   readonly recovery: RecoveryControls;
   /** Controls the node's backups. Without it, there are none. */
   readonly backups?: BackupControls;
-  /**
-   * The audit sinks. The list is read again for each record, because sinks can be added and removed while the vault
-   * runs.
-   */
+  /** The audit sinks. The list is read for each record, because it can change while the vault runs. */
   readonly sinks: readonly AuditSink[];
   /** Wraps the writing of each record, so that its duration can be traced. */
   readonly traceAudit?: (write: () => Promise<void>) => Promise<void>;
@@ -101,9 +98,7 @@ export interface VaultOptions<Features extends VaultFeatures = VaultFeatures> {
 
 export interface RunningVault extends Vault {
   readonly operations: ReadonlyMap<string, Operation>;
-  /**
-   * Starts the leader's background jobs, such as removing expired tokens and finishing deletions. Idle on other nodes.
-   */
+  /** Starts the leader's background jobs, such as removing expired tokens. They are idle on other nodes. */
   start(): void;
   stop(): Promise<void>;
   /** Continues the unfinished work of the previous leader. Call it when this node becomes the leader. */
@@ -115,10 +110,7 @@ export interface RunningVault extends Vault {
    */
   bootstrap(): Promise<{ readonly rootToken: string }>;
   isBootstrapped(): boolean;
-  /**
-   * Creates another root token for someone who holds the root key. Call it on the unsealed leader.
-   * @param ttlMs 0: until it is revoked
-   */
+  /** Creates a root token for a holder of the root key, on the unsealed leader. @param ttlMs 0: no expiry */
   makeRootToken(
     ttlMs: number,
     text?: string,

@@ -298,10 +298,7 @@ class ChainedFileSink implements FileSink {
     return head;
   }
 
-  /**
-   * Rejects the records of a write that takes too long. If it still succeeds, the chain contains records of rejected
-   * requests.
-   */
+  /** Rejects the records of a hanging write. If it succeeds later, the chain has records of rejected requests. */
   #hang(batch: Batch): void {
     this.#isHanging = true;
     this.#refuse([batch, ...this.#waiting.takeAll()], this.#failure('write', undefined, HANGS));

@@ -24,10 +24,7 @@ export class LineBuffer {
     if (this.#bytes.length > REUSED_BYTES) this.#bytes = Buffer.allocUnsafe(REUSED_BYTES);
   }
 
-  /**
-   * Appends a record as a chained line.
-   * @returns the head of the chain including this record.
-   */
+  /** Appends a record as a chained line. @returns the head of the chain including this record. */
   add(before: ChainHead, type: string, members: AuditRecord['members']): ChainHead {
     const start = this.#length + this.#end.length;
     const sequence = before.sequence + 1;

@@ -4,9 +4,7 @@ import { chainFiles } from '../file/chain-files.ts';
 import { LINE_BYTES_MAX } from '../verify/chained-line.ts';
 
 const NEWLINE = 0x0a;
-/**
- * The size of one read. It fits the longest line, and can be parsed in a few milliseconds even if every line matches.
- */
+/** The size of one read. It fits the longest line, and takes at most a few milliseconds to parse. */
 const CHUNK_BYTES = LINE_BYTES_MAX + 1;
 /** Records are stored in the order in which they were written, so their times may be out of order by this much. */
 const DISORDER_MS = 60_000;
@@ -37,9 +35,7 @@ export interface AuditFinds {
   readonly before: number;
 }
 
-/**
- * Searches the files of an audit sink, from the newest record to the oldest. @param path the file that the sink writes.
- */
+/** Searches the files of the audit sink that writes to `path`, from the newest record to the oldest. */
 export async function searchAudit(path: string, query: AuditQuery): Promise<AuditFinds> {
   const records: FoundRecord[] = [];
   let { before } = query;

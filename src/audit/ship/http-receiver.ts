@@ -21,10 +21,7 @@ export function httpReceiver(address: ReceiverAddress): Receiver {
   };
 }
 
-/**
- * Sends data by POST, and resolves when the response confirms it.
- * @throws Error with the reason, and the `status` of a response.
- */
+/** Sends data by POST. @throws Error with the reason and the `status`, unless the response confirms it. */
 export async function sendByPost(
   { to, ca, authorization, signature }: ReceiverAddress,
   type: string,

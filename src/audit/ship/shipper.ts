@@ -166,10 +166,7 @@ export class Shipper {
     this.#delivered(lines);
   }
 
-  /**
-   * Waits for more records if the receiver wants that. A node that stops meanwhile sends them, because it may not
-   * return.
-   */
+  /** Waits for more records if the receiver wants that. A node that stops meanwhile sends them at once. */
   async #collect(reader: ChainReader): Promise<void> {
     const { clock, receiver } = this.#options;
     if (receiver.pauseMs === undefined) return;

@@ -15,10 +15,7 @@ export function socketReceiver(address: ReceiverAddress): Receiver {
   return new StreamReceiver(address, (lines) => lines);
 }
 
-/**
- * Sends each record as a syslog message (RFC 5424), preceded by its length (RFC 6587 3.4.1), the usual framing over TCP
- * and TLS.
- */
+/** Sends each record as a syslog message (RFC 5424), preceded by its length (RFC 6587 3.4.1). */
 export function syslogReceiver(address: ReceiverAddress): Receiver {
   const host = hostname().replace(/[^\x21-\x7e]/g, '') || '-';
   return new StreamReceiver(address, (lines) => {

@@ -40,10 +40,7 @@ export function chainStart(before: ChainHead, type: string): string {
   return `{"sequence":${before.sequence + 1},"previous":"${before.hash}","type":"${type}",`;
 }
 
-/**
- * Returns the end of a chained line.
- * @param hash the hash of all earlier bytes of the line.
- */
+/** Returns the end of a chained line. @param hash the hash of all earlier bytes of the line. */
 export function chainEnd(hash: string): string {
   return `,"hash":"${hash}"}`;
 }

@@ -31,10 +31,7 @@ export interface SignedHead extends AuditHead {
   readonly publicKey: Uint8Array;
 }
 
-/**
- * Signs the head of a chain with Ed25519.
- * @param seed 32 random bytes, borrowed.
- */
+/** Signs the head of a chain with Ed25519. @param seed 32 random bytes, borrowed. */
 export function signHead(seed: SecretBytes, head: AuditHead): SignedHead {
   const key = createPrivateKey({
     key: Buffer.from(concatBytes(PRIVATE_DER_HEADER, seed.reveal())),

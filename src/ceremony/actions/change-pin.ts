@@ -18,10 +18,7 @@ import type { Action, Work } from '../work.ts';
 /** The length of a new PIN: 128 bits in hex, if the token accepts that many characters. */
 const PIN_CHARS = 32;
 
-/**
- * Sets a random PIN that nobody has seen. It is sealed to the officer before the token gets it, so that it cannot be
- * lost.
- */
+/** Sets a random PIN that nobody has seen. It is sealed to the officer first, so that it cannot be lost. */
 export const changePin: Action<'change-pin'> = async (work) => {
   const [slot] = tokenSlots(work);
   const officer = work.people.find(({ role }) => role === 'officer');

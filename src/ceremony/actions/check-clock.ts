@@ -3,10 +3,7 @@ import type { Action } from '../work.ts';
 
 const MINUTE_MS = 60_000;
 
-/**
- * Shows the time, because every record has one. People compare it with their watches. Earlier records show if it is
- * certainly wrong.
- */
+/** Shows the time for people to compare with their watches, and checks it against earlier records. */
 export const checkClock: Action<'check-clock'> = async ({ clock, table, records }) => {
   const now = clock.wallMs();
   const last = records.at(-1);

@@ -54,10 +54,7 @@ function requireNoShare(secret: Uint8Array): void {
 
 export type Checked<T> = { readonly answer: T } | { readonly fault: string };
 
-/**
- * Decodes and verifies the signature in an answer.
- * @param people others who may have signed by mistake.
- */
+/** Decodes and verifies the signature in an answer. @param people others who may have signed by mistake. */
 export function signatureFrom(
   answer: Uint8Array,
   request: { readonly question: Question; readonly bytes: Uint8Array },

@@ -90,10 +90,7 @@ function unpacked(bytes: Uint8Array): readonly Uint8Array[] {
   return certificates === undefined ? [] : derInside(certificates.whole).map(({ whole }) => whole);
 }
 
-/**
- * Follows the chain from the key's certificate to one that the auditor trusts.
- * @returns the problem, or undefined if there is none.
- */
+/** Follows the chain from the key's certificate to a trusted one. Returns the problem, if there is one. */
 function faultOfChain(
   own: X509Certificate,
   others: readonly X509Certificate[],

@@ -23,10 +23,7 @@ export function possessionBytes({
 export const possessionHash = (type: string): 'sha256' | undefined =>
   type === 'ed25519' ? undefined : 'sha256';
 
-/**
- * Returns the last inspection of each key. It checks the fields, because the author of the transcript may have written
- * anything.
- */
+/** Returns the last inspection of each key. It checks the fields, because a transcript may contain anything. */
 export function authorityKeysIn(
   records: readonly CeremonyRecord[],
 ): readonly AuthorityKeyEvidence[] {
@@ -66,10 +63,7 @@ const remarkable: Readonly<Record<string, boolean>> = {
   copyable: false,
 };
 
-/**
- * Checks the evidence about an authority's key.
- * @returns the reasons not to trust the key. Empty if there are none.
- */
+/** Checks the evidence about an authority's key. @returns the reasons not to trust the key. Empty if there are none. */
 export function faultsOfAuthorityKey(
   evidence: AuthorityKeyEvidence,
   of: Pick<CeremonyRecord, 'ceremony' | 'rehearsal'>,

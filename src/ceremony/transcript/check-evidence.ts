@@ -40,9 +40,7 @@ interface CheckedSoFar {
   readonly exported: string[];
 }
 
-/**
- * A fault that an exception can excuse, if everybody signs it. An exportable key or an exchanged token never can be.
- */
+/** A fault that a signed exception can excuse, unlike an exportable key or an exchanged token. */
 interface Excusable {
   readonly excusable: string;
 }

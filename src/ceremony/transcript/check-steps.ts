@@ -3,9 +3,7 @@ import { actions } from './kinds.ts';
 import { type CeremonyRecord, type RecordOf, recordsOf } from './record.ts';
 import type { Script } from './script.ts';
 
-/**
- * Checks that every step was done once and in order, and that everybody had approved the results before each change.
- */
+/** Checks that every step was done once and in order, and that everybody approved before each change. */
 export function findingsOfSteps(script: Script, records: readonly CeremonyRecord[]): Findings {
   const faults: string[] = [];
   const done = recordsOf(records, 'done');

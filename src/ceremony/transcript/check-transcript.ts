@@ -23,9 +23,7 @@ export interface Verdict {
   readonly script: Script | undefined;
   readonly scriptDigest: string;
   readonly people: readonly Person[];
-  /**
-   * The digest that everybody signed in the end, and that the cluster stores. Undefined until the ceremony is closed.
-   */
+  /** The digest that everybody signed in the end, and that the cluster stores; undefined until then. */
   readonly head: string | undefined;
   /** The faults found. With any of them, the transcript proves nothing. */
   readonly faults: readonly string[];

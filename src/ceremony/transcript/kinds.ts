@@ -43,10 +43,7 @@ export const actions = {
 export type ActionName = keyof typeof actions;
 export const actionNames = Object.keys(actions) as readonly ActionName[];
 
-/**
- * The required actions of each kind of ceremony, in this order. A script may add others, but without one of these it
- * would prove nothing.
- */
+/** The actions that each kind of ceremony requires, in this order. A script may add others. */
 export const kinds = {
   'found-cluster': [
     'check-clock',
@@ -84,10 +81,7 @@ export const kinds = {
 export type CeremonyKind = keyof typeof kinds;
 export const kindNames = Object.keys(kinds) as readonly CeremonyKind[];
 
-/**
- * The key types of an authority. The first is best for most users: it has small certificates, and every HSM and browser
- * supports it.
- */
+/** The key types of an authority. The first has small certificates, and every HSM and browser supports it. */
 export const authorityKeyTypes = [
   'ecdsa-p384',
   'ecdsa-p256',

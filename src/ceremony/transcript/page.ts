@@ -4,10 +4,7 @@ import { type CeremonyRecord, lineOf } from './record.ts';
 import { signingMachineOf } from './signing-machine.ts';
 import { grouped, spoken } from './words.ts';
 
-/**
- * Returns an HTML page to print, sign and archive. It loads nothing, and the content of the transcript is escaped, so
- * it cannot run scripts.
- */
+/** Returns an HTML page to print, sign and archive. It loads nothing, and the transcript's text is escaped. */
 export function pageOf(records: readonly CeremonyRecord[], verdict: Verdict): string {
   const { script, rehearsal, people, faults, deviations, head = '' } = verdict;
   const title = script?.title ?? 'An unreadable ceremony';

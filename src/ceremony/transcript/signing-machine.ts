@@ -4,10 +4,7 @@ import { type CeremonyRecord, type Person, recordsOf } from './record.ts';
 /** The machine on which a person typed their passphrase, and which could have recorded it. */
 export type SigningMachine = 'own machine' | 'machine of the ceremony' | 'both';
 
-/**
- * Returns the machine according to the person's signatures. Call `checkTranscript` first, because the signatures are
- * not checked here.
- */
+/** The machine on which a person signed. Call `checkTranscript` first, because this verifies no signatures. */
 export function signingMachineOf(
   records: readonly CeremonyRecord[],
   { name, key }: Person,

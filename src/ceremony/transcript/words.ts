@@ -29,9 +29,7 @@ const words = `
   .trim()
   .split(/\s+/);
 
-/**
- * How much of a digest is read aloud: 128 bits, so that nobody can find another transcript or key with the same words.
- */
+/** How much of a digest is read aloud: 128 bits, so that nobody can find another one with the same words. */
 const BYTES_SPOKEN = 16;
 
 /** Returns the first half of a digest as sixteen words in four groups. */

@@ -12,10 +12,7 @@ export interface Carrier {
 
 const CARRIER_BITS = 3072;
 const WRAPPED_BYTES_MAX = 1024;
-/**
- * The mechanism that transfers a key between tokens. SoftHSM supports no other hash, and OAEP is still secure with
- * SHA-1.
- */
+/** The mechanism that transfers a key. SoftHSM supports no other hash, and OAEP is still secure with SHA-1. */
 const TRANSPORT_MECHANISM = 'rsa-oaep-sha1';
 
 /** Creates the transport key pair in the receiving token. Its private key never leaves that token. */
@@ -82,9 +79,7 @@ export function trustCarrier(
   });
 }
 
-/**
- * Creates a key that can be exported once, under the trusted carrier only. After the export, it can no longer leave.
- */
+/** Creates a key and exports it once, under the trusted transport key. After that, it can no longer leave. */
 export function sendKey(
   cryptoki: Cryptoki,
   session: Handle,
@@ -133,10 +128,7 @@ export function receiveKey(
   );
 }
 
-/**
- * Replaces the key by a copy that cannot be modified. If the token does not support copies, the key itself is made
- * non-extractable.
- */
+/** Replaces the key by an unmodifiable copy, or makes it non-extractable if the token can't copy keys. */
 function lockInToken(cryptoki: Cryptoki, session: Handle, key: Handle): void {
   const stays = { type: pkcs11.CKA_EXTRACTABLE, value: false };
   try {

@@ -76,10 +76,7 @@ export class Cryptoki {
     }
   }
 
-  /**
-   * Opens a session. It falls back to a writable one, because AWS CloudHSM refuses read-only sessions with a general
-   * failure.
-   */
+  /** Opens a session, or a writable one if that fails, because AWS CloudHSM refuses read-only sessions. */
   openSession(slot: Handle, writable: boolean): Handle {
     const open = (flags: number): Handle =>
       this.call('C_OpenSession', (m) => m.C_OpenSession(slot, pkcs11.CKF_SERIAL_SESSION | flags));
@@ -206,10 +203,7 @@ function asCryptokiError(method: string, error: unknown): unknown {
   return code === undefined ? error : new CryptokiError(method, code);
 }
 
-/**
- * Extracts the PKCS#11 return value of an error. Some calls throw a typed error, others only have the value in their
- * text.
- */
+/** Extracts the PKCS#11 return value of an error. Some errors of the binding have it only in their text. */
 function codeOf(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
   if ('code' in error && typeof error.code === 'number' && error.code > 0) return error.code;

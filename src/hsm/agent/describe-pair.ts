@@ -22,10 +22,7 @@ export function privateKeys(
   return cryptoki.find(session, keyNamed(pkcs11.CKO_PRIVATE_KEY, named));
 }
 
-/**
- * Describes a key pair by its private key.
- * @throws StrongroomError `hsm.policy-violation` for a type of key that the vault does not support.
- */
+/** Describes a key pair. @throws StrongroomError `hsm.policy-violation` for an unsupported type. */
 export function describePair(cryptoki: Cryptoki, session: Handle, key: Handle): KeyPair {
   const label = textOf(cryptoki, session, key, pkcs11.CKA_LABEL).toString('utf8');
   const id = textOf(cryptoki, session, key, pkcs11.CKA_ID);

@@ -35,10 +35,7 @@ export function named(error: unknown, attempt: string, token: string): Strongroo
   );
 }
 
-/**
- * Whether the error may be caused by the data. A dead token returns the same codes, so a test with a canary has to
- * decide.
- */
+/** Whether the data may have caused the error. A dead token returns the same codes, so a canary decides. */
 export function mayBeDataError(error: unknown): boolean {
   if (!(error instanceof CryptokiError)) return false;
   return (

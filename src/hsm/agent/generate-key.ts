@@ -47,10 +47,7 @@ const ATTRIBUTE_REFUSED: readonly number[] = [
   CKR.TEMPLATE_INCONSISTENT,
 ];
 
-/**
- * Generates an AES key for wrapping.
- * @returns the new objects. The key that decrypts is the first.
- */
+/** Generates an AES key for wrapping. @returns the new objects. The key that decrypts is the first. */
 export function generateAes(
   cryptoki: Cryptoki,
   session: Handle,
@@ -93,10 +90,7 @@ export function receivedAes(
   return withMostDemands((request) => unwrap(request(aesOf(label))));
 }
 
-/**
- * Generates an RSA key pair for wrapping.
- * @returns the new objects. The key that decrypts is the first.
- */
+/** Generates an RSA key pair for wrapping. @returns the new objects. The key that decrypts is the first. */
 export function generateRsa(
   cryptoki: Cryptoki,
   slot: Handle,
@@ -129,10 +123,7 @@ export function generateRsa(
   });
 }
 
-/**
- * Generates a key pair for an engine.
- * @returns the private key first. Both keys have the same new id.
- */
+/** Generates a key pair for an engine. @returns the private key first. Both keys have the same new id. */
 export function generateKeyPair(
   cryptoki: Cryptoki,
   session: Handle,
@@ -193,10 +184,7 @@ const rsaOf = (bits: number): PairKind => ({
   signs: [pkcs11.CKM_RSA_PKCS, pkcs11.CKM_RSA_PKCS_PSS],
 });
 
-/**
- * Describes an ECDSA key pair.
- * @param curve the curve's object identifier as DER.
- */
+/** Describes an ECDSA key pair. @param curve the curve's object identifier as DER. */
 const ecdsaOn = (curve: string): PairKind => ({
   mechanism: pkcs11.CKM_EC_KEY_PAIR_GEN,
   parameters: [{ type: pkcs11.CKA_EC_PARAMS, value: Buffer.from(curve, 'hex') }],

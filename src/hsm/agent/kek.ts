@@ -175,10 +175,7 @@ function opensCanary(
   return equalBytes(opened, FINGERPRINT_PLAINTEXT);
 }
 
-/**
- * Joins the initialisation vector and the ciphertext. The vector's length comes first, because some tokens choose it
- * themselves.
- */
+/** Joins the initialisation vector, after its length, and the ciphertext. Some tokens choose the length. */
 function packed({ iv, ciphertext }: GcmSealed): Uint8Array {
   return concatBytes(Uint8Array.of(iv.length), iv, ciphertext);
 }

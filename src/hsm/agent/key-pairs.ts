@@ -18,9 +18,7 @@ import { probeKey } from './probe.ts';
 import { returnValue } from './return-values.ts';
 import { oaepWith, pssWith } from './rsa-mechanisms.ts';
 
-/**
- * The most parallel sessions. Most tokens process this many operations at once, and this process has as many threads.
- */
+/** The most parallel sessions: what most tokens process at once, and the threads of this process. */
 const SESSIONS_MAX = 8;
 const CANARY = new Uint8Array(32).fill(0x5a);
 
@@ -28,10 +26,7 @@ interface LoggedIn {
   readonly cryptoki: Cryptoki;
   readonly slot: Handle;
   readonly label: string;
-  /**
-   * Runs a task in a session. It fails if the login has ended, because private keys would otherwise just seem to be
-   * missing.
-   */
+  /** Runs a task in a session. It fails if the login has ended, or private keys would seem to be missing. */
   readonly session: <T>(writable: boolean, task: (session: Handle) => T) => T;
 }
 
@@ -121,10 +116,7 @@ export class KeyPairs {
     return this.#judged(pair, one(ciphertext), () => one(sealedCanary(pair, hash)));
   }
 
-  /**
-   * Checks after a failure whether the data or the token is the cause, because both give the same error. The canary is
-   * valid data.
-   */
+  /** Uses a canary to find out whether the data or the token caused a failure, because both look the same. */
   async #judged(
     pair: KeyPair,
     work: Promise<Uint8Array>,

@@ -104,10 +104,7 @@ function changeRefused(
   }
 }
 
-/**
- * Tries one forbidden use of the key.
- * @throws CryptokiError if the device failed and did not refuse the attempt.
- */
+/** Tries one forbidden use of the key. @throws CryptokiError if the device failed and did not refuse the attempt. */
 function refused(probed: Probed, check: string, attempt: (session: Handle) => void): ProbeFinding {
   const { cryptoki, slot } = probed;
   try {

@@ -24,10 +24,7 @@ const row = (name: string, failureClass: FailureClass): ReturnValue => ({
   class: failureClass,
 });
 
-/**
- * The return values by code. The binding's table is not used, because it changes every unknown code to
- * CKR_VENDOR_DEFINED.
- */
+/** The return values by code. The binding's own table changes every unknown code to CKR_VENDOR_DEFINED. */
 const returnValues: ReadonlyMap<number, ReturnValue> = new Map([
   [0x02, row('HOST_MEMORY', 'device')],
   [0x03, row('SLOT_ID_INVALID', 'device')],

@@ -319,10 +319,7 @@ export class TokenAgent implements AgentCalls {
     }
   }
 
-  /**
-   * Checks that the token supports a mechanism before a key is created, because some tokens create keys that they
-   * cannot use.
-   */
+  /** Checks that the token supports a mechanism, because some tokens create keys that they cannot use. */
   #requireMechanism(mechanism: WrapMechanism): void {
     const { cryptoki, slot } = this.#opened();
     const number = mechanism === 'aes-gcm' ? pkcs11.CKM_AES_GCM : pkcs11.CKM_RSA_PKCS_OAEP;

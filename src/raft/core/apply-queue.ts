@@ -54,10 +54,7 @@ export class ApplyQueue {
     }
   }
 
-  /**
-   * Records that entries were applied.
-   * @returns the newly applied entries that may change the membership, in order.
-   */
+  /** Records that entries were applied. @returns the newly applied entries that may change the membership, in order. */
   appliedTo(index: LogIndex): readonly Entry[] {
     if (index <= this.#applied) return [];
     invariant(index <= this.#applying, 'Applied more than was handed out', {

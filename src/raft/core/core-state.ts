@@ -19,10 +19,7 @@ import { StorageWatch } from './storage-watch.ts';
 import { type TraceEvent, type TraceName, traceEvent, traceMessage, traceNameOf } from './trace.ts';
 import { UnappliedBytes } from './unapplied-bytes.ts';
 
-/**
- * The bound of a random factor for the first read number. The numbers start below 2^51, so they stay below
- * `STANDING_QUESTIONS`.
- */
+/** Bounds the random first read number, so that all read numbers stay below `STANDING_QUESTIONS`. */
 const READ_NUMBERS = 2 ** 20;
 
 /**

@@ -44,10 +44,7 @@ export class DurableCommit {
     if (commit > this.#requested) this.#requested = commit;
   }
 
-  /**
-   * Records that a synced write is done.
-   * @returns whether the durable commit index has increased.
-   */
+  /** Records that a synced write is done. @returns whether the durable commit index has increased. */
   written(commit: LogIndex): boolean {
     if (commit <= this.#index) return false;
     this.#index = commit;

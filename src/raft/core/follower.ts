@@ -24,9 +24,7 @@ function respond(
   core.sendAfterPersist({ kind: 'append-response', from: id, to, term, ...answer });
 }
 
-/**
- * Appends a leader's entries (Raft 5.3). A rejection carries a hint, so that the leader skips a whole term at a time.
- */
+/** Appends a leader's entries (Raft 5.3). A rejection has a hint, so that the leader skips whole terms. */
 export function handleAppend(core: CoreState, message: Append): void {
   const { from, prevIndex, prevTerm, entries } = message;
   if (prevIndex < core.commit) {

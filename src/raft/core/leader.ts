@@ -6,10 +6,7 @@ import { maybeCommit, selfAck } from './replication.ts';
 import { becomeFollower } from './roles.ts';
 import { targetCaughtUp } from './transfer.ts';
 
-/**
- * A peer counts as gone after this many election timeouts of silence. Shorter stalls are not worth an election, which
- * would take longer.
- */
+/** A peer counts as gone after this many silent election timeouts. Shorter stalls aren't worth an election. */
 const QUIET_TIMEOUTS = 1.5;
 
 type AppendResponse = Extract<Message, { kind: 'append-response' }>;
@@ -111,9 +108,7 @@ export function checkQuorum(core: CoreState): void {
   core.isCutOff = true;
 }
 
-/**
- * Messages since the last acknowledgement may be lost, so the leader must find out again which entries the peer has.
- */
+/** Probes a peer's log again, because messages since its last acknowledgement may be lost. */
 export function peerUnreachable(core: CoreState, node: NodeId): void {
   const progress = core.progress.get(node);
   if (core.role !== 'leader' || progress?.state !== 'replicate') return;

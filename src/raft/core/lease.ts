@@ -63,9 +63,7 @@ export class LeaderLease {
     return nowMs < quorumValue(promised);
   }
 
-  /**
-   * Disables leases for the rest of this term, because voters will grant the request of a leadership transfer at once.
-   */
+  /** Disables leases for this term, because voters grant the request of a leadership transfer at once. */
   bar(): void {
     this.#isBarred = true;
   }
@@ -82,10 +80,7 @@ export class LeaderLease {
   }
 }
 
-/**
- * A voter's promise to its leader to vote for nobody else. Unlike stickiness, it survives a message with a later term,
- * and a restart.
- */
+/** A voter's promise to its leader to vote for nobody else. It survives a later term and a restart. */
 export class VoteSilence {
   readonly #ticks: number;
   #left: number;

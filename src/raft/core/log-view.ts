@@ -63,10 +63,7 @@ export class LogView {
     return this.termOf(index) === term;
   }
 
-  /**
-   * Whether a candidate's log is at least as up to date as this one: the later last term wins, then the longer log
-   * (Raft 5.4.1).
-   */
+  /** Whether a candidate's log is at least as up to date as this one: by last term, then length (Raft 5.4.1). */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     const own = this.lastTerm();
     return lastTerm > own || (lastTerm === own && lastIndex >= this.lastIndex());

@@ -27,10 +27,7 @@ export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   return out;
 }
 
-/**
- * Decodes a `membership` entry.
- * @throws InvariantError if `encodeMembershipChange` did not create `data`: log and code differ.
- */
+/** Decodes a `membership` entry. @throws InvariantError if it has an unknown format. */
 export function decodeMembershipChange(data: Uint8Array): MembershipChange {
   const kind = KINDS[data[1] ?? KINDS.length];
   const known = data.byteLength >= HEADER_BYTES && data[0] === FORMAT && kind !== undefined;

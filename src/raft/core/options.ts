@@ -13,14 +13,9 @@ export interface RaftCoreOptions {
   /** An election starts after at least this many ticks without a leader, and at most twice as many. */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /**
-   * The heartbeat interval while the cluster is idle, because heartbeats are nearly all that wakes an idle node.
-   * Default: `heartbeatTicks`.
-   */
+  /** The heartbeat interval of an idle cluster, which lets its nodes sleep. Default: `heartbeatTicks`. */
   readonly restingHeartbeatTicks?: number;
-  /**
-   * The size limit for the entries of one append message, and of one `Ready.apply`; a single larger entry still passes.
-   */
+  /** The size limit of one append message, and of one `Ready.apply`. A single larger entry still passes. */
   readonly appendBytesMax: number;
   /** The most appends in flight to one peer. */
   readonly inflightMax: number;
@@ -32,10 +27,7 @@ export interface RaftCoreOptions {
   readonly trace?: (event: TraceEvent) => void;
 }
 
-/**
- * The number of full appends that fill a peer's window: keeps a link with a latency of some 100 ms busy, in bounded
- * memory.
- */
+/** The full appends that fill a peer's window: enough for a link with a latency of some 100 ms. */
 export const INFLIGHT_APPENDS_FULL = 16;
 /** The number of full batches that the state machine may be applying. */
 export const APPLY_BATCHES_OUTSTANDING = 8;

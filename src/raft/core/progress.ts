@@ -84,10 +84,7 @@ export class Progress {
     this.inflights.clear();
   }
 
-  /**
-   * The peer will need the entries after this index; `undefined` while it is silent, because it may be gone
-   * permanently.
-   */
+  /** The peer will need the entries after this index; `undefined` while it is silent and may be gone. */
   get neededAfter(): LogIndex | undefined {
     if (this.state === 'snapshot') return this.snapshotIndex;
     if (!this.recentlyActive) return undefined;
@@ -117,10 +114,7 @@ export class Progress {
     });
   }
 
-  /**
-   * Records the peer's acknowledgement.
-   * @returns whether `match` has advanced.
-   */
+  /** Records the peer's acknowledgement. @returns whether `match` has advanced. */
   acknowledge(index: LogIndex): boolean {
     const moved = index > this.match;
     if (moved) {

@@ -15,9 +15,7 @@ export type ProposeOutcome =
   | { readonly kind: 'not-leader'; readonly leader: NodeId | undefined }
   /** Too much is not applied yet. The proposal was certainly not appended, so the caller can try again later. */
   | { readonly kind: 'overloaded' }
-  /**
-   * Leadership is being transferred. The proposal was certainly not appended, so the caller can try the next leader.
-   */
+  /** Leadership is being transferred. The proposal was not appended, so the caller can try the next leader. */
   | { readonly kind: 'transferring' };
 
 export type MembershipOutcome =

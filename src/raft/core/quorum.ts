@@ -22,11 +22,7 @@ export function unanimity(votes: readonly (boolean | undefined)[]): VoteResult {
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/**
- * The result so far of an election.
- *
- * @param votes one per voter: granted, rejected, or undefined before a response.
- */
+/** The result so far of an election. @param votes one per voter: granted, rejected, or undefined before a response. */
 export function voteResult(votes: readonly (boolean | undefined)[]): VoteResult {
   const needed = majority(votes.length);
   const granted = votes.filter((vote) => vote === true).length;

@@ -74,10 +74,7 @@ export interface CoreStatus {
   readonly logLost: boolean;
   /** Too few voters responded when this node last needed a majority. */
   readonly isCutOff: boolean;
-  /**
-   * True on the leader only: a majority of the remaining voters durably knows every change that took effect, so removed
-   * nodes may stop.
-   */
+  /** Whether this node leads, and a majority durably knows the membership, so that removed nodes may stop. */
   readonly settled: boolean;
 }
 
@@ -181,10 +178,7 @@ export class RaftCore {
     return proposeMembership(this.#core, change);
   }
 
-  /**
-   * Requests the index for a linearizable read. On any member, the result is in `Ready.reads` or `Ready.failedReads`
-   * under `context`.
-   */
+  /** Requests the index for a linearizable read. The result is in `Ready.reads` or `Ready.failedReads`. */
   readIndex(context: number): void {
     readIndex(this.#core, context);
   }
@@ -199,10 +193,7 @@ export class RaftCore {
     return question;
   }
 
-  /**
-   * Starts a leadership transfer.
-   * @param target `undefined` for the follower with the most entries.
-   */
+  /** Starts a leadership transfer. @param target `undefined` for the follower with the most entries. */
   transferLeadership(target: NodeId | undefined): TransferOutcome {
     return transferLeadership(this.#core, target);
   }

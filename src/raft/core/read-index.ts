@@ -54,10 +54,7 @@ export class ReadRounds {
   #unconfirmed = 0;
   #beats: Beat[] = [];
 
-  /**
-   * Queues a read for the next round.
-   * @returns false if too many reads are waiting already.
-   */
+  /** Queues a read for the next round. @returns false if too many reads are waiting already. */
   add(request: ReadRequest): boolean {
     if (this.#waiting.length + this.#unconfirmed >= READS_WAITING_MAX) return false;
     this.#waiting.push(request);
@@ -177,18 +174,12 @@ export class ForwardedReads {
   readonly #pending = new Map<number, Forwarded>();
   #count = 0;
 
-  /**
-   * @param first the first number; random, so that an answer to a question from before a restart matches none of this
-   *   process's.
-   */
+  /** @param first a random first number, so that answers from before a restart match no new question. */
   constructor(first: number) {
     this.#next = first;
   }
 
-  /**
-   * Queues a read for the next question to the leader.
-   * @returns false if too many reads are waiting already.
-   */
+  /** Queues a read for the next question to the leader. @returns false if too many reads are waiting already. */
   add(context: number): boolean {
     if (this.#count >= READS_WAITING_MAX) return false;
     this.#count += 1;
@@ -209,10 +200,7 @@ export class ForwardedReads {
     return question;
   }
 
-  /**
-   * Handles the leader's answer to a question.
-   * @returns the callers' contexts; none for an unknown question.
-   */
+  /** Handles the leader's answer to a question. @returns the callers' contexts; none for an unknown question. */
   answered(question: number): readonly number[] {
     const contexts = this.#pending.get(question)?.contexts ?? [];
     this.#pending.delete(question);
@@ -220,10 +208,7 @@ export class ForwardedReads {
     return contexts;
   }
 
-  /**
-   * Advances time by one tick.
-   * @returns the contexts of the reads whose questions timed out.
-   */
+  /** Advances time by one tick. @returns the contexts of the reads whose questions timed out. */
   tick(): readonly number[] {
     const expired: number[] = [];
     for (const [question, request] of this.#pending) {

@@ -123,9 +123,7 @@ export class ReadyMaker {
     return receipt;
   }
 
-  /**
-   * Whether a membership change waits for a durable commit index: to be applied here, or to be announced by the leader.
-   */
+  /** Whether a membership change waits for a durable commit index, to be applied or announced. */
   #commitMustSync(): boolean {
     const { role, commit, pendingChangeIndex, durableCommit } = this.#core;
     const { held, index } = durableCommit;

@@ -75,10 +75,7 @@ export interface Ready {
   readonly reads: readonly ReadState[];
   /** The answer to a standing question: see `RaftCore.takeQuestion`. */
   readonly standingAnswer: ReadState | undefined;
-  /**
-   * Reads that this node can no longer answer, because the leader was lost. The driver fails them, and the caller
-   * retries.
-   */
+  /** Reads that can't be answered because the leader was lost. The driver fails them, and callers retry. */
   readonly failedReads: readonly number[];
   /**
    * Whether the write must be synced: term, vote or entries changed, or a membership change waits for the commit index.

@@ -157,10 +157,7 @@ function nextEntries(
   }
 }
 
-/**
- * Starts a snapshot transfer to a peer.
- * @returns false, because a peer that waits for a snapshot receives nothing else.
- */
+/** Starts a snapshot transfer. Returns false, because a peer that waits for one receives nothing else. */
 function sendSnapshot(core: CoreState, node: NodeId, progress: Progress): false {
   // No snapshot is sent to a silent peer, because the transfer would only hang.
   if (!progress.recentlyActive) return false;

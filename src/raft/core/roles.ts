@@ -4,10 +4,7 @@ import { encodeFounders } from './membership.ts';
 import type { NodeId, Term } from './message.ts';
 import { appendOwn } from './replication.ts';
 
-/**
- * Makes this node a follower in `term`.
- * @param leader the leader of `term`, if its message caused the change.
- */
+/** Makes this node a follower in `term`. @param leader the leader of `term`, if its message caused the change. */
 export function becomeFollower(core: CoreState, term: Term, leader: NodeId | undefined): void {
   // PreVote is not part of the traced specification, so leaving it without a new term is not an event.
   const silent = core.role === 'pre-candidate' && term === core.term;

@@ -51,10 +51,7 @@ function learnRemoval(core: CoreState): void {
   becomeFollower(core, core.term, undefined);
 }
 
-/**
- * Adopts the term of a message if it is later.
- * @returns whether to handle the message at all.
- */
+/** Adopts the term of a message if it is later. @returns whether to handle the message at all. */
 function enterTerm(core: CoreState, message: Message): boolean {
   switch (message.kind) {
     case 'vote':

@@ -19,10 +19,7 @@ export class UnappliedBytes {
     return this.#bytes;
   }
 
-  /**
-   * Whether a batch fits the limit. If nothing is outstanding, even a larger one is accepted, because it could never
-   * fit.
-   */
+  /** Whether a batch fits the limit. A larger one is accepted if nothing is outstanding, or it never could be. */
   hasCapacityFor(bytes: number): boolean {
     return this.#bytes === 0 || bytes === 0 || this.#bytes + bytes <= this.#bytesMax;
   }

@@ -52,10 +52,7 @@ export class BatchTiming {
     this.#bytesMax = bytesMax;
   }
 
-  /**
-   * Updates the average load.
-   * @param load the share of the time since the last tick, 0 to 1, in which the loop was busy
-   */
+  /** Updates the average load with the share of the last tick, 0 to 1, in which the loop was busy. */
   tick(load: number): void {
     this.#load += (load - this.#load) * NEWEST_SHARE;
     this.#hasSent = false;

@@ -24,9 +24,7 @@ export interface OverwriteFile {
 const openDescriptor = promisify(openFile);
 const closeDescriptor = promisify(close);
 
-/**
- * The files of one flat directory. This is everything that the log needs from a disk, so that a test can simulate one.
- */
+/** The files of one flat directory: all that the log needs from a disk, so that a test can simulate one. */
 export interface Disk {
   /** Opens a file for appending; a new file needs `syncDirectory` to survive a crash. */
   openAppend(name: string): Promise<AppendFile>;
@@ -129,10 +127,7 @@ async function openForOverwrite(path: string): Promise<FileHandle> {
 
 const SYNCED_FLAGS = constants.O_WRONLY | constants.O_CREAT | SYNCED_WRITES;
 
-/**
- * A file whose writes are synced. It uses callbacks, because it runs for each batch and `FileHandle` creates several
- * promises per call.
- */
+/** A file whose writes are synced. It uses callbacks, because `FileHandle` creates several promises per call. */
 class SyncedFile implements AppendFile, OverwriteFile {
   readonly #descriptor: number;
   #writing: Promise<void> | undefined;
@@ -155,10 +150,7 @@ class SyncedFile implements AppendFile, OverwriteFile {
     await closeDescriptor(this.#descriptor);
   }
 
-  /**
-   * Writes and syncs.
-   * @param at `undefined` to append to the file
-   */
+  /** Writes and syncs. @param at `undefined` to append to the file */
   #write(bytes: Uint8Array, at: number | undefined): Promise<void> {
     const file = this.#descriptor;
     this.#writing = new Promise((resolve, reject) => {

@@ -140,10 +140,7 @@ function certificateNames(call: PeerCall, uri: string): boolean {
   return alternativeNames(certificate?.subjectaltname ?? '').includes(`URI:${uri}`);
 }
 
-/**
- * Splits a certificate's alternative names. Node quotes a name that contains a separator, so quoted text is never
- * split.
- */
+/** Splits a certificate's alternative names, except inside the quotes that Node puts around separators. */
 export function alternativeNames(names: string): readonly string[] {
   return (names.match(/(?:[^,"]|"(?:[^"\\]|\\.)*")+/g) ?? []).map((name) => name.trim());
 }

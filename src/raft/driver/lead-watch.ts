@@ -62,10 +62,7 @@ export class LeadWatch {
     return result;
   }
 
-  /**
-   * Called at each tick, on followers too.
-   * @param ticks the number of ticks since the last call.
-   */
+  /** Called at each tick, on followers too. @param ticks the number of ticks since the last call. */
   tick(status: CoreStatus, ticks = 1): void {
     const { clock, tickMs, stallCounters } = this.#options;
     const nowMs = clock.monotonicMs();

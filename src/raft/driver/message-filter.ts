@@ -66,10 +66,7 @@ export class MessageFilter {
     this.#parts.recovery.reminded();
   }
 
-  /**
-   * Handles a greeting from `node`.
-   * @returns the reminder of what that node has promised.
-   */
+  /** Handles a greeting from `node`. @returns the reminder of what that node has promised. */
   greeted(node: NodeId, incarnation: number): Reminder {
     const { pledges, raftLog, core } = this.#parts;
     const pledge = pledges.greeted(node, incarnation);

@@ -175,10 +175,7 @@ function latestHardState(hard: HardState, mark: HighWater | undefined): HardStat
   return { term: mark.term, vote, commit: hard.commit };
 }
 
-/**
- * Raises the term to that of the snapshot, which may have been installed just before a crash. No vote was cast in that
- * term.
- */
+/** Raises the term to that of a snapshot that was installed just before a crash. No vote was cast in it. */
 function atLeast(term: Term, hard: HardState): HardState {
   return term > hard.term ? { term, vote: undefined, commit: hard.commit } : hard;
 }

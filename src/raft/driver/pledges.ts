@@ -60,10 +60,7 @@ export class Pledges {
     for (const [node, known] of decode(written)) this.#known.set(node, known);
   }
 
-  /**
-   * Handles a greeting from `node`.
-   * @returns the promises of its earlier processes.
-   */
+  /** Handles a greeting from `node`. @returns the promises of its earlier processes. */
   greeted(node: NodeId, incarnation: number): Pledge {
     const known = this.#of(node);
     replace(known, incarnation);
@@ -116,9 +113,7 @@ export class Pledges {
     }
   }
 
-  /**
-   * Encodes the pledges for the high-water mark, in at most `charactersMax` characters, newest acknowledgements first.
-   */
+  /** Encodes the pledges for the high-water mark, newest first, in at most `charactersMax` characters. */
   written(charactersMax: number): string {
     this.#isWritten = true;
     const peers = [...this.#known]

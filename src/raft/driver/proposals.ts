@@ -40,10 +40,7 @@ export class Proposals {
   /** The monotonic time at which the newest proposal was appended to the log. */
   #sentAtMs = 0;
   readonly #timeoutMs: number;
-  /**
-   * Proposals sent up to this term fail at this monotonic time, unless the next leader's log shows their outcome
-   * earlier.
-   */
+  /** Proposals up to this term fail at this monotonic time, unless the next leader's log shows their outcome. */
   #lost: { readonly term: Term; readonly untilMs: number } | undefined;
 
   constructor(options: {

@@ -45,10 +45,7 @@ export interface RaftStatus {
    * them, while other nodes may have one.
    */
   readonly isCutOff: boolean;
-  /**
-   * On the leader only: a majority of the voters durably knows the membership, so a node that was demoted may be
-   * stopped or removed.
-   */
+  /** Whether this node leads, and a majority durably knows the membership, so that a demoted node may stop. */
   readonly settled: boolean;
 }
 
@@ -56,9 +53,7 @@ export interface RaftStatus {
 export interface RaftNode extends AsyncDisposable {
   status(): RaftStatus;
 
-  /**
-   * The term that this node leads in, if it leads: the same as in `status`, but cheap enough to read for every request.
-   */
+  /** The term in which this node leads, if it does. It is cheaper than `status`, for use in every request. */
   readonly leadingTerm: Term | undefined;
 
   /**
@@ -124,9 +119,7 @@ export interface RaftNode extends AsyncDisposable {
    */
   holdLog(after: LogIndex): LogHold;
 
-  /**
-   * Calls `listener` after each change of role, term, leader, membership, `settled` or `isCutOff`. @returns unsubscribe
-   */
+  /** Calls `listener` after each change of role, term, leader, membership, `settled` or `isCutOff`. */
   onStatusChange(listener: (status: RaftStatus) => void): () => void;
 
   /** Resolves when the node stops by itself: disk failure, removal, broken invariant. */

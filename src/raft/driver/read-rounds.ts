@@ -78,10 +78,7 @@ export class ReadRounds {
     return this.#clock.monotonicMs() - this.#beganAtMs >= SHARING_MS;
   }
 
-  /**
-   * Starts a round for the waiting readers, if one is due.
-   * @param isBusy whether the processor is the limit.
-   */
+  /** Starts a round for the waiting readers, if one is due. @param isBusy whether the processor is the limit. */
   flush(core: RaftCore, isBusy = false): void {
     this.#isBusy = isBusy;
     if (!this.isDue) return;

@@ -66,10 +66,7 @@ export class Recovery {
     if (this.#active && this.#isForgetful) core.hasVotedIn(latestTerm());
   }
 
-  /**
-   * Starts the recovery.
-   * @param because the reason, as a sentence for the log.
-   */
+  /** Starts the recovery. @param because the reason, as a sentence for the log. */
   begin(because: string): void {
     this.#isForgetful = true;
     if (this.#active) return;

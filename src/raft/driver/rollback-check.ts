@@ -46,10 +46,7 @@ export class RollbackCheck {
   readonly #answered = new Set<NodeId>();
   readonly #met = new Set<NodeId>();
   #ticks = 0;
-  /**
-   * Whether this node may take part in elections. It stays true, because a change of the voters does not repeat the
-   * check.
-   */
+  /** Whether this node may take part in elections. It stays true, even if the voters change. */
   #mayElect = false;
   /** The reminder with the longest log among the responses. */
   #furthest: Reminder | undefined;
@@ -107,10 +104,7 @@ export class RollbackCheck {
     return this.#furthest?.lastTerm ?? (0 as Term);
   }
 
-  /**
-   * Advances time by one tick.
-   * @param voters the present voters, as far as this node knows, because those from its start may all be gone.
-   */
+  /** Advances time by one tick. `voters` are the present ones, because those from the start may be gone. */
   tick(voters: readonly NodeId[]): void {
     this.#ticks += 1;
     // A node that does not know that it is a voter trusts the longest log, because there may be no majority without
@@ -128,10 +122,7 @@ export class RollbackCheck {
     this.#mayElect ||= missing === 0 || (isLate && isEnough);
   }
 
-  /**
-   * Handles a node's response to this one's greeting.
-   * @param reminder undefined from a version that does not support reminders.
-   */
+  /** Handles a node's response to this one's greeting. Older versions send no `reminder`. */
   answered(node: NodeId, reminder: Reminder | undefined): void {
     this.#answered.add(node);
     this.#judge();

@@ -5,15 +5,10 @@ interface SentQuestion {
   readonly atMs: number;
 }
 
-/**
- * Called with an index that a majority has confirmed. At the time `asOfMs`, by this clock, nothing beyond it was
- * committed.
- */
+/** Called with an index that a majority has confirmed: nothing beyond it was committed at `asOfMs`. */
 export type OnConfirmed = (index: LogIndex, asOfMs: number) => void;
 
-/**
- * Heartbeats come in bursts during reads. Of heartbeats that are closer together than this, only the first is stored.
- */
+/** Heartbeats come in bursts during reads. Of those closer together than this, only the first is stored. */
 const APART_MS = 20;
 /** The number of stored questions; answers to older ones are useless. */
 const QUESTIONS_MAX = 64;
@@ -31,10 +26,7 @@ export class StandingQuestions {
     this.#listeners.add(listener);
   }
 
-  /**
-   * Records when a standing question was sent.
-   * @param atMs a time before the question was sent.
-   */
+  /** Records when a standing question was sent. @param atMs a time before the question was sent. */
   record(question: number | undefined, atMs: number): void {
     // A heartbeat that arrives late contains no new question.
     if (question === undefined || question <= this.#latest) return;

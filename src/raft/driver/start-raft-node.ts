@@ -129,10 +129,7 @@ function measuredStalls(): StallCounters {
   };
 }
 
-/**
- * Measures how long this thread waited for a processor. Linux reports it in nanoseconds, after the time that it ran;
- * other systems give 0.
- */
+/** Measures how long this thread waited for a processor, as Linux reports it. Other systems give 0. */
 function waitedForProcessor(): { readonly ms: () => number; readonly stop: () => void } {
   let file: number;
   try {

@@ -55,10 +55,7 @@ export class StorageWriter {
   /** A peer has made promises that the stored mark does not contain yet. */
   #hasPledges = false;
   #compactTo: LogIndex | undefined;
-  /**
-   * More was applied since the last compaction than the log should grow by, so the compaction comes before all other
-   * writes.
-   */
+  /** Whether the log has grown too much since the last compaction, which then comes before all other writes. */
   #isCompactionLate = false;
   #idleWaiters: (() => void)[] = [];
 

@@ -35,10 +35,7 @@ export class Ticker {
     return this.#quietTicks;
   }
 
-  /**
-   * Sets the timer for the next reported tick.
-   * @param quietTicks how many ticks to skip before the next one is reported.
-   */
+  /** Sets the timer for the next reported tick, after `quietTicks` skipped ones. */
   arm(quietTicks = 0): void {
     this.#quietTicks = quietTicks;
     this.#tickedAtMs = this.#clock.monotonicMs();

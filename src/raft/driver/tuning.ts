@@ -19,10 +19,7 @@ export interface RaftTuning {
   readonly segmentBytesMax: number;
   /** The size of the applied entries in memory. Peers that need older ones receive them from disk. */
   readonly windowBytesMax: number;
-  /**
-   * The size of the applied and persisted entries that stay on disk. Peers that need older ones receive the whole
-   * state.
-   */
+  /** The size of the persisted entries that stay on disk. Peers that need older ones receive a snapshot. */
   readonly logKeepBytes: number;
   /**
    * The log may grow to this size while a node is catching up. The entries written while a snapshot is sent and

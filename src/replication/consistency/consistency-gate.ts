@@ -16,9 +16,7 @@ export interface ConsistencyGateOptions {
   readonly clock: Clock;
   /** If a replica cannot prove that its state is at least this fresh, it serves nothing. */
   readonly stalenessMaxMs?: number;
-  /**
-   * Set on a voter, which requests a proof of freshness only when it needs one, and not regularly as a replica does.
-   */
+  /** Set on a voter, which requests a proof of freshness only on demand, and not regularly as a replica does. */
   readonly asksWhenStale?: boolean;
   /** How long a read may wait for its revision. */
   readonly waitMaxMs?: number;
@@ -131,10 +129,7 @@ export class ConsistencyGate {
     return stalenessMaxMs !== undefined && freshness.stalenessMs() > stalenessMaxMs;
   }
 
-  /**
-   * Enforces the node's own staleness limit, even for reads that accept any age, so that revoked tokens do not stay
-   * valid indefinitely.
-   */
+  /** Enforces the node's own staleness limit on every read, so that revoked tokens do not stay valid. */
   async #withinOwnBound(signal: Cancellation): Promise<void> {
     const { stalenessMaxMs, asksWhenStale } = this.#options;
     if (stalenessMaxMs === undefined || !this.#isTooOld) return;

@@ -73,10 +73,7 @@ export class FollowedSource {
   readonly #stream: ClientDuplexStream<FollowRequestMessage, FollowResponseMessage>;
   readonly #queries = new NumberMap<Deferred<number>>();
   #lastQueryId = 0;
-  /**
-   * Since when this replica has waited for the source. Undefined while it processes received data, which is not the
-   * source's fault.
-   */
+  /** Since when this replica has waited for the source; undefined while it processes received data. */
   #awaitsSinceMs: number | undefined;
   #idleTimer: Timer | undefined;
   #hasSpoken = false;
@@ -141,10 +138,7 @@ export class FollowedSource {
     }
   }
 
-  /**
-   * Whether the source may feed this node, according to its proofs. True before its first message, because nothing is
-   * known yet.
-   */
+  /** Whether the source may feed this node, according to its proofs. True before its first message. */
   get mayFeed(): boolean {
     return this.#shown === undefined || this.#options.mayFeed(this.#shown);
   }

@@ -203,10 +203,7 @@ export class ReplicaFollower implements AsyncDisposable {
     return (this.#avoided.get(node)?.untilMs ?? 0) > this.#options.clock.monotonicMs();
   }
 
-  /**
-   * Makes a source the last choice for a while. The time doubles if it is lost again soon after this replica returned
-   * to it.
-   */
+  /** Makes a source the last choice for a while. The time doubles if it is soon lost again. */
   #avoid(node: NodeId): void {
     const nowMs = this.#options.clock.monotonicMs();
     const before = this.#avoided.get(node);
@@ -272,10 +269,7 @@ export class ReplicaFollower implements AsyncDisposable {
     return { cancel };
   }
 
-  /**
-   * Follows one source until its stream ends.
-   * @returns whether the source sent anything
-   */
+  /** Follows one source until its stream ends. @returns whether the source sent anything */
   async #follow(source: Source, failures: number): Promise<boolean> {
     const { log, store } = this.#options;
     let heard = false;
@@ -304,9 +298,7 @@ export class ReplicaFollower implements AsyncDisposable {
     return heard;
   }
 
-  /**
-   * Probes a silent source. Call it repeatedly, because the probes continue only for some seconds after the last call.
-   */
+  /** Probes a silent source. Call it repeatedly, because the probes stop some seconds after the last call. */
   #silent({ node, address }: Source): void {
     this.#options.probes?.silent(address, this.#onBackOf(node));
   }
@@ -319,10 +311,7 @@ export class ReplicaFollower implements AsyncDisposable {
     return onBack;
   }
 
-  /**
-   * Handles a source that is reachable again: it is no longer avoided, and is preferred to a connection attempt that
-   * began earlier.
-   */
+  /** Stops avoiding a source that is reachable again, and prefers it to an earlier connection attempt. */
   #back(node: NodeId, probedAtMs: number): void {
     this.#avoided.delete(node);
     const isLost = this.#state === 'connecting' && this.#connectingSinceMs < probedAtMs;

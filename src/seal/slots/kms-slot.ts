@@ -13,9 +13,7 @@ const MECHANISMS = {
   azurekeyvault: 'rsa-oaep-sha256',
 } as const satisfies Record<KmsSettings['kind'], string>;
 
-/**
- * A key in a cloud's key management service. People create it there, and the service rotates it by itself.
- */
+/** A key in a cloud's key management service. People create it there, and the service rotates it by itself. */
 export class KmsSlot implements SlotKey {
   readonly kind: KmsSettings['kind'];
   readonly name: string;

@@ -152,9 +152,7 @@ export class Pkcs11Slot implements SlotKey {
     await this.#token[Symbol.asyncDispose]();
   }
 
-  /**
-   * Tries to destroy a key and only logs a failure, because the previous error may mean that the connection is dead.
-   */
+  /** Tries to destroy a key, and only logs a failure, because the connection may already be dead. */
   async #discard(kek: KekInfo): Promise<void> {
     if (!this.#made.delete(kek.label)) return;
     try {
@@ -167,10 +165,7 @@ export class Pkcs11Slot implements SlotKey {
     }
   }
 
-  /**
-   * Probes a new key before anything is sealed, because its attributes are only claims. A token that reveals the key is
-   * rejected.
-   */
+  /** Probes a new key before anything is sealed, because the token's attributes are only claims. */
   async #requireSound(kek: KekInfo): Promise<void> {
     const findings = await this.#token.probeKek(kek).catch(async (error: unknown) => {
       await this.#discard(kek);

@@ -22,16 +22,11 @@ export interface SlotKey extends AsyncDisposable {
   readonly kind: Exclude<SlotKind, 'shamir'>;
   /** Creates a new key; `generation` counts from 1, and a higher one is used if it is taken. */
   createKek(generation: number): Promise<KekFacts>;
-  /**
-   * Destroys a key that `createKek` created and that has sealed nothing. Never rejects: a key that remains is logged.
-   */
+  /** Destroys a key from `createKek` that has sealed nothing. Never rejects: a key that remains is logged. */
   discardKek(kek: KekFacts): Promise<void>;
   /** Wraps 32 bytes under the key that the context names. */
   wrap(context: EnvelopeContext, secret: SecretBytes): Promise<Uint8Array>;
-  /**
-   * Unwraps the wrapping secret of an envelope.
-   * @throws StrongroomError `hsm.*` or `seal.*`, with a code for the cause; `cluster.removed`.
-   */
+  /** Unwraps an envelope's secret. @throws StrongroomError `hsm.*`, `seal.*`, `cluster.removed` */
   unwrap(envelope: Envelope): Promise<SecretBytes>;
   /** Random bytes from the device, to be mixed with the node's own; undefined if the slot has no device. */
   randomBytes(count: number): Promise<Uint8Array | undefined>;

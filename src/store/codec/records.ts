@@ -52,10 +52,7 @@ function sealUnder(keyChecksum: number, out: ByteWriter): Buffer {
   return out.u32(crc32(out.finish(), keyChecksum)).finish();
 }
 
-/**
- * Verifies the checksum of a record and decodes it.
- * @throws StrongroomError `store.corrupt`
- */
+/** Verifies the checksum of a record and decodes it. @throws StrongroomError `store.corrupt` */
 export function openRecord<T>(
   physicalKey: Uint8Array,
   bytes: Uint8Array,
@@ -98,10 +95,7 @@ export function decodeCheckedData(bytes: Uint8Array): DataRecord {
   return dataIn(new ByteReader(bytes), CRC_BYTES);
 }
 
-/**
- * Decodes a data record.
- * @param behind the number of bytes after the value.
- */
+/** Decodes a data record. @param behind the number of bytes after the value. */
 function dataIn(source: ByteReader, behind: number): DataRecord {
   checkFormat(source);
   const revision = source.varint() as Revision;

@@ -43,11 +43,7 @@ export function encodeTransaction(tx: Transaction): Uint8Array {
   return bytes;
 }
 
-/**
- * Strict, so that every transaction has exactly one encoding. The parts are views into `bytes`.
- *
- * @throws StrongroomError `request.invalid`
- */
+/** Decodes a transaction strictly, as views into `bytes`. @throws StrongroomError `request.invalid` */
 export function decodeTransaction(bytes: Uint8Array): Transaction {
   try {
     return decode(bytes);

@@ -21,10 +21,7 @@ export function dataKey(key: Uint8Array): Buffer {
   return prefixed(keySpaces.data, key);
 }
 
-/**
- * Returns the physical key of a data record as text (see `keyText`). It runs for each key of a transaction, so it
- * reuses a buffer.
- */
+/** The physical key of a data record as text. It runs for each key of a transaction, so it reuses a buffer. */
 export function dataText(key: Uint8Array): string {
   dataKeyBuffer.set(key, 1);
   return dataKeyBuffer.toString('latin1', 0, 1 + key.length);

@@ -21,10 +21,7 @@ export class LayerIndex {
     return this.#count;
   }
 
-  /**
-   * Looks up a key by its hash.
-   * @returns the number of the key, -1 if it is missing
-   */
+  /** Looks up a key by its hash. @returns the number of the key, -1 if it is missing */
   find({ a, b, c, d }: HashWords): number {
     const [slots, words] = [this.#slots, this.#words];
     const mask = slots.length - 1;

@@ -118,10 +118,7 @@ export class Layer {
     part?.names?.add(text);
   }
 
-  /**
-   * The newest version at or before `revision`. Its bytes are a copy, because a view of them would keep the whole block
-   * alive.
-   */
+  /** The newest version at or before `revision`, as a copy, because a view would keep the whole block alive. */
   read(text: string, revision: number): Version | undefined {
     if (this.#index.count === 0) return undefined;
     this.#hash.takeText(text);

@@ -34,10 +34,7 @@ const UNSORTED_MAX = 2 * 1024 * 1024;
 /** A key after all others. Compacting at this key makes LevelDB sort its write buffer without touching any table. */
 const AFTER_ALL = Buffer.of(0xff);
 const CACHE_BYTES = 32 * 1024 * 1024;
-/**
- * LevelDB's block size, eight times the default, because it writes each block separately and reads only the part it
- * needs.
- */
+/** LevelDB's block size, eight times the default: it writes each block separately, but can read a part. */
 const BLOCK_BYTES = 32 * 1024;
 /** How many batch numbers the journal stores, to detect a lost batch. Stored states depend on this value. */
 const JOURNAL_SLOTS = 65_536;
@@ -61,9 +58,7 @@ export interface DiskRange {
   readonly end: Buffer;
   readonly reverse: boolean;
   readonly pageSize: number;
-  /**
-   * The byte limit of a page. Setting it means that the caller reads the whole range, so the next page is read ahead.
-   */
+  /** The byte limit of a page. If set, the caller reads the whole range, so the next page is read ahead. */
   readonly pageBytes?: number | undefined;
 }
 
@@ -249,10 +244,7 @@ class SharedSnapshot implements DiskSnapshot {
       left = yield* this.#iteratePart(left);
   }
 
-  /**
-   * Reads a limited number of pages with one iterator.
-   * @returns the rest of the range
-   */
+  /** Reads a limited number of pages with one iterator. @returns the rest of the range */
   async *#iteratePart(
     range: DiskRange,
   ): AsyncGenerator<readonly DiskEntry[], DiskRange | undefined> {
@@ -393,10 +385,7 @@ function readFailed(key: Uint8Array, error: unknown): unknown {
   return isLevelFailure(error) ? diskRefused('read the state', error) : error;
 }
 
-/**
- * Whether an error is a failure of LevelDB or the disk, and not a mistake of the caller such as using a closed
- * database.
- */
+/** Whether an error comes from LevelDB or the disk, and not from a misuse such as a closed database. */
 function isLevelFailure(error: unknown): boolean {
   return error instanceof Error && error.message.startsWith('IO error');
 }

@@ -145,10 +145,7 @@ class RecordSink {
     this.#written.catch(() => undefined);
   }
 
-  /**
-   * Parses the first record in `bytes`.
-   * @returns the size of the first record, 0 if it is incomplete
-   */
+  /** Parses the first record in `bytes`. @returns the size of the first record, 0 if it is incomplete */
   #take(bytes: Uint8Array): number {
     const source = new ByteReader(bytes);
     let key: Uint8Array;

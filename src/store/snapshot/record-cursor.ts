@@ -27,10 +27,7 @@ export class RecordCursor {
     return this.#bytes.length - this.#at;
   }
 
-  /**
-   * The next record, if it is complete; the same one until `pass` is called.
-   * @throws StrongroomError `store.snapshot-invalid`
-   */
+  /** The next complete record, until `advance` is called. @throws StrongroomError `store.snapshot-invalid` */
   peek(): FoundRecord | undefined {
     const keyAt = this.#lengthEnd(this.#at);
     if (keyAt === undefined) return undefined;

@@ -11,9 +11,7 @@ export const chunkKinds = { header: 1, records: 2, trailer: 3 } as const;
 export type ChunkKind = (typeof chunkKinds)[keyof typeof chunkKinds];
 
 export const SNAPSHOT_FORMAT = 2;
-/**
- * The old snapshot format, with a separate history record for each transaction. It can still be read, as blocks of one.
- */
+/** The old snapshot format, with a history record for each transaction. It is read as blocks of one. */
 export const LEGACY_SNAPSHOT_FORMAT = 1;
 export const CHUNK_BYTES_MAX = 256 * 1024;
 const PREFIX_BYTES = 9;
@@ -45,10 +43,7 @@ export class ChunkOpener {
   readonly #hash: Hash = createHash('sha256');
   #number = 0;
 
-  /**
-   * Verifies the next chunk. `digestBefore` in the result covers all earlier chunks.
-   * @throws CodecError
-   */
+  /** Verifies the next chunk. `digestBefore` in the result covers all earlier chunks. @throws CodecError */
   open(bytes: Uint8Array): { kind: number; payload: Uint8Array; digestBefore: () => Uint8Array } {
     const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     if (chunk.length < PREFIX_BYTES || chunk.length > CHUNK_BYTES_MAX) {

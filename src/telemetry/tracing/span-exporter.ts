@@ -98,10 +98,7 @@ export class SpanExporter implements Disposable {
     return 'dropped';
   }
 
-  /**
-   * Logs a failed export once, until it works again.
-   * @param why the status of a response, or the code of an error.
-   */
+  /** Logs a failed export once, until it works again. @param why the status of a response, or the code of an error. */
   #logFailure(why: unknown): void {
     if (this.#isFailing) return;
     this.#isFailing = true;

@@ -9,10 +9,7 @@ import { readTraceParent } from './traceparent.ts';
 const SPANS_MAX = 128;
 /** The limit of exported traces per node, even if all of them should be exported. */
 const EXPORTS_PER_SECOND_MAX = 100;
-/**
- * The limit of exported parts per node. It is higher, because this node gets parts from every node that forwards
- * requests.
- */
+/** The limit of exported parts. It is higher, because a node gets parts from all that forward requests. */
 const PARTS_PER_SECOND_MAX = 500;
 const SYNCS_MAX = 64;
 
@@ -110,10 +107,7 @@ export class Tracer {
     return promise;
   }
 
-  /**
-   * Records a step that runs on another node.
-   * @param work receives the header that links the other node's part to this step.
-   */
+  /** Records a step on another node. `work` gets the header that links that node's part to this step. */
   async handOn<T>(name: string, work: (parent: string | undefined) => Promise<T>): Promise<T> {
     const trace = this.#current.getStore();
     const step = this.#begin(name, 'client');

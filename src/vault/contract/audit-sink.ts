@@ -9,10 +9,7 @@ export interface AuditRecord {
   readonly members: readonly string[];
 }
 
-/**
- * Where audit records go. Each sink chains its own records: every line carries the hash of the one
- * before it.
- */
+/** Where audit records go. Each sink chains its own records: every line carries the hash of the one before it. */
 export interface AuditSink {
   readonly name: string;
   readonly kind: string;

@@ -15,15 +15,9 @@ export interface VaultBackend {
    * local state may lack what its predecessor acknowledged, such as a revocation.
    */
   isLeader(): boolean;
-  /**
-   * Checks the free disk space before a write that adds data. If absent, it isn't checked.
-   * @throws StrongroomError `store.disk-full`
-   */
+  /** Checks the free disk space before a write that adds data. @throws StrongroomError `store.disk-full` */
   requireDiskSpace?(): void;
-  /**
-   * Proposes through Raft and waits until it is applied here.
-   * @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown`
-   */
+  /** Commits through Raft and applies here. @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
   /** Waits until the local store is as fresh as requested. @throws StrongroomError if that takes too long */
   freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
@@ -34,9 +28,7 @@ export interface VaultBackend {
    * neither recorded nor counted here, because the caller of the vault passes it on. By default, no request is.
    */
   forwardsAfter?(error: unknown): boolean;
-  /**
-   * Whether logins that change nothing are decided here for all clients, not only for those that accept stale state.
-   */
+  /** Whether logins that change nothing are decided here, even for clients that don't accept stale state. */
   readonly decidesLogins?: boolean;
   /** This node's number in the cluster; 0 if there are no others. */
   readonly node?: number;

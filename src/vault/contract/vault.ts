@@ -53,18 +53,12 @@ export interface VaultRequest {
   readonly clientCertificates?: readonly Uint8Array[] | undefined;
   /** The request headers for the audit log, already hashed if that is configured. */
   readonly auditedHeaders?: Readonly<Record<string, string>> | undefined;
-  /**
-   * The path that a client of Vault's API used, if it differs from the operation's own path. Policies are checked for
-   * both.
-   */
+  /** The path that a client of Vault's API used, if it isn't the operation's own. Policies apply to both. */
   readonly askedPath?: string | undefined;
   readonly signal: Cancellation;
   /** Marks a read that has to write something. Only another node can set it, and never a client. */
   readonly needsWrite?: boolean;
-  /**
-   * Set by another process of this node if quotas have already counted the client's request, which may call the vault
-   * several times.
-   */
+  /** Set by another process of this node if quotas have already counted the client's request. */
   readonly isCounted?: boolean;
   /** Set for a request that others have approved. Only the vault itself can set it. */
   readonly approved?: ApprovedRun | undefined;
@@ -109,10 +103,7 @@ export interface Vault {
     namespace: string,
     path: string,
   ): { readonly mount: string; readonly type: string } | undefined;
-  /**
-   * Splits a path into the namespace and the rest, and finds the engine there, if known: "team/kv/data/db" is
-   * "kv/data/db" in "team".
-   */
+  /** Splits a path into namespace and rest, and finds the engine: "team/kv/data/db" is "kv/data/db" in "team". */
   placeOf(
     namespace: string,
     path: string,
@@ -129,10 +120,7 @@ export interface Vault {
   cors(): { readonly origins: readonly string[]; readonly headers: readonly string[] } | undefined;
   /** Additional headers for web pages outside the API. */
   pageHeaders(): Readonly<Record<string, string>> | undefined;
-  /**
-   * The request headers that are recorded in the audit log; undefined: none.
-   * @param valueOf returns a header by its lower-case name.
-   */
+  /** The request headers for the audit log, if any. `valueOf` returns a header by its lower-case name. */
   auditedHeaders(valueOf: (name: string) => string | undefined): VaultRequest['auditedHeaders'];
   /** Whether this node accepts the token now. This is not a request, and isn't recorded. */
   knows(token: string): boolean;
@@ -141,10 +129,7 @@ export interface Vault {
    * @throws StrongroomError if that fails
    */
   learnsOf(token: string, signal: Cancellation, namespace: string): Promise<boolean>;
-  /**
-   * Waits until an operation may return a different response, or until the signal fires. The caller can't see which
-   * happened.
-   */
+  /** Waits until an operation may return a different response, or until the signal fires. */
   untilChanged(answer: KnownAnswer): Promise<void>;
   /**
    * All changes below a path, in order. `revision` says up to which revision they are complete.

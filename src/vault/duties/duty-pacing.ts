@@ -26,10 +26,7 @@ export const promptly: Throttling = {
   leftAt: (lateMs) => Math.max(0, 1 - lateMs / (10 * 60_000)),
 };
 
-/**
- * Throttling for expired records that only take up space. The pause halves every 30 seconds, so the backlog stays at a
- * few minutes' worth.
- */
+/** Throttling for expired records that only take up space. The pause halves every 30 s that they are late. */
 export const patiently: Throttling = {
   restMax: 100,
   pauseMsMax: 300,
@@ -97,10 +94,7 @@ export class Pace {
       await new Promise((resolve) => setTimeout(resolve, BETWEEN_MS));
   }
 
-  /**
-   * Like `goOn`, before each of many jobs that start together. Each checks again after the previous ones have done
-   * their first part.
-   */
+  /** Like `goOn`, for many jobs that start together. Each waits until the previous ones did their first part. */
   begin(): Promise<void> {
     return new Promise((resolve) => {
       // Node runs all promise callbacks of one `setImmediate` before it calls the next.
@@ -130,10 +124,7 @@ export class Pace {
     return this.#isTurnOver;
   }
 
-  /**
-   * Accounts for finished work, which lengthens the next pause.
-   * @param ms the time that it took to prepare a transaction.
-   */
+  /** Lengthens the next pause by the time that it took to prepare a transaction. */
   took(ms: number): void {
     const costMs = ms * WHOLE_COST;
     const now = this.#loop();

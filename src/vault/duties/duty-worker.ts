@@ -206,10 +206,7 @@ export class DutyWorker {
     for (const one of due) (await this.#laneOf(one.key))?.offer(one, undefined);
   }
 
-  /**
-   * Searches for expired records and hands them to their lanes.
-   * @returns the last record found, if there may be more after it.
-   */
+  /** Hands expired records to their lanes. @returns the last record found, if there may be more after it. */
   async #scan(
     from: ExpiredKey | undefined,
     untilMs = this.#parts.clock.wallMs(),

@@ -13,10 +13,7 @@ const PAUSE = { minMs: 1_000, maxMs: 10 * 60_000 };
 /** If a failed record isn't found due again for this long after its pause, it is no longer due. */
 const FORGET_MS = 60_000;
 
-/**
- * Concurrency limits for records that wait for external servers, so that one client with many records can't block the
- * others.
- */
+/** Concurrency limits for records that wait for external servers, so that no client can block the others. */
 export interface FairnessLimits {
   /** Limit on records processed at once. */
   readonly all: number;
@@ -37,20 +34,14 @@ interface FailedRecord {
 /** Whether a record is finished or must be tried again. */
 export type Outcome = 'done' | 'again';
 
-/**
- * Expired records of one kind in one mount. Each lane has its own pace, so slow or failing records don't delay other
- * lanes.
- */
+/** Expired records of one kind in one mount. Slow or failing ones don't delay those of other lanes. */
 export class Lane {
   readonly #work: (key: Uint8Array, failures: number) => Promise<Outcome>;
   readonly #clock: Clock;
   readonly #onCapacity: (from: ExpiredKey | undefined) => void;
   readonly #retriesItself: boolean;
   readonly #known = new Map<string, FailedRecord>();
-  /**
-   * Records finished since the current search began. It may still return them, although their deadline has changed or
-   * is gone.
-   */
+  /** Records finished since the current search began, which it may still return. */
   readonly #justDone = new Set<string>();
   readonly #waiting: FailedRecord[] = [];
   readonly #running = new Set<Promise<void>>();
@@ -63,10 +54,7 @@ export class Lane {
   #rest: { readonly from: ExpiredKey | undefined } | undefined;
 
   constructor(parts: {
-    /**
-     * Ends one record.
-     * @param failures the number of failed attempts.
-     */
+    /** Ends one record. @param failures the number of failed attempts. */
     readonly work: (key: Uint8Array, failures: number) => Promise<Outcome>;
     readonly clock: Clock;
     /** Called when the lane has processed everything that it accepted, and there is more after `from`. */
@@ -90,10 +78,7 @@ export class Lane {
     this.#justDone.clear();
   }
 
-  /**
-   * Adds a record whose deadline has passed. `before` is the record in front of it. Does nothing if the record is
-   * already known.
-   */
+  /** Adds an expired record, unless it is already known. `before` is the record in front of it. */
   offer({ key }: ExpiredKey, before: ExpiredKey | undefined): void {
     const id = idOf(key);
     const known = this.#known.get(id);
@@ -115,10 +100,7 @@ export class Lane {
     this.#begin();
   }
 
-  /**
-   * Forgets failed records that are no longer due.
-   * @returns the number of failed records that will be tried again.
-   */
+  /** Forgets failed records that are no longer due. @returns the number of failed records that will be tried again. */
   tidy(): number {
     const nowMs = this.#clock.monotonicMs();
     let failing = 0;

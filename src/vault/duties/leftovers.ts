@@ -14,9 +14,7 @@ import { HANDOVER_CODES, type Transact, transactAlone } from './transact.ts';
 
 /** Deadline of revoked and used-up records, which makes them due immediately. */
 export const AT_ONCE_MS = 1;
-/**
- * Records removed in one transaction. A transaction is applied without a break, so a larger one would delay requests.
- */
+/** Records removed in one transaction. It is applied without a break, so more would delay requests. */
 const REMOVED_AT_ONCE = 8;
 const KEYS_PER_SCAN = 1_024;
 /**
@@ -26,10 +24,7 @@ const KEYS_PER_SCAN = 1_024;
 const SETTLED_MS = 10_000;
 /** If removal is later than this, a second search looks ahead for records that can't wait. */
 const AHEAD_MS = SETTLED_MS + 5_000;
-/**
- * Interval at which the search restarts, because a deadline may be written after it has passed, and failed records
- * remain.
- */
+/** How often the search restarts, to find failed records and deadlines that were written late. */
 const ROUND_MS = 10 * 60_000;
 const FULL_LANE_MS = 250;
 
@@ -70,10 +65,7 @@ export class Leftovers {
   /** The current pace: the slow one, or the one for records that can't wait. */
   #pace: Pace;
   readonly #transact: Transact;
-  /**
-   * Storage that bypasses the cache, because each record is needed only once or twice and shouldn't displace what
-   * requests use.
-   */
+  /** Storage that bypasses the cache, so that records that are read once don't displace what requests use. */
   readonly #storage: StorageAccess;
   #found: readonly ExpiredKey[] = [];
   /** Everything up to this record has been removed or handed over. */
@@ -159,10 +151,7 @@ export class Leftovers {
     });
   }
 
-  /**
-   * Removes expired records in one transaction.
-   * @returns the records that must be ended one by one.
-   */
+  /** Removes expired records in one transaction. @returns the records that must be ended one by one. */
   async #remove(some: readonly ExpiredKey[]): Promise<readonly ExpiredKey[]> {
     const { clock } = this.#parts;
     try {
@@ -198,10 +187,7 @@ export class Leftovers {
     }
   }
 
-  /**
-   * Finds records whose end affects others, such as leases of a token, so that those end in time even if removal is
-   * late.
-   */
+  /** Finds records whose end affects others, such as a token with leases, so that those end in time. */
   async #scanAhead(): Promise<void> {
     for (;;) {
       // Earlier records have been removed by now, and everything that had to end with them was found.

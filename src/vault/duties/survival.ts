@@ -26,9 +26,7 @@ interface MountedPlugin {
 /** The most changes that are reported, because nobody would read more. */
 const REPORTED_MAX = 1_000;
 
-/**
- * Decides which records may remain when an older state replaces this one, so that nothing used up or ended comes back.
- */
+/** Decides which records may remain when an older state is restored, so that nothing revoked comes back. */
 export class Survival {
   readonly #tokens: TokenSurvival;
   readonly #storage: StorageAccess;

@@ -100,10 +100,7 @@ export function putGroupAliasIndex(
   storage.put(names, [mount.uuid, groupAliasKey(name)], found);
 }
 
-/**
- * Returns the entity with these memberships instead of its own, and updates the groups' member lists. The caller must
- * store the entity.
- */
+/** Sets an entity's memberships and updates the groups' member lists. The caller must store the entity. */
 export function withMemberships(
   storage: StorageTransaction,
   namespace: Uuid,

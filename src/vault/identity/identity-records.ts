@@ -136,18 +136,13 @@ export interface EntityRecord {
   readonly mergedIds: readonly string[];
   /** Set if the entity is registered as an agent. */
   readonly agent?: AgentRecord;
-  /**
-   * When the entity was last unregistered as an agent. Its older tokens are refused, because their ceiling would be
-   * gone.
-   */
+  /** When the entity was last unregistered as an agent. Its older tokens are refused: their ceiling is gone. */
   readonly agentUntilMs?: number;
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
 }
 
-/**
- * The registration of an agent. It is part of the entity, so a request needs no further lookup, and both end together.
- */
+/** An agent's registration. It is part of the entity, so it needs no further lookup, and both end together. */
 export interface AgentRecord {
   readonly id: string;
   readonly displayName: string;

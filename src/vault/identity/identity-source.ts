@@ -14,10 +14,7 @@ interface Kinds {
   readonly group: RecordKind<GroupRecord>;
 }
 
-/**
- * Finds the identity behind a token in the local applied state. This works on every node, and needs no scan of all
- * identities at startup.
- */
+/** Finds the identity behind a token in the local state, on any node and without a scan at startup. */
 export class IdentitySource {
   readonly #records: RecordCache;
   readonly #kinds = new WeakMap<NamespaceRef, Kinds>();

@@ -116,10 +116,7 @@ export function learnOfRenewal(
   if (shown !== before) putEntity(storage, namespace, { ...shown, updatedAtMs: nowMs }, before);
 }
 
-/**
- * Updates the entity's external groups of this auth method: it joins those that the method names, and leaves the
- * others.
- */
+/** Puts the entity into the external groups that this auth method names, and removes it from its others. */
 function withGroupsOf(
   storage: StorageTransaction,
   { namespace, mount }: Pick<LoginScope, 'namespace' | 'mount'>,

@@ -28,10 +28,7 @@ export function anyCaseKey(type: string, name: string): string | undefined {
     : undefined;
 }
 
-/**
- * The index key of a group's alias. It ignores case and Unicode composition, because auth methods report group names as
- * someone typed them.
- */
+/** The index key of a group's alias. It ignores case and Unicode composition, which vary in reported names. */
 export function groupAliasKey(name: string): string {
   return aliasKey(foldedName(name));
 }

@@ -8,10 +8,7 @@ export function isRedirectAddress(text: string): boolean {
   return !ACTIVE.test(protocol) && username === '' && password === '';
 }
 
-/**
- * Whether the addresses are equal. Only the port of a loopback address may differ, because programs get a new one each
- * time (RFC 8252 7.3).
- */
+/** Whether two redirect addresses are equal, apart from the port of a loopback address (RFC 8252 7.3). */
 export function isSameRedirect(allowed: string, requested: string): boolean {
   if (allowed === requested) return true;
   if (!URL.canParse(allowed) || !URL.canParse(requested)) return false;

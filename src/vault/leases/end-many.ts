@@ -60,10 +60,7 @@ export async function markAll(
   return lost;
 }
 
-/**
- * Marks one lease as ending.
- * @returns false if its record can't be read.
- */
+/** Marks one lease as ending. @returns false if its record can't be read. */
 function markOne(tx: StorageTransaction, at: LeaseLocation): boolean {
   const record = readSoundLease(tx, at);
   if (record === DAMAGED) noteLost(tx, at.mount.area(mountedKind.lease), at.path);
@@ -71,10 +68,7 @@ function markOne(tx: StorageTransaction, at: LeaseLocation): boolean {
   return record !== DAMAGED;
 }
 
-/**
- * Revokes all leases in the given ranges.
- * @throws StrongroomError `lease.not-ended` if some can't be revoked yet.
- */
+/** Revokes all leases in the given ranges. @throws StrongroomError `lease.not-ended` if some can't be revoked yet. */
 export async function revokeAll(
   c: Context,
   parts: Pick<LeaseParts, 'storage' | 'ender' | 'wake'>,
@@ -95,10 +89,7 @@ export async function revokeAll(
   if (failed > 0 || lost > 0) throw notEnded({ failed, lost, why });
 }
 
-/**
- * Revokes as many leases as possible before an engine is removed. The others are retried later. After enough failures,
- * it stops trying.
- */
+/** Revokes an engine's leases before it is removed, until too many fail. The rest are retried later. */
 export async function revokeWherePossible(
   c: Context,
   parts: Pick<LeaseParts, 'storage' | 'ender' | 'wake'>,
@@ -200,10 +191,7 @@ async function* pages(
   }
 }
 
-/**
- * Whether a record still counts as a live lease. Entries of tokens, which have no value, and unreadable records always
- * do.
- */
+/** Whether a record counts as a live lease. Entries of tokens and unreadable records always do. */
 function isLive(value: Uint8Array | undefined): boolean {
   if (value === undefined || value.length === 0) return true;
   return decodeRecord<LeaseRecord>(value).state !== 'ending';

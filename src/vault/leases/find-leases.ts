@@ -36,10 +36,7 @@ export interface LeaseRange {
   readonly loginName?: string;
 }
 
-/**
- * Finds a lease by id, in the caller's namespace only.
- * @throws StrongroomError `request.invalid`, `lease.not-found`
- */
+/** Finds a lease by id, in the caller's namespace only. @throws StrongroomError `request.invalid`, `lease.not-found` */
 export async function findLease(
   storage: StorageView,
   namespace: Uuid,

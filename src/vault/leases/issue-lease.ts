@@ -27,10 +27,7 @@ import {
 
 /** A lease that isn't complete after this time is revoked. */
 const MAKING_MS = 60_000;
-/**
- * The time limit for creating the leased resource: less than the 30 s that callers wait by default, so that they learn
- * why it failed.
- */
+/** The time limit for creating the leased resource. Callers wait 30 s by default, so they get the error. */
 const MAKE_MS = 25_000;
 const LETTERS_IN_ID = 24;
 /** The end of the year 9999, the latest time that every time format can express. */

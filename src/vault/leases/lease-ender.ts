@@ -20,10 +20,7 @@ const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
 /** A lease is reported as stuck after this many attempts, or as soon as its server refuses. It is still retried. */
 const STUCK_AFTER = 6;
 
-/**
- * The outcome of ending a lease. `waits` means that its server doesn't respond, so the lease ends when the server is
- * back.
- */
+/** The outcome of ending a lease. With `waits`, it ends when its server responds again. */
 export type Ended = 'ended' | 'not-due' | 'failed' | 'lost' | 'waits';
 
 /**

@@ -75,10 +75,7 @@ async function recheck(
   });
 }
 
-/**
- * Ends the tokens that an auth method issued at a path where it is no longer mounted, and everything that belongs to
- * them.
- */
+/** Ends the tokens of an auth method that is no longer mounted at their path, with all that belongs to them. */
 async function endLeftTokens(
   { storage, wake }: LeaseParts,
   c: DutyContext,

@@ -6,9 +6,7 @@ import { DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../storage/storage.ts';
 import { noteLost } from './lost-leases.ts';
 
-/**
- * Folder below a token's hash for its cubbyhole. It can't collide with leases, because their random parts are longer.
- */
+/** The folder of a token's cubbyhole. It can't collide with leases, because their random parts are longer. */
 export const CUBBYHOLE = 'cubbyhole';
 
 /** The location of a lease. It is in the engine's mount, so that a slow engine doesn't delay others. */
@@ -41,10 +39,7 @@ export function readSoundLease(
   return unlessDamaged(() => readLease(storage, at));
 }
 
-/**
- * Finds a lease by its id. The id begins with the mount's path when the lease was issued, and the mount may have moved
- * since.
- */
+/** Finds a lease by its id, which begins with the path that the mount had when the lease was issued. */
 export function leaseWithin(
   storage: StorageView,
   mount: MountRef,
@@ -61,10 +56,7 @@ export function leaseWithin(
   return undefined;
 }
 
-/**
- * Writes a lease.
- * @param dueAtMs when it must be ended, or the next attempt is due.
- */
+/** Writes a lease. @param dueAtMs when it must be ended, or the next attempt is due. */
 export function putLease(
   storage: StorageTransaction,
   at: LeaseLocation,
@@ -120,10 +112,7 @@ export function dropLease(
   if (token !== undefined) storage.delete(areaOfToken(token.namespace), entryOf(token, path));
 }
 
-/**
- * Ends up to `limit` leases of a token that has ended, and deletes the contents of its cubbyhole.
- * @returns the number of records found.
- */
+/** Ends up to `limit` leases and cubbyhole entries of an ended token. @returns how many were found. */
 export async function endLeasesOf(
   storage: StorageTransaction,
   token: { readonly namespace: Uint8Array; readonly hash: string },
@@ -166,10 +155,7 @@ async function emptyCubbyhole(
   return found;
 }
 
-/**
- * Reads a lease; undefined if its namespace was deleted, because the leases ended or moved before the key was
- * destroyed.
- */
+/** Reads a lease; undefined if its namespace was deleted, which ends or moves all of its leases first. */
 function readIfKeyed(
   storage: StorageView,
   area: RecordArea,
@@ -188,9 +174,7 @@ function areaOfToken(namespace: string): RecordArea {
   return systemArea(fromHex(namespace), systemKind.ofToken);
 }
 
-/**
- * The path of a lease's entry under its token. It uses the last part of the lease's path, which is random and unique.
- */
+/** The path of a lease's entry under its token, from the random last part of the lease's own path. */
 function entryOf({ hash }: { readonly hash: string }, path: readonly string[]): readonly string[] {
   return [hash, path.at(-1) ?? ''];
 }

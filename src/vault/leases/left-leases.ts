@@ -2,10 +2,7 @@ import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 
-/**
- * The warning that the existing leases of something deleted continue.
- * @param folder the folder of these leases, below the mount.
- */
+/** The warning that the leases in `folder` continue, although what issued them was deleted. */
 export async function leasesLeft(
   { storage, mount }: { readonly storage: StorageView; readonly mount: MountRef },
   folder: readonly string[],

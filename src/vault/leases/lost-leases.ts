@@ -16,9 +16,7 @@ export const CANNOT_BE_READ =
  */
 interface LostLease {
   readonly path: readonly string[];
-  /**
-   * The path that the lease's engine had before it was removed. Absent while the engine exists, even if it was moved.
-   */
+  /** The last path of the lease's removed engine. Absent while the engine exists, even if it was moved. */
   readonly removedFrom?: string;
 }
 

@@ -12,9 +12,7 @@ import { dropLease, putLease, readSoundLease } from './lease-store.ts';
 import { noteLost } from './lost-leases.ts';
 
 const AT_ONCE = 128;
-/**
- * The time allowed for moving leases, far more than it takes. If this node fails meanwhile, the deletion is retried.
- */
+/** The generous time allowed for moving leases. If this node fails meanwhile, the deletion is retried. */
 const MOVE_MS = 3_600_000;
 
 /**

@@ -44,10 +44,7 @@ export async function tryServer(parts: Parts, c: DutyContext, server: string): P
   });
 }
 
-/**
- * The result of trying a server. `away`: it didn't respond. `back`: it responded, and all leases were tried. `more`:
- * some leases remain.
- */
+/** A tried server. `away`: no response. `back`: all of its leases were tried. `more`: some remain. */
 type ServerState = 'away' | 'back' | 'more';
 const triesAfter: Readonly<Record<ServerState, number | undefined>> = {
   away: undefined,

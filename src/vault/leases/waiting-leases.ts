@@ -6,10 +6,7 @@ import { type LeaseLocation, putLease } from './lease-store.ts';
 
 /** Pause between attempts to reach a server. */
 const PAUSE = { minMs: 5_000, maxMs: 60_000 };
-/**
- * A waiting lease is tried again after this time, even if its server was never seen to return, so that none is
- * forgotten.
- */
+/** A waiting lease is retried after this time even if its server never returned, so that none is forgotten. */
 const RECHECK_MS = 86_400_000;
 const NOTHING = encodeRecord({});
 

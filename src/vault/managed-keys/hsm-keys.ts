@@ -22,10 +22,7 @@ export interface NamedKeyPair {
 export interface HsmKeys {
   /** The label of an HSM's token; undefined for an HSM that the configuration does not name. */
   tokenOf(hsm: string): string | undefined;
-  /**
-   * Finds a key pair; undefined if the HSM has no such key.
-   * @throws StrongroomError `hsm.*`
-   */
+  /** Finds a key pair; undefined if the HSM has no such key. @throws StrongroomError `hsm.*` */
   find(hsm: string, named: NamedKeyPair): Promise<HsmKeyPair | undefined>;
   /** Creates a key pair that can't be exported. It has a single use, as recommended by SP 800-57 5.2. */
   generate(

@@ -293,10 +293,7 @@ function shownKey(stored: ManagedKeyRecord, _: unknown, name: string) {
   };
 }
 
-/**
- * Deletes the name of a managed key.
- * @throws StrongroomError `request.invalid` while a mount's settings name the key.
- */
+/** Deletes a managed key's name. @throws StrongroomError `request.invalid` while a mount names the key. */
 async function forgetKey(c: WriteContext, name: string): Promise<void> {
   const mounts = systemArea(c.namespace.uuid, systemKind.mount);
   for await (const { path, value } of c.storage.walk(mounts, [])) {

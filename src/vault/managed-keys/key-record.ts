@@ -40,10 +40,7 @@ export function managedKeyIdIn(named: string): string | undefined {
   return MANAGED_KEY_ID.test(id) ? id : undefined;
 }
 
-/**
- * Everything needed to use a key, stored under the id that engines use. It remains if the key's name is given to
- * another key.
- */
+/** Everything needed to use a key, stored under its id. It remains if its name passes to another key. */
 export interface KeyByIdRecord
   extends Pick<ManagedKeyRecord, 'hsm' | 'label' | 'keyId' | 'type' | 'publicKey' | 'uses'> {
   /** All names that the key has had. Their current settings decide who may use it. */

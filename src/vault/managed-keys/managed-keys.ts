@@ -59,10 +59,7 @@ export function bindManagedKey(
   );
 }
 
-/**
- * Whether a mount's settings allow a managed key.
- * @param name in lower case.
- */
+/** Whether a mount's settings allow a managed key. @param name in lower case. */
 export function allowsKey({ tuning }: Pick<MountRef, 'tuning'>, name: string): boolean {
   const allowed = tuning?.lists?.['allowedManagedKeys'] ?? [];
   return allowed.some((one) => one.toLowerCase() === name);

@@ -22,10 +22,7 @@ export async function addMount(
     readonly options: Readonly<Record<string, string>>;
     /** Whether the mount's values can only be decrypted with an HSM of the seal. This never changes. */
     readonly sealWrap?: boolean;
-    /**
-     * Prepares the key for such a mount. Called only when the mount can be created, because the first call changes the
-     * cluster.
-     */
+    /** Prepares the seal-wrap key. It changes the cluster, so it is called only if the mount can be created. */
     readonly prepareSealWrap?: () => Promise<void>;
     readonly tuning?: TuningRequest;
     readonly plugins: readonly Plugin[];
@@ -53,10 +50,7 @@ export async function addMount(
   return describedMount(request.kind, request.path, record);
 }
 
-/**
- * Returns the path under which a mount is stored, if it is free.
- * @throws StrongroomError `request.invalid`, `mount.in-use`
- */
+/** The stored form of a free mount path. @throws StrongroomError `request.invalid`, `mount.in-use` */
 export async function requireFreePath(
   storage: StorageTransaction,
   namespace: Uuid,
@@ -85,10 +79,7 @@ export function pluginFor(
   );
 }
 
-/**
- * Validates a mount's options. A type that declares none accepts any, as in Vault, because tools write them and read
- * them back.
- */
+/** Validates a mount's options. A type that declares none accepts any, as in Vault. */
 export function checkOptions(plugin: Plugin, input: Readonly<Record<string, string>>): void {
   const known = plugin.mountOptions;
   if (known === undefined) return;

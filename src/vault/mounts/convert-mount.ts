@@ -113,10 +113,7 @@ function requireSame(
     );
 }
 
-/**
- * Converts one batch of records.
- * @returns the last converted path; undefined if no records remain.
- */
+/** Converts one batch of records. @returns the last converted path; undefined if no records remain. */
 async function convertBatch(
   c: ProcedureContext,
   conversion: Conversion,

@@ -15,10 +15,7 @@ interface LeftMount extends MountRecord {
   readonly seenAtMs: number;
 }
 
-/**
- * Writes the record of a removed engine that still has leases.
- * @param dueAtMs when to check for remaining leases.
- */
+/** Writes the record of a removed engine that still has leases. @param dueAtMs when to check for remaining leases. */
 export function putLeftMount(
   storage: StorageTransaction,
   namespace: Uint8Array,

@@ -4,10 +4,7 @@ import { decodeRecord, systemArea, systemKind } from '../records/record-areas.ts
 import { pathSegments } from '../storage/paths.ts';
 import type { StorageView } from '../storage/storage.ts';
 
-/**
- * The mount that contains a whole path such as "team/kv/db", and the rest of the path there.
- * @throws StrongroomError `request.invalid`
- */
+/** Splits a path such as "team/kv/db" into its mount and the rest. @throws StrongroomError `request.invalid` */
 export function mountAt(
   storage: StorageView,
   namespace: Uuid,

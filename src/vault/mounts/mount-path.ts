@@ -10,10 +10,7 @@ import { ownMounts } from './own-mounts.ts';
 /** The two kinds of mounts: engines, and auth methods, whose paths begin with `auth/`. */
 export type Mountable = 'secrets' | 'auth';
 
-/**
- * The policy paths for managing mounts, as in Vault. They are separate, so that permission to mount engines doesn't
- * include auth methods.
- */
+/** The policy paths for managing mounts. As in Vault, the right to mount engines excludes auth methods. */
 export const policyPaths = { secrets: 'sys/mounts', auth: 'sys/auth' } as const;
 
 const AUTH = authMountPath('');

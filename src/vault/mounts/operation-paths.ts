@@ -20,10 +20,7 @@ interface Entry {
   readonly isOwn: boolean;
 }
 
-/**
- * Finds what can be requested at a path. Answers about paths, such as `sys/capabilities`, use it to consider the same
- * rules as requests do.
- */
+/** Finds what can be requested at a path, so that `sys/capabilities` considers the same rules as requests. */
 export class OperationPaths {
   readonly #operations: () => Iterable<Operation>;
   /** The operations by type of engine; "" for the vault's own. */
@@ -34,10 +31,7 @@ export class OperationPaths {
     this.#operations = operations;
   }
 
-  /**
-   * Finds the operations at a path of `namespace`.
-   * @param before the prefix that policies put before the path, such as "team-a/".
-   */
+  /** Finds the operations at a path of `namespace`, which policies prefix with `before`, such as "team-a/". */
   at(
     { storage, namespace }: { readonly storage: StorageView; readonly namespace: NamespaceRef },
     path: string,

@@ -9,10 +9,7 @@ const plugin = message('KnownPlugin', {
   about: { type: 'string', about: 'What it is for' },
 });
 
-/**
- * Lists the plug-ins, all of which are built in. None can be added through the API, because its callers could then run
- * code on the host.
- */
+/** Lists the built-in plug-ins. None can be added through the API, which would let callers run code. */
 export function catalogueOperation(plugins: readonly Plugin[]): Operation {
   return defineOperation({
     name: 'namespace.listPlugins',

@@ -12,10 +12,7 @@ import { dropConversion } from './convert-mount.ts';
 import { putLeftMount } from './left-mounts.ts';
 import { type Mountable, mountPath, readMount } from './mount-path.ts';
 
-/**
- * Revokes what engines have issued before they are removed. Anything that can't be revoked immediately is revoked
- * later.
- */
+/** Revokes what engines have issued before they are removed. Failed revocations are retried later. */
 export interface IssuedByMounts {
   revoke(c: ProcedureContext, mount: MountRef): Promise<void>;
   /**
@@ -89,10 +86,7 @@ async function forgetGroups(c: ProcedureContext, path: string): Promise<void> {
   for (let more = true; more; ) more = (await c.transact(forget)).result;
 }
 
-/**
- * Deletes a mount and its data.
- * @returns whether any leases remain.
- */
+/** Deletes a mount and its data. @returns whether any leases remain. */
 async function remove(
   storage: StorageTransaction,
   { namespace: { uuid: namespace }, nowMs }: ProcedureContext,

@@ -298,10 +298,7 @@ async function requireEmpty(
   );
 }
 
-/**
- * Marks a namespace as being deleted.
- * @returns its id.
- */
+/** Marks a namespace as being deleted. @returns its id. */
 async function mark(
   storage: StorageTransaction,
   issued: IssuedByMounts & Ending,

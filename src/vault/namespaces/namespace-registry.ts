@@ -45,10 +45,7 @@ export class NamespaceRegistry {
     this.#records = records;
   }
 
-  /**
-   * Finds a namespace by the path that a client sent.
-   * @throws StrongroomError `request.invalid`, `namespace.not-found`
-   */
+  /** Finds a namespace by a client's path. @throws StrongroomError `request.invalid`, `namespace.not-found` */
   resolve(path: string): NamespaceRef {
     const found = this.find(path);
     if (found.isAbsent === true) throw notFound();

@@ -18,10 +18,7 @@ export const POLICY_FIELDS: readonly string[] = [
 /** Policies that always exist, although they may not be stored. */
 const BUILT_IN: readonly string[] = [ROOT_POLICY_NAME, DEFAULT_CEILING_POLICY_NAME];
 
-/**
- * Finds granted policies that don't exist. They may be written later, but until then they allow nothing, which would
- * surprise people.
- */
+/** Finds granted policies that don't exist yet. They allow nothing, which would surprise people. */
 export function absentPolicies(
   storage: StorageView,
   { uuid }: NamespaceRef,

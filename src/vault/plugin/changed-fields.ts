@@ -15,10 +15,7 @@ type Changed<Field extends FieldSpec> = Omit<Field, 'type' | 'optional'> & {
   readonly optional: true;
 };
 
-/**
- * The fields of a record for a request that changes it: all are optional, and an empty list differs from a missing
- * one.
- */
+/** The fields of a request that changes a record: all optional, and an empty list differs from a missing one. */
 export function changeOf<const Fields extends MessageSpec>(fields: Fields): ChangeOf<Fields> {
   const changed = Object.entries(fields).map(([name, field]) => {
     return [name, { ...field, type: withPresence(field.type), optional: true }];

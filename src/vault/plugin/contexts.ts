@@ -41,10 +41,7 @@ export interface LoginContext extends OperationContext<StorageTransaction> {
   readonly mount: MountRef;
   readonly random: Random;
   readonly remoteAddress: string;
-  /**
-   * The client's certificate as DER, followed by the others that it sent. TLS has only proven that the client has the
-   * key of the first.
-   */
+  /** The client's certificate chain as DER. TLS has only proven that the client has the key of the first. */
   readonly clientCertificates: readonly Uint8Array[];
   /** The current identity of an entity; undefined if it is disabled or deleted. */
   activePerson(namespace: Uuid, id: string): KnownIdentity | undefined;

@@ -98,10 +98,7 @@ export interface OperationOptions<
    * free space, change existing data or take permissions away.
    */
   readonly addsData?: boolean;
-  /**
-   * Each request creates something new, such as a certificate, so requests with the same path don't have to wait for
-   * each other.
-   */
+  /** Each request creates something new, such as a certificate, so those with one path needn't queue. */
   readonly makesNew?: boolean;
   /** The number of the only node that can answer the request; undefined: any node can. */
   answeredBy?(request: MessageOf<Request>): number | undefined;
@@ -133,10 +130,7 @@ export interface Operation extends OperationFace {
   /** The request's fields, by the names that policies use. */
   parameters(request: Payload): Payload;
   readonly parameterFields: ParameterFields;
-  /**
-   * Whether the request's target exists.
-   * @param mount undefined for the vault's own operations.
-   */
+  /** Whether the request's target exists. @param mount undefined for the vault's own operations. */
   exists(
     storage: StorageView,
     mount: MountRef | undefined,

@@ -15,10 +15,7 @@ export interface ValuesInForce {
   readonly sinceMs: number;
 }
 
-/**
- * Returns the values of a secret that still work; undefined if the engine doesn't store them, so that the vault can't
- * know.
- */
+/** Returns the values of a secret that still work; undefined if the engine doesn't store them. */
 export type InForce = (
   at: { readonly storage: StorageView; readonly mount: MountRef },
   path: string,

@@ -59,10 +59,7 @@ export interface LeaseGrant {
   /** The maximum lifetime, including renewals; 0: the default. */
   readonly maxTtlMs?: number;
   readonly renewable?: boolean;
-  /**
-   * Runs in the transaction that stores the lease, before anything is created. The engine can store its own data
-   * here.
-   */
+  /** Lets the engine write its own data in the transaction that stores the lease, before anything is created. */
   noted?(storage: StorageTransaction, lease: IssuedLease): void;
 }
 

@@ -17,10 +17,7 @@ export function requestText(spec: MessageSpec, payload: Payload): string {
   return JSON.stringify(messageJson(checkMessage(spec, payload)));
 }
 
-/**
- * Converts protobuf's JSON to a message. Values of the wrong type are left as they are, so that `checkMessage` refuses
- * them.
- */
+/** Converts protobuf's JSON to a message. Values of the wrong type are left for `checkMessage` to refuse. */
 export function messageOfJson(spec: MessageSpec, json: unknown): Payload {
   if (!isRecord(json)) return { '': json };
   return Object.fromEntries(

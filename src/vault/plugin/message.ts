@@ -79,10 +79,7 @@ export function nameOfMessage(spec: MessageSpec): MessageName | undefined {
 export const STRING_BYTES_MAX = 4096;
 export const BYTES_MAX = 1024 * 1024;
 export const ITEMS_MAX = 256;
-/**
- * Half of a surrogate pair. Created once, because the build replaces such a literal with code that compiles it each
- * time.
- */
+/** Half of a surrogate pair. It is a constant, because the build would compile an inline literal each time. */
 const SURROGATE = /\p{Surrogate}/u;
 
 /**

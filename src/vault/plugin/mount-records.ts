@@ -17,10 +17,7 @@ export class MountRecords<Stored extends object> {
     return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
   }
 
-  /**
-   * Writes a record.
-   * @param dueAtMs its deadline; 0 for none.
-   */
+  /** Writes a record. @param dueAtMs its deadline; 0 for none. */
   write(
     { storage, mount }: WritesMount,
     path: readonly string[],

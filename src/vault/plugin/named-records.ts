@@ -22,10 +22,7 @@ import type { ListIn, OwnerKind, ReadIn, RecordStore, WriteIn } from './record-s
 /** The rule for names of records. */
 export interface NameForm {
   isName(input: string): boolean;
-  /**
-   * Validates a name.
-   * @throws StrongroomError `request.invalid` for other names, with the rule in the message.
-   */
+  /** Validates a name. @throws StrongroomError `request.invalid` for other names, with the rule in the message. */
   check(input: string): string;
 }
 

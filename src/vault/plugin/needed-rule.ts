@@ -7,10 +7,7 @@ export interface NeededRule {
   readonly capabilities: readonly string[];
 }
 
-/**
- * The rule that a policy must have for a request; undefined if it needs none. NaN means any number, which is "+" in
- * policies.
- */
+/** The policy rule that a request needs, if any. NaN means any number, which is "+" in policies. */
 export function neededRule(operation: Operation, payload: Payload): NeededRule | undefined {
   const { capability } = operation;
   if (operation.access === 'anonymous' || capability === 'none') return undefined;

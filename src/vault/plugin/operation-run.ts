@@ -24,10 +24,7 @@ type ReadAnswer<Answer> =
 /** The second part of a login, which runs in its transaction. */
 type Decision<Spec extends MessageSpec> = (c: LoginContext) => AnswerOrPromise<Spec>;
 
-/**
- * How an operation runs. Methods, not arrow properties, so that operations with different messages
- * fit one table.
- */
+/** How an operation runs. Methods, not arrow properties, so that operations with different messages fit one table. */
 export type OperationRun<Request extends MessageSpec, Response extends MessageSpec> =
   | {
       readonly kind: 'read';

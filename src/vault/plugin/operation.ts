@@ -136,15 +136,9 @@ export interface HttpForm {
   readonly isPosted?: boolean;
   /** The status of an incomplete answer, such as for a batch that failed in part. */
   statusOf?(answer: Payload, request: Payload): number | undefined;
-  /**
-   * If a lookup finds nothing, it answers with this text, or without a body if the text is empty, instead of an
-   * error.
-   */
+  /** The response of a lookup that finds nothing, instead of an error: this text, or no body if it is empty. */
   readonly ifNotFound?: string;
-  /**
-   * Settings that tools write and read back, but that can have only one value here. Other values are refused instead
-   * of ignored.
-   */
+  /** Settings that tools write and read back, but that have only one value here. Others are refused. */
   readonly fixed?: Readonly<Record<string, FixedSetting>>;
 }
 

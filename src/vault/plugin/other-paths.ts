@@ -16,10 +16,7 @@ export interface RequestScope {
 export interface OtherPaths {
   /** The request's own path with other names of its target. A rule for one of them allows the request. */
   readonly allowing: readonly string[];
-  /**
-   * All paths, which can include those above. Rules that restrict them restrict the request, but no rule for them
-   * allows it.
-   */
+  /** All paths of the request. Rules that restrict them restrict the request, but no rule for them allows it. */
   readonly limiting: readonly string[];
 }
 
@@ -49,10 +46,7 @@ export interface PathOptions {
 /** The placeholder for an unknown name. Rules with wildcards match it and exact rules don't. */
 const UNKNOWN = '+';
 
-/**
- * Builds the function that finds a request's other paths.
- * @returns undefined if each request has only one path, as nearly all have.
- */
+/** Builds the function that finds a request's other paths; undefined if the operation has only one. */
 export function otherPathFinder(options: PathOptions): OtherPathFinder | undefined {
   const { request: spec, templates, alsoAt, knownAs, pathDefaults, policyPath } = options;
   const renamed = Object.entries(spec).filter(([, field]) => field.otherNames !== undefined);

@@ -52,10 +52,7 @@ export function pathFinder(
   return (request) => paths.get(templateFor(operation, request))?.(request) ?? '';
 }
 
-/**
- * Compiles a path template into a function of the request.
- * @param absent returns the text for a field that the request leaves out.
- */
+/** Compiles a path template into a function of the request. `absent` supplies the text of missing fields. */
 export function compileTemplate(
   template: string,
   fields: OperationFace['request'],

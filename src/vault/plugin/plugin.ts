@@ -81,10 +81,7 @@ export interface RecordKind {
   readonly atOnce?: { readonly all: number; readonly inFolder: number };
   /** Like `ended`, for a damaged record. The call counts as failed unless the record is repaired or gone afterwards. */
   endedDamaged?(c: DutyContext, path: readonly string[]): Promise<void>;
-  /**
-   * Enables batched removal, for the vault's own records only. `ended` must then check itself whether a record has
-   * expired.
-   */
+  /** Enables batched removal, for the vault's own records only. `ended` must then check the expiry itself. */
   readonly leftover?: Leftover;
 }
 

@@ -19,10 +19,7 @@ export interface ProofContext {
   readonly mount: MountRef;
   readonly nowMs: number;
   readonly remoteAddress: string;
-  /**
-   * The client's certificate as DER, followed by the others that it sent. TLS has only proven that the client has the
-   * key of the first.
-   */
+  /** The client's certificate chain as DER. TLS has only proven that the client has the key of the first. */
   readonly clientCertificates: readonly Uint8Array[];
   /** Fires when the client has disconnected, or the check takes too long. */
   readonly signal: AbortSignal;

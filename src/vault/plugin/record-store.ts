@@ -48,10 +48,7 @@ export function eachAlone<Stored extends object, Kind extends OwnerKind>(
 /** Stores all items in one record, for a few that are always read together, for example at every request. */
 export function allTogether<Stored, Kind extends OwnerKind>(one: {
   read(c: ReadIn<Kind>): Readonly<Record<string, Stored>>;
-  /**
-   * Writes the record with all items.
-   * @throws StrongroomError when there are too many.
-   */
+  /** Writes the record with all items. @throws StrongroomError when there are too many. */
   write(c: WriteIn<Kind>, all: Readonly<Record<string, Stored>>): void;
 }): RecordStore<Stored, Kind> {
   return {

@@ -12,10 +12,7 @@ export function wrongCredentials(check = ''): StrongroomError {
   return withCheck(refusedLogin(), check);
 }
 
-/**
- * The error for a refused login.
- * @param method the type of the auth method, because Vault's clients expect a different text for each.
- */
+/** The error for a refused login, in the text that Vault's clients expect of this type of auth method. */
 export function refusedLogin(method?: string): StrongroomError {
   return new StrongroomError(
     'auth.wrong-credentials',

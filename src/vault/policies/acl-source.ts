@@ -46,10 +46,7 @@ interface Prepared {
 export class AclSource {
   readonly #records: RecordCache;
   readonly #sets = new Map<string, PolicySet>();
-  /**
-   * Prepared rules by a token's list of policy names. The list stays the same object, so the next request builds no
-   * text key.
-   */
+  /** Prepared rules by the identity of a token's list of policy names, so that no text key is built. */
   #prepared = new WeakMap<readonly string[], Prepared>();
   /** Compiled policies by their rules, which stay the same object until the policy changes. */
   readonly #compiled = new WeakMap<
@@ -202,10 +199,7 @@ export class AclSource {
 
 type Login = Pick<TokenRecord, 'issuer' | 'aliasMetadata'>;
 
-/**
- * Adds the metadata of this login to an identity. An AppRole role has one alias, but each of its secret ids can have
- * its own metadata.
- */
+/** Adds this login's metadata to an identity, because each secret id of an AppRole role can have its own. */
 function withLogin(identity: KnownIdentity, login: Login | undefined): KnownIdentity {
   const { issuer, aliasMetadata } = login ?? {};
   if (issuer === undefined || aliasMetadata === undefined) return identity;
@@ -217,10 +211,7 @@ function withLogin(identity: KnownIdentity, login: Login | undefined): KnownIden
   return { ...identity, aliases };
 }
 
-/**
- * Adds an identity's policies to a token's own, except `root`, which is left out in case it was stored despite the
- * checks.
- */
+/** Adds an identity's policies to a token's own, except `root`, in case that was stored despite the checks. */
 function withIdentityPolicies(
   own: readonly string[],
   others: readonly string[],

@@ -76,10 +76,7 @@ class KnownScope {
   }
 }
 
-/**
- * Returns "a", "a/b" and "a/b/c" for "a/b/c", up to a length. Without the limit, a path with thousands of parts would
- * take seconds.
- */
+/** Returns "a", "a/b" and "a/b/c" for "a/b/c", up to a length, because thousands of parts would take seconds. */
 function prefixesOf(path: string, charsMax: number): readonly string[] {
   const parts = `${path}/`
     .slice(0, charsMax + 1)

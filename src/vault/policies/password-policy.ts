@@ -65,10 +65,7 @@ function shuffled(items: readonly string[], random: Random): readonly string[] {
   return items.map(() => left.splice(below(left.length, random), 1)[0] ?? '');
 }
 
-/**
- * A random number from 0 up to `bound`. All are equally likely, because values beyond the last full round are drawn
- * again.
- */
+/** A uniform random number below `bound`, by rejection sampling. */
 function below(bound: number, random: Random): number {
   const rounds = 0x1_0000 - (0x1_0000 % bound);
   for (;;) {

@@ -49,10 +49,7 @@ const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   builtIn: { [ROOT_POLICY_NAME]: { text: '', rules: [] } },
 });
 
-/**
- * The plug-in `policy.*`. Each namespace has its own policies.
- * @param all returns the operations that policies can refer to.
- */
+/** The plug-in `policy.*`. @param all returns the operations that policies can refer to. */
 export function policyPlugin(all: () => readonly Operation[]): Plugin {
   return {
     kind: 'system',
@@ -100,10 +97,7 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
   ];
 }
 
-/**
- * The day on which each rule was added. A rule for the same path counts as the same, even if the rest of the policy was
- * rewritten.
- */
+/** The day on which each rule was added. Rules for the same path count as the same rule. */
 function daysOf(
   rules: readonly PolicyRule[],
   previous: PolicyRecord | undefined,

@@ -13,10 +13,7 @@ export interface UsedRule {
   readonly capabilities: readonly Capability[];
 }
 
-/**
- * Limit on uses that haven't been collected. It is reached only if nothing collects them for a long time, and further
- * uses are then ignored.
- */
+/** Limit on uses that wait to be collected. Further ones are ignored. */
 const WAITING_MAX = 65_536;
 
 /** The recorders of one policy, one for each rule. */
@@ -44,10 +41,7 @@ export class RuleUses {
     this.#watched.add(uses);
   }
 
-  /**
-   * Stops watching all recorders, but retains their uses. Call it when policies have changed, and then `watch` those
-   * still in use.
-   */
+  /** Stops watching all recorders after policies have changed, but retains their uses. */
   renew(): void {
     this.#collect();
     this.#watched.clear();

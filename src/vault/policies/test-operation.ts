@@ -21,10 +21,7 @@ const result = message('PolicyTestResult', {
   reason: { type: 'string', sensitive: true, about: 'Why it failed' },
 });
 
-/**
- * The operation `policy.test`, which checks a policy that isn't written yet.
- * @param all returns the operations that policies can refer to.
- */
+/** Checks a policy that isn't written yet. @param all returns the operations that policies can refer to. */
 export function testOperation(all: () => readonly Operation[]): Operation {
   return defineOperation({
     name: 'policy.test',

@@ -31,10 +31,7 @@ export interface AclQuestion {
   readonly sudo: boolean;
   /** How long the answer will be wrapped; undefined: not at all; "any": as long as the rules require. */
   readonly wrapMs?: number | 'any' | undefined;
-  /**
-   * Whether this is an actual request and not just a question about permissions. Only requests count as a use of the
-   * rule.
-   */
+  /** Whether this is a request, which counts as a use of the rule, and not just a query of permissions. */
   readonly isUse?: boolean;
   /** Whether the required people have approved the request; absent: nobody has. */
   readonly isApproved?: ((factors: readonly Factor[]) => boolean) | undefined;
@@ -148,10 +145,7 @@ export class Acl {
     this.#tree = new SegmentTree([...this.#segments.keys()].map((path) => [path, path]));
   }
 
-  /**
-   * Combines the rules of several policies.
-   * @param names their names in the same order, for explanations.
-   */
+  /** Combines the rules of several policies. @param names their names in the same order, for explanations. */
   static of(policies: readonly (readonly PolicyRule[])[], names: readonly string[] = []): Acl {
     return Acl.ofCompiled(policies.map((rules, at) => compilePolicy(rules, names[at])));
   }
@@ -160,10 +154,7 @@ export class Acl {
     return new Acl(policies, false);
   }
 
-  /**
-   * Combines shared rules with more rules, as if they were one set. Paths that match `refused` are denied, whatever the
-   * rules say.
-   */
+  /** Combines shared rules with more rules as one set. Paths that match `refused` are always denied. */
   static over(
     shared: Acl,
     own: {
@@ -245,10 +236,7 @@ export class Acl {
     return 'allowed';
   }
 
-  /**
-   * The sorted capabilities at a path, including those that need approval; `["root"]` for root, and `["deny"]` for
-   * none.
-   */
+  /** The sorted capabilities at a path, also those that need approval; `["root"]` for root, `["deny"]` for none. */
   capabilities(path: string): readonly string[] {
     if (this.isRoot) return ['root'];
     const grant = this.#find(path, true);
@@ -395,10 +383,7 @@ interface PrefixGroup {
   readonly grants: Map<string, Combined>;
 }
 
-/**
- * Adds a grant to those for its path.
- * @param other finds the grant of shared rules for the same path.
- */
+/** Adds a grant to those for its path. @param other finds the grant of shared rules for the same path. */
 function combine(
   grants: Map<string, Combined>,
   key: string,

@@ -75,10 +75,7 @@ export class BoundedAcl extends Acl {
     return [...paths].flatMap((path) => this.#sharedAt(path) ?? []);
   }
 
-  /**
-   * The capabilities that all sides allow for a pattern. The pattern is looked up as a path, which finds the rule that
-   * covers all of it.
-   */
+  /** The capabilities that all sides allow for a pattern. Looking it up as a path finds the rule that covers it. */
   #sharedAt(pattern: string): Grant | undefined {
     const all = this.#limiting.map((acl) => acl.decidingGrant(pattern, 'read'));
     const [first, ...others] = all.filter((grant) => grant !== undefined);

@@ -14,11 +14,7 @@ export interface CompiledPolicy {
   readonly templated: readonly PolicyRule[];
 }
 
-/**
- * Prepares the rules of one policy for lookup.
- * @param name for explanations.
- * @param uses one for each rule, in their order.
- */
+/** Prepares the rules of one policy for lookup. `uses` has a recorder for each rule, in their order. */
 export function compilePolicy(
   rules: readonly PolicyRule[],
   name?: string,

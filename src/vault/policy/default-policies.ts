@@ -48,9 +48,7 @@ path "sys/policy-managers" {
 }
 `;
 
-/**
- * The policy that lets an agent look up its own limits while it acts for others, unless its registration excludes that.
- */
+/** The policy that lets an agent look up its own limits, unless its registration excludes that. */
 export const DEFAULT_CEILING_POLICY = `# What every agent may know about its limits.
 path "agent-registry/registration/entity-id/{{identity.entity.id}}" {
   capabilities = ["read"]

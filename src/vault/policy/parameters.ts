@@ -133,10 +133,7 @@ function valuesByName(rules: ParameterRules, fields: ParameterFields): ValuesByN
   return byName;
 }
 
-/**
- * Merges the parameter rules of two policies for one path. Lists are combined, and an empty list, which means any
- * value, wins.
- */
+/** Merges two policies' parameter rules for one path. Lists are combined, and an empty one (any value) wins. */
 export function mergeRules(a: ParameterRules, b: ParameterRules): ParameterRules {
   const merged: Record<string, readonly unknown[]> = Object.assign(
     Object.create(null) as Record<string, readonly unknown[]>,

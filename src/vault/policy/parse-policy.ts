@@ -182,10 +182,7 @@ function parameterRules(value: HclValue, where: string): ParameterRules {
   return rules;
 }
 
-/**
- * Validates the templates in a rule's path.
- * @returns whether the path contains templates.
- */
+/** Validates the templates in a rule's path. @returns whether the path contains templates. */
 function checkTemplates(path: string, where: string): boolean {
   const rest = path.replace(/\{\{[^{}]*\}\}/g, '');
   if (rest.includes('{{') || rest.includes('}}')) {

@@ -16,11 +16,7 @@ function isPart(part: string): boolean {
   return part !== '' && part !== '.' && part !== '..' && part === part.trim();
 }
 
-/**
- * Validates the name of a policy.
- * @param what the name of the field, for the error.
- * @throws StrongroomError `request.invalid`
- */
+/** Validates a policy name from the field `what`. @throws StrongroomError `request.invalid` */
 export function checkPolicyName(name: string, what: string): string {
   if (isPolicyName(name)) return name;
   throw invalidRequest(

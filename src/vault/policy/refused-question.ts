@@ -19,19 +19,13 @@ export interface RefusedQuestion {
   /** The approvals that are needed at all of the request's paths, if that is the reason. */
   readonly factors: readonly Factor[];
   readonly fields: ParameterFaults;
-  /**
-   * Whether the folder with the same name may be listed, because a rule for the exact path would also decide about
-   * that.
-   */
+  /** Whether the folder with the same name may be listed, which a rule for the exact path would also decide. */
   readonly isListable: boolean;
 }
 
 const FIELDS_MAX = 16;
 
-/**
- * Explains why the rules refuse a request.
- * @returns undefined if the rules allow the request.
- */
+/** Explains why the rules refuse a request. @returns undefined if the rules allow the request. */
 export function refusedQuestion(acl: Acl, question: AclQuestion): RefusedQuestion | undefined {
   const { judgement: because, path } = acl.decide(question);
   if (because === 'allowed') return undefined;

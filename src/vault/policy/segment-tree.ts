@@ -17,10 +17,7 @@ interface Ranked<T> {
   readonly pluses: number;
 }
 
-/**
- * Finds patterns with "+" by the parts of a path. The cost depends on how many of them fit, and not on how many there
- * are.
- */
+/** Finds patterns with "+" by the parts of a path. The cost depends only on how many of them fit. */
 export class SegmentTree<T> {
   readonly #root: Node<T> = newNode();
   readonly isEmpty: boolean;

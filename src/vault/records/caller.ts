@@ -8,10 +8,7 @@ export interface Caller {
   readonly record: TokenRecord;
   /** Keyed hash of the token, under which it is stored. */
   readonly hash: string;
-  /**
-   * The namespace in which the token was created. Its policies belong to this namespace, and their paths are relative
-   * to it.
-   */
+  /** The namespace in which the token was created. The paths of its policies are relative to it. */
   readonly namespace: NamespaceRef;
   readonly acl: Acl;
   /** The caller's identity; undefined if the token has none. */

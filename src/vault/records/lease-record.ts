@@ -9,10 +9,7 @@ export const mountedKind = {
   stuckLease: 254,
   /** Names with failed logins at an auth method, by the hash of the name. */
   guessedNames: 253,
-  /**
-   * Encrypted responses that a seal-wrapped mount returns to retries. Used only as an encryption context; nothing is
-   * stored here.
-   */
+  /** The encryption context of a seal-wrapped mount's responses to retries. Nothing is stored here. */
   receipt: 252,
   /** Leases that wait for a server that doesn't respond, by the server's id and the lease's path. */
   waitingLease: 251,
@@ -41,9 +38,7 @@ export interface LeaseRecord {
   readonly renewable: boolean;
   /** When the lease was last renewed; 0: never. */
   readonly renewedAtMs: number;
-  /**
-   * The token that the lease ends with: its namespace (hex) and hash. Absent if the lease doesn't depend on a token.
-   */
+  /** The token that the lease ends with, if any: its namespace (hex) and hash. */
   readonly token?: { readonly namespace: string; readonly hash: string };
   /** The server that didn't respond when the lease was revoked. */
   readonly waitsFor?: string;

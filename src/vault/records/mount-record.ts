@@ -47,10 +47,7 @@ export interface MountRef {
   readonly accessor?: string;
   readonly options: Readonly<Record<string, string>>;
   readonly tuning?: MountTuning;
-  /**
-   * Finds a key in an HSM that the mount may use, by name or id (see `ManagedKeys`). Only for engines that declare
-   * managed keys.
-   */
+  /** Finds an HSM key that the mount may use, by name or id. Only for engines that declare managed keys. */
   managedKey?(storage: Pick<StorageView, 'get'>, named: string, signal?: Cancellation): ManagedKey;
   /** The area of one kind of the engine's records. */
   area(kind: number): RecordArea;

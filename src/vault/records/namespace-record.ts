@@ -5,10 +5,7 @@ export interface NamespaceRef {
   readonly uuid: Uuid;
   /** The namespace's path: "" is the root, "team-a/db" a nested one. */
   readonly path: string;
-  /**
-   * No namespace has this path. Nothing may be read in it, and only callers with permissions there learn that it
-   * doesn't exist.
-   */
+  /** No namespace has this path. Only callers with permissions there learn that it doesn't exist. */
   readonly isAbsent?: true;
   /** Path of the locked namespace: this one or one that contains it. Requests are refused until it is unlocked. */
   readonly lockedBy?: string;

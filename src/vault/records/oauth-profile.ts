@@ -21,10 +21,7 @@ export interface OAuthProfile {
   readonly jwtType: string;
   readonly clockSkewLeewayMs: number;
   readonly enabled: boolean;
-  /**
-   * Set if a tenant's administrator wrote the profile, so that its keys must not be fetched from the node's own
-   * machine.
-   */
+  /** Set if a tenant wrote the profile, so that its keys must not be fetched from the node's own machine. */
   readonly isOutsideOnly?: boolean;
 }
 
@@ -50,10 +47,7 @@ export function trustedIssuer(profile: OAuthProfile): TrustedIssuer {
   return { jwksUri, jwksCaPem, publicKeys, algorithms, leewayMs, isOutsideOnly };
 }
 
-/**
- * The form in which issuers are compared. Only the host ignores case, because two paths may be two tenants of one
- * provider.
- */
+/** Normalises an issuer. Only the host ignores case, because two paths may be two tenants of one provider. */
 export function issuerKey(issuer: string): string {
   const address = URL.canParse(issuer) ? new URL(issuer).href : issuer;
   return address.replace(/\/+$/, '');

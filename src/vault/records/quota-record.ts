@@ -7,10 +7,7 @@ export const groupings: readonly string[] = ['ip', 'none', 'entity_then_ip', 'en
 /** The scope of a quota. If several match a request, the most specific one counts. */
 export interface QuotaScope {
   readonly name: string;
-  /**
-   * The quota's path from the root namespace: "" for everything, "team/", "team/kv/", "team/kv/data/db" or
-   * "team/kv/data/*".
-   */
+  /** The quota's full path: "" for everything, "team/", "team/kv/", "team/kv/data/db" or "team/kv/data/*". */
   readonly path: string;
   /** The path of the namespace that the quota was created for. */
   readonly namespace: string;

@@ -40,10 +40,7 @@ export interface TokenRecord {
   readonly subject?: string;
   /** Metadata that policies see for this token alone, in addition to that of its alias. */
   readonly aliasMetadata?: Readonly<Record<string, string>>;
-  /**
-   * The entity that created the credential of the login, such as a secret id. The token ends when that person is
-   * offboarded.
-   */
+  /** The entity that created the login's credential, such as a secret id. The token ends at their offboarding. */
   readonly credentialMadeBy?: string;
   readonly lastRenewedAtMs: number;
   /** The entity behind the token, in the token's namespace; absent if unknown. */
@@ -69,9 +66,7 @@ export interface SignedToken {
   readonly subject: string;
   /** The agent that acts for the subject. */
   readonly actor?: { readonly name: string; readonly entityId: string };
-  /**
-   * The requests that the token is limited to; absent if it has no such limit. Each item allows requests on its own.
-   */
+  /** The requests that the token is limited to, if it is. Each item allows requests on its own. */
   readonly details?: readonly (readonly PolicyRule[])[];
 }
 

@@ -12,10 +12,7 @@ import { requireAlsoNeeded } from './require-also-needed.ts';
 import type { AnonymousRequest, AuthorisedRequest, ResolvedRequest } from './resolved-request.ts';
 import type { WriteRunner } from './write-runner.ts';
 
-/**
- * Finds the mount that a request is for, and whether its caller may do that there.
- * @throws StrongroomError
- */
+/** Finds the mount that a request is for, and whether its caller may do that there. @throws StrongroomError */
 export function authoriseRequest(
   parts: RequestParts,
   resolved: ResolvedRequest,

@@ -125,10 +125,7 @@ export function policyRefusal(caller: Caller, question: AclQuestion): Strongroom
   return refused === undefined ? permissionDenied() : new PolicyRefusal(refused);
 }
 
-/**
- * Whether the target exists, only to explain a refusal. Errors are ignored, so that a caller without permissions learns
- * nothing.
- */
+/** Whether the target exists, to explain a refusal. Errors are ignored, so that the caller learns nothing. */
 function isThere(exists: Existence): boolean {
   try {
     return exists();

@@ -24,10 +24,7 @@ export class LocalLogins {
   readonly #parts: RequestParts;
   readonly #guard: LoginGuard;
   readonly #writes: WriteRunner;
-  /**
-   * Until when the logins of each role go straight to the leader, so that their credentials aren't checked twice each
-   * time.
-   */
+  /** Until when each role's logins go straight to the leader, so that credentials aren't checked twice. */
   readonly #atLeader = new RecentCache<string, number>({ sizeMax: ROLES_MAX });
 
   constructor(parts: RequestParts, guard: LoginGuard) {
@@ -37,10 +34,7 @@ export class LocalLogins {
     this.#writes = new WriteRunner(parts, new TransactionRunner(parts.storage, refuse), refuse);
   }
 
-  /**
-   * Tries a login on this node.
-   * @returns undefined if the leader has to decide.
-   */
+  /** Tries a login on this node. @returns undefined if the leader has to decide. */
   async decide(resolved: ResolvedRequest, mountOf: () => MountRef): Promise<Payload | undefined> {
     const { request } = resolved;
     try {

@@ -58,10 +58,7 @@ export class Logins {
           this.#logins.add(0, { method: engine, outcome });
   }
 
-  /**
-   * Handles a login on a node that doesn't lead, for a client that accepts its state.
-   * @returns undefined if the leader has to decide.
-   */
+  /** Tries a login on a node that doesn't lead. @returns undefined if the leader has to decide. */
   async handleHere(resolved: ResolvedRequest): Promise<Payload | undefined> {
     this.#local ??= new LocalLogins(this.#parts, this.#guard);
     const answer = await this.#local.decide(resolved, () => this.#mountOf(resolved));
@@ -183,10 +180,7 @@ export class Logins {
     );
   }
 
-  /**
-   * The path and role of a refused login; undefined if there is no such auth method, so that arbitrary text isn't
-   * recorded as a path.
-   */
+  /** The path and role of a refused login; undefined for an unknown auth method, whose path is arbitrary text. */
   #refusedLoginOf(resolved: ResolvedRequest): RefusedLogin | undefined {
     const { operation, payload } = resolved;
     try {

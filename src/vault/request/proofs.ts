@@ -6,9 +6,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 
-/**
- * The most concurrent checks on a node and in one mount, so that one hanging provider leaves capacity for the others.
- */
+/** The most concurrent checks on a node and in one mount, so that a hanging provider can't block the others. */
 const PROOFS_MAX = 512;
 const MOUNT_PROOFS_MAX = 128;
 const PROOF_MS_MAX = 15_000;
@@ -28,11 +26,7 @@ export interface ProofRequest {
 /** The result of a check, and whether the mount's data is still the same. */
 export interface Proven<T> {
   readonly found: T;
-  /**
-   * Checks that the data read by the check is unchanged. Call it in the transaction, which then conflicts if it
-   * changes.
-   * @throws Outdated
-   */
+  /** Checks in the transaction that the data which the check has read is unchanged. @throws Outdated */
   readonly requireSame: (storage: MountView) => Promise<void>;
 }
 

@@ -124,10 +124,7 @@ function withoutLongFields(answer: Payload): Payload {
   return Object.fromEntries(Object.entries(answer).filter(([name]) => !LONG_FIELDS.has(name)));
 }
 
-/**
- * The encryption context of a receipt. That of a seal-wrapped mount is in the mount, so that it has the same protection
- * as the data.
- */
+/** The encryption context of a receipt. For a seal-wrapped mount, it is as well protected as the data. */
 function receiptLocation({ namespace, mount }: ReceiptOwner, requestId: Uint8Array): Location {
   const path = [hex(requestId)];
   return mount !== undefined && isSealWrapped(mount.uuid)

@@ -18,17 +18,11 @@ type Write = Extract<BoundRun, { readonly kind: 'write' }>;
 export interface Renewal {
   readonly namespace: NamespaceRef;
   readonly mount: MountRef;
-  /**
-   * Repeats the checks of the login.
-   * @returns a function that stores the result, to be called in the transaction of the renewal.
-   */
+  /** Repeats the checks of the login. @returns a function that stores the result in the renewal's transaction. */
   check(c: ProofContext): Promise<(storage: StorageTransaction) => void>;
 }
 
-/**
- * Repeats the checks of a login before its token is renewed, because the person may have left since, or lost a
- * permission.
- */
+/** Repeats the checks of a login before its token is renewed, because the person may have lost access since. */
 export class Renewals {
   readonly #parts: RequestParts;
   /** The renewal checks, by type of auth method. */
@@ -41,10 +35,7 @@ export class Renewals {
         this.#checks.set(engine, run.renew.bind(run));
   }
 
-  /**
-   * The check that a request needs; undefined if it renews no token, or one that doesn't come from a login.
-   * @throws StrongroomError
-   */
+  /** The check that a request needs if it renews the token of a login. @throws StrongroomError */
   of(resolved: AuthorisedRequest): Renewal | undefined {
     const { run } = resolved.operation;
     // Called for every write, so the expensive part is in a function of its own.

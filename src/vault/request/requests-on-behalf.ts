@@ -9,10 +9,7 @@ import type { RequestParts } from './request-parts.ts';
 
 type Sender = Pick<CallContext, 'signal' | 'correlationId' | 'remoteAddress'>;
 
-/**
- * Returns why the policies of a person forbid a request that they have not sent; undefined if they allow it.
- * @throws StrongroomError
- */
+/** Why a person's policies forbid a request made on their behalf, if they do. @throws StrongroomError */
 export function authoriseOnBehalf(
   parts: RequestParts,
   inName: RequestOnBehalf,

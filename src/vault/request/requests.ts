@@ -348,15 +348,10 @@ export class Requests {
   }
 }
 
-/**
- * Wraps an error in a request's form, which is found before the caller is known. Its cause is the error for the caller.
- */
+/** Wraps the error about a malformed request, which is found before the caller is known. */
 class Malformed extends Error {}
 
-/**
- * Runs a check of a request's form.
- * @throws Malformed for errors that every other node would report too.
- */
+/** Runs a check of a request's form. @throws Malformed for errors that every other node would report too. */
 function checkWellFormed<T>(check: () => T): T {
   try {
     return check();

@@ -159,10 +159,7 @@ export function requireEpoch(barrier: Barrier, event: WatchEvent): void {
   );
 }
 
-/**
- * Checks that the namespace still exists, because its changes can't be decrypted once its key is gone.
- * @throws `namespace.not-found`
- */
+/** Checks that the namespace, and so the key of its changes, still exists. @throws `namespace.not-found` */
 function requireNamespace({ namespaces }: RequestParts, namespace: NamespaceRef): void {
   if (!equalBytes(namespaces.resolve(namespace.path).uuid, namespace.uuid)) throw notFound();
 }
@@ -254,10 +251,7 @@ async function openWatch(
   return { ...watch, ended: endOf(shown, parts) };
 }
 
-/**
- * The error for a watch that needs a seal-wrap key. It is thrown before the watch begins, so that the process with the
- * key can take over.
- */
+/** The error for a watch that needs a seal-wrap key, so that the process with the key can take over. */
 function needsSeal(): StrongroomError {
   return new StrongroomError(
     'seal.wrap-unavailable',

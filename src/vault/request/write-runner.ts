@@ -35,10 +35,7 @@ import {
 type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
 type Decided = AuthorisedRequest | AnonymousRequest;
 
-/**
- * Runs writes on the leader, as one transaction, or as several for a procedure. The retry of a successful request
- * gets the first answer.
- */
+/** Runs writes and procedures on the leader. The retry of a successful request gets the first response. */
 export class WriteRunner {
   readonly #parts: RequestParts;
   readonly #runner: TransactionRunner;
@@ -136,10 +133,7 @@ export class WriteRunner {
     return requestId !== undefined && this.#parts.backend.store.receiptOf(requestId) !== undefined;
   }
 
-  /**
-   * Runs a login, and queries other servers first if the auth method needs that. A retry of a successful login never
-   * gets here.
-   */
+  /** Runs a login, after querying other servers if necessary. The retry of a successful one never gets here. */
   async #login(resolved: LoginRequest, requestId: Uint8Array | undefined): Promise<Payload> {
     const { operation, payload } = resolved;
     const { run } = operation;
@@ -292,10 +286,7 @@ export class WriteRunner {
   }
 }
 
-/**
- * Builds a procedure's further request. It has the client's address, trace and deadline, and only the delegated
- * credentials.
- */
+/** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
 function delegatedRequest(
   { request, namespace }: Decided,
   { operation, payload, token, clientCertificates }: DelegatedRequest,
@@ -317,10 +308,7 @@ function delegatedRequest(
   };
 }
 
-/**
- * The error for a retry whose first attempt may be forgotten. If that succeeded, repeating it could overwrite a newer
- * value.
- */
+/** The error for a retry whose first attempt may be forgotten. Repeating it could overwrite a newer value. */
 function forgotten(operation: string): StrongroomError {
   return new StrongroomError(
     'raft.outcome-unknown',

@@ -79,9 +79,7 @@ function shownName({ name, isFolder }: FolderChild): string {
   return isFolder ? `${name}/` : name;
 }
 
-/**
- * Selects one page of names and sorts it. The memory depends on the size of the page, and not on that of the folder.
- */
+/** Selects one page of names and sorts it, in memory that depends only on the size of the page. */
 export class ListingPage {
   readonly #after: string | undefined;
   readonly #limit: number;

@@ -7,10 +7,7 @@ export interface Keyed {
   readonly key: Uint8Array;
 }
 
-/**
- * A map in the order of insertion. Most transactions have only a few keys, and comparing them costs less than building
- * texts for an index.
- */
+/** A map in the order of insertion. It compares keys while there are few, as in most transactions. */
 export class KeyMap<V extends Keyed> {
   #values: V[] = [];
   /** The position of each key, once there are many. */

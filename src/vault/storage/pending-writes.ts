@@ -64,10 +64,7 @@ export class PendingWrites {
     return puts;
   }
 
-  /**
-   * The writes in order. Deleted ranges come first, because the remaining writes in such a range were made after the
-   * deletion.
-   */
+  /** The writes in order. Deleted ranges come first, because any remaining write in them was made later. */
   toWrites(): readonly Write[] {
     const writes = this.#byKey.values().map(({ write }) => write);
     if (this.#ranges.length === 0) return writes;

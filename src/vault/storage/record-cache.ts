@@ -72,10 +72,7 @@ export class RecordCache implements Disposable {
     return this.#groups;
   }
 
-  /**
-   * Reads a decoded record, from the cache if possible.
-   * @throws StrongroomError `seal.sealed`
-   */
+  /** Reads a decoded record, from the cache if possible. @throws StrongroomError `seal.sealed` */
   read<T>(kind: RecordKind<T>, id: string): T | undefined {
     const barrier = this.barrier();
     const hit = this.#byPrefix.get(kind.prefix)?.get(id);

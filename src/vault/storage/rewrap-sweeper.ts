@@ -153,10 +153,7 @@ class BackgroundSweeper implements RewrapSweeper {
     return { epoch, census: found, ...total, isClean };
   }
 
-  /**
-   * Everything that is encrypted: first the records outside the encrypted range, then that range from `start`. This is
-   * spread over time.
-   */
+  /** Reads all encrypted records in paced batches: those outside the encrypted range, then that from `start`. */
   async *#batches(start: Uint8Array, signal: Cancellation): AsyncGenerator<Batch> {
     signal.throwIfAborted();
     const outside = this.#readOutsideRecords();

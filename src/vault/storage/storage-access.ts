@@ -11,9 +11,7 @@ export interface StorageAccess {
   transaction(): OpenTransaction;
   /** The decrypted location of a key in the store. @throws StrongroomError `barrier.tampered` */
   locationOf(key: Uint8Array): Location;
-  /**
-   * Number of records in the folders that the store counts; undefined in the first minutes after a node has started.
-   */
+  /** The number of records in counted folders; undefined in the first minutes after a node has started. */
   countedFolders: Store['countedFolders'];
   /** Storage for scans that read each record only once, which doesn't displace cached names (see `Barrier.aside`). */
   aside(): StorageAccess;

@@ -9,10 +9,7 @@ interface StorageBackend {
   barrier(): Barrier | undefined;
 }
 
-/**
- * Returns the node's barrier.
- * @throws StrongroomError `seal.sealed`
- */
+/** Returns the node's barrier. @throws StrongroomError `seal.sealed` */
 export function openBarrier(backend: Pick<StorageBackend, 'barrier'>): Barrier {
   const barrier = backend.barrier();
   if (barrier !== undefined) return barrier;

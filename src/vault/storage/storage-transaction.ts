@@ -209,10 +209,7 @@ class SealedTransaction implements OpenTransaction {
     return key;
   }
 
-  /**
-   * The store key for a write. It isn't cached if the location wasn't read before, because it will hardly be needed
-   * again.
-   */
+  /** The store key for a write. It isn't cached unless the location was read, because it is hardly needed again. */
   #keyOf(location: Location): Uint8Array {
     return this.#known(location)?.key ?? this.#barrier.sealLocationOnce(location);
   }

@@ -67,9 +67,7 @@ export interface StorageView extends Disposable {
     folder: readonly string[],
     after?: readonly string[],
   ): AsyncIterable<{ readonly path: readonly string[]; readonly value: Uint8Array }>;
-  /**
-   * Number of records below `folder`, at all depths. It reads each key, and outside transactions it decrypts nothing.
-   */
+  /** Counts the records below `folder`, at all depths. Outside transactions it reads keys and decrypts nothing. */
   count(area: RecordArea, folder: readonly string[]): Promise<number>;
 }
 

@@ -3,14 +3,9 @@ import type { Transaction, TransactionResult } from '../../store/index.ts';
 import type { StorageTransaction } from './storage.ts';
 import type { StorageAccess } from './storage-access.ts';
 
-/**
- * The most attempts of a transaction. It is never reached in practice, because after two conflicts transactions run one
- * at a time.
- */
+/** The most attempts of a transaction. It is hardly reached, because after two they run one at a time. */
 export const ATTEMPTS_MAX = 16;
-/**
- * All conflicting transactions share one lock, because conflicts in a busy folder name a different record each time.
- */
+/** All conflicting transactions share one lock, because each conflict in a busy folder names another record. */
 const MUTEX_KEY = 'turn';
 
 export interface RunOptions<T> {

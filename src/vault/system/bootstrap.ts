@@ -65,10 +65,7 @@ export async function bootstrapVault(parts: {
   throw new StrongroomError('seal.already-initialized', 'The vault was set up already');
 }
 
-/**
- * Adds another root token.
- * @throws StrongroomError `seal.uninitialized`
- */
+/** Adds another root token. @throws StrongroomError `seal.uninitialized` */
 export async function makeRootToken(parts: {
   readonly runner: TransactionRunner;
   readonly clock: Clock;

@@ -4,10 +4,7 @@ import type { CallContext } from '../plugin/contexts.ts';
 
 /** The other nodes, for data that only they have. */
 export interface OtherNodes {
-  /**
-   * Sends a request to all other nodes.
-   * @returns each response, or undefined for a node that didn't respond in time.
-   */
+  /** Sends a request to all other nodes. A node that doesn't respond in time has an undefined response. */
   query(
     request: VaultRequest,
     withinMs?: number,

@@ -324,10 +324,7 @@ export function requireAddress({ record }: Caller, remoteAddress: string): void 
     throw permissionDenied('bad-address');
 }
 
-/**
- * The error for a request that the policies don't allow.
- * @param because sent to clients as `details.because`.
- */
+/** The error for a request that the policies don't allow. @param because sent to clients as `details.because`. */
 export function permissionDenied(because: keyof typeof REFUSALS = 'no-rule'): StrongroomError {
   return new StrongroomError('auth.permission-denied', REFUSALS[because], { details: { because } });
 }

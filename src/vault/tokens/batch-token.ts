@@ -15,9 +15,7 @@ export function isBatchToken(token: string): boolean {
   return token.startsWith(PREFIX);
 }
 
-/**
- * The content of a batch token. The positions of the fields never change, because these tokens must survive upgrades.
- */
+/** The content of a batch token. Its fields never move, because these tokens must survive upgrades. */
 type Content = readonly [
   format: 1,
   namespace: string,

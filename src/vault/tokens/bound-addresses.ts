@@ -1,9 +1,6 @@
 import { addressOfPeer, invalidRequest, Networks, requireSeen } from '../../lib/index.ts';
 
-/**
- * Validates a list of networks.
- * @throws StrongroomError `request.invalid` with the first invalid network.
- */
+/** Validates a list of networks. @throws StrongroomError `request.invalid` with the first invalid network. */
 export function checkNetworks(networks: readonly string[]): readonly string[] {
   for (const network of networks) listOf([network]);
   return networks;

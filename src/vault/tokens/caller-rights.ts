@@ -34,10 +34,7 @@ export class CallerRights {
     return this.#caller.acl.allows(this.#question(path, capability, sudo));
   }
 
-  /**
-   * Requires a capability at a path.
-   * @throws StrongroomError `auth.permission-denied`
-   */
+  /** Requires a capability at a path. @throws StrongroomError `auth.permission-denied` */
   demand(path: string, capability: Capability, sudo = false): void {
     const refused = refusedQuestion(this.#caller.acl, this.#question(path, capability, sudo));
     if (refused === undefined) return;
@@ -46,10 +43,7 @@ export class CallerRights {
     throw new PolicyRefusal({ ...refused, because });
   }
 
-  /**
-   * Whether a request could be allowed in any way, such as with other fields, wrapping or approval. One of the
-   * capabilities is enough.
-   */
+  /** Whether any of the capabilities could be allowed, such as with other fields, wrapping or approval. */
   could(path: string, ...anyOf: readonly Capability[]): boolean {
     return this.#caller.acl.sides.every(({ acl }) => {
       if (acl.isRoot) return true;

@@ -15,10 +15,7 @@ export function readSoundToken(
   return unlessDamaged(() => readToken(storage, location));
 }
 
-/**
- * Replaces the unreadable record of a token that must end with that of a revoked token, so that its children and leases
- * end as usual.
- */
+/** Replaces a token's unreadable record with a revoked one, so that its children and leases end as usual. */
 export function replaceDamaged(storage: StorageTransaction, location: TokenLocation): void {
   putToken(storage, location.namespace, location.hash, {
     accessor: UNKNOWN,

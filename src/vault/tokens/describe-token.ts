@@ -2,11 +2,7 @@ import { inSeconds } from '../mounts/tuning.ts';
 import type { KnownIdentity } from '../records/known-identity.ts';
 import { SPENT, type TokenRecord } from '../records/token-record.ts';
 
-/**
- * Describes a token for a lookup.
- * @param endsAtMs its actual end, from `Authenticator.endOf`.
- * @param identity the identity behind the token.
- */
+/** Describes a token for a lookup. `endsAtMs` is its actual end, from `Authenticator.endOf`. */
 export function describedToken(
   record: TokenRecord,
   endsAtMs: number,

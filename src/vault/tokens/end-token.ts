@@ -62,10 +62,7 @@ function isAlone(storage: StorageView, { namespace, hash }: TokenLocation): bool
   );
 }
 
-/**
- * Runs one bounded step of ending a token.
- * @returns whether another step is needed.
- */
+/** Runs one bounded step of ending a token. @returns whether another step is needed. */
 async function endStep(
   storage: StorageTransaction,
   location: TokenLocation,

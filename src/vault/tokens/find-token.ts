@@ -18,10 +18,7 @@ export interface TokenParts {
   readonly ended: Counter;
 }
 
-/**
- * The policy paths of an operation on a token. Naming it by accessor has its own path, as in Vault, so that policies
- * can allow only that.
- */
+/** The policy paths of an operation on a token. As in Vault, naming it by accessor has its own. */
 export function byTokenOrAccessor(path: string) {
   return { pathTemplate: path, namedBy: { token: path, accessor: `${path}-accessor` } };
 }

@@ -31,10 +31,7 @@ export interface Issuer {
   readonly nowMs: number;
 }
 
-/**
- * The warning for a login that still needs a second factor. Clients without support for that would take the empty token
- * for a valid one.
- */
+/** The warning for a login that still needs a second factor, for clients that would use the empty token. */
 const WAITS =
   'A login request was issued that is subject to MFA validation: send the code to sys/mfa/validate to get the token';
 

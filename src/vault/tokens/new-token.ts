@@ -41,10 +41,7 @@ interface TokenDecision {
   readonly random: Random;
 }
 
-/**
- * Decides the properties of a requested token.
- * @throws StrongroomError `request.invalid`, `request.too-large`
- */
+/** Decides the properties of a requested token. @throws StrongroomError `request.invalid`, `request.too-large` */
 export function decideToken(options: TokenDecision): NewToken {
   const { request, caller, nowMs, role } = options;
   const parent = caller.record;
@@ -118,19 +115,13 @@ export function decideToken(options: TokenDecision): NewToken {
   };
 }
 
-/**
- * Checks that a token may have children.
- * @throws StrongroomError `request.invalid`
- */
+/** Checks that a token may have children. @throws StrongroomError `request.invalid` */
 function checkParent(parent: TokenRecord): void {
   if (parent.type === 'batch') throw refused('batch tokens cannot create more tokens');
   if (parent.usesLeft !== 0) throw refused('restricted use token cannot generate child tokens');
 }
 
-/**
- * Whether the new token is a batch token.
- * @throws StrongroomError `request.invalid` if a batch token can't have the requested properties.
- */
+/** Whether the new token is a batch token. @throws StrongroomError `request.invalid` if it can't be one. */
 function isBatchRequested(
   request: MessageOf<typeof createRequest>,
   role: TokenRole | undefined,
@@ -171,10 +162,7 @@ function pathOf(request: MessageOf<typeof createRequest>, role: TokenRole | unde
   return role === undefined || role.pathSuffix === '' ? path : `${path}/${role.pathSuffix}`;
 }
 
-/**
- * The policy path for creating a token, as in Vault. Each role has its own, so that permission to use one doesn't
- * include others.
- */
+/** The policy path for creating a token. As in Vault, each role has its own. */
 export function createPath(request: { readonly role: string; readonly asOrphan: boolean }): string {
   if (request.role !== '') return `auth/token/create/${request.role.toLowerCase()}`;
   return request.asOrphan ? 'auth/token/create-orphan' : 'auth/token/create';
@@ -190,10 +178,7 @@ export function outlivesCreator(
   return request.periodMs > 0 || (isOrphanRequested && role?.orphan !== true);
 }
 
-/**
- * The text of a new token. It is random, unless a caller with `sudo` chose it.
- * @throws StrongroomError `request.invalid`
- */
+/** A new token's text: random, unless a caller with `sudo` chose it. @throws StrongroomError `request.invalid` */
 export function tokenText(
   id: string,
   by: {

@@ -106,10 +106,7 @@ export class TokenLife {
     return 'entity-disabled';
   }
 
-  /**
-   * Whether an entity exists and is enabled.
-   * @param token the entity's own token, if there is one.
-   */
+  /** Whether an entity exists and is enabled. @param token the entity's own token, if there is one. */
   #isActive(namespace: string, entityId: string, token?: TokenRecord): boolean {
     const found = this.#namespaces.byUuid(fromHex(namespace));
     const identity = found && this.#identities.find(found, entityId);
@@ -122,9 +119,7 @@ export class TokenLife {
   }
 }
 
-/**
- * Whether a token's owner was an agent when it was created, and isn't any more. The token had a ceiling, which is gone.
- */
+/** Whether a token's owner was an agent when it was created, and isn't any more, so that its ceiling is gone. */
 export function isOfRemovedAgent(
   { createdAtMs }: TokenRecord,
   { agentUntilMs }: KnownIdentity,

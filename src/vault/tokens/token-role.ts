@@ -34,10 +34,7 @@ export const roleFields = {
   },
 } as const satisfies MessageSpec;
 
-/**
- * The properties of tokens that a role creates. Everyone who may use the role can issue them, whatever their own
- * permissions are.
- */
+/** The properties of a role's tokens. Everyone who may use the role can issue them, whatever their own rights. */
 export type TokenRole = MessageOf<typeof roleFields>;
 
 export const tokenRoles = new NamedRecords<TokenRole, 'namespace'>({
@@ -66,10 +63,7 @@ export const tokenRoles = new NamedRecords<TokenRole, 'namespace'>({
   notFound: 'token.role-not-found',
 });
 
-/**
- * The policies of a token that a role creates; undefined if the role doesn't limit them.
- * @throws StrongroomError `request.invalid`
- */
+/** The policies of a role's token, if the role limits them. @throws StrongroomError `request.invalid` */
 export function policiesByRole(
   role: TokenRole,
   requested: readonly string[],

@@ -147,10 +147,7 @@ export class EntryWindow {
     this.#baseTerm = term;
   }
 
-  /**
-   * Adds the terms of older entries, which must join without a gap. Where both windows have an entry, this one's is
-   * newer.
-   */
+  /** Adds the terms of older entries, which must join without a gap. Where both overlap, this window wins. */
   extendBack(older: EntryWindow): void {
     const terms = older.#terms.filter(({ from }) => from <= this.#baseIndex);
     const own = this.#terms.filter((run) => run.term !== terms.at(-1)?.term);

@@ -20,9 +20,7 @@ export interface HighWater {
    * mark does not even contain the terms of all promises. Older versions read it as `true`.
    */
   readonly recovering: boolean | 'forgetful';
-  /**
-   * The longest time for which any process of this node promised a leader to vote for nobody else; see `VoteSilence`.
-   */
+  /** The longest time for which any process of this node promised to vote for nobody else (`VoteSilence`). */
   readonly promisedMs: number;
   /** The promises that other nodes made to this one, encoded by `Pledges`. */
   readonly pledges: string;

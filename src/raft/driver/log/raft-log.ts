@@ -216,10 +216,7 @@ export class RaftLog implements LogReader {
     this.#hard = hard;
   }
 
-  /**
-   * Whether the state must be durable before the next write, because that write abandons entries that only the state
-   * has.
-   */
+  /** Whether the state must be durable before the next write, which abandons entries that only the state has. */
   get restsOnState(): boolean {
     return this.#restsOnState;
   }

@@ -21,9 +21,7 @@ export interface Run {
 export interface Segment {
   readonly number: number;
   bytes: number;
-  /**
-   * The highest index ever written to this segment. The segment can be deleted if that is below the base of the log.
-   */
+  /** The highest index ever written to this segment, which can be deleted once that is below the log's base. */
   lastIndex: LogIndex;
 }
 
@@ -84,10 +82,7 @@ export async function recoverLog(
   return { ...replay.result(numbers.length === 0), damage: damage?.what };
 }
 
-/**
- * Recovers the log from its newest segments.
- * @returns `undefined` if the other segments are needed too
- */
+/** Recovers the log from its newest segments. @returns `undefined` if the other segments are needed too */
 async function recoverNewest(
   disk: Disk,
   identity: LogIdentity,
@@ -145,10 +140,7 @@ interface Damage {
   readonly what: string;
 }
 
-/**
- * Replays segments in order.
- * @param rest set for older segments. They have successors, so no write in them can be torn.
- */
+/** Replays segments in order. `rest` is set for older ones, in which no write can be torn. */
 async function readSegments(
   disk: Disk,
   replay: Replay,

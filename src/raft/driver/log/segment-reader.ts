@@ -30,10 +30,7 @@ export class SegmentReader {
     this.#runs = [...older.filter(({ first }) => first < replacedFrom), ...this.#runs];
   }
 
-  /**
-   * Forgets the runs of removed segments.
-   * @param segment the number of the last removed segment.
-   */
+  /** Forgets the runs of removed segments. @param segment the number of the last removed segment. */
   forgetUpTo(segment: number): void {
     this.#runs = this.#runs.filter((run) => run.segment > segment);
   }
@@ -63,10 +60,7 @@ export class SegmentReader {
     return found;
   }
 
-  /**
-   * The frames with entries in `[from, to)` that one read of about `bytesMax` needs, each with the index where its
-   * entries end.
-   */
+  /** The frames for one read of about `bytesMax` from `[from, to)`, each with the index where it ends. */
   #runsFrom(from: LogIndex, to: LogIndex, bytesMax: number): readonly (Run & { end: number })[] {
     const found: (Run & { end: number })[] = [];
     let at = this.#runOf(from);

@@ -17,10 +17,7 @@ export class ConnectionCredentials extends ChannelCredentials {
     this.#credentials = credentials;
   }
 
-  /**
-   * The bytes that the peer has sent. This shows progress earlier than its responses, because a large one arrives in
-   * parts.
-   */
+  /** The bytes that the peer has sent, which show progress before a large response is complete. */
   get bytesRead(): number {
     let bytes = 0;
     for (const socket of this.#sockets) bytes += socket.bytesRead;

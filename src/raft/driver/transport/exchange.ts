@@ -13,10 +13,7 @@ import {
 
 /** One stream to a peer, with its own connection. */
 export interface Exchange {
-  /**
-   * Sends a request.
-   * @returns false if the next one should wait for `onDrain`.
-   */
+  /** Sends a request. @returns false if the next one should wait for `onDrain`. */
   write(request: Uint8Array): boolean;
   /** Closes the stream. The listener is not called any more. */
   close(): void;

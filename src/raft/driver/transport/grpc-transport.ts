@@ -192,10 +192,7 @@ export class GrpcTransport implements Transport {
     return stream;
   }
 
-  /**
-   * Makes all streams to a peer reconnect now, because one of them has reached it. Each has its own connection and
-   * backoff.
-   */
+  /** Makes all streams to a peer reconnect now, without their backoff, because one of them has reached it. */
   #heard(peer: NodeId): void {
     for (const traffic of CLASSES) {
       this.#streams.get(keyOf(peer, traffic))?.hurry();
@@ -319,10 +316,7 @@ export class GrpcTransport implements Transport {
     }
   }
 
-  /**
-   * Rejects a peer that may not take part in the group. It runs for each frame, because a node's role may become known
-   * late.
-   */
+  /** Rejects a peer that may not take part. It runs for each frame, because a node's role may be learned late. */
   #requirePart({ node, role }: AcceptedPeer): void {
     if (this.#options.takesPart?.(node, role) !== false) return;
     throw new StrongroomError(

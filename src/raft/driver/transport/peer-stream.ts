@@ -35,10 +35,7 @@ export interface PeerStreamOptions {
   readonly onOpen?: (response: ExchangeResponse) => void;
 }
 
-/**
- * The pause after a failure: at most half an election timeout, so that a peer that returns is found before any node
- * campaigns.
- */
+/** The pause after a failure: at most half an election timeout, so that a peer returns before an election. */
 const BACKOFF = { minMs: 25, maxMs: 400 };
 /**
  * If an attempt gets no response for this long, another one starts in parallel, because TCP itself doubles its pause

@@ -42,9 +42,7 @@ export interface GroupReminder {
   readonly voters: readonly number[];
 }
 
-/**
- * A request of a snapshot transfer. The first contains greeting, group and message; then chunks follow, then the end.
- */
+/** A request of a snapshot transfer: first greeting, group and message, then chunks, then the end. */
 export interface InstallSnapshotRequest {
   readonly hello?: Hello;
   readonly groupId: number;

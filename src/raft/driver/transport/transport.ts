@@ -12,15 +12,9 @@ export interface TransportHandlers {
   snapshot(message: SnapshotMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Called when `node` has restarted with a later incarnation, before any of its messages. */
   restarted(node: NodeId): void;
-  /**
-   * Called when `node` greets this one.
-   * @returns the reminder to send back.
-   */
+  /** Called when `node` greets this one. @returns the reminder to send back. */
   greeted(node: NodeId, incarnation: number): Reminder;
-  /**
-   * Called when `node` has accepted this one's greeting.
-   * @param reminder undefined from a version that does not support reminders
-   */
+  /** Called when `node` has accepted this one's greeting. Older versions send no `reminder`. */
   reminded(node: NodeId, reminder: Reminder | undefined): void;
   /** Called when `node` passes on the pledges of other nodes. */
   receivePledges(node: NodeId, pledges: readonly PeerPledge[]): void;
@@ -47,9 +41,7 @@ export interface TransportLink {
 
 /** Sends messages between nodes, for all groups of a process. */
 export interface Transport {
-  /**
-   * Whether peers remind this node of its promises when it greets them. If not, the node does not wait for reminders.
-   */
+  /** Whether peers remind this node of its promises when it greets them. If not, it doesn't wait for that. */
   readonly reminds?: true;
   attach(groupId: number, handlers: TransportHandlers): TransportLink;
 }

@@ -1,11 +1,7 @@
 import { otpKeyText, type Random } from '../../../lib/index.ts';
 import type { FactorMethod, FactorSecret } from './factor-records.ts';
 
-/**
- * Creates a person's key.
- * @param personName shown next to the code.
- * @returns the key, and its URL for the authenticator app.
- */
+/** Creates a person's key, and its URL for the authenticator app, which shows `personName`. */
 export function newFactorSecret(
   random: Random,
   method: FactorMethod,

@@ -55,10 +55,7 @@ interface JsonField {
 
 const jsonFields = new WeakMap<MessageSpec, ReadonlyMap<string, JsonField>>();
 
-/**
- * The declared fields of a message. It is a map, because the names come from a request and an object would also find
- * those of its prototype.
- */
+/** The declared fields of a message, as a map, so that a name from a request can't match the prototype. */
 function fieldsOf(spec: MessageSpec): ReadonlyMap<string, JsonField> {
   let fields = jsonFields.get(spec);
   if (fields === undefined) {
@@ -120,10 +117,7 @@ export function jsonText(text: string): string {
   return PLAIN.test(text) ? `"${text}"` : JSON.stringify(text);
 }
 
-/**
- * Formats a number as JSON does. This is faster than `JSON.stringify`, which doesn't use the platform's cache of number
- * texts.
- */
+/** Formats a number as JSON does, but faster, because this uses the platform's cache of number texts. */
 function jsonNumber(value: number): string {
   return Number.isFinite(value) ? String(value) : 'null';
 }

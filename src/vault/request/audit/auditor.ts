@@ -231,10 +231,7 @@ function namedAgent(identity: KnownIdentity | undefined) {
   return { agent: { id, displayName, entityId: identity.id } };
 }
 
-/**
- * Identifies the person behind a token. Without an entity, the metadata does this: in an emergency token, it names the
- * requester.
- */
+/** Identifies the person behind a token: by its entity, or else by its metadata, as for an emergency token. */
 function actorsOf({ entityId, meta }: TokenRecord) {
   if (entityId !== undefined) return { entityId };
   return Object.keys(meta).length === 0 ? {} : { meta };
@@ -275,9 +272,7 @@ export class RequestAudit {
     await Promise.all([this.request(error), this.response(undefined, error)]);
   }
 
-  /**
-   * Writes both records in one turn, so that they share a write. Only for reads, which run before they are recorded.
-   */
+  /** Writes both records in one write. Only for reads, which run before they are recorded. */
   both(answer: Payload | undefined, error?: unknown): Promise<unknown> {
     const requestRecord = this.request();
     const shown = this.response(answer, error);

@@ -9,10 +9,7 @@ const SAVED_MAX = { node: 1_000, address: 100 } as const;
 /** How often the counted refusals are recorded. */
 const SUMMARY_EVERY_MS = 10_000;
 const JOB = 'refusal-records';
-/**
- * Maximum number of addresses that are counted separately, and of those in a record, which names the most frequent
- * ones.
- */
+/** The most addresses that are counted separately, and the most that a summary record names. */
 const ADDRESSES_MAX = 10_000;
 const LISTED_SOURCES_MAX = 20;
 

@@ -29,10 +29,7 @@ export class AnswerBudget {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /**
-   * Counts a response against the budget.
-   * @returns a function to call once, when the response was sent or dropped.
-   */
+  /** Counts a response against the budget. @returns a function to call once, when the response was sent or dropped. */
   hold(answer: Payload): () => void {
     const bytes = bytesOf(answer);
     this.#heldBytes += bytes;

@@ -67,10 +67,7 @@ export function agentOperations(): readonly Operation[] {
   ];
 }
 
-/**
- * The operations that register an agent. They differ only in their paths, because policies may allow one and not the
- * others.
- */
+/** The operations that register an agent. They differ only in their paths, which policies distinguish. */
 function putOperations(): readonly Operation[] {
   const alsoAt = [REGISTER, namedBy.id, namedBy.displayName];
   const common = { alsoAt, knownAs, capability: 'update', addsData: true } as const;
@@ -139,10 +136,7 @@ function listOperation(name: string, by: 'id' | 'displayName'): Operation {
   });
 }
 
-/**
- * Finds an agent by the id of its registration.
- * @throws StrongroomError `registry.not-found` if a given id doesn't exist
- */
+/** Finds an agent by the id of its registration. @throws StrongroomError `registry.not-found` */
 function byId(c: ReadContext, id: string): AgentEntity | undefined {
   const found = id === '' ? undefined : agentById(c.storage, c.namespace.uuid, id);
   if (id !== '' && found === undefined) throw notFound();

@@ -41,18 +41,12 @@ const STATES: Readonly<Record<RequestState, string>> = {
   reviewed: 'it was reviewed, and is closed',
 };
 
-/**
- * The error for a step that isn't possible.
- * @param type the plug-in's type, which starts the error code.
- */
+/** The error for a step that isn't possible. @param type the plug-in's type, which starts the error code. */
 export function notPossible(type: string, doing: string, why: string): StrongroomError {
   return pluginError(`${type}.not-possible`, `Cannot ${doing}: ${why}`);
 }
 
-/**
- * Checks that a request's state allows a step.
- * @throws StrongroomError `TYPE.not-possible`
- */
+/** Checks that a request's state allows a step. @throws StrongroomError `TYPE.not-possible` */
 export function requireState(
   type: string,
   doing: string,

@@ -33,10 +33,7 @@ export interface ApprovalParts {
   readonly detailsOf: (operation: Operation, payload: Payload) => string;
   /** Returns why policies reject the request, or undefined if they allow it. @throws StrongroomError */
   readonly judge: (request: RequestOnBehalf, nowMs: number) => RefusedQuestion | undefined;
-  /**
-   * Runs and audits an approved request like any other.
-   * @throws StrongroomError
-   */
+  /** Runs and audits an approved request like any other. @throws StrongroomError */
   readonly run: (request: RequestOnBehalf, by: CallContext) => Promise<Payload>;
 }
 

@@ -71,10 +71,7 @@ export function readApprovalRequest(
   }
 }
 
-/**
- * Writes a request that needs approval.
- * @param endsAtMs when the record expires. Without it, the record never does.
- */
+/** Writes a request that needs approval. @param endsAtMs when the record expires. Without it, the record never does. */
 export function writeApprovalRequest(
   storage: StorageTransaction,
   namespace: Uuid,

@@ -37,10 +37,7 @@ interface StepOptions<Request extends ApprovableRequest> {
   /** The fields that identify a request. */
   readonly request: MessageSpec;
   readonly response: MessageSpec;
-  /**
-   * Finds the request that a step is for.
-   * @throws StrongroomError `TYPE.not-found`
-   */
+  /** Finds the request that a step is for. @throws StrongroomError `TYPE.not-found` */
   readonly find: (c: WriteContext, payload: Payload) => FoundRequest<Request>;
 }
 
@@ -53,10 +50,7 @@ export function approvalSteps<Request extends ApprovableRequest>(
 ): readonly Operation[] {
   const { type, paths, request, response, find } = options;
   const auth = options.auth === undefined ? {} : { auth: options.auth };
-  /**
-   * Defines the operation of one step.
-   * @param decide returns undefined if nothing changes.
-   */
+  /** Defines the operation of one step. @param decide returns undefined if nothing changes. */
   const step = (
     name: keyof typeof paths,
     summary: string,

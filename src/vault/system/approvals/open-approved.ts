@@ -34,10 +34,7 @@ interface ApprovedAnswer {
 /** Maximum number of pages that are combined into one response. */
 const PAGES_MAX = 100;
 
-/**
- * Finds the approvable request that a token opens.
- * @returns undefined if the token belongs to no request that can still run.
- */
+/** Finds the approvable request that a token opens; undefined if there is none that can still run. */
 export function findOpen(
   { storage: port }: ApprovalParts,
   token: string,

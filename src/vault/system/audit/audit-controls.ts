@@ -21,10 +21,7 @@ export interface AuditControls {
     context: CallContext,
     request: MessageOf<typeof messages.auditHashRequest>,
   ): ReplyOf<typeof messages.auditHashResponse>;
-  /**
-   * Searches this node's audit files.
-   * @param isWanted whether to include requests for this operation.
-   */
+  /** Searches this node's audit files. @param isWanted whether to include requests for this operation. */
   search(
     context: CallContext,
     request: MessageOf<typeof messages.auditSearchRequest>,

@@ -218,10 +218,7 @@ function memberOperations(cluster: ClusterControls): readonly Operation[] {
   );
 }
 
-/**
- * The API streams the chunks through `Vault.saveSnapshot` and `restoreSnapshot`. These entries define how that is
- * authorised and audited.
- */
+/** Declares how saving and restoring snapshots is authorised and audited. The API streams the chunks. */
 function snapshotOperations(): readonly Operation[] {
   return [
     defineOperation({

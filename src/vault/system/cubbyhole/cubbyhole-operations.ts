@@ -35,10 +35,7 @@ export interface CubbyholeParts {
   readonly runner: Pick<TransactionRunner, 'run'>;
 }
 
-/**
- * The plug-in `cubbyhole.*`: private storage for each token in every namespace. Not even a root token can read
- * another's.
- */
+/** The plug-in `cubbyhole.*`: private storage for each token. Not even a root token can read another's. */
 export function cubbyholePlugin(parts: CubbyholeParts): Plugin {
   let isAllowed = false;
   return {

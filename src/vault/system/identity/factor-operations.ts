@@ -223,10 +223,7 @@ function newSecret(
   return { url };
 }
 
-/**
- * The entity of the caller.
- * @throws StrongroomError `request.invalid` if the token has no entity, or one of another namespace.
- */
+/** The caller's entity. @throws StrongroomError `request.invalid` if it has none in this namespace. */
 export function callerOf({
   caller,
   namespace,

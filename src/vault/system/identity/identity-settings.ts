@@ -56,10 +56,7 @@ export function checkIdentityName(input: string): string {
   throw invalid('a name has no "/" and no control characters, and at most 512 bytes');
 }
 
-/**
- * Requires the right to change each of these entities or groups, because adding a login to them or merging them passes
- * on their permissions.
- */
+/** Requires the right to change each of these entities or groups, because their permissions are passed on. */
 export function requireRightTo(
   c: Pick<WriteContext, 'caller' | 'namespace' | 'storage'>,
   ids: readonly string[],

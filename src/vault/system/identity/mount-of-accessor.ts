@@ -12,10 +12,7 @@ import { decodeRecord, systemArea, systemKind } from '../../records/record-areas
 import type { StorageView } from '../../storage/storage.ts';
 import { invalid } from './identity-settings.ts';
 
-/**
- * Finds the auth method with an accessor.
- * @throws StrongroomError `request.invalid` if no mount of this namespace has the accessor.
- */
+/** Finds the auth method with an accessor in this namespace. @throws StrongroomError `request.invalid` */
 export async function mountOfAccessor(
   storage: StorageView,
   namespace: NamespaceRef,

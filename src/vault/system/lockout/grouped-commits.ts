@@ -23,10 +23,7 @@ export class GroupedCommits {
     this.#runner = runner;
   }
 
-  /**
-   * Adds work to the next transaction, and resolves once it is committed, even if the client is gone.
-   * @throws StrongroomError
-   */
+  /** Commits work in the next transaction, even if the client is gone. @throws StrongroomError */
   run<T>(work: (storage: StorageTransaction) => T): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       this.#waiting.push({ work, resolve: resolve as (result: unknown) => void, reject });

@@ -43,11 +43,7 @@ export function findGuessed(
   return rowOf(storage, who, nowMs).find(({ name }) => name === who.name);
 }
 
-/**
- * Counts a wrong password for a name.
- * @param before the number of failures that aren't stored yet.
- * @returns the new record.
- */
+/** Counts a wrong password, and the `before` failures that aren't stored yet. Returns the new record. */
 export function countWrong(
   storage: StorageTransaction,
   who: Guessed,
@@ -119,9 +115,7 @@ function longestFirst(a: GuessedName, b: GuessedName): number {
   return Number(b.isLocked) - Number(a.isLocked) || b.untilMs - a.untilMs;
 }
 
-/**
- * The row of a name. It depends on the mount's id, which is never revealed, so nobody can find names that share a row.
- */
+/** The row of a name. It depends on the mount's secret id, so nobody can find names that share a row. */
 function rowPath({ mount, name }: Guessed): readonly string[] {
   const hash = createHash('sha256').update(mount.uuid).update(name).digest();
   return [String(hash.readUInt32BE() % ROWS)];

@@ -21,15 +21,9 @@ const ONCE_MAX = 20_000;
 
 /** An attempt to log in. Dispose of it when it is over, whatever its result. */
 export interface Guess extends Disposable {
-  /**
-   * Records a right password. Call it in the transaction that completes the login, which saves another one.
-   * @throws StrongroomError
-   */
+  /** Records a right password, in the transaction that completes the login. @throws StrongroomError */
   right(storage: StorageTransaction): void;
-  /**
-   * Records a wrong password, which is counted once this resolves.
-   * @throws StrongroomError `auth.permission-denied`
-   */
+  /** Records a wrong password, which is counted once this resolves. @throws StrongroomError `auth.permission-denied` */
   wrong(): Promise<void>;
 }
 

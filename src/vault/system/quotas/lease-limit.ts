@@ -59,10 +59,7 @@ export class LeaseLimit {
     this.#parts = parts;
   }
 
-  /**
-   * Admits a request that creates a lease or token, until `leave` is called.
-   * @returns `cluster.too-many-leases` if there may be no more.
-   */
+  /** Admits a request that creates a lease or token, until `leave`. @returns the error if it is over quota. */
   enter(quotas: LeaseQuotas, requester: Requester, request: object): StrongroomError | undefined {
     const quota = quotas.table.find(requester);
     // If this node has just become the leader, a request that it wanted to forward comes here again.

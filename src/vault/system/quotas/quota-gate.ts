@@ -69,18 +69,12 @@ interface GateParts {
   readonly clock: Clock;
 }
 
-/**
- * Checks the quotas of a request before anything is read or written for it. Without quotas, this costs one lookup in a
- * map.
- */
+/** Checks a request's quotas before anything is read for it. Without quotas, this costs one map lookup. */
 export class QuotaGate {
   readonly #parts: GateParts;
   readonly #limiter: RateLimiter;
   readonly #leases: LeaseLimit;
-  /**
-   * The admitted requests by cancellation signal, because one HTTP request may call the vault several times and counts
-   * once.
-   */
+  /** The admitted requests by signal, because an HTTP request counts once, however often it calls the vault. */
   readonly #admitted = new WeakMap<Cancellation, Allowance | undefined>();
 
   constructor(parts: GateParts) {
@@ -89,17 +83,12 @@ export class QuotaGate {
     this.#leases = new LeaseLimit(parts);
   }
 
-  /**
-   * Releases a request's share of the lease quota. Call it when the request has ended, whether it was admitted or not.
-   */
+  /** Releases a request's share of the lease quota. Call it after every request, whether admitted or not. */
   leave(request: VaultRequest): void {
     this.#leases.leave(request);
   }
 
-  /**
-   * Checks a request against the quotas.
-   * @returns the error if the request is refused: `request.rate-limited`, `cluster.too-many-leases`.
-   */
+  /** Checks a request against the quotas. @returns `request.rate-limited` or `cluster.too-many-leases`, if any. */
   enter(
     operation: Operation,
     request: VaultRequest,

@@ -84,10 +84,7 @@ function weightOf({ identity, address, role, path }: QuotaScope): number {
   );
 }
 
-/**
- * Parses the network of a quota.
- * @param address has passed `checkNetwork`.
- */
+/** Parses the network of a quota. @param address has passed `checkNetwork`. */
 function networkOf(address: string): BlockList | undefined {
   if (address === '') return undefined;
   const [host = '', bits] = address.split('/');

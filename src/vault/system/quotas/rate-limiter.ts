@@ -32,10 +32,7 @@ export class RateLimiter {
     this.#clock = clock;
   }
 
-  /**
-   * Counts one request against a quota.
-   * @param who the group of clients; "" for all of them together.
-   */
+  /** Counts one request against a quota. @param who the group of clients; "" for all of them together. */
   take(quota: RateQuota, who: string): Allowance {
     const nowMs = this.#clock.monotonicMs();
     const limit = Math.ceil(quota.rate);

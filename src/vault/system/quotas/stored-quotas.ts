@@ -23,18 +23,12 @@ export function areLeasesBounded(storage: StorageView): boolean {
   return Object.keys(readQuotas(storage).leases ?? {}).length > 0;
 }
 
-/**
- * Limits the number of quotas, because each request is checked against them.
- * @throws StrongroomError `request.invalid`
- */
+/** Limits the number of quotas, which each request checks. @throws StrongroomError `request.invalid` */
 export function requireFew(quotas: Readonly<Record<string, unknown>>): void {
   if (Object.keys(quotas).length > QUOTAS_MAX) throw refused(`there are ${QUOTAS_MAX} already`);
 }
 
-/**
- * Checks that a quota with a role is for an auth method.
- * @throws StrongroomError `request.invalid`
- */
+/** Checks that a quota with a role is for an auth method. @throws StrongroomError `request.invalid` */
 export function requireRoles(path: string, role: string): void {
   if (role !== '' && !/(?:^|\/)auth\//.test(path))
     throw refused('only an auth method has roles: name its path');

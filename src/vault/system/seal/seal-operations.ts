@@ -31,10 +31,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleParts): Plugin 
   };
 }
 
-/**
- * Hides a seal's faults from untrusted callers, because they name files, tokens and modules, and show what would keep a
- * node from starting.
- */
+/** Hides a seal's faults from untrusted callers, because they name files, tokens and modules. */
 function shownTo(context: CallContext, status: SealStatus): SealStatus {
   if (context.isTrusted()) return status;
   const reason = (status.reason ?? '') === '' ? '' : WITHHELD;

@@ -45,20 +45,14 @@ const ROWS_RETAINED = ROWS_MAX / 4;
  */
 export class TrafficWindow {
   #rows = new Map<string, TrafficRow>();
-  /**
-   * The last request of each connection. Most requests are like the previous one, and are counted without building a
-   * key.
-   */
+  /** The last request of each connection, so that similar ones are counted without building a key. */
   readonly #latest = new Map<string, { readonly one: CountedRequest; readonly row: TrafficRow }>();
 
   get rows(): Iterable<TrafficRow> {
     return this.#rows.values();
   }
 
-  /**
-   * Counts a request.
-   * @param whoIs looks up a token. Called only for a new row.
-   */
+  /** Counts a request. @param whoIs looks up a token. Called only for a new row. */
   add(one: CountedRequest, whoIs: (token: string) => Requester): void {
     const latest = this.#latest.get(one.peer);
     let row: TrafficRow;

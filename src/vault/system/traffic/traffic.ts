@@ -65,11 +65,7 @@ export class Traffic {
       });
   }
 
-  /**
-   * Counts a request that has ended.
-   * @param answer undefined if the request failed.
-   * @returns how long it took.
-   */
+  /** Counts a request that has ended. @param answer undefined if the request failed. @returns how long it took. */
   end({ id, request, sinceMs }: Visit, answer: Payload | undefined): number {
     const nowMs = this.#clock.monotonicMs();
     this.#inFlight.delete(id);

@@ -8,10 +8,7 @@ import { namespaceOfToken } from '../../tokens/token-name.ts';
 
 type Requester = Pick<CallContext, 'requestId' | 'nowMs'>;
 
-/**
- * How long an unwrapped response is stored for retries. Clients retry for one minute, and their clocks may differ from
- * ours.
- */
+/** How long an unwrapped response is stored. Clients retry for one minute, by clocks that may differ. */
 const AGAIN_MS = 2 * 60_000;
 
 /**

@@ -6,10 +6,7 @@ const ORDER = BigInt(
   '0x01fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffa51868783bf2f966b7fcc0148f709a5d03bb5c9b8899c47aebb6fb71e91386409',
 );
 const SCALAR_BYTES = 66;
-/**
- * The key is derived from three parts of 32 bytes, so much longer than a scalar that reducing them has no noticeable
- * bias.
- */
+/** The key is derived from three parts of 32 bytes, so that reducing them to a scalar has no noticeable bias. */
 const PARTS = [1, 2, 3];
 
 const known = new WeakMap<object, WrappingKey>();

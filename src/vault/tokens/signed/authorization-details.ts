@@ -7,9 +7,7 @@ import { fillTemplates, type TemplateFacts } from '../../policy/fill-templates.t
 import { parsePolicy } from '../../policy/parse-policy.ts';
 import { allowable, type PolicyRule } from '../../policy/policy-rule.ts';
 
-/**
- * The only type of authorization details that applies here. A token can also have some for other servers (RFC 9396 2).
- */
+/** The only type of authorization details that applies here. Others are for other servers (RFC 9396 2). */
 const TYPE = 'vault:path_access';
 const DETAILS_MAX = 64;
 const KNOWN: ReadonlySet<unknown> = new Set([...allowable, 'deny']);

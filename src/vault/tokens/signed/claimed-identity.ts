@@ -11,10 +11,7 @@ export interface ClaimedIdentity {
   readonly actor: string | undefined;
 }
 
-/**
- * Applies a profile to the claims of a verified token.
- * @throws StrongroomError `auth.wrong-credentials`
- */
+/** Applies a profile to the claims of a verified token. @throws StrongroomError `auth.wrong-credentials` */
 export function claimedIdentity(profile: OAuthProfile, claims: SignedClaims): ClaimedIdentity {
   const { audiences, userClaim } = profile;
   const input = [claims['aud']].flat();

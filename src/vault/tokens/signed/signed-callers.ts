@@ -45,10 +45,7 @@ export class SignedCallers {
     this.#parts = parts;
   }
 
-  /**
-   * Finds the caller of a verified token.
-   * @returns the reason, for operators, if the token is refused.
-   */
+  /** Finds the caller of a verified token. @returns the reason, for operators, if the token is refused. */
   find(record: SignedRecord, hash: string, namespace: NamespaceRef): Caller | string {
     const { profiles, identities } = this.#parts;
     const { signed, entityId = '' } = record;
