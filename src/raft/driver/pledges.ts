@@ -86,7 +86,7 @@ export class Pledges {
 
   /** All promises that this node can pass on. */
   all(): readonly PeerPledge[] {
-    return [...this.#known].flatMap(([node, { incarnation, earlier: earlier, present }]) =>
+    return [...this.#known].flatMap(([node, { incarnation, earlier, present }]) =>
       [
         { node, incarnation: incarnation - 1, ...earlier },
         { node, incarnation, ...present },

@@ -76,7 +76,7 @@ function sweeperOf(
   options: {
     beforeCommit?: (transaction: Transaction, call: number) => void;
     clock?: Clock;
-    elsewhere?: readonly OutsideRecord[];
+    outsideRecords?: readonly OutsideRecord[];
     guards?: () => readonly Read[];
     onCensus?: (census: Census) => void;
   } = {},
