@@ -373,7 +373,7 @@ describe.skipIf(!softHsmInstalled)('a PIN', () => {
     await refused(hsm.pinFile('', 'empty'), 'empty');
     await refused(hsm.pinFile('7'.repeat(256), 'long'), 'longer');
     await refused(join(hsm.directory, 'missing'), 'no such file');
-    await refused(hsm.directory, 'no regular file');
+    await refused(hsm.directory, 'not a regular file');
     // Nobody types such a PIN, and each attempt would use one of the few that are allowed.
     await refused(hsm.pinFile(`${PIN}\r`, 'windows'), 'carriage return');
     await refused(hsm.pinFile(`${PIN}\n`, 'two-lines'), 'line break');

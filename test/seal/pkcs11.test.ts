@@ -179,7 +179,7 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     it.skipIf(!compilerInstalled)('says so when the key cannot be destroyed', async () => {
       clusterId = hex(crypto.getRandomValues(new Uint8Array(16)));
       const faulty = new FaultyModule(tokenA, hsmA.directory);
-      const { log, lines } = failingAfter('Made a key', () =>
+      const { log, lines } = failingAfter('Created a key', () =>
         faulty.fail('C_OpenSession', DEVICE_ERROR),
       );
       const seal = node([slot(hsmA, faulty.address, 'hsm-a'), unfit()], { log });
@@ -193,7 +193,9 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
       clusterId = hex(crypto.getRandomValues(new Uint8Array(16)));
       const faulty = new FaultyModule(tokenA, hsmA.directory);
       faulty.heal();
-      const { log } = failingAfter('Took a key', () => faulty.fail('C_EncryptInit', DEVICE_ERROR));
+      const { log } = failingAfter('Adopted an existing key', () =>
+        faulty.fail('C_EncryptInit', DEVICE_ERROR),
+      );
       const seal = node([slot(hsmA, faulty.address, 'hsm-a')], { log });
       await seal.initialize(NONE);
       await using token = await openToken(tokenA, pinFromFile(hsmA.pinFile()), tokenOptions());
