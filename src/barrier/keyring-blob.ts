@@ -86,7 +86,7 @@ function aadOf(context: Uint8Array): WriteAad {
   };
 }
 
-/** format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces. */
+/** Layout: format, generation (8), epoch (4), secrets key, two counts (4), epochs, namespaces. */
 function encode(keyring: Keyring): Uint8Array {
   const { generation, epoch, secretsKey, epochKeys, namespaceKeys } = keyring.reveal();
   const out = new Uint8Array(
@@ -128,7 +128,7 @@ function decode(bytes: Uint8Array): Keyring {
   ) {
     throw new StrongroomError(
       'barrier.tampered',
-      'Cannot read the keyring: its layout is not of this version, start a newer one',
+      'Cannot read the keyring: its layout is from another version, use a newer release',
     );
   }
   const epochKeys = new Map<number, Uint8Array>();

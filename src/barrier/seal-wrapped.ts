@@ -7,11 +7,11 @@ import {
 } from '../lib/index.ts';
 import { keyedHash } from './draft.ts';
 import { UUID_BYTES } from './keyring.ts';
-import type { Uuid } from './place.ts';
+import type { Uuid } from './location.ts';
 import { KEY_BYTES } from './sodium.ts';
 
 /**
- * The suffix that marks the id of a seal-wrapped mount. Every record's place contains that id, so no node can forget
+ * The suffix that marks the id of a seal-wrapped mount. Every record's location contains that id, so no node can forget
  * that the mount is wrapped, and nobody can undo it, because nothing in the mount opens under another id. A random id
  * ends like this once in 2^64.
  */
@@ -26,7 +26,7 @@ const LABEL = utf8Bytes('strongroom/barrier/seal-wrapped/v1');
  */
 export type SealWrapKey = (epoch: number) => Uint8Array;
 
-/** @param isWrapped whether the mount's values also need the seal's HSMs. */
+/** Creates the id of a mount. @param isWrapped whether the mount's values also need the seal's HSMs. */
 export function newMountId(random: Random, isWrapped: boolean): Uuid {
   return isWrapped ? concatBytes(random.bytes(MARK_AT), MARK) : random.bytes(UUID_BYTES);
 }
@@ -45,10 +45,10 @@ export function wrappedValueKey(sealWrap: Uint8Array, valueKey: Uint8Array, moun
   return key;
 }
 
-/** For a barrier without a seal, such as one over a copy of the data. */
+/** Always throws. It serves a barrier without a seal, such as one over a copy of the data. */
 export const noSealWrapKey: SealWrapKey = () => {
   throw new StrongroomError(
     'seal.wrap-unavailable',
-    'Cannot open a value of a seal-wrapped mount here: it takes an HSM of the seal as well',
+    'Cannot open a value of a seal-wrapped mount here: it also needs an HSM of the seal',
   );
 };

@@ -36,9 +36,9 @@ export interface LockedIdentity extends Card {
 /** An unlocked identity, for the duration of one action. */
 export interface Identity extends Disposable {
   readonly card: Card;
-  /** @param where the machine on which the person signs. The signature includes it. */
+  /** Signs a statement. @param where the machine on which the person signs. The signature includes it. */
   sign(what: Signed, where: 'here' | 'elsewhere'): Signature;
-  /** @throws StrongroomError `ceremony.identity-unusable` for a box that is sealed to another person. */
+  /** Opens a box that is sealed to this identity. @throws StrongroomError `ceremony.identity-unusable` */
   open(box: Uint8Array): SecretBytes;
 }
 
@@ -47,14 +47,14 @@ const NAME_CHARS_MAX = 64;
 const SEED_BYTES = 32;
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
-/** Each guess takes a fifth of a second and 64 MiB. */
+/** The default cost of a passphrase: each guess takes a fifth of a second and 64 MiB. */
 const COST = 16;
-/** A file with a higher cost would use up this machine's memory. */
+/** The highest accepted cost, because a file with more would use up this machine's memory. */
 const COST_MAX = 20;
 /** The DER prefix of an Ed25519 private key, before its 32 bytes (RFC 8410). */
 const ED25519_PRIVATE = fromHex('302e020100300506032b657004220420');
 
-/** @throws StrongroomError `cli.usage` for an invalid name or passphrase. */
+/** Creates an identity. @throws StrongroomError `cli.usage` for an invalid name or passphrase. */
 export async function makeIdentity(
   name: string,
   passphrase: string,
@@ -78,11 +78,11 @@ export async function makeIdentity(
   const cipher = createCipheriv('aes-256-gcm', key.reveal(), iv).setAAD(aadOf(card));
   const ciphertext = concatBytes(cipher.update(seed.reveal()), cipher.final());
   const sealed = concatBytes(iv, ciphertext, cipher.getAuthTag());
-  const made = new Date(nowMs).toISOString();
-  return { ...card, made, cost, salt: hex(salt), sealed: hex(sealed) };
+  const createdAt = new Date(nowMs).toISOString();
+  return { ...card, made: createdAt, cost, salt: hex(salt), sealed: hex(sealed) };
 }
 
-/** @throws StrongroomError `ceremony.identity-unusable` for a wrong passphrase. */
+/** Decrypts an identity. @throws StrongroomError `ceremony.identity-unusable` for a wrong passphrase. */
 export async function unlockIdentity(
   locked: LockedIdentity,
   passphrase: string,
@@ -125,7 +125,6 @@ export async function sealFor(card: Pick<Card, 'box'>, secret: Uint8Array): Prom
   return sodium.crypto_box_seal(secret, fromHex(card.box));
 }
 
-/** @throws StrongroomError `ceremony.identity-unusable` */
 export function parseIdentity(text: string, source: string): LockedIdentity {
   const fields = fieldsOf(text);
   const isWhole =
@@ -139,7 +138,7 @@ export function parseIdentity(text: string, source: string): LockedIdentity {
     isHex(fields['box'], SEED_BYTES) &&
     isHex(fields['salt'], 16) &&
     isHex(fields['sealed'], IV_BYTES + SEED_BYTES + TAG_BYTES);
-  if (!isWhole) throw unusable(source, 'it is no file that "strongroom ceremony identity" made');
+  if (!isWhole) throw unusable(source, 'it is not a file that "strongroom ceremony identity" made');
   return fields as unknown as LockedIdentity;
 }
 
@@ -147,10 +146,7 @@ export function identityText(identity: LockedIdentity): string {
   return `${JSON.stringify({ strongroomIdentity: 1, ...identity }, undefined, 2)}\n`;
 }
 
-/**
- * Reads a participant's identity or card.
- * @throws StrongroomError `ceremony.identity-unusable`
- */
+/** Reads a participant's identity or card. @throws StrongroomError `ceremony.identity-unusable` */
 export function parseIdentityOrCard(text: string, source: string): LockedIdentity | Card {
   if (fieldsOf(text)?.['strongroomIdentity'] !== undefined) return parseIdentity(text, source);
   const [card, ...others] = parseRoster(text, source);
@@ -167,7 +163,10 @@ export function parseRoster(text: string, source: string): readonly Card[] {
     if (typeof name === 'string' && isHex(key, SEED_BYTES) && isHex(box, SEED_BYTES)) {
       return { name, key: key as string, box: box as string };
     }
-    throw unusable(`${source}, line ${at + 1}`, 'this is no card of "strongroom ceremony card"');
+    throw unusable(
+      `${source}, line ${at + 1}`,
+      'this is not a card from "strongroom ceremony card"',
+    );
   });
 }
 
@@ -189,9 +188,9 @@ const isHex = (value: unknown, bytes: number): boolean =>
   typeof value === 'string' && value.length === 2 * bytes && /^[0-9a-f]*$/.test(value);
 
 function requireName(name: string): void {
-  const isFit =
+  const isValid =
     name.trim() === name && name !== '' && name.length <= NAME_CHARS_MAX && !/\p{C}/u.test(name);
-  if (isFit) return;
+  if (isValid) return;
   throw new StrongroomError(
     'cli.usage',
     `Cannot make an identity for this name: write 1 to ${NAME_CHARS_MAX} characters, as the person signs`,
@@ -237,7 +236,7 @@ function keyOf(passphrase: string, salt: Uint8Array, cost: number): Promise<Secr
   const N = 2 ** cost;
   const options = { N, r: 8, p: 1, maxmem: 2 * 128 * 8 * N };
   return new Promise((resolve, reject) => {
-    // Normalised, because machines encode the same typed letters in different ways.
+    // The passphrase is normalised, because machines encode the same typed letters in different ways.
     scrypt(passphrase.normalize('NFKC'), salt, 32, options, (error, out) => {
       if (error === null) resolve(SecretBytes.take(new Uint8Array(out)));
       else reject(error);

@@ -13,24 +13,24 @@ import { quietLogger, quietMetrics } from '../telemetry/index.ts';
 import { serialsSeen } from './transcript/index.ts';
 import type { Work } from './work.ts';
 
-/** One for the whole process, so that a rejected PIN is never tried again. */
+/** The PIN guard of the whole process, so that a rejected PIN is never tried again. */
 let guard: PinGuard | undefined;
 
 /** Returns the HSM slots of a step: the one that it names, or all. */
 export function tokenSlots({
-  ground,
+  environment,
   step,
-}: Pick<Work, 'ground' | 'step'>): readonly Pkcs11SlotConfig[] {
-  const slots = slotsWithToken(ground);
-  const named = () => [...slots, ...ground.hsms].filter((slot) => slot.name === step.slot);
+}: Pick<Work, 'environment' | 'step'>): readonly Pkcs11SlotConfig[] {
+  const slots = slotsWithToken(environment);
+  const named = () => [...slots, ...environment.hsms].filter((slot) => slot.name === step.slot);
   const wanted = step.slot === '' ? slots : named();
   if (wanted.length > 0) return wanted;
-  const there = [...ground.slots, ...ground.hsms]
+  const there = [...environment.slots, ...environment.hsms]
     .map(({ name, kind }) => `"${name}" (${kind})`)
     .join(', ');
   throw new StrongroomError(
     'ceremony.stopped',
-    `Cannot go on with step "${step.id}": the node's configuration has no slot ${step.slot === '' ? '' : `"${step.slot}" `}of kind pkcs11; it has ${there}`,
+    `Cannot continue with step "${step.id}": the node's configuration has no slot ${step.slot === '' ? '' : `"${step.slot}" `}of kind pkcs11; it has ${there}`,
   );
 }
 
@@ -59,7 +59,7 @@ export async function withToken<T>(
   return await task(token);
 }
 
-/** @throws StrongroomError `hsm.key-missing`, `hsm.key-mismatch`, naming the slot. */
+/** Proves that the token has the slot's key. @throws StrongroomError `hsm.key-missing`, `hsm.key-mismatch` */
 export async function proveKey(token: Token, slot: string, kek: KekInfo): Promise<void> {
   try {
     await token.proveKek(kek);
@@ -79,9 +79,9 @@ export async function serialsNow(
   work: Work,
   slots: readonly string[],
 ): Promise<Readonly<Record<string, string>>> {
-  const facts = await work.ground.sealFacts();
+  const facts = await work.environment.sealFacts();
   const serials: Record<string, string> = {};
-  for (const slot of slotsWithToken(work.ground).filter(({ name }) => slots.includes(name))) {
+  for (const slot of slotsWithToken(work.environment).filter(({ name }) => slots.includes(name))) {
     const kek = facts?.slots.find(({ name }) => name === slot.name)?.kek;
     serials[slot.name] = await withToken(work, slot, async (token) => {
       if (kek !== undefined) await proveKey(token, slot.name, kek);
@@ -91,5 +91,7 @@ export async function serialsNow(
   return serials;
 }
 
-const slotsWithToken = ({ slots }: Pick<Work['ground'], 'slots'>): readonly Pkcs11SlotConfig[] =>
+const slotsWithToken = ({
+  slots,
+}: Pick<Work['environment'], 'slots'>): readonly Pkcs11SlotConfig[] =>
   slots.filter((slot): slot is Pkcs11SlotConfig => slot.kind === 'pkcs11');

@@ -45,7 +45,7 @@ export class TranscriptWriter {
     return new TranscriptWriter(folder, clock, { ceremony: hex(random.bytes(16)), rehearsal }, []);
   }
 
-  /** @throws StrongroomError `ceremony.transcript-invalid` if the records were changed. */
+  /** Reopens a transcript. @throws StrongroomError `ceremony.transcript-invalid` if its records were changed. */
   static goOn(folder: CeremonyFolder, clock: Clock): TranscriptWriter {
     const records = folder.records();
     const [first] = records;
@@ -53,7 +53,7 @@ export class TranscriptWriter {
     if (first === undefined || fault !== undefined) {
       throw new StrongroomError(
         'ceremony.transcript-invalid',
-        `Cannot go on with the ceremony in ${folder.path}: ${fault ?? 'it is empty'}`,
+        `Cannot continue the ceremony in ${folder.path}: ${fault ?? 'it is empty'}`,
       );
     }
     return new TranscriptWriter(folder, clock, first, records);

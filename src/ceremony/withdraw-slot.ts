@@ -1,5 +1,5 @@
 import { hasCode, StrongroomError } from '../lib/index.ts';
-import { actions, type Evidence, recordsOf, type Script } from './transcript/index.ts';
+import { actions, evidenceFrom, recordsOf, type Script } from './transcript/index.ts';
 import type { TranscriptWriter } from './transcript-writer.ts';
 import type { CeremonyEnvironment, Work } from './work.ts';
 
@@ -14,21 +14,24 @@ const WITHDRAWN = 'slot withdrawn';
  * @returns the message for the participants.
  */
 export async function withdrawExchanged(
-  { ground, firstToken }: { readonly ground: CeremonyEnvironment } & Pick<Work, 'firstToken'>,
-  book: TranscriptWriter,
+  {
+    environment,
+    firstToken,
+  }: { readonly environment: CeremonyEnvironment } & Pick<Work, 'firstToken'>,
+  writer: TranscriptWriter,
   script: Script,
   step: string,
   error: unknown,
 ): Promise<unknown> {
   const isExchanged = hasCode(error, 'hsm.token-exchanged', 'hsm.key-missing', 'hsm.key-mismatch');
   const slot = isExchanged ? String(error.details['slot'] ?? '') : '';
-  if (!isExchanged || slot === '' || !(await hasKeyFromHere(ground, book, script, slot))) {
+  if (!isExchanged || slot === '' || !(await hasKeyFromHere(environment, writer, script, slot))) {
     return error;
   }
   const advice =
     script.kind === 'found-cluster'
-      ? 'The vault is empty: found it anew, with empty data folders'
-      : 'Whoever has that HSM may know the root key, so make a new one now: strongroom operator rotate root --compromise';
+      ? 'The vault is empty: found it again, with empty data folders'
+      : 'Anyone with that HSM may know the root key, so make a new one now: strongroom operator rotate root --compromise';
   const shown = (outcome: string) =>
     new StrongroomError(
       'hsm.token-exchanged',
@@ -36,14 +39,14 @@ export async function withdrawExchanged(
       { details: error.details, cause: error },
     );
   try {
-    await ground.call('seal.removeSlot', { name: slot }, await firstToken());
+    await environment.call('seal.removeSlot', { name: slot }, await firstToken());
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     return shown(`Slot "${slot}" still unseals the vault (${why}): take it out.`);
   }
   const reason = `slot "${slot}" was taken out, because its HSM was exchanged`;
-  book.write({ kind: 'exception', step, what: WITHDRAWN, reason });
-  return shown(`Slot "${slot}" was taken out and unseals the vault no more.`);
+  writer.write({ kind: 'exception', step, what: WITHDRAWN, reason });
+  return shown(`Slot "${slot}" was taken out and no longer unseals the vault.`);
 }
 
 /** Returns why this ceremony cannot continue. Undefined if it can. */
@@ -53,7 +56,7 @@ export function endOf(records: TranscriptWriter['records']): string | undefined 
 
 /** Whether this ceremony created the slot's current key. */
 async function hasKeyFromHere(
-  ground: CeremonyEnvironment,
+  environment: CeremonyEnvironment,
   { records }: TranscriptWriter,
   script: Script,
   name: string,
@@ -63,12 +66,11 @@ async function hasKeyFromHere(
     const isMaking = step !== undefined && 'makesKey' in actions[step.action];
     return isMaking && (step.slot === '' || step.slot === name);
   });
-  const now = (await ground.sealFacts())?.slots.find((slot) => slot.name === name);
+  const now = (await environment.sealFacts())?.slots.find((slot) => slot.name === name);
   if (begun === undefined || now === undefined) return false;
-  const wasThere = recordsOf(records, 'done').some(({ seq, action, evidence }) => {
-    if (seq > begun.seq || action !== 'inspect-key') return false;
-    const { keys } = evidence as unknown as Evidence['inspect-key'];
-    return keys.some((key) => key.slot === name && key.fingerprint === now.kekFingerprint);
-  });
+  const earlier = records.filter(({ seq }) => seq <= begun.seq);
+  const wasThere = evidenceFrom(earlier, 'inspect-key').some(({ keys }) =>
+    keys.some((key) => key.slot === name && key.fingerprint === now.kekFingerprint),
+  );
   return !wasThere;
 }

@@ -6,9 +6,9 @@ const CRASHES_MAX = 5;
 const CRASH_WINDOW_MS = 600_000;
 
 /**
- * Stops calls to a dead device, so that they do not each cost a process start and a deadline. After three failures in a
- * row, calls fail at once until the backoff is over. After five crashes in ten minutes, a module is not started again
- * until these ten minutes are over.
+ * A circuit breaker. It stops calls to a dead device, so that they do not each cost a process start and a deadline.
+ * After three failures in a row, calls fail at once until the backoff is over. After five crashes in ten minutes, a
+ * module is not started again until these ten minutes are over.
  */
 export class Breaker {
   readonly #clock: Clock;
@@ -25,7 +25,7 @@ export class Breaker {
     this.#token = token;
   }
 
-  /** @throws StrongroomError `hsm.unavailable` or `hsm.module-crashed` during the backoff. */
+  /** Rejects a call during the backoff. @throws StrongroomError `hsm.unavailable`, `hsm.module-crashed` */
   check(): void {
     const now = this.#clock.monotonicMs();
     this.#crashesAtMs = this.#crashesAtMs.filter((at) => now - at < CRASH_WINDOW_MS);
@@ -38,7 +38,7 @@ export class Breaker {
       );
     }
     if (now < this.#closedUntilMs) {
-      const why = `${this.#failures} tries failed in a row, the last one so: ${this.#lastReason}`;
+      const why = `${this.#failures} tries failed in a row, the last one with: ${this.#lastReason}`;
       throw this.#resting('hsm.unavailable', why, this.#closedUntilMs - now);
     }
   }
@@ -48,7 +48,7 @@ export class Breaker {
     this.#closedUntilMs = 0;
   }
 
-  /** @param error included in the errors of calls during the backoff. */
+  /** Records a failed call. @param error included in the errors of calls during the backoff. */
   failed(error: unknown, crashed: boolean): void {
     this.#lastReason = error instanceof Error ? error.message : String(error);
     const now = this.#clock.monotonicMs();
@@ -66,7 +66,7 @@ export class Breaker {
   ): StrongroomError {
     return new StrongroomError(
       code,
-      `Token "${this.#token}" is left alone for ${Math.ceil(retryAfterMs)} ms: ${why}`,
+      `Token "${this.#token}" is not tried for ${Math.ceil(retryAfterMs)} ms: ${why}`,
       { details: { token: this.#token, retryAfterMs: Math.ceil(retryAfterMs) } },
     );
   }

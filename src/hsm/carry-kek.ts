@@ -1,8 +1,9 @@
 import { hex, type SecretBytes, StrongroomError, utf8Text } from '../lib/index.ts';
 import { AgentProcess } from './agent-process.ts';
 import type { PinSource } from './pin-source.ts';
-import { defaultDeadlines, SupervisedToken, type TokenOptions } from './supervised-token.ts';
+import { SupervisedToken } from './supervised-token.ts';
 import type { KekInfo, TokenAddress } from './token.ts';
+import { defaultDeadlines, type TokenOptions } from './token-options.ts';
 
 interface Login {
   readonly address: TokenAddress;
@@ -56,17 +57,17 @@ async function requireFree(token: SupervisedToken, label: string): Promise<void>
 
 type Carrier = Awaited<ReturnType<SupervisedToken['makeCarrier']>>;
 
-/** In a separate agent, because a process can be logged in only as one user. */
+/** Has the security officer trust the transport key, in a separate agent, because a process has one login. */
 async function trustCarrier(
   { address, officerPin }: Pick<Login, 'address'> & { readonly officerPin: SecretBytes },
   label: string,
   carrier: Carrier,
   { clock }: TokenOptions,
 ): Promise<void> {
-  const { environment = {}, passEnvironment, ...place } = address;
+  const { environment = {}, passEnvironment, ...location } = address;
   const agent = new AgentProcess(clock, address.label, environment, passEnvironment);
   try {
-    await agent.call('open', [place], defaultDeadlines.openMs);
+    await agent.call('open', [location], defaultDeadlines.openMs);
     const pin = utf8Text(officerPin.reveal());
     await agent.call('trustCarrier', [pin, label, carrier], defaultDeadlines.loginMs);
   } finally {

@@ -1,7 +1,7 @@
 import { type Cipheriv, createCipheriv } from 'node:crypto';
 import { SystemRandom } from '../lib/index.ts';
 
-/** For AES-256. The counter can start at any value, because each key is used only once. */
+/** The size of an AES-256 key. The counter can start at any value, because each key is used only once. */
 const KEY_BYTES = 32;
 const COUNTER = new Uint8Array(16);
 
@@ -13,7 +13,10 @@ export class MixedRandom extends SystemRandom {
   static readonly keyBytes = KEY_BYTES;
   #cipher: Cipheriv | undefined;
 
-  /** @param drawn `keyBytes` random bytes from the HSM, which are overwritten here. */
+  /**
+   * Replaces the key with which the system's random bytes are encrypted.
+   * @param drawn `keyBytes` random bytes from the HSM, which are overwritten here.
+   */
   mixIn(drawn: Uint8Array): void {
     this.#cipher = createCipheriv('aes-256-ctr', drawn, COUNTER);
     drawn.fill(0);

@@ -11,10 +11,7 @@ import type { TokenFacts } from './agent/protocol.ts';
 
 const REJECTED_MAX = 1024;
 
-/**
- * Checks every PIN before a login. A token may lock or erase itself after a few wrong PINs, so a rejected one must
- * never be tried again.
- */
+/** Prevents a rejected PIN from being tried again, because a token may lock itself after a few wrong ones. */
 export interface PinGuard {
   /**
    * Runs `login`, unless this PIN is known to be wrong for this token.
@@ -32,7 +29,7 @@ export function createPinGuard(random: Random): PinGuard {
   const rejected = new Set<string>();
   /** PINs that were tried while the agent died, so that the result is unknown. */
   const unanswered = new Set<string>();
-  const turns = new KeyedMutex();
+  const mutex = new KeyedMutex();
 
   const presentAlone = async (
     mark: string,
@@ -59,7 +56,7 @@ export function createPinGuard(random: Random): PinGuard {
         createHmac('sha256', key).update(`${token.serial}\0`).update(pin.reveal()).digest(),
       );
       // Two slots may have the same token and log in at the same time.
-      return turns.run(mark, () => presentAlone(mark, token, login));
+      return mutex.run(mark, () => presentAlone(mark, token, login));
     },
   };
 }

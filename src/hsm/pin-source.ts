@@ -14,7 +14,7 @@ export interface PinSource {
   readonly description: string;
   /** Changes when the source may have another PIN. A rejected PIN is not read again before that. */
   version(): Promise<string>;
-  /** @throws StrongroomError `hsm.pin-unreadable` */
+  /** Reads the PIN. @throws StrongroomError `hsm.pin-unreadable` */
   read(): Promise<SecretBytes>;
   /** Called when the token has rejected the PIN. */
   rejected(): void;
@@ -39,7 +39,7 @@ export function pinFromFile(path: string): PinSource {
     async read() {
       await using file = await openPinFile(path, unreadable);
       const stat = await file.stat();
-      if (!stat.isFile()) throw unreadable('it is no regular file');
+      if (!stat.isFile()) throw unreadable('it is not a regular file');
       if (isOpenToOthers(stat)) {
         const mode = (stat.mode & 0o777).toString(8);
         throw unreadable(
@@ -57,7 +57,7 @@ export function pinFromFile(path: string): PinSource {
   };
 }
 
-/** Each descriptor is read once, because after it is closed, the system reuses its number for other files. */
+/** PIN sources by file descriptor. Each descriptor is read once, because its number is reused after it is closed. */
 const descriptors = new Map<number, PinSource>();
 
 /**
@@ -88,23 +88,21 @@ function readOnce(descriptor: number): PinSource {
   };
 }
 
-/**
- * Asks for a PIN at the terminal. It stays in memory until it is rejected, because later agents have to log in, too.
- */
-export function pinFromPrompt(ask: () => Promise<string>): PinSource {
+/** Asks for a PIN at the terminal. It stays in memory until it is rejected, for the logins of later agents. */
+export function pinFromPrompt(prompt: () => Promise<string>): PinSource {
   let stored: SecretBytes | undefined;
-  let asked = 0;
+  let prompts = 0;
   return {
     description: 'prompt',
-    version: async () => `prompt ${asked}`,
+    version: async () => `prompt ${prompts}`,
     async read() {
-      stored ??= SecretBytes.take(utf8Bytes(await ask()));
+      stored ??= SecretBytes.take(utf8Bytes(await prompt()));
       return SecretBytes.copy(stored.reveal());
     },
     rejected() {
       stored?.[Symbol.dispose]();
       stored = undefined;
-      asked += 1;
+      prompts += 1;
     },
   };
 }
@@ -113,7 +111,7 @@ type Unreadable = (why: string, cause?: unknown) => StrongroomError;
 
 async function openPinFile(path: string, unreadable: Unreadable) {
   try {
-    // Without blocking, because a named pipe at this path could stop the node.
+    // The file is opened without blocking, because a named pipe at this path could stop the node.
     return await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (cause) {
     throw unreadable(cause instanceof Error ? cause.message : 'it does not open', cause);
@@ -145,7 +143,7 @@ function withoutNewline(bytes: Buffer, length: number, unreadable: Unreadable): 
     if (end === 0) throw unreadable('it is empty');
     if (end > PIN_BYTES_MAX) throw unreadable(`it is longer than ${PIN_BYTES_MAX} bytes`);
     const pin = bytes.subarray(0, end);
-    refuseWhatNobodyTypes(pin, unreadable);
+    requireTypeable(pin, unreadable);
     return SecretBytes.copy(pin);
   } finally {
     bytes.fill(0);
@@ -153,7 +151,7 @@ function withoutNewline(bytes: Buffer, length: number, unreadable: Unreadable): 
 }
 
 /** Rejects a PIN with characters that nobody types. It is certainly wrong, and each wrong try could lock the token. */
-function refuseWhatNobodyTypes(pin: Buffer, unreadable: Unreadable): void {
+function requireTypeable(pin: Buffer, unreadable: Unreadable): void {
   if (pin.subarray(0, MARK.length).equals(MARK)) {
     throw unreadable('it begins with a byte-order mark: save it as UTF-8 without one');
   }
@@ -166,5 +164,5 @@ function refuseWhatNobodyTypes(pin: Buffer, unreadable: Unreadable): void {
   if (pin.some((byte) => byte < 0x20 || byte === 0x7f)) {
     throw unreadable('it holds a line break or a control character');
   }
-  if (!isUtf8(pin)) throw unreadable('it is no UTF-8 text, which is what tokens take');
+  if (!isUtf8(pin)) throw unreadable('it is not UTF-8 text, which tokens require');
 }

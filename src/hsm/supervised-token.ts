@@ -1,22 +1,18 @@
-import { stat } from 'node:fs/promises';
 import {
   type Cancellation,
-  type Clock,
   hasCode,
-  type Random,
   type SecretBytes,
   Semaphore,
   StrongroomError,
   utf8Text,
 } from '../lib/index.ts';
-import type { Counter, Histogram, Logger, Metrics } from '../telemetry/index.ts';
-import type { AgentCalls, AgentMethod, AgentResult, TokenFacts } from './agent/protocol.ts';
+import type { Counter, Histogram } from '../telemetry/index.ts';
+import type { AgentCalls, AgentMethod, AgentResult } from './agent/protocol.ts';
 import { wrapWithPublicKey } from './agent/wrap-public.ts';
 import type { AgentProcess } from './agent-process.ts';
 import { Breaker } from './breaker.ts';
-import type { PinGuard } from './pin-guard.ts';
 import type { PinSource } from './pin-source.ts';
-import { type PrestartedAgents, startAgent } from './prestarted-agents.ts';
+import { startAgent } from './prestarted-agents.ts';
 import type {
   KekInfo,
   KeyPair,
@@ -29,60 +25,20 @@ import type {
   TokenInventory,
   WrapMechanism,
 } from './token.ts';
-import {
-  isDeviceTrouble,
-  isKeyMissing,
-  isPinUnset,
-  refuseEndangeredPin,
-  wantsNewAgent,
-} from './token-troubles.ts';
+import { isDeviceFailure, isKeyMissing, isPinUnset, needsNewAgent } from './token-failures.ts';
+import { TokenLogin } from './token-login.ts';
+import { defaultDeadlines, type TokenDeadlines, type TokenOptions } from './token-options.ts';
 
-export interface TokenDeadlines {
-  /** For starting the agent and the module, and finding the token. */
-  readonly openMs: number;
-  readonly loginMs: number;
-  /** RSA keys take seconds on slow devices. */
-  readonly generateMs: number;
-  /** For every other call. */
-  readonly callMs: number;
-}
-
-export const defaultDeadlines: TokenDeadlines = {
-  openMs: 15_000,
-  loginMs: 10_000,
-  generateMs: 60_000,
-  callMs: 2_000,
-};
-
-export interface TokenOptions {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-  readonly metrics: Metrics;
-  /** Shared by all tokens of the process. */
-  readonly guard: PinGuard;
-  readonly deadlines?: Partial<TokenDeadlines>;
-  /** May have an agent that is already started. */
-  readonly agentsAhead?: PrestartedAgents;
-}
-
-/**
- * How often to try again if the user PIN is not set, because SoftHSM also reports that while another process creates
- * tokens.
- */
+/** The tries if the user PIN is not set, which SoftHSM also reports while another process creates tokens. */
 const PIN_UNSET_TRIES = 3;
 /** How often a login is tested. This finds changes that no file shows, such as a new PIN in the token. */
 const REHEARSE_EVERY_MS = 3_600_000;
-/** How often the deadline of a start is doubled at most. */
-const START_DOUBLINGS_MAX = 3;
 /** Parallel signatures in one agent, a few for each of its sessions. */
 const OPERATIONS_MAX = 32;
 /** The default limit of a node's parallel requests. */
 const WAITING_MAX = 4096;
-/**
- * How many deadlines one signature may take while others are answered, because some tokens sign only twice in a second.
- */
-const PATIENCE = 10;
+/** How many deadlines a signature may take while others are answered. Some tokens sign only twice a second. */
+const SIGNATURE_DEADLINES = 10;
 /** After a new agent did not find a key either, another one looks for it only after this time. */
 const SEARCH_AGAIN_AFTER_MS = 300_000;
 
@@ -92,23 +48,17 @@ export class SupervisedToken implements Token {
   readonly #pin: PinSource;
   readonly #options: TokenOptions;
   readonly #deadlines: TokenDeadlines;
+  readonly #login: TokenLogin;
   readonly #breaker: Breaker;
   readonly #callSeconds: Histogram;
   readonly #replacements: Counter;
   #agent: AgentProcess | undefined;
   #opening: Promise<AgentProcess> | undefined;
-  #info: TokenInfo | undefined;
-  /** The rejection of a PIN, with the version of its source. */
-  #refused: { readonly error: StrongroomError; readonly version: string } | undefined;
-  /** The state of the PIN source and the module at the last login, and its time. */
-  #lastLogin: { readonly way: string; readonly atMs: number } | undefined;
   #rehearsing: AgentProcess | undefined;
   #renewing: Promise<void> | undefined;
-  #lookAnewAtMs = 0;
-  /** How many starts in a row have timed out. */
-  #startsTimedOut = 0;
+  #nextKeySearchAtMs = 0;
   #closed = false;
-  /** So that the token is never overloaded. */
+  /** Limits parallel operations, so that the token is never overloaded. */
   readonly #semaphore: Semaphore;
 
   constructor(address: TokenAddress, pin: PinSource, options: TokenOptions) {
@@ -116,6 +66,7 @@ export class SupervisedToken implements Token {
     this.#pin = pin;
     this.#options = options;
     this.#deadlines = { ...defaultDeadlines, ...options.deadlines };
+    this.#login = new TokenLogin(address, pin, options, this.#deadlines);
     this.#semaphore = new Semaphore(OPERATIONS_MAX, undefined, {
       waitingMax: WAITING_MAX,
       full: () =>
@@ -140,10 +91,11 @@ export class SupervisedToken implements Token {
   }
 
   get info(): TokenInfo {
-    if (this.#info === undefined) {
+    const { info } = this.#login;
+    if (info === undefined) {
       throw new StrongroomError('hsm.unavailable', `Token "${this.#address.label}" is not open`);
     }
-    return this.#info;
+    return info;
   }
 
   /** The process id of the running agent, for monitoring and fault tests. */
@@ -159,7 +111,7 @@ export class SupervisedToken implements Token {
   generateKek(label: string, mechanism?: WrapMechanism): Promise<KekInfo> {
     const args: Parameters<AgentCalls['generateKek']> =
       mechanism === undefined ? [label] : [label, mechanism];
-    // Never retried, because the first try may have created the key before the connection broke.
+    // Key generation is never retried, because the first try may have created the key before the connection broke.
     return this.#call('generateKek', args, this.#deadlines.generateMs, false);
   }
 
@@ -203,7 +155,7 @@ export class SupervisedToken implements Token {
     return this.#call('attributesOf', [kek]);
   }
 
-  /** These three methods are for `carryKek`. */
+  /** This method and the next two are the steps of `carryKek`. */
   makeCarrier(label: string): Promise<ReturnType<AgentCalls['makeCarrier']>> {
     return this.#call('makeCarrier', [label], this.#deadlines.generateMs, false);
   }
@@ -239,24 +191,23 @@ export class SupervisedToken implements Token {
   }
 
   sign(...[pair, mechanism, data, signal]: Parameters<Token['sign']>): Promise<Uint8Array> {
-    return this.#inTurn('sign', [pair, mechanism, data], signal);
+    return this.#limited('sign', [pair, mechanism, data], signal);
   }
 
   decrypt(...[pair, hash, ciphertext, signal]: Parameters<Token['decrypt']>): Promise<Uint8Array> {
-    return this.#inTurn('decrypt', [pair, hash, ciphertext], signal);
+    return this.#limited('decrypt', [pair, hash, ciphertext], signal);
   }
 
   async rehearse(): Promise<void> {
-    const way = await this.#wayThere();
-    const last = this.#lastLogin;
-    const isKnown = last?.way === way;
-    if (isKnown && this.#options.clock.monotonicMs() - last.atMs < REHEARSE_EVERY_MS) return;
-    await this.#refuseKnownPin();
+    const sinceMs = await this.#login.msSinceSameLogin();
+    const isKnown = sinceMs !== undefined;
+    if (isKnown && sinceMs < REHEARSE_EVERY_MS) return;
+    await this.#login.refuseKnownPin();
     if (this.#closed || this.#agent === undefined) return;
     const agent = this.#newAgent();
     this.#rehearsing = agent;
     try {
-      await this.#logIn(agent);
+      await this.#login.logIn(agent);
     } catch (error) {
       // If the cluster cannot be reached at the moment, a login that worked before still counts.
       if (!isKnown || !(error instanceof StrongroomError) || error.code.startsWith('hsm.')) {
@@ -283,7 +234,7 @@ export class SupervisedToken implements Token {
     this.#agent = undefined;
   }
 
-  #inTurn<Method extends 'sign' | 'decrypt'>(
+  #limited<Method extends 'sign' | 'decrypt'>(
     method: Method,
     args: Parameters<AgentCalls[Method]>,
     signal: Cancellation | undefined,
@@ -291,7 +242,7 @@ export class SupervisedToken implements Token {
     const { callMs } = this.#deadlines;
     return this.#semaphore.use(signal, () => {
       signal?.throwIfAborted();
-      return this.#call(method, args, callMs, true, PATIENCE);
+      return this.#call(method, args, callMs, true, SIGNATURE_DEADLINES);
     });
   }
 
@@ -300,9 +251,9 @@ export class SupervisedToken implements Token {
     args: Parameters<AgentCalls[Method]>,
     deadlineMs = this.#deadlines.callMs,
     repeatable = true,
-    patience = 1,
+    deadlineFactor = 1,
   ): Promise<AgentResult<Method>> {
-    const once = () => this.#once(method, args, deadlineMs, patience);
+    const once = () => this.#once(method, args, deadlineMs, deadlineFactor);
     const began = this.#options.clock.monotonicMs();
     const seen = (outcome: string): void =>
       this.#callSeconds.observe((this.#options.clock.monotonicMs() - began) / 1000, {
@@ -317,7 +268,7 @@ export class SupervisedToken implements Token {
         result = await once();
       } catch (error) {
         if (wasOpen && isKeyMissing(error) && !this.#closed) {
-          result = await this.#lookAnew(before, error, once);
+          result = await this.#retryWithNewAgent(before, error, once);
           seen('ok');
           return result;
         }
@@ -339,9 +290,13 @@ export class SupervisedToken implements Token {
    * Looks for a missing key with a new agent before it is reported, because the modules of nShield and Google show only
    * the keys that existed when they were started.
    */
-  async #lookAnew<T>(stale: AgentProcess, missing: unknown, call: () => Promise<T>): Promise<T> {
+  async #retryWithNewAgent<T>(
+    stale: AgentProcess,
+    missing: unknown,
+    call: () => Promise<T>,
+  ): Promise<T> {
     const { clock } = this.#options;
-    if (clock.monotonicMs() < this.#lookAnewAtMs) throw missing;
+    if (clock.monotonicMs() < this.#nextKeySearchAtMs) throw missing;
     this.#renewing ??= this.#renew(stale).finally(() => {
       this.#renewing = undefined;
     });
@@ -354,19 +309,19 @@ export class SupervisedToken implements Token {
     try {
       return await call();
     } catch (error) {
-      if (isKeyMissing(error)) this.#lookAnewAtMs = clock.monotonicMs() + SEARCH_AGAIN_AFTER_MS;
+      if (isKeyMissing(error))
+        this.#nextKeySearchAtMs = clock.monotonicMs() + SEARCH_AGAIN_AFTER_MS;
       throw error;
     }
   }
 
-  /** Replaces a working agent with a new one. The old one ends after its running calls. */
   async #renew(stale: AgentProcess): Promise<void> {
     if (this.#agent !== stale) return;
-    await this.#refuseKnownPin();
+    await this.#login.refuseKnownPin();
     const fresh = this.#newAgent();
     this.#rehearsing = fresh;
     try {
-      await this.#logIn(fresh);
+      await this.#login.logIn(fresh);
     } catch (error) {
       fresh.kill();
       throw error;
@@ -383,15 +338,15 @@ export class SupervisedToken implements Token {
     method: Method,
     args: Parameters<AgentCalls[Method]>,
     deadlineMs: number,
-    patience: number,
+    deadlineFactor: number,
   ): Promise<AgentResult<Method>> {
     const agent = await this.#ready();
     try {
-      const result = await agent.call(method, args, deadlineMs, deadlineMs * patience);
+      const result = await agent.call(method, args, deadlineMs, deadlineMs * deadlineFactor);
       this.#breaker.succeeded();
       return result;
     } catch (error) {
-      if (wantsNewAgent(error)) this.#replace(agent, error);
+      if (needsNewAgent(error)) this.#replace(agent, error);
       throw error;
     }
   }
@@ -401,7 +356,7 @@ export class SupervisedToken implements Token {
     if (this.#closed) {
       throw new StrongroomError('hsm.closed', `Token "${this.#address.label}" was closed`);
     }
-    // Checked before the agent, because one that is still logging in cannot be used yet.
+    // A start in progress is checked first, because an agent that is still logging in cannot be used yet.
     if (this.#opening !== undefined) return this.#opening;
     if (this.#agent?.alive === true) return this.#agent;
     this.#opening = this.#start().finally(() => {
@@ -411,13 +366,13 @@ export class SupervisedToken implements Token {
   }
 
   async #start(): Promise<AgentProcess> {
-    await this.#refuseKnownPin();
+    await this.#login.refuseKnownPin();
     this.#breaker.check();
     for (let tryNumber = 1; ; tryNumber++) {
       const agent = this.#newAgent();
       this.#agent = agent;
       try {
-        await this.#logIn(agent);
+        await this.#login.logIn(agent);
         this.#breaker.succeeded();
         return agent;
       } catch (error) {
@@ -432,84 +387,12 @@ export class SupervisedToken implements Token {
     return agentsAhead?.take(this.#address) ?? startAgent(clock, this.#address);
   }
 
-  /** Identifies the PIN and the module that a new agent would use. */
-  async #wayThere(): Promise<string> {
-    const { label, module } = this.#address;
-    const version = await this.#pin.version();
-    // A module without a path is found by the dynamic loader, so its file is unknown.
-    if (!module.includes('/')) return version;
-    try {
-      const { ino, size, mtimeMs } = await stat(module);
-      return `${version} ${ino}/${size}/${mtimeMs}`;
-    } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
-      throw new StrongroomError(
-        'hsm.module-missing',
-        `Token "${label}" could not be reached after a restart, its module is gone: ${why}; install it or correct the path in the slot's configuration`,
-        { cause },
-      );
-    }
-  }
-
-  async #logIn(agent: AgentProcess): Promise<void> {
-    const { environment: _own, passEnvironment: _too, ...address } = this.#address;
-    const way = await this.#wayThere().catch(() => '');
-    const facts = await this.#openModule(agent, address);
-    refuseEndangeredPin(facts);
-    const version = await this.#pin.version();
-    using pin = await this.#pin.read();
-    try {
-      await this.#options.guard.present(facts, pin, async () => {
-        // The binding accepts only strings for PINs. This one exists only for the message.
-        const text = Buffer.from(pin.reveal()).toString('utf8');
-        await agent.call('login', [text], this.#deadlines.loginMs);
-      });
-    } catch (error) {
-      if (hasCode(error, 'hsm.pin-rejected')) {
-        this.#refused = { error, version };
-        this.#pin.rejected();
-      }
-      throw error;
-    }
-    this.#refused = undefined;
-    this.#lastLogin = { way, atMs: this.#options.clock.monotonicMs() };
-    const { label, serial, manufacturer, model } = facts;
-    this.#info = { label, serial, manufacturer, model };
-    if (facts.pinCountLow) {
-      this.#options.log.warn(
-        { tokenLabel: label, serial },
-        'Somebody gave this token a wrong PIN since the last login',
-      );
-    }
-  }
-
-  /**
-   * Doubles the deadline after each timeout. A busy machine needs more time and not more starts, because each start
-   * adds to its load.
-   */
-  async #openModule(agent: AgentProcess, address: TokenAddress): Promise<TokenFacts> {
-    const doublings = Math.min(this.#startsTimedOut, START_DOUBLINGS_MAX);
-    try {
-      const facts = await agent.call('open', [address], this.#deadlines.openMs * 2 ** doublings);
-      this.#startsTimedOut = 0;
-      return facts;
-    } catch (error) {
-      if (hasCode(error, 'hsm.timeout')) this.#startsTimedOut += 1;
-      throw error;
-    }
-  }
-
-  async #refuseKnownPin(): Promise<void> {
-    if (this.#refused === undefined) return;
-    if ((await this.#pin.version()) === this.#refused.version) throw this.#refused.error;
-  }
-
   #replace(agent: AgentProcess, error: unknown): void {
     agent.kill();
     if (this.#agent === agent) {
       this.#agent = undefined;
       // A rejected PIN or an unreachable cluster is not a failure of the device.
-      if (isDeviceTrouble(error)) {
+      if (isDeviceFailure(error)) {
         this.#breaker.failed(error, hasCode(error, 'hsm.module-crashed'));
       }
     }

@@ -39,7 +39,7 @@ export function tokenKey(
     async decrypt(ciphertext, { hash, label }) {
       invariant(type.startsWith('rsa-'), 'an RSA key', { type });
       if (label !== undefined && label.length > 0)
-        throw refused('a key in an HSM opens nothing that was encrypted with a label');
+        throw refused('a key in an HSM cannot decrypt data that was encrypted with a label');
       try {
         const opened = token.decrypt(pair, hash, ciphertext, signal);
         return await unlessRefused(opened, () => `decrypt RSA-OAEP with ${hash}`);
@@ -51,10 +51,7 @@ export function tokenKey(
   };
 }
 
-/**
- * Converts a refusal of the token. If the HSM lacks or forbids an operation, the request is invalid and the HSM has not
- * failed.
- */
+/** Converts a token's refusal of an operation to an invalid request, because the HSM has not failed. */
 async function unlessRefused(work: Promise<Uint8Array>, what: () => string): Promise<Uint8Array> {
   try {
     return await work;
@@ -97,7 +94,7 @@ function signingOf(
   }
 }
 
-/** RFC 8017 9.2. */
+/** The least padding that PKCS #1 v1.5 adds to a digest (RFC 8017 9.2). */
 const PADDING_BYTES_MIN = 11;
 
 function modulusBytes(publicKey: Uint8Array): number {

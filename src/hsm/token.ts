@@ -6,7 +6,7 @@ export interface TokenAddress {
   /** Path of the PKCS#11 module. */
   readonly module: string;
   readonly label: string;
-  /** Required if two tokens have the same label. */
+  /** The token's serial number; required if two tokens have the same label. */
   readonly serial?: string;
   /** Additional variables for the agent process, such as SOFTHSM2_CONF. Never a PIN. */
   readonly environment?: Readonly<Record<string, string>>;
@@ -16,18 +16,16 @@ export interface TokenAddress {
   readonly libraryParameters?: string;
 }
 
-/** The best one first. */
+/** The supported mechanisms for wrapping, the best one first. */
 export const wrapMechanisms = ['aes-gcm', 'rsa-oaep-sha256', 'rsa-oaep-sha1'] as const;
 export type WrapMechanism = (typeof wrapMechanisms)[number];
 
 export interface KekInfo {
   readonly label: string;
   readonly mechanism: WrapMechanism;
-  /**
-   * Identifies the key without its label: SHA-256 over a GCM encryption of zeros, over the canary, or over the SPKI.
-   */
+  /** Identifies the key without its label: SHA-256 over a GCM encryption of zeros, the canary, or the SPKI. */
   readonly fingerprint: Uint8Array;
-  /** DER (SubjectPublicKeyInfo), only for RSA. It is sufficient for wrapping. */
+  /** The public key as DER (SubjectPublicKeyInfo), only for RSA. It is sufficient for wrapping. */
   readonly publicKey?: Uint8Array;
   /**
    * A block of zeros, encrypted with this key. It is for tokens that create their own initialisation vectors. They
@@ -38,12 +36,12 @@ export interface KekInfo {
 
 /** A key pair for signatures or decryption by users. A KEK, in contrast, only wraps the root key. */
 export interface KeyPair {
-  /** CKA_LABEL, or "". */
+  /** The key's CKA_LABEL, or "". */
   readonly label: string;
-  /** CKA_ID, or empty. */
+  /** The key's CKA_ID, or empty. */
   readonly id: Uint8Array;
   readonly type: KeyPairType;
-  /** DER (SubjectPublicKeyInfo). It identifies the pair, whatever its label is. */
+  /** The public key as DER (SubjectPublicKeyInfo). It identifies the pair, whatever its label is. */
   readonly publicKey: Uint8Array;
 }
 
@@ -53,7 +51,7 @@ export type NamedKeyPair = Partial<Pick<KeyPair, 'label' | 'id'>>;
 /** A key has only one of the two uses (SP 800-57 5.2). */
 export type KeyPairUse = 'sign' | 'decrypt';
 
-/** The input is a digest, except for EdDSA, which hashes the message itself. */
+/** How to sign. The input is a digest, except for EdDSA, which hashes the message itself. */
 export type SigningMechanism =
   | { readonly kind: 'ecdsa' | 'eddsa' | 'rsa-pkcs1v15' }
   | { readonly kind: 'rsa-pss'; readonly hash: HashName; readonly saltBytes: number };
@@ -76,7 +74,7 @@ export interface TokenInventory {
 /** One result of the conformance probe: a use that the token should refuse. */
 export interface ProbeFinding {
   readonly check: string;
-  /** The token's answer. `allowed` is a fault. */
+  /** The token's response. `allowed` means that the token failed the check. */
   readonly answer: string;
   readonly passed: boolean;
 }
@@ -92,7 +90,7 @@ export interface KeyPairFindings {
  * is killed and replaced. All failures have `hsm.*` codes.
  */
 export interface Token extends AsyncDisposable {
-  /** The details at the last login. */
+  /** The token's details at the last login. */
   readonly info: TokenInfo;
   /**
    * Creates a non-extractable key with one permitted mechanism. If the key does not work, it is removed.
@@ -118,10 +116,7 @@ export interface Token extends AsyncDisposable {
   destroyKek(label: string, kek?: KekInfo): Promise<void>;
   /** Wraps at most 64 bytes. `context` is authenticated if the mechanism supports that (AES-GCM). */
   wrap(kek: KekInfo, secret: Uint8Array, context: Uint8Array): Promise<Uint8Array>;
-  /**
-   * @throws StrongroomError `hsm.data-refused` only if the same key can still decrypt its canary, so the data is
-   *   damaged and not the token.
-   */
+  /** Unwraps a secret. @throws StrongroomError `hsm.data-refused` only if the key still decrypts its canary. */
   unwrap(kek: KekInfo, wrapped: Uint8Array, context: Uint8Array): Promise<Uint8Array>;
   /** Proves that the exact key exists and decrypts, with a canary that belongs to its fingerprint. */
   proveKek(kek: KekInfo): Promise<void>;
@@ -139,7 +134,7 @@ export interface Token extends AsyncDisposable {
    * @throws StrongroomError `hsm.key-exists`
    */
   generateKeyPair(label: string, type: KeyPairType, use: KeyPairUse): Promise<KeyPair>;
-  /** @throws StrongroomError `hsm.key-ambiguous` if several pairs match. */
+  /** Finds a key pair by label or id. @throws StrongroomError `hsm.key-ambiguous` if several pairs match. */
   findKeyPair(named: NamedKeyPair): Promise<KeyPair | undefined>;
   /** Reads the attributes of a pair that signs, and tries to extract its private key. */
   examineKeyPair(pair: KeyPair): Promise<KeyPairFindings>;
@@ -154,10 +149,7 @@ export interface Token extends AsyncDisposable {
     data: Uint8Array,
     signal?: Cancellation,
   ): Promise<Uint8Array>;
-  /**
-   * Decrypts with RSA-OAEP.
-   * @throws StrongroomError `hsm.data-refused` for data that was not encrypted for this key.
-   */
+  /** Decrypts with RSA-OAEP. @throws StrongroomError `hsm.data-refused` for data of another key. */
   decrypt(
     pair: KeyPair,
     hash: HashName,

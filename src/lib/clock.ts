@@ -3,7 +3,7 @@ export interface Timer {
   cancel(): void;
 }
 
-/** All time comes through this port, so that a whole cluster can run on simulated time. */
+/** The only source of time, so that a whole cluster can run on simulated time. */
 export interface Clock {
   /** Milliseconds on a clock that never goes back. Only differences mean anything. */
   monotonicMs(): number;
@@ -25,10 +25,7 @@ export const systemClock: Clock = {
   },
 };
 
-/**
- * The machine's clock with timers that keep the process alive, for a program that has nothing else to do
- * while it waits.
- */
+/** The machine's clock with timers that keep the process alive, for a program that only waits. */
 export const waitingClock: Clock = {
   ...systemClock,
   after(delayMs, callback) {

@@ -8,7 +8,7 @@ export class Networks {
   constructor(networks: readonly string[]) {
     for (const network of networks) {
       if (!isNetwork(network))
-        throw new RangeError(`${JSON.stringify(network)} is no network: write 10.0.0.0/8`);
+        throw new RangeError(`${JSON.stringify(network)} is not a network: write 10.0.0.0/8`);
       const [address = '', prefix] = network.split('/');
       const isOld = isIP(address) === 4;
       const bits = prefix === undefined ? (isOld ? 32 : 128) : Number(prefix);
@@ -25,7 +25,7 @@ export class Networks {
 
 /** The addresses that connections may use. */
 export interface Reach {
-  /** @throws Error with the code `EPERM` for an address or socket that is not permitted. */
+  /** Checks that a host may be connected to. @throws Error with the code `EPERM` if not. */
   require(host: string): void;
   /** Resolves a name to permitted addresses only. */
   readonly lookup: LookupFunction;

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** Node runs the sources directly; the build is JavaScript. */
+/** Whether Node runs the TypeScript sources directly, and not the build. */
 const isSource = import.meta.url.endsWith('.ts');
 
 /** The folder of `package.json`, which holds `src/`, `dist/` or both. */
@@ -10,11 +10,7 @@ export const packageFolder = findPackage(new URL('.', import.meta.url));
 /** The folder of the running program: `src/` or `dist/`. */
 const programFolder = new URL(isSource ? 'src/' : 'dist/', packageFolder);
 
-/**
- * A file that comes with the program.
- *
- * @param path below `src/`; the build copies the file to the same path of `dist/`.
- */
+/** A file that comes with the program. @param path below `src/`; the build copies the file to that path in `dist/`. */
 export function programFile(path: string): URL {
   return new URL(path, programFolder);
 }

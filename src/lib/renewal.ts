@@ -11,8 +11,9 @@ export interface Life {
 
 export interface RenewalPorts {
   /**
-   * @returns the new lifetime; undefined if there was no response. @throws the error with which the renewal was
-   *   refused.
+   * Renews the token or login once.
+   * @returns the new lifetime; undefined if there was no response.
+   * @throws the error with which the renewal was refused.
    */
   renew(): Promise<Life | undefined>;
   /** Resolves at that wall time, or earlier if there is nothing left to renew. */
@@ -22,12 +23,11 @@ export interface RenewalPorts {
   readonly random: Pick<Random, 'below'>;
 }
 
-/** The shortest pause between two renewals. */
-const BREATH_MS = 1_000;
+const PAUSE_MS_MIN = 1_000;
 /** A renewal that returns less than this part of the previous lifetime is close to the maximum lifetime. */
 const SHORTENED = 0.9;
 /** Timers pause while the machine sleeps, so the wall time is checked this often. */
-const LOOK_MS = 30_000;
+const CHECK_INTERVAL_MS = 30_000;
 
 /**
  * Renews a token or login for as long as the server allows it.
@@ -45,9 +45,9 @@ export async function keepRenewed(first: Life, ports: RenewalPorts): Promise<voi
     // Renews after between a half and two thirds of the remaining time, so that there is time to retry. If it could
     // never be renewed, it is used for longer.
     const part = (first.isRenewable ? 0.5 : 0.75) + random.below(150) / 1_000;
-    // Its users need a moment to change to the next one.
-    if (isLast && leftMs * part < BREATH_MS) return;
-    await ports.wait(clock.wallMs() + Math.max(BREATH_MS, leftMs * part));
+    // Returns early, because the caller needs a moment to switch to a replacement.
+    if (isLast && leftMs * part < PAUSE_MS_MIN) return;
+    await ports.wait(clock.wallMs() + Math.max(PAUSE_MS_MIN, leftMs * part));
     if (ports.isOver() || !isRenewable || clock.wallMs() >= endsAtMs) return;
     const renewed = await ports.renew();
     if (renewed === undefined) continue;
@@ -67,6 +67,6 @@ export async function sleepUntil(
   while (!signal.aborted) {
     const leftMs = untilMs - clock.wallMs();
     if (leftMs <= 0) return;
-    await sleep(clock, Math.min(LOOK_MS, leftMs), signal);
+    await sleep(clock, Math.min(CHECK_INTERVAL_MS, leftMs), signal);
   }
 }

@@ -1,4 +1,4 @@
-/** Limits how much is done at the same time, in all and for each of several keys. */
+/** Limits concurrent work, both in total and per key. */
 export class SharedLimit {
   readonly #max: number;
   readonly #maxOfOne: number;
@@ -10,7 +10,7 @@ export class SharedLimit {
     this.#maxOfOne = maxOfOne;
   }
 
-  /** @returns a function to call at the end; undefined if a limit is reached. */
+  /** Admits one piece of work for a key. @returns a function to call at the end; undefined if a limit is reached. */
   enter(key: string): (() => void) | undefined {
     const here = this.#underWay.get(key) ?? 0;
     if (this.#count >= this.#max || here >= this.#maxOfOne) return undefined;

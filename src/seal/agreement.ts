@@ -13,9 +13,7 @@ export interface Agreed {
   readonly isReached: boolean;
 }
 
-/**
- * An agreement of enough share holders, who each enter their share from a different place. It does not unseal anything.
- */
+/** Collects the consent of enough share holders, who each enter their share separately. It does not unseal anything. */
 export class Agreement implements Disposable {
   readonly #envelopes: () => readonly Envelope[];
   readonly #collector: ShareCollector;
@@ -26,7 +24,7 @@ export class Agreement implements Disposable {
     this.#collector = new ShareCollector(clock);
   }
 
-  /** Requires the agreement of those who hold shares of the cluster. */
+  /** Creates an agreement among the holders of this cluster's shares. */
   static ofCluster(clusterId: string, records: SealRecords, clock: Clock): Agreement {
     return new Agreement(() => shamirEnvelopes(records, clusterId), clock);
   }
@@ -38,11 +36,14 @@ export class Agreement implements Disposable {
     return { needed: set?.threshold ?? 0, given: this.#collector.given, isReached: false };
   }
 
-  /** @throws StrongroomError `seal.slot-unknown`, `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong` */
-  async give(share: string): Promise<Agreed> {
+  /**
+   * Adds one holder's share to the agreement.
+   * @throws StrongroomError `seal.slot-unknown`, `seal.share-invalid`, `seal.share-foreign`, `seal.share-wrong`
+   */
+  async submit(share: string): Promise<Agreed> {
     const envelopes = this.#envelopes();
     const sets = this.#sets(envelopes);
-    using secret = await this.#collector.give(share, sets);
+    using secret = await this.#collector.submit(share, sets);
     if (secret === undefined) return this.state();
     const at = Math.max(
       0,
@@ -68,7 +69,7 @@ export class Agreement implements Disposable {
     if (envelopes.length > 0) return envelopes.map(shareSetOf);
     throw new StrongroomError(
       'seal.slot-unknown',
-      'This cluster has no shamir slot, so no share is worth anything here',
+      'This cluster has no shamir slot, so it accepts no shares',
     );
   }
 }

@@ -26,10 +26,7 @@ const VERSION = 1;
 const SEAL_INFO = utf8Bytes('strongroom/seal/v1');
 const ROOT_ID_INFO = utf8Bytes('strongroom/root-id/v1');
 
-/**
- * The kind of slot that an envelope is for; `catch-up` leads to the next root, `seal-wrap` holds the key of
- * seal-wrapped mounts.
- */
+/** The kind of an envelope's slot. `catch-up` leads to the next root, and `seal-wrap` holds a seal-wrap key. */
 const KINDS = [
   'pkcs11',
   'shamir',
@@ -44,7 +41,7 @@ export type EnvelopeKind = (typeof KINDS)[number];
 
 /** Everything that an envelope is bound to. If any of it is changed, or the envelope is moved, it does not open. */
 export interface EnvelopeContext {
-  /** 32 hex digits. */
+  /** The cluster's id: 32 hex digits. */
   readonly clusterId: string;
   readonly slot: string;
   readonly kind: EnvelopeKind;
@@ -55,9 +52,9 @@ export interface EnvelopeContext {
   readonly kekFingerprint: Uint8Array;
   readonly kekGeneration: number;
   readonly rootGeneration: number;
-  /** 32 hex digits, derived from the root. */
+  /** The root key's id: 32 hex digits, derived from the key. */
   readonly rootId: string;
-  /** Public facts of the kind: an RSA public key, the digests of a share set. */
+  /** Public parameters that depend on the kind of slot: an RSA public key, or the digests of a share set. */
   readonly parameters: Uint8Array;
 }
 
@@ -115,15 +112,16 @@ export function sealEnvelope(
   return { context, wrapped, salt, commitment: Uint8Array.from(commitment), ciphertext };
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` */
+/** Decrypts the root key in an envelope. @throws StrongroomError `seal.envelope-corrupt` */
 export function openEnvelope(envelope: Envelope, wrappingSecret: SecretBytes): SecretBytes {
   const { context, salt, commitment, ciphertext } = envelope;
   const bound = contextBytes(context);
   using keys = envelopeKeys(wrappingSecret, salt, bound);
   const { key, commitment: expected } = halves(keys);
-  // Checked before decrypting, because AES-GCM alone would let one ciphertext open under two keys.
+  // The key commitment is checked before decrypting, because AES-GCM alone would let one ciphertext open under two
+  // keys.
   if (!equalBytes(expected, commitment)) {
-    throw corrupt(context.slot, 'it was not sealed under this key and for this place');
+    throw corrupt(context.slot, 'it was not sealed under this key and for this slot and cluster');
   }
   const end = ciphertext.length - TAG_BYTES;
   const decipher = createDecipheriv('aes-256-gcm', key, new Uint8Array(12), {
@@ -158,11 +156,12 @@ export function encodeEnvelope(envelope: Envelope): Uint8Array {
   );
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
+/** Parses a seal envelope. @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
 export function decodeEnvelope(bytes: Uint8Array, slot: string): Envelope {
   if (bytes.length > ENVELOPE_BYTES_MAX) throw corrupt(slot, 'it is too long');
   const start = MAGIC.length + 1;
-  if (!equalBytes(bytes.subarray(0, MAGIC.length), MAGIC)) throw corrupt(slot, 'it is none');
+  if (!equalBytes(bytes.subarray(0, MAGIC.length), MAGIC))
+    throw corrupt(slot, 'it is not an envelope');
   if (bytes[MAGIC.length] !== VERSION) {
     throw corrupt(slot, `its version is ${bytes[MAGIC.length] ?? 'missing'}, ${VERSION} is known`);
   }
@@ -216,7 +215,7 @@ function decodeContext(bytes: Uint8Array): EnvelopeContext {
 
 function envelopeKeys(secret: SecretBytes, salt: Uint8Array, bound: Uint8Array): SecretBytes {
   const info = lengthPrefixed(SEAL_INFO, bound);
-  // HKDF takes at most 1024 bytes of info (RFC 5869 sets no bound, OpenSSL does), so hash it first.
+  // OpenSSL's HKDF takes at most 1024 bytes of info, so the context is hashed first.
   return SecretBytes.take(
     derive(secret.reveal(), salt, createHash('sha512').update(info).digest(), 64),
   );

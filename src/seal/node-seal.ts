@@ -32,7 +32,7 @@ import type {
   UnsealOutcome,
 } from './seal.ts';
 import { SealWrap } from './seal-wrap.ts';
-import { rightShare, ShareCollector } from './share-collector.ts';
+import { checkedShare, ShareCollector } from './share-collector.ts';
 import { ShareEvents } from './share-events.ts';
 import type { ShareCounts } from './shares.ts';
 import type { SlotConfig } from './slot-config.ts';
@@ -42,7 +42,7 @@ import type { ExpectedKek } from './slots/slot-key.ts';
 import { describeSeal } from './status.ts';
 import { UnsealLoop } from './unseal-loop.ts';
 
-/** A healthy HSM opens a slot faster than this; a silent one times out only after half a minute. */
+/** A slot counts as silent after this time. A healthy HSM is faster, and a timeout takes half a minute. */
 const SILENT_MS = 3_000;
 
 /** A seal over this node's slots and the cluster's records. */
@@ -57,7 +57,7 @@ class NodeSeal implements Seal {
   /** The configured slots, which `initialize` creates. */
   readonly #configured: SlotConfig[];
   readonly #shares: ShareCollector;
-  readonly #caretaker: UnsealLoop;
+  readonly #unsealLoop: UnsealLoop;
   readonly #glass: BreakGlass;
   readonly #mutex = new KeyedMutex();
   readonly #held: RootKeyHolder;
@@ -66,7 +66,7 @@ class NodeSeal implements Seal {
   readonly #readyGauge: Gauge;
   readonly #outcomes: Counter;
   readonly #stopWatching: () => void;
-  readonly #news: ShareEvents;
+  readonly #shareEvents: ShareEvents;
   #seen: Uint8Array | undefined;
   #isByHand: boolean;
   #stopped = false;
@@ -79,7 +79,7 @@ class NodeSeal implements Seal {
     this.#parts = { clusterId, records, random, clock, log, slots: this.#slots };
     this.#shares = new ShareCollector(clock);
     this.#glass = new BreakGlass(metrics, log);
-    this.#caretaker = new UnsealLoop(clock, random, log, () => this.#round());
+    this.#unsealLoop = new UnsealLoop(clock, random, log, () => this.#round());
     this.#held = new RootKeyHolder(metrics, log, this.#glass);
     this.#sealWrap = new SealWrap(this.#parts, clock, metrics);
     this.#keys = new OpenKeys(this.#parts, this.#held, {
@@ -97,13 +97,18 @@ class NodeSeal implements Seal {
       labels: ['outcome'],
     });
     this.#seen = records.read(LAYOUT_RECORD);
-    this.#news = new ShareEvents(metrics, log, clock, this.#seen && readableLayout(this.#seen));
+    this.#shareEvents = new ShareEvents(
+      metrics,
+      log,
+      clock,
+      this.#seen && readableLayout(this.#seen),
+    );
     this.#isByHand = records.read(MANUAL_RECORD) !== undefined;
     this.#stopWatching = records.onChange(() => this.#recordsChanged());
   }
 
   state(): SealState {
-    // Called for every request, so the common case is cheap.
+    // The state is read for every request, so the unsealed case is cheap.
     return this.#held.root === undefined ? this.status().state : 'unsealed';
   }
 
@@ -114,13 +119,13 @@ class NodeSeal implements Seal {
       sealWrap: this.#sealWrap,
       unsealed: this.#held.root !== undefined,
       sharesGiven: this.#shares.given,
-      waiting: this.#caretaker.waiting(),
+      waiting: this.#unsealLoop.waiting(),
       isGlassBroken: this.#glass.isBroken,
     });
   }
 
   start(): void {
-    this.#caretaker.start();
+    this.#unsealLoop.start();
   }
 
   async initialize(
@@ -128,18 +133,18 @@ class NodeSeal implements Seal {
     along: AlongWithRoot = () => new Map(),
     serials: ReadonlyMap<string, string> = new Map(),
   ): Promise<{ readonly root: SecretBytes; readonly shares: readonly string[] }> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       if (this.#options.records.read(LAYOUT_RECORD) !== undefined) throw alreadyInitialized();
       const expected = this.#configured.map(({ name }) =>
         this.#slots.expect(name, { serial: serials.get(name) }),
       );
       try {
-        const made = await initializeSeal(this.#parts, this.#configured, counts, along);
+        const initialized = await initializeSeal(this.#parts, this.#configured, counts, along);
         // The caller's copy is made first, because another node may seal by hand at any moment.
-        const root = SecretBytes.copy(made.root.secret.reveal());
-        await this.#slots.prove(this.#layout(), made.root);
-        this.#adoptIfWanted(made.root);
-        return { root, shares: made.shares };
+        const root = SecretBytes.copy(initialized.root.secret.reveal());
+        await this.#slots.prove(this.#layout(), initialized.root);
+        this.#adoptIfWanted(initialized.root);
+        return { root, shares: initialized.shares };
       } catch (error) {
         throw hasCode(error, 'seal.changed-meanwhile') ? alreadyInitialized() : error;
       } finally {
@@ -149,7 +154,7 @@ class NodeSeal implements Seal {
   }
 
   async unseal(): Promise<UnsealOutcome> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       if (this.#held.root !== undefined) return { kind: 'unsealed', rootId: this.#held.root.id };
       const outcome = await this.#unsealAlone();
       this.#outcomes.add(1, { outcome: outcome.kind });
@@ -157,9 +162,9 @@ class NodeSeal implements Seal {
     });
   }
 
-  async giveShare(
+  async submitShare(
     share: string,
-    options: { readonly anew?: boolean } = {},
+    options: { readonly restart?: boolean } = {},
   ): Promise<UnsealOutcome> {
     // Does not wait for the attempts of the other slots, because people enter shares when a device fails.
     return this.#mutex.run('shares', async () => {
@@ -175,11 +180,12 @@ class NodeSeal implements Seal {
       }
       const sets = envelopes.map(shareSetOf);
       if (this.#held.root !== undefined) {
-        // No share is needed now, but the holder of a void one should learn it today and not in an emergency.
-        rightShare(share, sets).share.value[Symbol.dispose]();
+        // The share is checked although none is needed, so that the holder of a void one learns it now and not in an
+        // emergency.
+        checkedShare(share, sets).share.value[Symbol.dispose]();
         return { kind: 'unsealed', rootId: this.#held.root.id };
       }
-      using secret = await this.#shares.give(share, sets, options);
+      using secret = await this.#shares.submit(share, sets, options);
       if (secret === undefined) return this.#sharesNeeded();
       const root = await rootByShares(this.#options, layout, envelopes, secret);
       if (!this.#adoptIfWanted(root)) return { kind: 'sealed-by-hand' };
@@ -195,7 +201,8 @@ class NodeSeal implements Seal {
   async sealByHand(): Promise<void> {
     const { clock, nodeId: node, records } = this.#options;
     const root = this.#held.root;
-    // Another request was first. Its order has the hash of a proof, which this node can't make any more.
+    // Another request has already sealed the cluster. Its order is left alone, because this node can no longer compute
+    // the proof.
     if (root === undefined && records.read(MANUAL_RECORD) !== undefined) return;
     const proofHash = root === undefined ? undefined : hashOfProof(proofOfRoot(root.secret));
     const order = utf8Bytes(JSON.stringify({ atMs: clock.wallMs(), node, proofHash }));
@@ -206,14 +213,14 @@ class NodeSeal implements Seal {
 
   async lift(proof?: Uint8Array): Promise<void> {
     await this.#options.records.write(new Map([[MANUAL_RECORD, undefined]]), undefined, proof);
-    this.#caretaker.kick();
+    this.#unsealLoop.kick();
   }
 
   learn(slot: SlotConfig): void {
     if (this.#configured.some(({ name }) => name === slot.name)) return;
     this.#configured.push(slot);
     this.#slots.add(slot);
-    this.#caretaker.kick();
+    this.#unsealLoop.kick();
   }
 
   async addSlot(
@@ -221,21 +228,21 @@ class NodeSeal implements Seal {
     counts: ShareCounts = NO_SHARES,
     next: ExpectedKek = {},
   ): Promise<{ readonly shares: readonly string[] }> {
-    return this.#alone(() => this.#keys.addSlot(config, counts, next));
+    return this.#exclusively(() => this.#keys.addSlot(config, counts, next));
   }
 
   async markGone(node: number): Promise<void> {
-    return this.#alone(() => this.#keys.markGone(node));
+    return this.#exclusively(() => this.#keys.markGone(node));
   }
 
   async removeSlot(name: string): Promise<void> {
-    return this.#alone(() => this.#keys.removeSlot(name));
+    return this.#exclusively(() => this.#keys.removeSlot(name));
   }
 
   async rotateRoot(
     options: RootRotation,
   ): Promise<{ readonly rootId: string; readonly dropped: readonly string[] }> {
-    return this.#alone(() => this.#keys.rotateRoot(options));
+    return this.#exclusively(() => this.#keys.rotateRoot(options));
   }
 
   async rotateKek(
@@ -243,20 +250,20 @@ class NodeSeal implements Seal {
     counts: ShareCounts = NO_SHARES,
     next: ExpectedKek = {},
   ): Promise<{ readonly fingerprint: string; readonly shares: readonly string[] }> {
-    return this.#alone(() => this.#keys.rotateKek(slot, counts, next));
+    return this.#exclusively(() => this.#keys.rotateKek(slot, counts, next));
   }
 
   async prepareShares(slot: string, counts: ShareCounts): Promise<PreparedShares> {
-    const prepared = await this.#alone(() => this.#keys.prepareKek(slot, counts));
+    const prepared = await this.#exclusively(() => this.#keys.prepareKek(slot, counts));
     return {
       shares: prepared.shares,
       agreement: new Agreement(() => [prepared.envelope], this.#options.clock),
-      adopt: () => this.#alone(() => prepared.adopt(this.#layout())),
+      adopt: () => this.#exclusively(() => prepared.adopt(this.#layout())),
     };
   }
 
   async prove(): Promise<void> {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       this.#readyGauge.set((await this.#keys.prove()) ? 1 : 0);
     });
   }
@@ -266,7 +273,7 @@ class NodeSeal implements Seal {
   }
 
   async openSnapshotSealWrap(record: Uint8Array | undefined): Promise<OpenedSealWrap> {
-    return this.#alone(() => this.#sealWrap.openSnapshot(record));
+    return this.#exclusively(() => this.#sealWrap.openSnapshot(record));
   }
 
   sealWrapState(): SealWrapState {
@@ -274,21 +281,21 @@ class NodeSeal implements Seal {
   }
 
   async prepareSealWrap(epoch: number): Promise<void> {
-    return this.#alone(() => this.#keys.prepareSealWrap(epoch));
+    return this.#exclusively(() => this.#keys.prepareSealWrap(epoch));
   }
 
   async rotateSealWrap(keyring: KeyringEpochs): Promise<void> {
-    return this.#alone(() => this.#keys.rotateSealWrap(keyring));
+    return this.#exclusively(() => this.#keys.rotateSealWrap(keyring));
   }
 
   async spreadSealWrap(): Promise<void> {
-    return this.#alone(() => this.#keys.spreadSealWrap());
+    return this.#exclusively(() => this.#keys.spreadSealWrap());
   }
 
   async forgetRejectedPins(slot: string): Promise<void> {
     if (!isLoginOfHsm(slot)) requireSlot(this.#layout(), slot);
     await this.#options.records.write(new Map([[pinRecord(slot), undefined]]));
-    this.#caretaker.kick();
+    this.#unsealLoop.kick();
   }
 
   pinGuardOfHsm(hsm: string): PinGuard {
@@ -303,8 +310,8 @@ class NodeSeal implements Seal {
     return this.#held.onSealed(callback);
   }
 
-  keepRoot(): void {
-    if (this.#held.root !== undefined) this.#options.kept?.keep(this.#held.root);
+  retainRoot(): void {
+    if (this.#held.root !== undefined) this.#options.retainedRoot?.retain(this.#held.root);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -314,7 +321,7 @@ class NodeSeal implements Seal {
     this.#close('the node stops');
     // The agents are stopped first, because that ends calls that the unseal loop may be waiting for.
     await this.#slots[Symbol.asyncDispose]();
-    await this.#caretaker[Symbol.asyncDispose]();
+    await this.#unsealLoop[Symbol.asyncDispose]();
   }
 
   /** One round of the unseal loop. @returns whether there is nothing left to try soon. */
@@ -338,16 +345,16 @@ class NodeSeal implements Seal {
   async #unsealAlone(): Promise<UnsealOutcome> {
     const { records } = this.#options;
     if (records.read(LAYOUT_RECORD) === undefined) return { kind: 'uninitialized' };
-    const { kept } = this.#options;
+    const { retainedRoot } = this.#options;
     if (records.read(MANUAL_RECORD) !== undefined) {
-      kept?.[Symbol.dispose]();
+      retainedRoot?.[Symbol.dispose]();
       return { kind: 'sealed-by-hand' };
     }
     const layout = this.#layout();
-    const former = kept?.take(records, layout);
-    if (former !== undefined) {
-      this.#adopt(former);
-      return { kind: 'unsealed', rootId: former.id };
+    const previous = retainedRoot?.take(records, layout);
+    if (previous !== undefined) {
+      this.#adopt(previous);
+      return { kind: 'unsealed', rootId: previous.id };
     }
     if (this.#slots.reachable(layout).length === 0) return this.#sharesNeeded();
     const root = await this.#slots.openFirst(layout);
@@ -356,7 +363,7 @@ class NodeSeal implements Seal {
       root?.secret[Symbol.dispose]();
       return { kind: 'unsealed', rootId: since.id };
     }
-    // Both may have changed while the device was working.
+    // The root and the layout may both have changed while the device was working.
     const isCurrent = root !== undefined && root.id === this.#layout().rootId;
     if (isCurrent && this.#adoptIfWanted(root)) return { kind: 'unsealed', rootId: root.id };
     root?.secret[Symbol.dispose]();
@@ -376,20 +383,20 @@ class NodeSeal implements Seal {
       return;
     }
     // The order was lifted, here or on another node, so every node unseals itself now.
-    if (wasByHand && !this.#isByHand) this.#caretaker.kick();
-    if (this.#held.root !== undefined && this.#sealWrap.hasNews) this.#caretaker.kick();
+    if (wasByHand && !this.#isByHand) this.#unsealLoop.kick();
+    if (this.#held.root !== undefined && this.#sealWrap.hasChanged) this.#unsealLoop.kick();
     const layout = records.read(LAYOUT_RECORD);
     const changed = layout !== undefined && !sameBytes(layout, this.#seen);
     this.#seen = layout;
     if (!changed) return;
     const shown = readableLayout(layout);
-    if (shown !== undefined) this.#news.look(shown);
-    this.#caretaker.kick();
+    if (shown !== undefined) this.#shareEvents.observe(shown);
+    this.#unsealLoop.kick();
   }
 
   /** Switches to the root that another node rotated to. */
   async #follow(): Promise<void> {
-    await this.#alone(async () => {
+    await this.#exclusively(async () => {
       const { root } = this.#held;
       if (root === undefined) return;
       const next = await followedRoot(this.#parts, this.#layout(), root);
@@ -414,9 +421,9 @@ class NodeSeal implements Seal {
     this.#shares.reset();
     this.#seen = this.#options.records.read(LAYOUT_RECORD);
     this.#held.take(root);
-    this.#caretaker.settled();
-    // Opens these keys immediately, but after the root, because the node should be unsealed first.
-    if (this.#sealWrap.hasNews) this.#caretaker.kick();
+    this.#unsealLoop.settled();
+    // Seal-wrap keys are opened right after the root, because the node should be unsealed first.
+    if (this.#sealWrap.hasChanged) this.#unsealLoop.kick();
   }
 
   #close(reason: string): void {
@@ -430,12 +437,14 @@ class NodeSeal implements Seal {
   }
 
   #sharesNeeded(): UnsealOutcome {
-    const { sharesNeeded: needed, sharesGiven: given, reason } = this.status();
-    return needed === 0 ? { kind: 'waiting', reason } : { kind: 'shares-needed', needed, given };
+    const { sharesNeeded: needed, sharesGiven: input, reason } = this.status();
+    return needed === 0
+      ? { kind: 'waiting', reason }
+      : { kind: 'shares-needed', needed, given: input };
   }
 
   /** Runs one change or attempt at a time on this node; between nodes, the records decide. */
-  #alone<T>(task: () => Promise<T>): Promise<T> {
+  #exclusively<T>(task: () => Promise<T>): Promise<T> {
     return this.#mutex.run('seal', async () => {
       try {
         return await task();
@@ -447,7 +456,7 @@ class NodeSeal implements Seal {
   }
 }
 
-/** Undefined if the layout is damaged; the status reports the damage. */
+/** Decodes the layout; undefined if it is damaged, which the status reports. */
 function readableLayout(bytes: Uint8Array): SealLayout | undefined {
   try {
     return decodeLayout(bytes);

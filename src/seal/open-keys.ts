@@ -24,7 +24,7 @@ export interface RootRotation {
 
 interface Hooks {
   layout(): SealLayout;
-  /** @returns false when the cluster was sealed by hand meanwhile. */
+  /** Makes `root` this node's root key. @returns false if the cluster was sealed by hand meanwhile. */
   adopt(root: Root): boolean;
   readonly sealWrap: SealWrap;
 }
@@ -66,7 +66,8 @@ export class OpenKeys {
   async removeSlot(name: string): Promise<void> {
     const root = this.#requireRoot();
     const { slots } = this.#parts;
-    // Checked now, because a result from half a minute ago is too old: a remaining slot must open.
+    // The slots are proved again now, because a remaining one must open, and a result from half a minute ago is too
+    // old.
     await this.#proveChanged(root);
     this.#hooks.sealWrap.requireWithout(this.#hooks.layout(), name);
     await removeSlot(this.#parts, this.#hooks.layout(), name);
@@ -103,14 +104,14 @@ export class OpenKeys {
     return prepareKek(this.#parts, this.#hooks.layout(), this.#requireRoot(), slot, counts);
   }
 
-  /** @returns whether this node could unseal after a restart. */
+  /** Checks that the slots still open. @returns whether this node could unseal after a restart. */
   async prove(): Promise<boolean> {
     const layout = this.#hooks.layout();
     const root = this.#requireRoot();
     const { slots, log } = this.#parts;
-    // If this fails, the slots are still checked.
+    // The slots are checked even if renewing the seal-wrap keys fails.
     await this.#hooks.sealWrap.renew().catch((error: unknown) => {
-      log.error({ error: String(error) }, 'Cannot read which key the seal-wrapped mounts take');
+      log.error({ error: String(error) }, 'Cannot read which key the seal-wrapped mounts use');
     });
     await slots.prove(layout, root);
     await dropSpentCatchUps(this.#parts, layout).catch((error: unknown) => {
@@ -119,13 +120,13 @@ export class OpenKeys {
     return slots.isProven(layout);
   }
 
-  /** As `SealWrap.prepare`. */
+  /** Creates the first keys for seal-wrapped mounts (see `SealWrap.prepare`). */
   async prepareSealWrap(epoch: number): Promise<void> {
     this.#requireRoot();
     await this.#hooks.sealWrap.prepare(this.#hooks.layout(), epoch);
   }
 
-  /** As `SealWrap.rotate`. The keyring has already been rotated, even if this fails. */
+  /** Rotates the keys of seal-wrapped mounts. The keyring has already been rotated, even if this fails. */
   async rotateSealWrap(keyring: KeyringEpochs): Promise<void> {
     this.#requireRoot();
     try {
@@ -133,12 +134,12 @@ export class OpenKeys {
     } catch (error) {
       this.#parts.log.warn(
         { error },
-        'Made no new key for seal-wrapped mounts: the next rotation does',
+        'Could not create a new key for seal-wrapped mounts: the next rotation will',
       );
     }
   }
 
-  /** As `SealWrap.spread`. */
+  /** Has every slot protect the keys of seal-wrapped mounts (see `SealWrap.spread`). */
   async spreadSealWrap(): Promise<void> {
     this.#requireRoot();
     await this.#hooks.sealWrap.spread(this.#hooks.layout());

@@ -28,7 +28,6 @@ const ROOT_INFO = utf8Bytes('strongroom/root/v1');
 /** The most root rotations that a slot may be behind. */
 const CATCH_UPS_MAX = 64;
 
-/** A root with its id and generation. */
 export interface Root {
   readonly secret: SecretBytes;
   readonly id: string;
@@ -36,7 +35,7 @@ export interface Root {
 }
 
 /**
- * Creates a root from the randomness of the node and of every HSM. It is as good as the best of these sources.
+ * Creates a root from the randomness of the node and of every HSM. It is as unpredictable as the best of these sources.
  *
  * @param absent whether an HSM that returns nothing is skipped, or stops the ceremony.
  */
@@ -62,7 +61,10 @@ export async function makeRoot(
   return { secret, id: rootIdOf(secret), generation };
 }
 
-/** @throws StrongroomError `seal.uninitialized`, or `seal.envelope-corrupt` for a bad record. */
+/**
+ * Reads the seal's layout from the cluster's records.
+ * @throws StrongroomError `seal.uninitialized`, or `seal.envelope-corrupt` for a bad record.
+ */
 export function readLayout(records: SealRecords, clusterId: string): SealLayout {
   const bytes = records.read(LAYOUT_RECORD);
   if (bytes === undefined) {
@@ -73,7 +75,7 @@ export function readLayout(records: SealRecords, clusterId: string): SealLayout 
   }
   const layout = decodeLayout(bytes);
   if (layout.clusterId === clusterId) return layout;
-  throw corrupt('(all)', 'the layout is of another cluster');
+  throw corrupt('(all)', 'the layout belongs to another cluster');
 }
 
 /** The envelope of a slot, after a check that it belongs there. @throws StrongroomError */
@@ -90,7 +92,7 @@ export function readEnvelope(
   if (context.slot !== slot || context.kind !== kind) {
     throw corrupt(slot, 'it was moved here from another slot');
   }
-  if (context.clusterId !== layout.clusterId) throw corrupt(slot, 'it is of another cluster');
+  if (context.clusterId !== layout.clusterId) throw corrupt(slot, 'it belongs to another cluster');
   if (context.rootGeneration > layout.rootGeneration) {
     throw corrupt(slot, 'it is newer than the layout: one of the two was rolled back');
   }

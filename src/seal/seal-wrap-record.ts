@@ -1,7 +1,7 @@
 import { invariant, utf8Bytes, utf8Text } from '../lib/index.ts';
 import { corrupt, decodeEnvelope, type Envelope, encodeEnvelope } from './envelope.ts';
 
-/** Stores the keys of seal-wrapped mounts, protected by the slots' keys. */
+/** The record with the keys of seal-wrapped mounts, which the slots' keys protect. */
 export const SEAL_WRAP_RECORD = 'seal/wrap';
 
 /** The name in errors, in place of a slot's. */
@@ -12,7 +12,7 @@ export interface SealWrapEntry {
   readonly fromEpoch: number;
   /** Identifies the key without revealing anything about it. */
   readonly id: string;
-  /** One for each slot that opens by itself. Envelopes of previous slot keys stay until all slots have a new one. */
+  /** One envelope for each slot that opens by itself. Those of old keys stay until all slots have a new one. */
   readonly envelopes: readonly Envelope[];
 }
 
@@ -32,7 +32,7 @@ export function encodeSealWrap(entries: readonly Omit<SealWrapEntry, 'id'>[]): U
   return utf8Bytes(JSON.stringify({ format: 1, keys } satisfies StoredKeys));
 }
 
-/** @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
+/** Parses the record of the seal-wrap keys. @throws StrongroomError `seal.envelope-corrupt` for any invalid input. */
 export function decodeSealWrap(bytes: Uint8Array): readonly SealWrapEntry[] {
   let shown: unknown;
   try {

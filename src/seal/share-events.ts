@@ -30,7 +30,7 @@ export class ShareEvents {
     this.#gauge.set(this.#lastMs / 1000);
   }
 
-  look(layout: SealLayout): void {
+  observe(layout: SealLayout): void {
     const before = this.#slots;
     this.#slots = slotsOf(layout);
     for (const slot of before.filter((name) => !this.#slots.includes(name))) {
@@ -42,7 +42,7 @@ export class ShareEvents {
     this.#lastMs = atMs;
     this.#gauge.set(atMs / 1000);
     const slot = layout.slots.find(({ sharesMadeAtMs }) => sharesMadeAtMs === atMs)?.name;
-    this.#log.warn({ slot }, 'NEW SHARES: those of the former set of this slot are void');
+    this.#log.warn({ slot }, 'NEW SHARES: those of the previous set of this slot are void');
   }
 }
 

@@ -17,12 +17,12 @@ import {
 export interface ShareCounts {
   /** How many shares are handed out, 1 to 255; 0 without a shamir slot. */
   readonly shares: number;
-  /** How many of them unseal. */
+  /** How many shares are needed to unseal. */
   readonly threshold: number;
 }
 
 const SECRET_BYTES = 32;
-/** The library's form: the secret's length in y values, then the x coordinate. */
+/** The size of a share in the library's format: one y value per byte of the secret, then the x coordinate. */
 const SHARE_BYTES = SECRET_BYTES + 1;
 const SET_ID_BYTES = 4;
 const CHECKSUM_BYTES = 4;
@@ -34,19 +34,19 @@ const PREFIX = 'srshare1';
 
 /** Public facts about a share set. Each share's digest detects a wrong share. */
 export interface ShareSet {
-  /** 8 hex digits. */
+  /** The id of the share set: 8 hex digits. */
   readonly id: string;
   readonly threshold: number;
   /**
-   * One for each share: SHA-256 over set, index and share. Shares are 33 random bytes, so their digests do not help
-   * anybody to guess them.
+   * One digest for each share: SHA-256 over set, index and share. Shares are 33 random bytes, so their digests do not
+   * help anybody to guess them.
    */
   readonly digests: readonly Uint8Array[];
 }
 
 export interface Share {
   readonly setId: string;
-  /** Counts from 1. */
+  /** The number of the share, counted from 1. */
   readonly index: number;
   readonly threshold: number;
   readonly total: number;
@@ -101,7 +101,7 @@ export async function combineShares(shares: readonly Share[]): Promise<SecretByt
   }
 }
 
-/** `srshare1-<set>-<index>-<threshold>-<total>-<base 32 of share and checksum>`. */
+/** Formats a share as `srshare1-<set>-<index>-<threshold>-<total>-<base 32 of share and checksum>`. */
 export function encodeShare(share: Share): string {
   const body = concatBytes(share.value.reveal(), checksum(share));
   const text = base32(body);
@@ -110,7 +110,7 @@ export function encodeShare(share: Share): string {
   return `${PREFIX}-${setId}-${index}-${threshold}-${total}-${text}`;
 }
 
-/** @throws StrongroomError `seal.share-invalid`; the message never repeats the share. */
+/** Parses a share. @throws StrongroomError `seal.share-invalid`, whose message never repeats the share. */
 export function decodeShare(text: string): Share {
   const found =
     text.length <= SHARE_TEXT_MAX
@@ -134,19 +134,19 @@ export function decodeShare(text: string): Share {
   const sum = bytes.subarray(SHARE_BYTES);
   const valid = equalBytes(sum, checksum(share));
   bytes.fill(0);
-  if (!valid) throw invalid('its checksum does not fit, so a character is wrong');
+  if (!valid) throw invalid('its checksum does not match, so a character is wrong');
   // A share at x = 0 is the secret itself, and the library would accept and return it.
-  if (share.value.reveal()[SECRET_BYTES] === 0) throw invalid('it lies at zero, which none does');
+  if (share.value.reveal()[SECRET_BYTES] === 0) throw invalid('its x coordinate is zero');
   return share;
 }
 
-/** @throws StrongroomError `seal.share-foreign`, `seal.share-wrong` */
+/** Checks a share against the digests of its set. @throws StrongroomError `seal.share-foreign`, `seal.share-wrong` */
 export function checkShare(share: Share, set: ShareSet): void {
   const name = `Share ${share.index} of set ${share.setId}`;
   if (share.setId !== set.id) {
     throw new StrongroomError(
       'seal.share-foreign',
-      `${name} is of another set: shares of set ${set.id} are needed`,
+      `${name} belongs to another set: shares of set ${set.id} are needed`,
       { details: { set: share.setId, wanted: set.id, index: share.index } },
     );
   }
@@ -168,7 +168,7 @@ export function encodeShareSet(set: ShareSet): Uint8Array {
   );
 }
 
-/** @throws RangeError for an invalid share set. */
+/** Parses the public facts of a share set. @throws RangeError for an invalid share set. */
 export function decodeShareSet(bytes: Uint8Array): ShareSet {
   const [threshold = 0, total = 0] = bytes.subarray(SET_ID_BYTES, SET_ID_BYTES + 2);
   const start = SET_ID_BYTES + 2;
@@ -181,11 +181,10 @@ export function decodeShareSet(bytes: Uint8Array): ShareSet {
   return { id: hex(bytes.subarray(0, SET_ID_BYTES)), threshold, digests };
 }
 
-/** @throws StrongroomError `seal.slot-unfit` */
 export function requireFitCounts(total: number, threshold: number): void {
   const whole = Number.isSafeInteger(total) && Number.isSafeInteger(threshold);
   const fits = whole && total >= 1 && total <= SHARES_MAX && threshold >= 1 && threshold <= total;
-  // A single share of many would unseal alone, while it looks like shared control.
+  // A threshold of 1 with several shares is refused, because it looks like shared control while any one share unseals.
   if (fits && (threshold > 1 || total === 1)) return;
   throw new StrongroomError(
     'seal.slot-unfit',
@@ -216,5 +215,5 @@ function digest(share: Share): Uint8Array {
 }
 
 function invalid(why: string): StrongroomError {
-  return new StrongroomError('seal.share-invalid', `This is no share: ${why}`);
+  return new StrongroomError('seal.share-invalid', `This is not a valid share: ${why}`);
 }

@@ -10,7 +10,7 @@ import { shareSetOf } from './slots/shamir-slot.ts';
 export interface SlotFacts {
   readonly name: string;
   readonly kind: SlotKind;
-  /** Hex. */
+  /** The fingerprint of the slot's key, in hex. */
   readonly kekFingerprint: string;
   readonly kekGeneration: number;
   /** For a pkcs11 slot: the key to look for in its token. */
@@ -26,10 +26,7 @@ export interface SealFacts {
   readonly slots: readonly SlotFacts[];
 }
 
-/**
- * The public facts in the seal's records, for tools that inspect it from outside of a node.
- * @throws StrongroomError `seal.envelope-corrupt`
- */
+/** The seal's public facts, for tools outside of a node. @throws StrongroomError `seal.envelope-corrupt` */
 export function sealFactsOf(records: Pick<SealRecords, 'read'>): SealFacts | undefined {
   const bytes = records.read(LAYOUT_RECORD);
   if (bytes === undefined) return undefined;

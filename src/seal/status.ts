@@ -89,8 +89,8 @@ function describeSlot(
         readEnvelope(options.records, layout, name, kind),
       );
       const since = slot.sharesMadeAtMs;
-      const made = since === undefined ? '' : `, made ${new Date(since).toISOString()}`;
-      const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${made}`;
+      const createdAt = since === undefined ? '' : `, made ${new Date(since).toISOString()}`;
+      const reason = `${threshold} of ${digests.length} shares of set ${id} unseal it${createdAt}`;
       const behind = context.rootGeneration < layout.rootGeneration;
       const health = behind ? 'stale' : 'ok';
       return { name, kind, health, kekFingerprint, kekGeneration, reason };
@@ -105,20 +105,20 @@ function describeSlot(
   }
   const { health } = finding;
   const reason =
-    finding.reason || (sealWrap.isSpreadTo(layout, name) ? remarkOn(mechanism) : NOT_SPREAD);
+    finding.reason || (sealWrap.isSpreadTo(layout, name) ? warningFor(mechanism) : NOT_SPREAD);
   return { name, kind, health, kekFingerprint, kekGeneration, reason };
 }
 
 const NOT_SPREAD =
-  'its present key does not open the seal-wrapped mounts yet: keep its former key, and the other slots, until this is gone';
+  'its present key does not open the seal-wrapped mounts yet: keep its previous key, and the other slots, until this is gone';
 
 /**
  * The warning for a weaker mechanism. It is chosen automatically if the HSM has nothing better, and operators should
  * not have to find that out from the manual.
  */
-const remarkOn = (mechanism: string): string =>
+const warningFor = (mechanism: string): string =>
   mechanism.startsWith('rsa-')
-    ? `it wraps with ${mechanism}, by which whoever writes to the records of a sealed cluster could plant a root key; aes-gcm is better where the HSM has it`
+    ? `it wraps with ${mechanism}, so anyone who can write to the records of a sealed cluster could plant a root key; aes-gcm is better where the HSM has it`
     : '';
 
 function sharesOf(options: SealOptions, layout: SealLayout): typeof noShares {
@@ -134,7 +134,7 @@ function sharesOf(options: SealOptions, layout: SealLayout): typeof noShares {
       sharesMadeAtMs: slot.sharesMadeAtMs ?? 0,
     };
   } catch {
-    // The slot's own status reports the damage.
+    // The error is ignored here, because the slot's own status reports the damage.
     return none;
   }
 }
@@ -146,19 +146,19 @@ function reasonOf(facts: {
   readonly restartReady: boolean;
   readonly slotStatuses: readonly SlotStatus[];
 }): string {
-  const troubles = facts.slotStatuses
+  const problems = facts.slotStatuses
     .filter((slot) => slot.kind !== 'shamir' && slot.health !== 'ok')
     .map((slot) => `slot ${slot.name} (${slot.health}): ${slot.reason}`)
     .join('; ');
   if (facts.unsealed) {
     if (facts.restartReady) return '';
-    return troubles === ''
+    return problems === ''
       ? 'a restart of this node will need shares'
-      : `a restart of this node would not unseal: ${troubles}`;
+      : `a restart of this node would not unseal: ${problems}`;
   }
   if (facts.manuallySealed) return 'it was sealed by hand, and stays so until that is lifted';
-  if (!facts.bySelf) return `shares are needed${troubles === '' ? '' : `; ${troubles}`}`;
-  return troubles === '' ? 'the first try is under way' : `waiting for ${troubles}`;
+  if (!facts.bySelf) return `shares are needed${problems === '' ? '' : `; ${problems}`}`;
+  return problems === '' ? 'the first try is under way' : `waiting for ${problems}`;
 }
 
 function messageOf(error: unknown): string {

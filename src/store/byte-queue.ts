@@ -14,13 +14,13 @@ interface Block {
  * would mark all live objects after each 64 MiB of it.
  */
 export class ByteQueue {
-  /** Oldest first. */
+  /** The blocks in use, oldest first. */
   readonly #blocks: Block[] = [];
   /** How many bytes of the newest block are used. */
   #used = 0;
   #spare: Uint8Array<ArrayBuffer> | undefined;
 
-  /** @returns a copy, which may be overwritten some time after `shift` has released it. */
+  /** Copies bytes into the queue. @returns a copy, which may be overwritten some time after `shift` has released it. */
   push(bytes: Uint8Array): Uint8Array {
     let block = this.#blocks.at(-1);
     if (block === undefined || this.#used + bytes.length > block.bytes.length) {
@@ -35,10 +35,9 @@ export class ByteQueue {
     return copy;
   }
 
-  /** Releases the oldest copy. */
   shift(): void {
     const [oldest] = this.#blocks;
-    invariant(oldest !== undefined, 'Nothing is left to let go');
+    invariant(oldest !== undefined, 'The queue is empty');
     if (--oldest.copies > 0) return;
     this.#blocks.shift();
     if (oldest.bytes.length === BLOCK_BYTES) this.#spare = oldest.bytes;

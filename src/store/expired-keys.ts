@@ -6,14 +6,11 @@ import type { ExpiredKey, ExpiredSearch } from './view.ts';
 
 const PAGE_MAX = 256;
 
-/**
- * Whether a range delete hides the key. The expiry index contains only keys with a deadline, and only range deletes
- * update it late.
- */
+/** Whether a range delete hides a key. The expiry index may still list it, because it is updated later. */
 function isHidden(view: PhysicalView, tombstones: readonly Tombstone[], key: Uint8Array): boolean {
-  const place = dataKey(key);
-  const bytes = view.get(place);
-  return bytes === undefined || hides(tombstones, key, decodeData(place, bytes).revision);
+  const diskKey = dataKey(key);
+  const bytes = view.get(diskKey);
+  return bytes === undefined || hides(tombstones, key, decodeData(diskKey, bytes).revision);
 }
 
 /** Reads the expiry index, and skips keys that a range delete has hidden. */

@@ -22,12 +22,12 @@ export class FolderCounts {
     this.#countedIn = countedIn;
   }
 
-  /** Undefined until all records have been counted. */
+  /** The number of records in each folder; undefined until all records have been counted. */
   counted(): CountedFolders | undefined {
     return this.#isWhole ? { total: this.#total, byFolder: this.#byFolder } : undefined;
   }
 
-  /** Call this when the view is opened whose keys are then passed to `add`. */
+  /** Starts counting. Call it when opening the view whose keys are then passed to `add`. */
   begin(): void {
     this.#byFolder = new Map();
     this.#total = 0;
@@ -37,7 +37,7 @@ export class FolderCounts {
     this.#isWhole = true;
   }
 
-  /** @param by 1 for a new record, -1 for a removed one. */
+  /** Counts a record in its folder. @param by 1 for a new record, -1 for a removed one. */
   add(key: Uint8Array, by: 1 | -1): void {
     const folder = this.#countedIn?.(key);
     if (folder === undefined) return;

@@ -20,11 +20,8 @@ export type AppliedListener = (
 export interface Store extends StateMachine, AsyncDisposable {
   readonly revision: Revision;
   view(): View;
-  /**
-   * Undefined if more entries may be applied now; otherwise a promise to await before the next `apply`, which limits
-   * the data that waits for the disk.
-   */
-  room(): Promise<void> | undefined;
+  /** Returns a promise to await before the next `apply` if too much data waits for the disk; otherwise undefined. */
+  whenWritable(): Promise<void> | undefined;
   /** Resolves when everything up to `revision` is applied here. */
   whenApplied(revision: Revision, signal: Cancellation): Promise<void>;
   /**
@@ -39,7 +36,7 @@ export interface Store extends StateMachine, AsyncDisposable {
     signal: Cancellation,
     needs?: WatchNeeds,
   ): AsyncIterable<readonly WatchEvent[]>;
-  /** For caches that must never be out of date. @returns unsubscribe */
+  /** Calls the listener after each applied batch, for caches. Returns a function that unsubscribes. */
   onApplied(listener: AppliedListener): () => void;
   /**
    * The first result of a transaction that was applied here under `requestId`, while it is remembered. The leader uses
@@ -73,10 +70,7 @@ export interface Store extends StateMachine, AsyncDisposable {
   digest(): { readonly revision: Revision; readonly digest: Uint8Array };
   /** The digest at an earlier revision, while it is remembered. */
   digestAt(revision: Revision): Uint8Array | undefined;
-  /**
-   * Reads every record and checks it, the counts, and the expiry index.
-   * @throws StrongroomError `store.corrupt`
-   */
+  /** Reads every record and checks it, the counts, and the expiry index. @throws StrongroomError `store.corrupt` */
   verify(signal: Cancellation): Promise<{ readonly records: number }>;
   /**
    * Reads and checks every record as it was at `revision`, which must be in the last applied batch. Call it in an

@@ -44,7 +44,7 @@ export class LogTail {
     for (const one of this.#waiting) one.abort(undefined);
   }
 
-  /** @param after `next` from the previous response; 0: starts now. */
+  /** Reads the stored lines. @param after `next` from the previous response; 0: starts now. */
   read(
     level: LogLevel,
     after: number,
@@ -60,7 +60,7 @@ export class LogTail {
   }
 
   /** Resolves with the next line, after `ms`, or with the signal. */
-  async news(clock: Clock, ms: number, signal: Cancellation): Promise<void> {
+  async nextLine(clock: Clock, ms: number, signal: Cancellation): Promise<void> {
     const heard = new CancelSource();
     const stop = () => heard.abort(undefined);
     signal.addEventListener('abort', stop, { once: true });

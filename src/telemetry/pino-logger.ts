@@ -4,12 +4,9 @@ import { LogLevels, type PartLevel } from './log-levels.ts';
 import type { LogLevel } from './log-ranks.ts';
 import { redactFields, redactText } from './redact.ts';
 
-/**
- * The most bytes that wait for a slow reader of the log; further lines are dropped, so that logging cannot fill the
- * memory.
- */
+/** The most bytes that wait for a slow reader of the log. Further lines are dropped to save memory. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024;
-/** A log without a reader must not keep the process from exiting. */
+/** How long an exit waits for the log, because a log without a reader must not keep the process alive. */
 const FLUSH_MS = 2_000;
 
 export interface PinoLoggerOptions {
@@ -37,7 +34,7 @@ export function pinoLogger(options: PinoLoggerOptions): ClosableLogger {
   const destination = openDestination(options.destination ?? 'stderr');
   const levels = new LogLevels(options.level);
   // The level of the line that pino is writing now. This works because pino passes each line on synchronously.
-  const line: LineAtHand = { level: options.level, isWritten: true };
+  const line: CurrentLine = { level: options.level, isWritten: true };
   const stream: DestinationStream = {
     write(text) {
       if (line.isWritten) destination.stream.write(text);
@@ -65,16 +62,16 @@ type PinoMethods = Pick<ReturnType<typeof pino>, 'debug' | 'info' | 'warn' | 'er
 
 const OWN_KEYS = ['level', 'time', 'name', 'pid', 'message'];
 
-interface LineAtHand {
+interface CurrentLine {
   level: LogLevel;
-  /** False if the line is only for clients that follow the log. */
+  /** Whether the line goes into the log itself, and not only to clients that follow it. */
   isWritten: boolean;
 }
 
 interface Written {
   readonly levels: LogLevels;
   readonly part: PartLevel;
-  readonly line: LineAtHand;
+  readonly line: CurrentLine;
 }
 
 function wrap(logger: PinoMethods, taken: ReadonlySet<string>, written: Written): Logger {
@@ -103,7 +100,7 @@ function wrap(logger: PinoMethods, taken: ReadonlySet<string>, written: Written)
   };
 }
 
-/** JSON parsers keep only the last of two equal keys, so one of the values would be lost. */
+/** Renames fields whose key is already used, because JSON parsers keep only the last of two equal keys. */
 function distinct(fields: Record<string, unknown>, taken: ReadonlySet<string>) {
   if (!Object.keys(fields).some((key) => taken.has(key))) return fields;
   const free = (key: string): string => (taken.has(key) ? free(`line.${key}`) : key);
@@ -121,7 +118,7 @@ function openDestination(to: DestinationStream | string): {
     // Asynchronous, so that a stalled reader of the log never stalls the event loop.
     sync: false,
     maxLength: PENDING_BYTES_MAX,
-    // Writes immediately, like 0. But with 0, `flush` would not wait for a write in progress.
+    // Like 0, this writes immediately. But with 0, `flush` would not wait for a write in progress.
     minLength: 1,
     append: true,
     mkdir: typeof dest === 'string',

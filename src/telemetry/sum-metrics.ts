@@ -14,9 +14,9 @@ interface Value {
   readonly value: number;
 }
 
-/** Numbers that grow. Others, such as a limit or the state of a seal, are the same in all processes of a node. */
+/** The types of metrics that are summed over a node's processes. Gauges are usually the same in all. */
 const SUMMED = new Set(['counter', 'histogram']);
-/** Except for these, of which each process has its own part. */
+/** Gauges that are summed as well, because each process has its own part. */
 const PARTS = new Set([
   'process_resident_memory_bytes',
   'strongroom_api_open_streams',
@@ -25,7 +25,7 @@ const PARTS = new Set([
   'strongroom_api_in_flight_calls',
 ]);
 
-/** @returns a registry with the metrics of this process, to which those of the others are added. */
+/** Adds the metrics of other processes to those of this one, in a new registry. */
 export async function withOthers(
   own: Registry,
   others: readonly (readonly object[])[],

@@ -14,8 +14,8 @@ import {
   faultsOfLive,
   type Player,
   pageOf,
-  placeOf,
   shippedScript,
+  signingMachineOf,
   unlockIdentity,
 } from '../../src/ceremony/index.ts';
 import { type CanonicalJson, digestOf } from '../../src/ceremony/transcript/index.ts';
@@ -120,7 +120,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     const seats = players.map((one) => (apart.includes(one.locked.name) ? elsewhere(one) : one));
     const parts = cluster.parts(tableOf(seats, { confirm }), '', {
       folder: stored,
-      ground: { ...cluster.ground, call },
+      environment: { ...cluster.ground, call },
     });
     await expect(beginCeremony(parts, { ...wanted, rehearsed: rehearsal })).rejects.toBe(stopped);
     expect(await cluster.ground.call('seal.status', {})).toMatchObject({ initialized: false });
@@ -130,7 +130,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
         const { records } = await resumeCeremony(parts);
         const copy = new CeremonyFolder(join(home, 'kept'));
         copy.create();
-        copy.keepBoxes(stored.boxes());
+        copy.saveBoxes(stored.boxes());
         return { records, folder: copy };
       } catch (error) {
         if (error === stopped) continue;
@@ -164,7 +164,9 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
 
     const changed = with_(at('clock'), { confirmed: ['Bob'] });
     expect(faults(changed)).toContain(`Record ${at('clock')} was changed`);
-    expect(faults(rechained(changed))).toContain('what was signed is not what stands before it');
+    expect(faults(rechained(changed))).toContain(
+      'the signed digest is not that of the previous record',
+    );
 
     expect(faults(without(at('token')))).toContain(`Record ${at('token')} was dropped`);
     expect(faults(rechained(without(at('token'))))).toContain('Step "token" was not done');
@@ -199,7 +201,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
   it('tells who signed on a machine of their own, and takes no other word for it', () => {
     const { people, faults } = checkTranscript(real);
     expect(faults).toEqual([]);
-    const places = people.map((person) => [person.name, placeOf(real, person)]);
+    const places = people.map((person) => [person.name, signingMachineOf(real, person)]);
     expect(Object.fromEntries(places)).toEqual({
       Ana: 'own machine',
       Bob: 'own machine',
@@ -273,7 +275,9 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     const call: CeremonyEnvironment['call'] = (operation, payload) =>
       cluster.ground.call(operation, payload, token);
     const ground = { ...cluster.ground, call };
-    const parts = cluster.parts(tableOf(players, { show }, 'a test'), 'replaced', { ground });
+    const parts = cluster.parts(tableOf(players, { show }, 'a test'), 'replaced', {
+      environment: ground,
+    });
     const other = { script: text, source: 'replace-custodian', rehearsal: false };
     await expect(beginCeremony(parts, other)).rejects.toBe(own);
 
@@ -284,15 +288,17 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     if (cleo === undefined || dov === undefined || second === undefined) throw new Error('Nobody');
     const put = async (share: string) => {
       const sealed = hex(await sealFor(cleo.locked, utf8Bytes(share)));
-      parts.folder.keepBoxes(made.map((box) => (box.name === 'Cleo' ? { ...box, sealed } : box)));
+      parts.folder.saveBoxes(made.map((box) => (box.name === 'Cleo' ? { ...box, sealed } : box)));
     };
     await put(await openedBy(dov, parts.folder));
     await expect(resumeCeremony(parts)).rejects.toThrow('Cleo should have share 1 and got share 2');
     await put(await openedBy(cleo, folder));
-    await expect(resumeCeremony(parts)).rejects.toThrow(/Share 1 of set \w+ is of another set/);
+    await expect(resumeCeremony(parts)).rejects.toThrow(
+      /Share 1 of set \w+ belongs to another set/,
+    );
     await put('srshare1-nonsense');
-    await expect(resumeCeremony(parts)).rejects.toThrow('This is no share');
-    parts.folder.keepBoxes(made);
+    await expect(resumeCeremony(parts)).rejects.toThrow('This is not a valid share');
+    parts.folder.saveBoxes(made);
     const { records } = await resumeCeremony(parts);
     expect(checkTranscript(records).faults).toEqual([]);
   });
@@ -356,7 +362,7 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
       const asked = isInit ? { ...payload, tokenSerials: { hsm: 'another' } } : payload;
       return fresh.ground.call(operation, asked, token);
     };
-    const parts = fresh.parts(tableOf(players), 'here', { ground: { ...fresh.ground, call } });
+    const parts = fresh.parts(tableOf(players), 'here', { environment: { ...fresh.ground, call } });
     await expect(beginCeremony(parts, { ...wanted, rehearsed: rehearsal })).rejects.toMatchObject({
       code: 'hsm.token-exchanged',
     });

@@ -345,7 +345,7 @@ describe('a read replica', () => {
     const knocks = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
     await using replica = await startReplica(9, () => [sourceAt(1, front.port)], 60_000, {
       clock,
-      knocks,
+      probes: knocks,
       idleMs: 1_000,
     });
     await expect.poll(() => front.sockets.length, poll).toBe(1);
@@ -367,7 +367,7 @@ describe('a read replica', () => {
     const clock = new ClockByHand();
     const reports: OnBack[] = [];
     const knocks = { silent: (_: string, onBack: OnBack) => reports.push(onBack) };
-    const special = { clock, knocks, idleMs: 1_000 };
+    const special = { clock, probes: knocks, idleMs: 1_000 };
     await using _ = await startReplica(9, () => [sourceAt(1, front.port)], 60_000, special);
     await expect.poll(() => front.sockets.length, poll).toBe(1);
     clock.advance(500);
@@ -493,7 +493,7 @@ describe('a read replica', () => {
     for (let step = 0; step < 4; step++) clock.advance(125);
     expect(warnings).toEqual([]);
     for (let step = 0; step < 4; step++) clock.advance(125);
-    expect(warnings).toEqual(['The source cannot prove to be fresh, turns to the next']);
+    expect(warnings).toEqual(['The source cannot prove that it is fresh; switching to the next']);
     await expect.poll(() => replica.follower.status().source, poll).toBe(2);
   });
 

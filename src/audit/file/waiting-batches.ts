@@ -24,12 +24,10 @@ export class WaitingBatches {
   #batches: OpenBatch[] = [];
   #records = 0;
 
-  /** Records in all batches. */
   get size(): number {
     return this.#records;
   }
 
-  /** @returns a promise that resolves when the record is written. */
   add(record: WaitingRecord, characters: number): Promise<void> {
     let batch = this.#batches.at(-1);
     if (batch === undefined || batch.characters >= BATCH_CHARACTERS_MAX) {

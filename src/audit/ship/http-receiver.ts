@@ -21,7 +21,7 @@ export function httpReceiver(address: ReceiverAddress): Receiver {
   };
 }
 
-/** Resolves when the response confirms the data. @throws Error with the reason, and the `status` of a response. */
+/** Sends data by POST. @throws Error with the reason and the `status`, unless the response confirms it. */
 export async function sendByPost(
   { to, ca, authorization, signature }: ReceiverAddress,
   type: string,
@@ -45,7 +45,7 @@ export async function sendByPost(
     sent.once('error', reject);
     sent.end(Buffer.from(body));
   });
-  // Only the status matters, and the body may be long.
+  // Errors in the response's body are ignored, because only the status matters.
   answer.once('error', () => undefined);
   answer.resume();
   const { statusCode = 0 } = answer;

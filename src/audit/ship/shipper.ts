@@ -9,7 +9,7 @@ import { withShortRecords } from './short-record.ts';
 
 /** The pause when everything is sent. */
 const IDLE_MS = 200;
-/** So many records are sent without waiting for more, so that a busy node does not fall behind. */
+/** With this many records waiting, they are sent at once, so that a busy node does not fall behind. */
 const COLLECTED_MAX = 1_000;
 const PAUSE = { minMs: 250, maxMs: 30_000 };
 /** The pause after a local failure, such as an audit file that cannot be read. */
@@ -18,15 +18,15 @@ const RESTART_MS = 5_000;
  * How much data the operating system may hold when a connection breaks. It is unknown how much of it arrived, so it is
  * sent again. By default, Linux buffers no more than 4 MiB.
  */
-const ON_THE_WAY_BYTES = 4 * 1024 * 1024;
+const IN_TRANSIT_BYTES = 4 * 1024 * 1024;
 /** If the other side ends the connection properly, deliveries older than this have arrived. */
-const ON_THE_WAY_MS = 5_000;
+const IN_TRANSIT_MS = 5_000;
 /** A log server that restarts may end a few connections. If more end in a row, it is reported. */
 const LOST_MAX = 3;
 
 /** Stores the last record up to which a target has all records. */
 export interface SentMark {
-  /** Undefined for a new target. */
+  /** Returns the last sequence number that the target has; undefined for a new target. */
   read(): Promise<number | undefined>;
   write(sequence: number): Promise<void>;
 }
@@ -55,14 +55,14 @@ export class Shipper {
   readonly #stopping = new CancelSource();
   readonly #behind: Gauge;
   #reader: ChainReader | undefined;
-  /** Everything up to here has certainly arrived. */
+  /** All records up to this sequence number have certainly arrived. */
   #certain = 0;
-  /** Records sent since then, which may still be in transit, oldest first. */
-  #onTheWay: { readonly last: number; readonly bytes: number; readonly atMs: number }[] = [];
+  /** Deliveries that may still be in transit, oldest first. */
+  #inTransit: { readonly last: number; readonly bytes: number; readonly atMs: number }[] = [];
   /** Consecutive connections that ended before any record was certain to have arrived. */
   #lostAtOnce = 0;
   #marked = -1;
-  #isWell = true;
+  #isHealthy = true;
   #job: BackgroundJob | undefined;
 
   constructor(options: ShipperOptions) {
@@ -88,7 +88,7 @@ export class Shipper {
 
   /** False from a failed delivery until the next successful one. */
   get isHealthy(): boolean {
-    return this.#isWell;
+    return this.#isHealthy;
   }
 
   /** Records that were not sent yet, or that may not have arrived because the target keeps ending its connections. */
@@ -117,23 +117,23 @@ export class Shipper {
     this.#stopping.abort('closing');
     await this.#job?.[Symbol.asyncDispose]();
     await this.#reader?.close();
-    await this.#letGo();
+    await this.#closeConnection();
     await this.#remember();
   }
 
   get #sent(): number {
-    return this.#onTheWay.at(-1)?.last ?? this.#certain;
+    return this.#inTransit.at(-1)?.last ?? this.#certain;
   }
 
   async #run(reader: ChainReader): Promise<void> {
     const { clock, receiver } = this.#options;
     // An earlier run may have ended between two steps.
-    await this.#beginAnew(reader);
+    await this.#restart(reader);
     let failures = 0;
     while (!this.#stopping.aborted) {
       try {
         if (receiver.isLost) {
-          await this.#beginAnew(reader);
+          await this.#restart(reader);
           if (this.#lostAtOnce >= LOST_MAX) this.#reportLostConnections();
           if (this.#lostAtOnce > 0)
             await sleep(clock, backoffMs(PAUSE, this.#lostAtOnce), this.#stopping);
@@ -147,13 +147,13 @@ export class Shipper {
           continue;
         }
         await this.#deliver(lines);
-        if (failures > 0 && this.#lostAtOnce < LOST_MAX) this.#tellWell();
+        if (failures > 0 && this.#lostAtOnce < LOST_MAX) this.#reportHealthy();
         failures = 0;
         await this.#collect(reader);
       } catch (error) {
         failures++;
-        this.#tellFailure(error);
-        await this.#beginAnew(reader);
+        this.#reportFailure(error);
+        await this.#restart(reader);
         await sleep(clock, backoffMs(PAUSE, failures), this.#stopping);
       }
     }
@@ -161,12 +161,12 @@ export class Shipper {
 
   async #deliver(lines: ReadLines): Promise<void> {
     const { receiver, recordBytesMax = LINE_BYTES_MAX } = this.#options;
-    this.#tellMissing(lines);
+    this.#reportMissing(lines);
     await receiver.deliver(withShortRecords(lines.bytes, recordBytesMax));
     this.#delivered(lines);
   }
 
-  /** Waits for more records if the receiver wants that. A node that stops meanwhile sends them, because it may not return. */
+  /** Waits for more records if the receiver wants that. A node that stops meanwhile sends them at once. */
   async #collect(reader: ChainReader): Promise<void> {
     const { clock, receiver } = this.#options;
     if (receiver.pauseMs === undefined) return;
@@ -179,9 +179,9 @@ export class Shipper {
     if (rest !== undefined) await this.#deliver(rest);
   }
 
-  async #beginAnew(reader: ChainReader): Promise<void> {
-    await this.#letGo();
-    this.#onTheWay = [];
+  async #restart(reader: ChainReader): Promise<void> {
+    await this.#closeConnection();
+    this.#inTransit = [];
     await reader.goTo(this.#certain);
   }
 
@@ -189,45 +189,45 @@ export class Shipper {
    * Closes the connection to find out what has arrived. A load balancer without a server behind it also accepts
    * everything, and closes immediately.
    */
-  async #letGo(): Promise<void> {
+  async #closeConnection(): Promise<void> {
     const { receiver, clock } = this.#options;
     const ending = await receiver.close();
-    if (this.#onTheWay.length === 0) return;
-    const beforeMs = clock.monotonicMs() - ON_THE_WAY_MS;
+    if (this.#inTransit.length === 0) return;
+    const beforeMs = clock.monotonicMs() - IN_TRANSIT_MS;
     // A target that keeps ending its connections may have ended this one as well, just before this node closed it.
     const hasAll = ending === 'arrived' && this.#lostAtOnce === 0;
     const arrived =
       ending === 'broken'
         ? undefined
-        : this.#onTheWay.findLast(({ atMs }) => hasAll || atMs <= beforeMs);
+        : this.#inTransit.findLast(({ atMs }) => hasAll || atMs <= beforeMs);
     this.#lostAtOnce = arrived === undefined ? this.#lostAtOnce + 1 : 0;
     if (arrived !== undefined) this.#settle(arrived.last);
   }
 
   /** Resets the count of lost connections once one has lasted for a while. */
   #resetLostCount(): void {
-    const [oldest] = this.#onTheWay;
+    const [oldest] = this.#inTransit;
     if (this.#lostAtOnce === 0 || oldest === undefined) return;
-    if (this.#options.clock.monotonicMs() - oldest.atMs < ON_THE_WAY_MS) return;
+    if (this.#options.clock.monotonicMs() - oldest.atMs < IN_TRANSIT_MS) return;
     this.#lostAtOnce = 0;
-    if (!this.#isWell) this.#tellWell();
+    if (!this.#isHealthy) this.#reportHealthy();
   }
 
   #delivered({ last, bytes }: ReadLines): void {
     if (this.#options.receiver.confirms) return this.#settle(last);
-    this.#onTheWay.push({ last, bytes: bytes.length, atMs: this.#options.clock.monotonicMs() });
+    this.#inTransit.push({ last, bytes: bytes.length, atMs: this.#options.clock.monotonicMs() });
     let after = 0;
-    for (let at = this.#onTheWay.length - 1; at >= 0; at--) {
-      const one = this.#onTheWay[at];
+    for (let at = this.#inTransit.length - 1; at >= 0; at--) {
+      const one = this.#inTransit[at];
       if (one === undefined) break;
-      if (after >= ON_THE_WAY_BYTES) return this.#settle(one.last);
+      if (after >= IN_TRANSIT_BYTES) return this.#settle(one.last);
       after += one.bytes;
     }
   }
 
   #settle(last: number): void {
     this.#certain = last;
-    this.#onTheWay = this.#onTheWay.filter((one) => one.last > last);
+    this.#inTransit = this.#inTransit.filter((one) => one.last > last);
   }
 
   async #remember(): Promise<void> {
@@ -236,33 +236,36 @@ export class Shipper {
     await this.#options.mark.write(this.#certain);
   }
 
-  #tellMissing({ first }: ReadLines): void {
+  #reportMissing({ first }: ReadLines): void {
     const missing = first - this.#sent - 1;
     if (missing <= 0) return;
     this.#options.log.warn(
       { target: this.name, records: missing },
-      'Audit records were taken away before they were sent on',
+      'Audit records were removed before they were forwarded',
     );
   }
 
-  /** Log servers end the connection if a record is over their size limit. Sending it again would not help. */
+  /** Reports a target that keeps ending its connections, as log servers do if a record is over their size limit. */
   #reportLostConnections(): void {
-    if (!this.#isWell) return;
-    this.#isWell = false;
+    if (!this.#isHealthy) return;
+    this.#isHealthy = false;
     this.#options.log.error(
       { target: this.name, records: this.behind },
       'The target ends each connection that gets audit records. If one is too long for it, raise its limit or set recordBytesMax',
     );
   }
 
-  #tellFailure(error: unknown): void {
-    if (!this.#isWell) return;
-    this.#isWell = false;
-    this.#options.log.error({ target: this.name, cause: error }, 'Audit records cannot be sent on');
+  #reportFailure(error: unknown): void {
+    if (!this.#isHealthy) return;
+    this.#isHealthy = false;
+    this.#options.log.error(
+      { target: this.name, cause: error },
+      'Audit records cannot be forwarded',
+    );
   }
 
-  #tellWell(): void {
-    this.#isWell = true;
-    this.#options.log.info({ target: this.name }, 'Audit records are sent on again');
+  #reportHealthy(): void {
+    this.#isHealthy = true;
+    this.#options.log.info({ target: this.name }, 'Audit records are being forwarded again');
   }
 }

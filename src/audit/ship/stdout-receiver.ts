@@ -22,13 +22,13 @@ export function stdoutReceiver(descriptor = STDOUT): Receiver {
         isWithinLine = false;
         for (let start = 0; start < lines.length; ) {
           const end = endOfPiece(lines, start);
-          // Not `process.stdout`, which would block the event loop while nobody reads from a pipe.
+          // Avoids `process.stdout`, which would block the event loop while nobody reads from a pipe.
           const { bytesWritten } = await writeTo(descriptor, lines, start, end - start);
           start += bytesWritten;
           isWithinLine = lines[start - 1] !== NEWLINE;
         }
       } catch (error) {
-        throw undelivered('standard output takes no more', error);
+        throw undelivered('standard output accepts no more data', error);
       }
     },
     close: async () => 'arrived',

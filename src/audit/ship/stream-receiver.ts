@@ -15,10 +15,7 @@ export function socketReceiver(address: ReceiverAddress): Receiver {
   return new StreamReceiver(address, (lines) => lines);
 }
 
-/**
- * Sends each record as a syslog message (RFC 5424), preceded by its length (RFC 6587 3.4.1), the usual framing over TCP
- * and TLS.
- */
+/** Sends each record as a syslog message (RFC 5424), preceded by its length (RFC 6587 3.4.1). */
 export function syslogReceiver(address: ReceiverAddress): Receiver {
   const host = hostname().replace(/[^\x21-\x7e]/g, '') || '-';
   return new StreamReceiver(address, (lines) => {
@@ -55,7 +52,7 @@ class StreamReceiver implements Receiver {
     this.#socket ??= await this.#connect();
     const socket = this.#socket;
     if (!socket.writable) throw undelivered('the connection was lost');
-    // A copy, because the next records overwrite the bytes before the system has sent these.
+    // The bytes are copied, because the next records overwrite them before the system has sent them.
     const bytes = Buffer.from(this.#framed(lines));
     await new Promise<void>((resolve, reject) => {
       const lost = () => reject(undelivered('the connection was lost'));

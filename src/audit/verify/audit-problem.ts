@@ -9,7 +9,7 @@ export type AuditProblem =
       readonly line: number;
       readonly sequence: number;
     }
-  /** The record has only its place in the chain and some of its fields. */
+  /** The record has only its position in the chain and some of its fields. */
   | {
       readonly kind: 'shortened';
       readonly file: string;
@@ -48,7 +48,7 @@ export type AuditProblem =
   /** A committed head with an invalid signature, or signed by an unregistered key. */
   | { readonly kind: 'bad-head'; readonly sequence: number };
 
-/** Sentences for people. Consecutive records of a file that are out of order share one sentence. */
+/** Describes problems in sentences. Consecutive records of a file that are out of order share one sentence. */
 export function describeProblems(problems: readonly AuditProblem[]): readonly string[] {
   const sentences: string[] = [];
   for (let at = 0; at < problems.length; ) {
@@ -56,7 +56,7 @@ export function describeProblems(problems: readonly AuditProblem[]): readonly st
     const count = inARow(problems, at);
     sentences.push(
       first.kind === 'out-of-order' && count > 1
-        ? `${count} records from line ${first.line} of ${first.file} on, the first of them ${first.sequence}, stand where ${first.expected} belongs: give each file once, oldest first, or they were repeated or moved`
+        ? `${count} records from line ${first.line} of ${first.file} on, the first of them ${first.sequence}, are where ${first.expected} belongs: give each file once, oldest first, or they were repeated or moved`
         : describeProblem(first),
     );
     at += count;
@@ -79,7 +79,7 @@ function inARow(problems: readonly AuditProblem[], from: number): number {
   return count;
 }
 
-/** One sentence for people. */
+/** Describes a problem in one sentence. */
 export function describeProblem(problem: AuditProblem): string {
   switch (problem.kind) {
     case 'unreadable':
@@ -87,7 +87,7 @@ export function describeProblem(problem: AuditProblem): string {
     case 'changed':
       return `${at(problem)} (record ${problem.sequence}) was changed after it was written`;
     case 'shortened':
-      return `${at(problem)} (record ${problem.sequence}) is not whole: in what a target with a limit has got, --shortened takes it`;
+      return `${at(problem)} (record ${problem.sequence}) is shortened: use --shortened for records from a target with a size limit`;
     case 'dropped':
       return `${at(problem)} is record ${problem.sequence}, ${problem.missing} before it are missing`;
     case 'out-of-order':
@@ -99,9 +99,9 @@ export function describeProblem(problem: AuditProblem): string {
     case 'cut':
       return `The log ends at record ${problem.last}, but the cluster knows of record ${problem.sequence}: its end was cut off`;
     case 'head-differs':
-      return `Record ${problem.sequence} is not the one that the cluster knows: the log was written anew`;
+      return `Record ${problem.sequence} is not the one that the cluster knows: the log was rewritten`;
     case 'bad-head':
-      return `The committed head of record ${problem.sequence} has a signature that does not fit`;
+      return `The committed head of record ${problem.sequence} has an invalid signature`;
   }
 }
 

@@ -11,7 +11,7 @@ import {
 import type { Action, Work } from '../work.ts';
 import { slotIn } from './inspect-key.ts';
 
-/** Vendors need a few thousand bytes, and the transcript contains all of them. */
+/** The size limit of an attestation. Vendors need a few thousand bytes, and the transcript contains all of them. */
 const ATTESTATION_BYTES_MAX = 64 * 1024;
 
 /**
@@ -38,8 +38,8 @@ export const attestKey: Action<'attest-key'> = async (work) => {
 
 type Named = Omit<AttestedKey, 'attestation'>;
 
-async function kekOf({ ground, step }: Work): Promise<Named> {
-  const facts = await ground.sealFacts();
+async function kekOf({ environment, step }: Work): Promise<Named> {
+  const facts = await environment.sealFacts();
   const kek = facts === undefined ? undefined : slotIn(facts, step.slot).kek;
   if (kek === undefined) {
     throw new StrongroomError('ceremony.stopped', `Slot "${step.slot}" has no key in an HSM yet`);
@@ -54,7 +54,7 @@ function authorityKeyOf({ step, records }: Work): Named {
   if (key === undefined) {
     throw new StrongroomError(
       'ceremony.stopped',
-      `Nobody has looked at a key in "${step.slot}" yet: attest it after "inspect-authority-key"`,
+      `Nobody has inspected a key in "${step.slot}" yet: attest it after "inspect-authority-key"`,
     );
   }
   const { slot, label, type, fingerprint } = key;
@@ -78,7 +78,6 @@ async function attestationOf(work: Work): Promise<AttestedKey['attestation']> {
   }
 }
 
-/** @throws StrongroomError `ceremony.stopped` */
 function read(file: string): AttestedKey['attestation'] {
   const bytes = Buffer.alloc(ATTESTATION_BYTES_MAX + 1);
   let length: number;
@@ -101,4 +100,6 @@ function read(file: string): AttestedKey['attestation'] {
 }
 
 const unfit = (file: string, why: string, cause?: unknown) =>
-  new StrongroomError('ceremony.stopped', `Cannot keep the attestation ${file}: ${why}`, { cause });
+  new StrongroomError('ceremony.stopped', `Cannot store the attestation ${file}: ${why}`, {
+    cause,
+  });

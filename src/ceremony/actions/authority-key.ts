@@ -5,13 +5,12 @@ import type { Pkcs11SlotConfig } from '../../seal/index.ts';
 import { tokenSlots, withToken } from '../tokens.ts';
 import {
   ENGINE_HSM,
-  type Evidence,
+  evidenceFrom,
   faultsOfAuthorityKey,
   grouped,
   possessionBytes,
   possessionHash,
   privateKeyCalled,
-  recordsOf,
   sha256Hex,
   spoken,
 } from '../transcript/index.ts';
@@ -22,18 +21,18 @@ import type { Action, Work } from '../work.ts';
  * ceremony finds the existing key and does not create a second one.
  */
 export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
-  const { step, table, ground, firstToken } = work;
+  const { step, table, environment, firstToken } = work;
   const hsm = hsmOf(work);
   requireUnused(work);
   const registered = await registeredKey(work);
   const { pair, serial } = await withToken(work, hsm, async (token) => {
     const found = await token.findKeyPair({ label: step.key });
-    // Checked before a key is created, because the vault would keep its existing key of this name.
+    // The vault's key of this name is checked before a key is created, because the vault would not replace it.
     if (registered !== undefined && registered !== (found && fingerprintOf(found))) {
       throw stopped(`the vault has a managed key "${step.key}" already: choose another name`);
     }
-    const made = found ?? (await token.generateKeyPair(step.key, step.type, 'sign'));
-    return { pair: made, serial: token.info.serial };
+    const created = found ?? (await token.generateKeyPair(step.key, step.type, 'sign'));
+    return { pair: created, serial: token.info.serial };
   });
   if (pair.type !== step.type) {
     throw stopped(`key "${step.key}" in the HSM is of type ${pair.type}, and not ${step.type}`);
@@ -41,7 +40,7 @@ export const makeAuthorityKey: Action<'make-authority-key'> = async (work) => {
   const id = hex(pair.id);
   const library = hsm.name.slice(ENGINE_HSM.length);
   const managed = { name: step.key, library, keyLabel: step.key, keyId: id };
-  await ground.call('hsm.putKey', managed, await firstToken());
+  await environment.call('hsm.putKey', managed, await firstToken());
   const fingerprint = fingerprintOf(pair);
   table.tell([
     [`Key ${step.key}`, `is in token "${hsm.token.label}", and the vault may sign with it`],
@@ -103,13 +102,12 @@ function hsmOf(work: Work): Pkcs11SlotConfig {
 
 /** Throws if the key existed when people inspected the token, because then this ceremony did not create it. */
 function requireUnused({ records, step }: Work): void {
-  const seen = recordsOf(records, 'done')
-    .filter(({ action }) => action === 'inspect-token')
-    .flatMap(({ evidence }) => (evidence as unknown as Evidence['inspect-token']).tokens)
+  const seen = evidenceFrom(records, 'inspect-token')
+    .flatMap(({ tokens }) => tokens)
     .findLast(({ slot }) => slot === step.slot);
   if (seen === undefined) {
     throw stopped(
-      `nobody has looked into the HSM: the script needs "do: inspect-token" with "slot: ${step.slot}" before this step`,
+      `the HSM was not inspected: the script needs "do: inspect-token" with "slot: ${step.slot}" before this step`,
     );
   }
   if (seen.objects.includes(privateKeyCalled(step.key))) {
@@ -118,9 +116,13 @@ function requireUnused({ records, step }: Work): void {
 }
 
 /** Returns the fingerprint of the vault's key of this name. Undefined if there is none. */
-async function registeredKey({ ground, step, firstToken }: Work): Promise<string | undefined> {
+async function registeredKey({ environment, step, firstToken }: Work): Promise<string | undefined> {
   try {
-    const { publicKey } = await ground.call('hsm.getKey', { name: step.key }, await firstToken());
+    const { publicKey } = await environment.call(
+      'hsm.getKey',
+      { name: step.key },
+      await firstToken(),
+    );
     const spki = createPublicKey(publicKey).export({ type: 'spki', format: 'der' });
     return sha256Hex(spki);
   } catch (error) {

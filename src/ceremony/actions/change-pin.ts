@@ -15,13 +15,10 @@ import { tokenSlots, withToken } from '../tokens.ts';
 import type { Person } from '../transcript/index.ts';
 import type { Action, Work } from '../work.ts';
 
-/** 128 bits in hex, if the token accepts a PIN of this length. */
+/** The length of a new PIN: 128 bits in hex, if the token accepts that many characters. */
 const PIN_CHARS = 32;
 
-/**
- * Sets a random PIN that nobody has seen. It is sealed to the officer before the token gets it, so that it cannot be
- * lost.
- */
+/** Sets a random PIN that nobody has seen. It is sealed to the officer first, so that it cannot be lost. */
 export const changePin: Action<'change-pin'> = async (work) => {
   const [slot] = tokenSlots(work);
   const officer = work.people.find(({ role }) => role === 'officer');
@@ -38,7 +35,7 @@ export const changePin: Action<'change-pin'> = async (work) => {
   const isSet = before !== undefined && (await opens(work, next));
   if (!isSet) await withToken(work, slot, (token) => token.changePin(pin));
   const serial = await withToken(work, slot, async (token) => token.info.serial, next);
-  const file = await work.ground.putPin(slot.name, pin);
+  const file = await work.environment.putPin(slot.name, pin);
   work.table.tell([
     [`Token of slot ${slot.name}`, 'has a new PIN, and has taken it'],
     ['On this machine', file === undefined ? 'no file holds the PIN' : `it is in ${file}`],
@@ -47,7 +44,7 @@ export const changePin: Action<'change-pin'> = async (work) => {
   return { slot: slot.name, serial, keeper: officer.name };
 };
 
-/** The PIN combines random bytes from the token and from this machine. */
+/** Generates a PIN from random bytes of the token and of this machine. */
 async function drawPin(work: Work, officer: Person, slot: string): Promise<SealedBox> {
   const [config] = tokenSlots(work);
   if (config === undefined) throw new StrongroomError('ceremony.stopped', 'There is no token');
@@ -61,7 +58,7 @@ async function drawPin(work: Work, officer: Person, slot: string): Promise<Seale
   const sealed = hex(await sealFor(officer, pin.reveal()));
   const what = `the PIN of slot ${slot}`;
   const box: SealedBox = { name: officer.name, what, slot, set: 'pin', index: 0, sealed };
-  work.folder.keepBoxes([...work.folder.boxes(), box]);
+  work.folder.saveBoxes([...work.folder.boxes(), box]);
   return box;
 }
 

@@ -4,7 +4,7 @@ import type { Action, Work } from '../work.ts';
 
 /** Records the token's details, and the objects in it that do not belong to this cluster. */
 export const inspectToken: Action<'inspect-token'> = async (work) => {
-  const facts = await work.ground.sealFacts();
+  const facts = await work.environment.sealFacts();
   const tokens: TokenEvidence[] = [];
   for (const slot of tokenSlots(work)) {
     const known = await managedLabels(work, slot.name);
@@ -29,12 +29,12 @@ export const inspectToken: Action<'inspect-token'> = async (work) => {
 /** Returns the labels of the HSM's keys that the vault already manages. */
 async function managedLabels(work: Work, slot: string): Promise<readonly string[]> {
   if (!slot.startsWith(ENGINE_HSM)) return [];
-  const { ground, firstToken } = work;
+  const { environment, firstToken } = work;
   const token = await firstToken();
-  const { keys } = await ground.call('hsm.listKeys', {}, token);
+  const { keys } = await environment.call('hsm.listKeys', {}, token);
   const labels: string[] = [];
   for (const name of keys) {
-    const { library, keyLabel } = await ground.call('hsm.getKey', { name }, token);
+    const { library, keyLabel } = await environment.call('hsm.getKey', { name }, token);
     if (`${ENGINE_HSM}${library}` === slot) labels.push(keyLabel);
   }
   return labels;
@@ -46,7 +46,7 @@ function printTokens({ table }: Work, tokens: readonly TokenEvidence[]): void {
       [`Token of slot ${one.slot}`, one.label],
       ['Serial', one.serial],
       ['Device', `${one.manufacturer}, ${one.model}, firmware ${one.firmware}`],
-      ['What lies in it', one.objects.length === 0 ? 'nothing' : one.objects.join(', ')],
+      ['Objects in it', one.objects.length === 0 ? 'nothing' : one.objects.join(', ')],
     ]);
   }
 }

@@ -8,7 +8,7 @@ import { codeLines } from './code-text.ts';
 import { encodeQuestion, type Question, questionDocument } from './question.ts';
 
 /** A question that a participant takes to their own machine. */
-export interface Errand {
+export interface RemoteRequest {
   readonly who: Card;
   readonly question: Question;
   /** The lines to type. */
@@ -21,14 +21,17 @@ export interface Errand {
  * Passes a question to a person's own machine and returns the answer. Undefined if they have left.
  * @param fault why the last answer was rejected.
  */
-export type Send = (errand: Errand, fault: string | undefined) => Promise<Uint8Array | undefined>;
+export type Send = (
+  request: RemoteRequest,
+  fault: string | undefined,
+) => Promise<Uint8Array | undefined>;
 
 interface Pair {
   readonly publicKey: Uint8Array;
   readonly privateKey: Uint8Array;
 }
 
-/** More wrong answers than anybody gives by mistake. */
+/** The most attempts to answer: more than anybody gets wrong by mistake. */
 const ANSWERS_MAX = 100;
 
 /** A participant of whom this machine has only the card. */
@@ -41,10 +44,10 @@ export function remoteAttendee(card: Card, send: Send): Attendee {
     const question = { matter, ...more };
     const bytes = encodeQuestion(question);
     const document = questionDocument(bytes, records);
-    const errand = { who: card, question, lines: codeLines(bytes), document };
+    const request = { who: card, question, lines: codeLines(bytes), document };
     let fault: string | undefined;
-    for (let asked = 0; asked < ANSWERS_MAX; asked++) {
-      const answer = await send(errand, fault);
+    for (let attempts = 0; attempts < ANSWERS_MAX; attempts++) {
+      const answer = await send(request, fault);
       if (answer === undefined) return undefined;
       const checked = check(answer, bytes);
       if ('answer' in checked) return checked.answer;

@@ -3,12 +3,12 @@ import { derInside } from '../../lib/index.ts';
 import type { AttestationFindings } from './attestation-findings.ts';
 import { sha256Hex } from './canonical.ts';
 import type { AttestedKey } from './evidence.ts';
-import { saysOfYubiHsm } from './yubihsm-attestation.ts';
+import { yubiHsmFindings } from './yubihsm-attestation.ts';
 
-/** Vendors have chains of four certificates, and devices add their own. */
+/** The most certificates in an attestation. Vendors have chains of four, and devices add their own. */
 const CERTIFICATES_MAX = 16;
 const OBJECT_IDENTIFIER = 0x06;
-/** `[0]`, which contains the certificates of signed data. */
+/** The DER tag `[0]`, which contains the certificates of signed data. */
 const CERTIFICATES = 0xa0;
 
 /**
@@ -35,13 +35,13 @@ export function checkAttestation(
   }
   const own = certificates.find(({ publicKey }) => digestOfKey(publicKey) === fingerprint);
   if (own === undefined) {
-    return { proved: [], unchecked: [], faults: ['It is of another key than the cluster uses'] };
+    return { proved: [], unchecked: [], faults: ['It is for another key than the cluster uses'] };
   }
-  const said = saysOfYubiHsm(own);
+  const text = yubiHsmFindings(own);
   const findings = {
-    proved: ['It is of the very key that the cluster uses', ...said.proved],
-    unchecked: [...said.unchecked],
-    faults: [...said.faults],
+    proved: ['It is for the key that the cluster uses', ...text.proved],
+    unchecked: [...text.unchecked],
+    faults: [...text.faults],
   };
   if (roots.length === 0) {
     findings.unchecked.push(
@@ -49,9 +49,9 @@ export function checkAttestation(
     );
     return findings;
   }
-  const trouble = troubleOfChain(own, certificates, roots);
-  if (trouble === undefined) findings.proved.push('Its signatures lead to the root that you named');
-  else findings.faults.push(trouble);
+  const fault = faultOfChain(own, certificates, roots);
+  if (fault === undefined) findings.proved.push('Its signatures lead to the root that you named');
+  else findings.faults.push(fault);
   return findings;
 }
 
@@ -68,8 +68,8 @@ const digestOfKey = (key: PublicKey): string =>
 
 /** Returns all certificates in PEM or DER, concatenated or packaged. Empty for any other content. */
 export function certificatesIn(bytes: Uint8Array): readonly X509Certificate[] {
-  const text = Buffer.from(bytes).toString('latin1');
-  const blocks = [...text.matchAll(/-----BEGIN [A-Z0-9 ]+-----([^-]+)-----END/g)];
+  const findings = Buffer.from(bytes).toString('latin1');
+  const blocks = [...findings.matchAll(/-----BEGIN [A-Z0-9 ]+-----([^-]+)-----END/g)];
   const parts =
     blocks.length === 0 ? [bytes] : blocks.map(([, body = '']) => Buffer.from(body, 'base64'));
   try {
@@ -90,11 +90,8 @@ function unpacked(bytes: Uint8Array): readonly Uint8Array[] {
   return certificates === undefined ? [] : derInside(certificates.whole).map(({ whole }) => whole);
 }
 
-/**
- * Follows the chain from the key's certificate to one that the auditor trusts.
- * @returns the problem, or undefined if there is none.
- */
-function troubleOfChain(
+/** Follows the chain from the key's certificate to a trusted one. Returns the problem, if there is one. */
+function faultOfChain(
   own: X509Certificate,
   others: readonly X509Certificate[],
   roots: readonly X509Certificate[],

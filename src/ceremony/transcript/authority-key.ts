@@ -23,17 +23,14 @@ export function possessionBytes({
 export const possessionHash = (type: string): 'sha256' | undefined =>
   type === 'ed25519' ? undefined : 'sha256';
 
-/**
- * Returns the last inspection of each key. It checks the fields, because the author of the transcript may have written
- * anything.
- */
+/** Returns the last inspection of each key. It checks the fields, because a transcript may contain anything. */
 export function authorityKeysIn(
   records: readonly CeremonyRecord[],
 ): readonly AuthorityKeyEvidence[] {
   const byName = new Map<string, AuthorityKeyEvidence>();
   for (const { action, evidence } of recordsOf(records, 'done')) {
     if (action !== 'inspect-authority-key') continue;
-    const key = evidence as unknown as Partial<AuthorityKeyEvidence> | null;
+    const key = evidence as Partial<AuthorityKeyEvidence> | null;
     const isWhole = (['key', 'slot', 'type', 'label', 'fingerprint'] as const).every(
       (name) => typeof key?.[name] === 'string',
     );
@@ -66,7 +63,7 @@ const remarkable: Readonly<Record<string, boolean>> = {
   copyable: false,
 };
 
-/** @returns the reasons not to trust the key. Empty if there are none. */
+/** Checks the evidence about an authority's key. @returns the reasons not to trust the key. Empty if there are none. */
 export function faultsOfAuthorityKey(
   evidence: AuthorityKeyEvidence,
   of: Pick<CeremonyRecord, 'ceremony' | 'rehearsal'>,
@@ -74,14 +71,14 @@ export function faultsOfAuthorityKey(
   const { publicKey, fingerprint, registered, attributes, probe } = evidence;
   const faults = [...faultsOfAttributes(attributes, wanted), ...faultsOfProbe(probe)];
   if (sha256Hex(Buffer.from(publicKey, 'base64')) !== fingerprint) {
-    faults.push('its fingerprint is not that of its public half');
+    faults.push('its fingerprint is not that of its public key');
   }
   if (registered !== fingerprint) {
     faults.push(
       `the key in the HSM has fingerprint ${fingerprint}, and the vault would sign with ${registered}`,
     );
   }
-  if (!isPossessed(evidence, of)) faults.push('the HSM did not sign with its private half');
+  if (!isPossessed(evidence, of)) faults.push('the HSM did not sign with its private key');
   return faults;
 }
 

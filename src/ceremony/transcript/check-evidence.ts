@@ -10,7 +10,7 @@ import type {
   SharesEvidence,
   TokenEvidence,
 } from './evidence.ts';
-import { faultsOfKey, tracesOfJourney, usesToKnow } from './key-policy.ts';
+import { faultsOfKey, signsOfExport, usesToKnow } from './key-policy.ts';
 import { type ActionName, ENGINE_HSM } from './kinds.ts';
 import { matterOf } from './matter.ts';
 import {
@@ -40,9 +40,7 @@ interface CheckedSoFar {
   readonly exported: string[];
 }
 
-/**
- * A fault that an exception can excuse, if everybody signs it. An exportable key or an exchanged token never can be.
- */
+/** A fault that a signed exception can excuse, unlike an exportable key or an exchanged token. */
 interface Excusable {
   readonly excusable: string;
 }
@@ -76,7 +74,7 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
       ...faultsOfSerial(known, key.slot, key.serial),
       ...faultsOfKey(key).map((fault) => `key of slot "${key.slot}": ${fault}`),
       ...usesToKnow(key).map((use) => ({ excusable: `key of slot "${key.slot}": ${use}` })),
-      ...tracesOfJourney(key)
+      ...signsOfExport(key)
         .filter(() => !known.exported.includes(key.fingerprint))
         .map((trace) => ({ excusable: `key of slot "${key.slot}": ${trace}` })),
     ]),
@@ -85,7 +83,7 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
       ({ slot, label }) => slot === key.slot && (label === key.label || !isOfEngine(slot)),
     );
     if (seen !== undefined && seen.fingerprint !== key.fingerprint) {
-      return [`another key of slot "${key.slot}" was attested than was looked at`];
+      return [`another key of slot "${key.slot}" was attested than was inspected`];
     }
     if (key.attestation === null) {
       // Rehearsals use SoftHSM, which has no attestation.
@@ -108,11 +106,11 @@ const checks: { readonly [Name in ActionName]: Check<Name> } = {
     ];
   },
   'inspect-authority-key': (key, known, record) => {
-    const made = known.made.findLast((one) => one.key === key.key);
+    const created = known.made.findLast((one) => one.key === key.key);
     const name = `key "${key.key}"`;
     return [
       ...faultsOfSerial(known, key.slot, key.serial),
-      ...(made?.fingerprint === key.fingerprint && made.slot === key.slot
+      ...(created?.fingerprint === key.fingerprint && created.slot === key.slot
         ? []
         : [`${name}: it is not the one that was made in this ceremony`]),
       ...faultsOfAuthorityKey(key, record).map((fault) => `${name}: ${fault}`),
@@ -224,7 +222,7 @@ const knownBefore = (script: Script, records: readonly CeremonyRecord[]): Checke
 
 const isOfEngine = (slot: string): boolean => slot.startsWith(ENGINE_HSM);
 
-/** The name in the list of `inspect-token`. */
+/** The name of a private key in the list of `inspect-token`. */
 export const privateKeyCalled = (label: string): string => `private key "${label}"`;
 
 function faultsOf(record: RecordOf<'done'>, known: CheckedSoFar): readonly (string | Excusable)[] {
@@ -234,13 +232,13 @@ function faultsOf(record: RecordOf<'done'>, known: CheckedSoFar): readonly (stri
     return check(record.evidence as Evidence[ActionName], known, record);
   } catch {
     // The evidence is from a file that anybody may have written.
-    return ['its evidence does not read'];
+    return ['its evidence cannot be read'];
   }
 }
 
 const keysIn = (records: readonly CeremonyRecord[]): readonly KeyEvidence[] =>
   recordsOf(records, 'done').flatMap(({ evidence }) => {
-    const { keys } = evidence as unknown as Partial<Evidence['inspect-key']>;
+    const { keys } = evidence as Partial<Evidence['inspect-key']>;
     return Array.isArray(keys) ? (keys as readonly KeyEvidence[]) : [];
   });
 
@@ -265,9 +263,9 @@ function faultsOfShares(
 ): readonly string[] {
   const { ceremony, rehearsal } = record;
   const before = known.records.slice(0, known.records.indexOf(record));
-  const made = known.shares.find((shares) => shares.set === set);
-  if (made === undefined) return [`set ${set} of shares was not made in this ceremony`];
-  return made.boxes.flatMap(({ name, index, box }) => {
+  const created = known.shares.find((shares) => shares.set === set);
+  if (created === undefined) return [`set ${set} of shares was not made in this ceremony`];
+  return created.boxes.flatMap(({ name, index, box }) => {
     const proof = proofs.find((one) => one.index === index && one.box === box);
     const key = known.people.find((person) => person.name === name)?.key ?? '';
     const matter = matterOf(known.script, before, 'holds', box);

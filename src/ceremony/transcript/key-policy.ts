@@ -18,21 +18,21 @@ const wanted: Readonly<Record<string, boolean>> = {
 const indispensable = ['sensitive', 'extractable'];
 
 /** Attributes of a key that was created in its token and could never leave. An exported key differs. */
-const neverTravelled: Readonly<Record<string, boolean>> = {
+const neverExported: Readonly<Record<string, boolean>> = {
   local: true,
   neverExtractable: true,
   modifiable: false,
   copyable: false,
 };
 
-/** The token only claims its attributes, but these uses were tried. */
+/** The forbidden uses that must have been tried, because a token only claims its attributes. */
 const tried = ['read the key value', 'make it extractable', 'wrap it under another key'];
 
 /** Returns the faults of a key according to its attributes and the tried uses. Empty if there are none. */
 export function faultsOfKey(key: KeyEvidence): readonly string[] {
-  const untold = Object.entries(wanted).filter(([name]) => !isReportedUse(key, name));
+  const unreported = Object.entries(wanted).filter(([name]) => !isReportedUse(key, name));
   const faults = [
-    ...faultsOfAttributes(key.attributes, Object.fromEntries(untold)),
+    ...faultsOfAttributes(key.attributes, Object.fromEntries(unreported)),
     ...faultsOfProbe(key.probe),
   ];
   if (key.fingerprint !== key.clusterFingerprint) {
@@ -79,8 +79,8 @@ export function usesToKnow(key: KeyEvidence): readonly string[] {
 }
 
 /** Returns the attributes that show that a key was imported or was exportable for a time. */
-export function tracesOfJourney({ attributes }: KeyEvidence): readonly string[] {
-  return Object.entries(neverTravelled).flatMap(([name, value]) => {
+export function signsOfExport({ attributes }: KeyEvidence): readonly string[] {
+  return Object.entries(neverExported).flatMap(([name, value]) => {
     const found = attributes[name];
     return found === undefined || found === value
       ? []

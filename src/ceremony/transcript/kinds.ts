@@ -43,10 +43,7 @@ export const actions = {
 export type ActionName = keyof typeof actions;
 export const actionNames = Object.keys(actions) as readonly ActionName[];
 
-/**
- * The required actions of each kind of ceremony, in this order. A script may add others, but without one of these it
- * would prove nothing.
- */
+/** The actions that each kind of ceremony requires, in this order. A script may add others. */
 export const kinds = {
   'found-cluster': [
     'check-clock',
@@ -84,7 +81,7 @@ export const kinds = {
 export type CeremonyKind = keyof typeof kinds;
 export const kindNames = Object.keys(kinds) as readonly CeremonyKind[];
 
-/** The best type for most users comes first: it has small certificates, and every HSM and browser supports it. */
+/** The key types of an authority. The first has small certificates, and every HSM and browser supports it. */
 export const authorityKeyTypes = [
   'ecdsa-p384',
   'ecdsa-p256',
@@ -99,7 +96,7 @@ export type AuthorityKeyType = (typeof authorityKeyTypes)[number];
 /** Prefix of HSMs for engines, where a script can also name slots of the seal. Both may use the same token. */
 export const ENGINE_HSM = 'hsm/';
 
-/** Each person has one role. */
+/** The roles in a ceremony. Each person has one. */
 export const roles = {
   administrator: 'types what the script says, and holds no key',
   witness: 'reads along, writes down what deviates, and may stop everything',
@@ -110,5 +107,5 @@ export const roles = {
 
 export type RoleName = keyof typeof roles;
 export const roleNames = Object.keys(roles) as readonly RoleName[];
-/** One person acts and one watches, because a ceremony needs a witness. */
+/** The roles that every ceremony needs: one person acts and one watches. */
 export const rolesNeeded: readonly RoleName[] = ['administrator', 'witness'];

@@ -57,7 +57,7 @@ const PEOPLE_MAX = 32;
 const STEPS_MAX = 64;
 const TEXT_MAX = 4_000;
 const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
-/** The vault would read such a name as an id. */
+/** Matches names that the vault would mistake for the id of a key. */
 const LIKE_AN_ID = /^[0-9a-f]{32}$/;
 
 /**
@@ -124,7 +124,7 @@ class Reader {
     const document = parseDocument(text, { lineCounter: this.#lines, prettyErrors: false });
     this.root = document.contents;
     const [error] = document.errors;
-    if (error !== undefined) this.#failAt(error.pos[0], `it is no YAML: ${error.message}`);
+    if (error !== undefined) this.#failAt(error.pos[0], `it is not YAML: ${error.message}`);
   }
 
   fail(node: Value, why: string): never {
@@ -133,7 +133,7 @@ class Reader {
 
   /** Reads the fields of a map. An unknown field is an error that suggests the nearest valid name. */
   fields(node: Value, known: readonly string[]): Fields {
-    if (!isMap(node)) return this.fail(node, `here belong the fields ${known.join(', ')}`);
+    if (!isMap(node)) return this.fail(node, `expected the fields ${known.join(', ')}`);
     const found = new Map<string, Value>();
     for (const { key, value } of node.items as readonly Pair<Node, Node | null>[]) {
       const name = isScalar(key) ? String(key.value) : '';
@@ -149,7 +149,7 @@ class Reader {
   text(node: Value): string {
     if (node === undefined) return '';
     const isText = isScalar(node) && ['string', 'number'].includes(typeof node.value);
-    if (!isText) return this.fail(node, 'here belongs a text');
+    if (!isText) return this.fail(node, 'expected a text');
     const text = String(node.value).trim();
     return text.length <= TEXT_MAX ? text : this.fail(node, `it is over ${TEXT_MAX} characters`);
   }
@@ -161,7 +161,7 @@ class Reader {
   }
 
   items(node: Value, max: number): readonly Node[] {
-    if (!isSeq(node) || node.items.length === 0) return this.fail(node, 'here belongs a list');
+    if (!isSeq(node) || node.items.length === 0) return this.fail(node, 'expected a list');
     if (node.items.length > max) return this.fail(node, `it has over ${max} items`);
     return node.items as readonly Node[];
   }
@@ -281,15 +281,15 @@ class Reader {
     if (node === undefined) return usual;
     const value = isScalar(node) ? Number(node.value) : Number.NaN;
     if (Number.isInteger(value) && value >= min && value <= max) return value;
-    return this.fail(node, `here belongs a whole number from ${min} to ${max}`);
+    return this.fail(node, `expected a whole number from ${min} to ${max}`);
   }
 
   #meant(word: string, known: readonly string[]): string {
     const near = nearestWord(word, known);
-    const said = JSON.stringify(word.slice(0, 64));
+    const text = JSON.stringify(word.slice(0, 64));
     return near === undefined
-      ? `${said}: there are ${known.join(', ')}`
-      : `${said}: did you mean "${near}"?`;
+      ? `${text}: there are ${known.join(', ')}`
+      : `${text}: did you mean "${near}"?`;
   }
 
   #failAt(offset: number, why: string): never {

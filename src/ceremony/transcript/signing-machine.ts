@@ -4,22 +4,22 @@ import { type CeremonyRecord, type Person, recordsOf } from './record.ts';
 /** The machine on which a person typed their passphrase, and which could have recorded it. */
 export type SigningMachine = 'own machine' | 'machine of the ceremony' | 'both';
 
-/**
- * Returns the machine according to the person's signatures. Call `checkTranscript` first, because the signatures are
- * not checked here.
- */
-export function placeOf(records: readonly CeremonyRecord[], { name, key }: Person): SigningMachine {
+/** The machine on which a person signed. Call `checkTranscript` first, because this verifies no signatures. */
+export function signingMachineOf(
+  records: readonly CeremonyRecord[],
+  { name, key }: Person,
+): SigningMachine {
   const signatures = recordsOf(records, 'signed')
     .flatMap((record) => record.signatures)
     .filter((one) => one.key === key);
   const proofs = recordsOf(records, 'done')
     .filter(({ action }) => action === 'prove-shares')
     .flatMap(({ evidence }) => {
-      const { proofs: found } = evidence as unknown as Partial<Evidence['prove-shares']>;
+      const { proofs: found } = evidence as Partial<Evidence['prove-shares']>;
       return Array.isArray(found) ? (found as Evidence['prove-shares']['proofs']) : [];
     })
     .filter((one) => one.name === name);
-  const given = [...signatures, ...proofs].map(({ elsewhere }) => elsewhere === true);
-  if (!given.includes(true)) return 'machine of the ceremony';
-  return given.includes(false) ? 'both' : 'own machine';
+  const remote = [...signatures, ...proofs].map(({ elsewhere }) => elsewhere === true);
+  if (!remote.includes(true)) return 'machine of the ceremony';
+  return remote.includes(false) ? 'both' : 'own machine';
 }

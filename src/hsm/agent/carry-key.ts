@@ -1,7 +1,7 @@
 import pkcs11 from 'pkcs11js';
 import { StrongroomError } from '../../lib/index.ts';
 import { type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
-import { receivedAes, travellingAes } from './generate-key.ts';
+import { generateExportableAes, receivedAes } from './generate-key.ts';
 import { oaep } from './kek.ts';
 
 /** The public key of a pair that is created to transfer one key. */
@@ -12,10 +12,10 @@ export interface Carrier {
 
 const CARRIER_BITS = 3072;
 const WRAPPED_BYTES_MAX = 1024;
-/** SoftHSM supports no other hash here, and OAEP is still secure with SHA-1. */
-const CARRYING = 'rsa-oaep-sha1';
+/** The mechanism that transfers a key. SoftHSM supports no other hash, and OAEP is still secure with SHA-1. */
+const TRANSPORT_MECHANISM = 'rsa-oaep-sha1';
 
-/** Runs in the receiving token. The private key never leaves it. */
+/** Creates the transport key pair in the receiving token. Its private key never leaves that token. */
 export function makeCarrier(cryptoki: Cryptoki, session: Handle, label: string): Carrier {
   const { publicKey } = cryptoki.call('C_GenerateKeyPair', (m) =>
     m.C_GenerateKeyPair(
@@ -50,8 +50,9 @@ export function makeCarrier(cryptoki: Cryptoki, session: Handle, label: string):
 }
 
 /**
- * Runs in the sending token. Only its security officer can mark a public key as trusted, and the key can be exported
- * only under a trusted one. So neither the officer nor the holder of the user PIN can export it alone.
+ * Imports the transport key into the sending token as trusted. Only its security officer can mark a public key as
+ * trusted, and the KEK can be exported only under a trusted one. So neither the officer nor the holder of the user PIN
+ * can export it alone.
  */
 export function trustCarrier(
   cryptoki: Cryptoki,
@@ -78,9 +79,7 @@ export function trustCarrier(
   });
 }
 
-/**
- * Creates a key that can be exported once, under the trusted carrier only. After the export, it can no longer leave.
- */
+/** Creates a key and exports it once, under the trusted transport key. After that, it can no longer leave. */
 export function sendKey(
   cryptoki: Cryptoki,
   session: Handle,
@@ -89,15 +88,21 @@ export function sendKey(
   carrier: Carrier,
 ): Uint8Array {
   const trusted = onlyKey(cryptoki, session, pkcs11.CKO_PUBLIC_KEY, carrierLabel);
-  // Checked, because on some tokens anybody can replace a public object.
+  // The trusted key's modulus is checked, because on some tokens anybody can replace a public object.
   const modulus = cryptoki.attribute(session, trusted, pkcs11.CKA_MODULUS);
   if (!modulus.equals(carrier.modulus)) throw lost(carrierLabel);
-  const key = travellingAes(cryptoki, session, label);
+  const key = generateExportableAes(cryptoki, session, label);
   try {
     const wrapped = cryptoki.call('C_WrapKey', (m) =>
-      m.C_WrapKey(session, oaep(CARRYING), trusted, key, Buffer.alloc(WRAPPED_BYTES_MAX)),
+      m.C_WrapKey(
+        session,
+        oaep(TRANSPORT_MECHANISM),
+        trusted,
+        key,
+        Buffer.alloc(WRAPPED_BYTES_MAX),
+      ),
     );
-    keepForGood(cryptoki, session, key);
+    lockInToken(cryptoki, session, key);
     return Uint8Array.from(wrapped);
   } catch (error) {
     cryptoki.call('C_DestroyObject', (m) => m.C_DestroyObject(session, key));
@@ -105,7 +110,7 @@ export function sendKey(
   }
 }
 
-/** Runs in the receiving token, and imports the key as non-extractable. */
+/** Imports the transferred key into the receiving token as non-extractable. */
 export function receiveKey(
   cryptoki: Cryptoki,
   session: Handle,
@@ -116,16 +121,15 @@ export function receiveKey(
   const carrier = onlyKey(cryptoki, session, pkcs11.CKO_PRIVATE_KEY, carrierLabel);
   receivedAes(label, (template) =>
     cryptoki.call('C_UnwrapKey', (m) =>
-      m.C_UnwrapKey(session, oaep(CARRYING), carrier, Buffer.from(wrapped), [...template]),
+      m.C_UnwrapKey(session, oaep(TRANSPORT_MECHANISM), carrier, Buffer.from(wrapped), [
+        ...template,
+      ]),
     ),
   );
 }
 
-/**
- * Replaces the key by a copy that cannot be modified. If the token does not support copies, the key itself is made
- * non-extractable.
- */
-function keepForGood(cryptoki: Cryptoki, session: Handle, key: Handle): void {
+/** Replaces the key by an unmodifiable copy, or makes it non-extractable if the token can't copy keys. */
+function lockInToken(cryptoki: Cryptoki, session: Handle, key: Handle): void {
   const stays = { type: pkcs11.CKA_EXTRACTABLE, value: false };
   try {
     cryptoki.call('C_CopyObject', (m) =>

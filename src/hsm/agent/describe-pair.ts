@@ -6,7 +6,7 @@ import type { KeyPair, NamedKeyPair } from '../token.ts';
 import { type Attribute, type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
 import { publicRsaKey } from './kek.ts';
 
-/** Vendors interpret the standard differently, so a public point may have a prefix or not. */
+/** The supported curves. Vendors read the standard differently, so a public point may or may not have a prefix. */
 const curves = [
   { crv: 'P-256', parameters: '06082a8648ce3d030107', bytes: 32 },
   { crv: 'P-384', parameters: '06052b81040022', bytes: 48 },
@@ -14,24 +14,24 @@ const curves = [
 ] as const;
 
 /** Returns the handles of private keys with this name. */
-export function privateHalves(
+export function privateKeys(
   cryptoki: Cryptoki,
   session: Handle,
   named: NamedKeyPair,
 ): readonly Handle[] {
-  return cryptoki.find(session, halfCalled(pkcs11.CKO_PRIVATE_KEY, named));
+  return cryptoki.find(session, keyNamed(pkcs11.CKO_PRIVATE_KEY, named));
 }
 
-/** @throws StrongroomError `hsm.policy-violation` for a type of key that the vault does not support. */
+/** Describes a key pair. @throws StrongroomError `hsm.policy-violation` for an unsupported type. */
 export function describePair(cryptoki: Cryptoki, session: Handle, key: Handle): KeyPair {
   const label = textOf(cryptoki, session, key, pkcs11.CKA_LABEL).toString('utf8');
   const id = textOf(cryptoki, session, key, pkcs11.CKA_ID);
-  const publicKey = publicHalf(cryptoki, session, key, { label, id });
+  const publicKey = publicKeyOf(cryptoki, session, key, { label, id });
   const type = publicKey === undefined ? undefined : keyPairTypeOf(publicKey);
   if (publicKey === undefined || type === undefined) {
     throw new StrongroomError(
       'hsm.policy-violation',
-      `Cannot use key "${label}": it is no RSA key of 2048, 3072 or 4096 bits, and on none of the curves P-256, P-384, P-521 and Ed25519, or its public half is not in the token`,
+      `Cannot use key "${label}": it is neither an RSA key of 2048, 3072 or 4096 bits nor on the curve P-256, P-384, P-521 or Ed25519, or its public key is not in the token`,
       { details: { key: label } },
     );
   }
@@ -40,7 +40,7 @@ export function describePair(cryptoki: Cryptoki, session: Handle, key: Handle): 
 }
 
 /** Returns the public key. Private keys on curves do not include it, so it is a separate object with the same id. */
-function publicHalf(
+function publicKeyOf(
   cryptoki: Cryptoki,
   session: Handle,
   key: Handle,
@@ -49,7 +49,7 @@ function publicHalf(
   const kind = cryptoki.attribute(session, key, pkcs11.CKA_KEY_TYPE).readUInt32LE(0);
   if (kind === pkcs11.CKK_RSA) return publicRsaKey(cryptoki, session, key);
   const named = id === undefined || id.length === 0 ? { label: label ?? '' } : { id };
-  const [half] = cryptoki.find(session, halfCalled(pkcs11.CKO_PUBLIC_KEY, named));
+  const [half] = cryptoki.find(session, keyNamed(pkcs11.CKO_PUBLIC_KEY, named));
   if (half === undefined) return undefined;
   const parameters = cryptoki.attribute(session, half, pkcs11.CKA_EC_PARAMS).toString('hex');
   const point = cryptoki.attribute(session, half, pkcs11.CKA_EC_POINT);
@@ -62,7 +62,7 @@ function publicHalf(
   });
 }
 
-/** The curve is named by its object identifier or as text. */
+/** Builds an Edwards public key. Tokens name its curve by object identifier or as text. */
 function edwardsKey(parameters: string, point: Buffer): KeyObject | undefined {
   const isNamed = Buffer.from(parameters, 'hex').toString('latin1').endsWith('edwards25519');
   if (parameters !== '06032b6570' && !isNamed) return undefined;
@@ -70,7 +70,7 @@ function edwardsKey(parameters: string, point: Buffer): KeyObject | undefined {
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
 }
 
-function halfCalled(objectClass: number, { label, id }: NamedKeyPair): readonly Attribute[] {
+function keyNamed(objectClass: number, { label, id }: NamedKeyPair): readonly Attribute[] {
   return [
     { type: pkcs11.CKA_CLASS, value: objectClass },
     ...(label === undefined ? [] : [{ type: pkcs11.CKA_LABEL, value: label }]),
@@ -78,7 +78,7 @@ function halfCalled(objectClass: number, { label, id }: NamedKeyPair): readonly 
   ];
 }
 
-/** Empty if the object has no such attribute. */
+/** Reads an attribute as text; empty if the object does not have it. */
 function textOf(cryptoki: Cryptoki, session: Handle, object: Handle, type: number): Buffer {
   try {
     return cryptoki.attribute(session, object, type);

@@ -35,11 +35,8 @@ export function named(error: unknown, attempt: string, token: string): Strongroo
   );
 }
 
-/**
- * Whether the error may be caused by the data. A dead token returns the same codes, so a test with a canary has to
- * decide.
- */
-export function mayBeTheData(error: unknown): boolean {
+/** Whether the data may have caused the error. A dead token returns the same codes, so a canary decides. */
+export function mayBeDataError(error: unknown): boolean {
   if (!(error instanceof CryptokiError)) return false;
   return (
     returnValue(error.code).class === 'data' ||
@@ -91,7 +88,10 @@ function byClass(ckr: number): { readonly code: ErrorCode; readonly hint: string
     case 'data':
       return { code: 'hsm.data-refused', hint: '' };
     case 'misuse':
-      return { code: 'hsm.misuse', hint: 'this is a bug or an unlike module, please report it' };
+      return {
+        code: 'hsm.misuse',
+        hint: 'this is a bug or an incompatible module, please report it',
+      };
     default:
       return unreachable(failureClass);
   }

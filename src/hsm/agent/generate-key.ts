@@ -5,13 +5,13 @@ import type { KeyPairUse } from '../token.ts';
 import { type Attribute, type Cryptoki, CryptokiError, type Handle } from './cryptoki.ts';
 import { CKR } from './return-values.ts';
 
-// Missing in the binding (PKCS#11 v3.0, `pkcs11t.h`).
+// The binding lacks this constant (PKCS#11 v3.0, `pkcs11t.h`).
 const CKM_EC_EDWARDS_KEY_PAIR_GEN = 0x1055;
 export const CKM_EDDSA = 0x1057;
 
 const AES_KEY_BYTES = 32;
 const ID_BYTES = 20;
-/** The second size is for tokens without keys of 3072 bits. Most TPMs support only 2048. */
+/** The size of new RSA keys. The second size is for tokens without 3072 bits, such as most TPMs. */
 const RSA_MODULUS_BITS = 3072;
 const RSA_MODULUS_BITS_LEAST = 2048;
 
@@ -47,7 +47,7 @@ const ATTRIBUTE_REFUSED: readonly number[] = [
   CKR.TEMPLATE_INCONSISTENT,
 ];
 
-/** @returns the new objects. The key that decrypts is the first. */
+/** Generates an AES key for wrapping. @returns the new objects. The key that decrypts is the first. */
 export function generateAes(
   cryptoki: Cryptoki,
   session: Handle,
@@ -58,15 +58,15 @@ export function generateAes(
     ['needed', { type: pkcs11.CKA_VALUE_LEN, value: AES_KEY_BYTES }],
   ];
   const mechanism = { mechanism: pkcs11.CKM_AES_KEY_GEN };
-  return withMostDemands((asked) => [
+  return withMostDemands((request) => [
     cryptoki.call('C_GenerateKey', (m) =>
-      m.C_GenerateKey(session, mechanism, [...asked(template)]),
+      m.C_GenerateKey(session, mechanism, [...request(template)]),
     ),
   ]);
 }
 
 /** Creates a key that can be exported, but only under a public key that the security officer trusts. */
-export function travellingAes(cryptoki: Cryptoki, session: Handle, label: string): Handle {
+export function generateExportableAes(cryptoki: Cryptoki, session: Handle, label: string): Handle {
   const leaving = [pkcs11.CKA_EXTRACTABLE, pkcs11.CKA_MODIFIABLE, pkcs11.CKA_COPYABLE];
   const template: Template = [
     ...aesOf(label).filter(([, { type }]) => !leaving.includes(type)),
@@ -75,9 +75,9 @@ export function travellingAes(cryptoki: Cryptoki, session: Handle, label: string
     ['needed', { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: true }],
   ];
   const mechanism = { mechanism: pkcs11.CKM_AES_KEY_GEN };
-  return withMostDemands((asked) =>
+  return withMostDemands((request) =>
     cryptoki.call('C_GenerateKey', (m) =>
-      m.C_GenerateKey(session, mechanism, [...asked(template)]),
+      m.C_GenerateKey(session, mechanism, [...request(template)]),
     ),
   );
 }
@@ -87,10 +87,10 @@ export function receivedAes(
   label: string,
   unwrap: (template: readonly Attribute[]) => Handle,
 ): Handle {
-  return withMostDemands((asked) => unwrap(asked(aesOf(label))));
+  return withMostDemands((request) => unwrap(request(aesOf(label))));
 }
 
-/** @returns the new objects. The key that decrypts is the first. */
+/** Generates an RSA key pair for wrapping. @returns the new objects. The key that decrypts is the first. */
 export function generateRsa(
   cryptoki: Cryptoki,
   slot: Handle,
@@ -110,20 +110,20 @@ export function generateRsa(
   ];
   const privateTemplate = decryptingOnly(label, pkcs11.CKM_RSA_PKCS_OAEP);
   const mechanism = { mechanism: pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN };
-  return withMostDemands((asked) => {
+  return withMostDemands((request) => {
     const { privateKey, publicKey } = cryptoki.call('C_GenerateKeyPair', (m) =>
       m.C_GenerateKeyPair(
         session,
         mechanism,
-        [...asked(publicTemplate)],
-        [...asked(privateTemplate)],
+        [...request(publicTemplate)],
+        [...request(privateTemplate)],
       ),
     );
     return [privateKey, publicKey];
   });
 }
 
-/** @returns the private key first. Both keys have the same new id. */
+/** Generates a key pair for an engine. @returns the private key first. Both keys have the same new id. */
 export function generateKeyPair(
   cryptoki: Cryptoki,
   session: Handle,
@@ -146,7 +146,7 @@ export function generateKeyPair(
     ['fixed', { type: pkcs11.CKA_MODIFIABLE, value: false }],
   ];
   const privateTemplate: Template = [
-    ...lockedIn(label),
+    ...nonExtractable(label),
     ['needed', id],
     ['needed', { type: use === 'sign' ? pkcs11.CKA_SIGN : pkcs11.CKA_DECRYPT, value: true }],
     ['uses', { type: use === 'sign' ? pkcs11.CKA_DECRYPT : pkcs11.CKA_SIGN, value: false }],
@@ -155,13 +155,13 @@ export function generateKeyPair(
       { type: pkcs11.CKA_ALLOWED_MECHANISMS, value: Buffer.concat(allowed.map(ulong)) },
     ],
   ];
-  return withMostDemands((asked) => {
+  return withMostDemands((request) => {
     const { privateKey, publicKey } = cryptoki.call('C_GenerateKeyPair', (m) =>
       m.C_GenerateKeyPair(
         session,
         { mechanism },
-        [...asked(publicTemplate)],
-        [...asked(privateTemplate)],
+        [...request(publicTemplate)],
+        [...request(privateTemplate)],
       ),
     );
     return [privateKey, publicKey];
@@ -171,7 +171,7 @@ export function generateKeyPair(
 interface PairKind {
   readonly mechanism: number;
   readonly parameters: readonly Attribute[];
-  /** The mechanisms with which it signs. */
+  /** The mechanisms with which this kind of key pair signs. */
   readonly signs: readonly number[];
 }
 
@@ -184,7 +184,7 @@ const rsaOf = (bits: number): PairKind => ({
   signs: [pkcs11.CKM_RSA_PKCS, pkcs11.CKM_RSA_PKCS_PSS],
 });
 
-/** @param curve its object identifier as DER. */
+/** Describes an ECDSA key pair. @param curve the curve's object identifier as DER. */
 const ecdsaOn = (curve: string): PairKind => ({
   mechanism: pkcs11.CKM_EC_KEY_PAIR_GEN,
   parameters: [{ type: pkcs11.CKA_EC_PARAMS, value: Buffer.from(curve, 'hex') }],
@@ -218,7 +218,7 @@ function aesOf(label: string): Template {
 
 function decryptingOnly(label: string, mechanism: number): Template {
   return [
-    ...lockedIn(label),
+    ...nonExtractable(label),
     ['needed', { type: pkcs11.CKA_DECRYPT, value: true }],
     ['uses', { type: pkcs11.CKA_SIGN, value: false }],
     ['mechanism', { type: pkcs11.CKA_ALLOWED_MECHANISMS, value: ulong(mechanism) }],
@@ -226,7 +226,7 @@ function decryptingOnly(label: string, mechanism: number): Template {
 }
 
 /** Attributes of every key that never leaves its token. */
-function lockedIn(label: string): Template {
+function nonExtractable(label: string): Template {
   return [
     ['needed', { type: pkcs11.CKA_TOKEN, value: true }],
     ['needed', { type: pkcs11.CKA_PRIVATE, value: true }],
@@ -242,7 +242,7 @@ function lockedIn(label: string): Template {
 }
 
 function withMostDemands<T>(
-  generate: (asked: (template: Template) => readonly Attribute[]) => T,
+  generate: (request: (template: Template) => readonly Attribute[]) => T,
 ): T {
   const demands: Demand[] = [...DEMANDS];
   for (;;) {

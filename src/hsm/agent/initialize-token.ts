@@ -15,7 +15,7 @@ export function initializeToken(path: string, label: string, soPin: string, pin:
   if (free === undefined) {
     throw new StrongroomError('hsm.token-missing', `Module ${path} shows no token to initialise`);
   }
-  // Padded, because the binding always reads 32 bytes.
+  // The label is padded, because the binding always reads 32 bytes.
   cryptoki.call('C_InitToken', (m) => m.C_InitToken(free, soPin, label.padEnd(LABEL_BYTES, ' ')));
   // SoftHSM assigns another slot number after the initialisation.
   const slot = cryptoki
@@ -26,7 +26,7 @@ export function initializeToken(path: string, label: string, soPin: string, pin:
       return fresh && info.label.trimEnd() === label;
     });
   if (slot === undefined) {
-    throw new StrongroomError('hsm.token-missing', `The new token "${label}" does not show`);
+    throw new StrongroomError('hsm.token-missing', `The new token "${label}" does not appear`);
   }
   cryptoki.withSession(slot, true, (session) => {
     cryptoki.call('C_Login', (m) => m.C_Login(session, pkcs11.CKU_SO, soPin));

@@ -11,7 +11,7 @@ import {
 } from '../../lib/index.ts';
 import type { KekInfo, WrapMechanism } from '../token.ts';
 import type { Cryptoki, Handle, Mechanism } from './cryptoki.ts';
-import { mayBeTheData } from './failure.ts';
+import { mayBeDataError } from './failure.ts';
 import { decryptGcm, encryptGcm, GCM_IV_BYTES, type GcmSealed } from './gcm.ts';
 import { oaepWith } from './rsa-mechanisms.ts';
 import { wrapWithPublicKey } from './wrap-public.ts';
@@ -80,7 +80,7 @@ export function describeKey(
   }
 }
 
-/** Returns the public key, whose values are also part of the private one. */
+/** Reads the public RSA key from the attributes of the private one. */
 export function publicRsaKey(cryptoki: Cryptoki, session: Handle, key: Handle): KeyObject {
   const n = cryptoki.attribute(session, key, pkcs11.CKA_MODULUS).toString('base64url');
   const e = cryptoki.attribute(session, key, pkcs11.CKA_PUBLIC_EXPONENT).toString('base64url');
@@ -96,7 +96,7 @@ export function isKek(cryptoki: Cryptoki, session: Handle, key: Handle, kek: Kek
   try {
     return opensCanary(cryptoki, session, key, kek.canary);
   } catch (error) {
-    if (!mayBeTheData(error)) throw error;
+    if (!mayBeDataError(error)) throw error;
     // A dead token fails in the same way, so this checks first that the token works.
     opensCanary(cryptoki, session, key, packed(sealFingerprint(cryptoki, session, key)));
     return false;
@@ -175,7 +175,7 @@ function opensCanary(
   return equalBytes(opened, FINGERPRINT_PLAINTEXT);
 }
 
-/** Tokens that create their own vectors also choose the length, so it is stored in one byte before the vector. */
+/** Joins the initialisation vector, after its length, and the ciphertext. Some tokens choose the length. */
 function packed({ iv, ciphertext }: GcmSealed): Uint8Array {
   return concatBytes(Uint8Array.of(iv.length), iv, ciphertext);
 }

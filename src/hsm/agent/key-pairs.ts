@@ -10,15 +10,15 @@ import type {
   SigningMechanism,
 } from '../token.ts';
 import { type Cryptoki, CryptokiError, type Handle, type Mechanism } from './cryptoki.ts';
-import { describePair, privateHalves } from './describe-pair.ts';
-import { mayBeTheData } from './failure.ts';
+import { describePair, privateKeys } from './describe-pair.ts';
+import { mayBeDataError } from './failure.ts';
 import { CKM_EDDSA, generateKeyPair } from './generate-key.ts';
 import { attributesOfKey } from './inventory.ts';
 import { probeKey } from './probe.ts';
 import { returnValue } from './return-values.ts';
 import { oaepWith, pssWith } from './rsa-mechanisms.ts';
 
-/** Most tokens process this many operations in parallel, and this process has as many threads. */
+/** The most parallel sessions: what most tokens process at once, and the threads of this process. */
 const SESSIONS_MAX = 8;
 const CANARY = new Uint8Array(32).fill(0x5a);
 
@@ -26,14 +26,14 @@ interface LoggedIn {
   readonly cryptoki: Cryptoki;
   readonly slot: Handle;
   readonly label: string;
-  /** Fails if the login has ended, because private keys would only be invisible then. */
+  /** Runs a task in a session. It fails if the login has ended, or private keys would seem to be missing. */
   readonly session: <T>(writable: boolean, task: (session: Handle) => T) => T;
 }
 
 /** The key pairs of a token, inside its agent. Several sessions work in parallel and stay open. */
 export class KeyPairs {
   readonly #at: LoggedIn;
-  /** Handles are valid in all sessions of a process. */
+  /** Cached object handles, which are valid in all sessions of a process. */
   readonly #handles = new Map<string, Handle>();
   readonly #idle: Handle[] = [];
   readonly #waiting: (() => void)[] = [];
@@ -46,7 +46,7 @@ export class KeyPairs {
   generate(label: string, type: KeyPairType, use: KeyPairUse): KeyPair {
     const { cryptoki, session: inSession } = this.#at;
     return inSession(true, (session) => {
-      if (privateHalves(cryptoki, session, { label }).length > 0) {
+      if (privateKeys(cryptoki, session, { label }).length > 0) {
         throw this.#failure(
           'hsm.key-exists',
           `has a private key "${label}" already: keys are never overwritten, choose another label`,
@@ -57,7 +57,7 @@ export class KeyPairs {
         const { sensitive, extractable } = attributesOfKey(cryptoki, session, halves[0]);
         if (sensitive === true && extractable === false)
           return describePair(cryptoki, session, halves[0]);
-        throw this.#failure('hsm.policy-violation', `made key "${label}" so that it could leave`);
+        throw this.#failure('hsm.policy-violation', `made key "${label}" as extractable`);
       } catch (error) {
         for (const half of halves)
           cryptoki.call('C_DestroyObject', (m) => m.C_DestroyObject(session, half));
@@ -69,7 +69,7 @@ export class KeyPairs {
   find(named: NamedKeyPair): KeyPair | undefined {
     const { cryptoki, session: inSession } = this.#at;
     return inSession(false, (session) => {
-      const found = privateHalves(cryptoki, session, named);
+      const found = privateKeys(cryptoki, session, named);
       const [only] = found;
       if (found.length > 1) {
         throw this.#failure(
@@ -81,7 +81,7 @@ export class KeyPairs {
     });
   }
 
-  /** Only for a pair that signs. */
+  /** Reads the attributes of a signing key pair, and tries to extract its private key. */
   examine(pair: KeyPair): KeyPairFindings {
     const { cryptoki, slot, session: inSession } = this.#at;
     const key = this.#handleOf(pair);
@@ -116,10 +116,7 @@ export class KeyPairs {
     return this.#judged(pair, one(ciphertext), () => one(sealedCanary(pair, hash)));
   }
 
-  /**
-   * Checks after a failure whether the data or the token is the cause, because both give the same error. The canary is
-   * valid data.
-   */
+  /** Uses a canary to find out whether the data or the token caused a failure, because both look the same. */
   async #judged(
     pair: KeyPair,
     work: Promise<Uint8Array>,
@@ -128,7 +125,7 @@ export class KeyPairs {
     try {
       return await work;
     } catch (error) {
-      if (!mayBeTheData(error)) throw error;
+      if (!mayBeDataError(error)) throw error;
       await canary();
       throw this.#failure(
         'hsm.data-refused',
@@ -166,7 +163,7 @@ export class KeyPairs {
     if (known !== undefined) return known;
     const named = pair.id.length === 0 ? { label: pair.label } : { id: pair.id };
     const handle = inSession(false, (session) => {
-      const found = privateHalves(cryptoki, session, named);
+      const found = privateKeys(cryptoki, session, named);
       const match = found.find((key) =>
         equalBytes(describePair(cryptoki, session, key).publicKey, pair.publicKey),
       );
@@ -200,7 +197,7 @@ export class KeyPairs {
     try {
       this.#at.cryptoki.call('C_CloseSession', (m) => m.C_CloseSession(session));
     } catch {
-      // The session was closed already.
+      // An error on closing is ignored, because the session was closed already.
     }
     this.#waiting.shift()?.();
   }

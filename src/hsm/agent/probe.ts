@@ -19,11 +19,11 @@ interface ProbedKek extends Pick<Probed, 'cryptoki' | 'slot' | 'key'> {
   readonly kek: KekInfo;
 }
 
-export function probeKek(asked: ProbedKek): readonly ProbeFinding[] {
-  const { cryptoki, key, kek } = asked;
+export function probeKek(request: ProbedKek): readonly ProbeFinding[] {
+  const { cryptoki, key, kek } = request;
   const aes = kek.mechanism === 'aes-gcm';
   const probed: Probed = {
-    ...asked,
+    ...request,
     value: aes ? pkcs11.CKA_VALUE : pkcs11.CKA_PRIVATE_EXPONENT,
     prove: (session) => openCanary(cryptoki, session, key, kek),
   };
@@ -69,7 +69,7 @@ function readingRefused(probed: Probed): ProbeFinding {
 }
 
 /** The attributes of an extractable key, in contrast to the required ones. */
-const LEAVING = [
+const EXTRACTABLE = [
   { type: pkcs11.CKA_EXTRACTABLE, value: true },
   { type: pkcs11.CKA_SENSITIVE, value: false },
 ] as const;
@@ -93,18 +93,18 @@ function changeRefused(
   const finding = refused(probed, check, () => set(change));
   if (finding.passed) return finding;
   try {
-    for (const one of LEAVING) set(one);
+    for (const one of EXTRACTABLE) set(one);
     const stays = readingRefused(probed).passed && wrappingRefused(probed).passed;
     return stays ? { check, answer: 'allowed, to no effect', passed: true } : finding;
   } catch (error) {
     if (error instanceof CryptokiError) return finding;
     throw error;
   } finally {
-    for (const { type, value } of LEAVING) answerOf(() => set({ type, value: !value }));
+    for (const { type, value } of EXTRACTABLE) answerOf(() => set({ type, value: !value }));
   }
 }
 
-/** @throws CryptokiError if the device failed and did not refuse the attempt. */
+/** Tries one forbidden use of the key. @throws CryptokiError if the device failed and did not refuse the attempt. */
 function refused(probed: Probed, check: string, attempt: (session: Handle) => void): ProbeFinding {
   const { cryptoki, slot } = probed;
   try {
@@ -139,20 +139,20 @@ function wrappingRefused(probed: Probed): ProbeFinding {
   const check = 'wrap it under another key';
   return cryptoki.withSession(slot, true, (session) => {
     const wrap = (mechanism: number, wrapper: Handle, wrapped: Handle): void => {
-      const room = Buffer.alloc(4096);
+      const buffer = Buffer.alloc(4096);
       try {
         cryptoki.call('C_WrapKey', (m) =>
-          m.C_WrapKey(session, { mechanism }, wrapper, wrapped, room),
+          m.C_WrapKey(session, { mechanism }, wrapper, wrapped, buffer),
         );
       } finally {
-        room.fill(0);
+        buffer.fill(0);
       }
     };
     let wrapper: Handle;
     let leaving: Handle;
     try {
-      wrapper = passingKey(cryptoki, session, pkcs11.CKA_WRAP);
-      leaving = passingKey(cryptoki, session, pkcs11.CKA_EXTRACTABLE);
+      wrapper = sessionKey(cryptoki, session, pkcs11.CKA_WRAP);
+      leaving = sessionKey(cryptoki, session, pkcs11.CKA_EXTRACTABLE);
     } catch (error) {
       if (!(error instanceof CryptokiError)) throw error;
       const answer = answerOf(() => wrap(pkcs11.CKM_AES_KEY_WRAP, key, key));
@@ -186,7 +186,7 @@ function answerOf(attempt: () => void): number {
 }
 
 /** Creates a key for this session with one permitted use. */
-function passingKey(cryptoki: Cryptoki, session: Handle, may: number): Handle {
+function sessionKey(cryptoki: Cryptoki, session: Handle, may: number): Handle {
   const template: readonly Attribute[] = [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
     { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
@@ -217,7 +217,7 @@ function hasMechanismList({ cryptoki, slot, key }: Probed): boolean {
 
 function wrongAadRefused(probed: Probed, kek: KekInfo): ProbeFinding {
   const { cryptoki, slot, key } = probed;
-  // A separate vector that nothing else uses, and never that of the fingerprint.
+  // The probe uses an initialisation vector of its own, and never that of the fingerprint.
   const iv = new Uint8Array(GCM_IV_BYTES).fill(kek.canary === undefined ? 0xff : 0);
   const sealed = cryptoki.withSession(slot, false, (session) =>
     encryptGcm(cryptoki, session, key, iv, Uint8Array.of(1), new Uint8Array(16)),

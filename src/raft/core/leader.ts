@@ -6,10 +6,7 @@ import { maybeCommit, selfAck } from './replication.ts';
 import { becomeFollower } from './roles.ts';
 import { targetCaughtUp } from './transfer.ts';
 
-/**
- * A peer counts as gone after this many election timeouts of silence. Shorter stalls are not worth an election, which
- * would take longer.
- */
+/** A peer counts as gone after this many silent election timeouts. Shorter stalls aren't worth an election. */
 const QUIET_TIMEOUTS = 1.5;
 
 type AppendResponse = Extract<Message, { kind: 'append-response' }>;
@@ -71,7 +68,7 @@ export function handleHeartbeatResponse(
   const progress = core.progress.get(message.from);
   if (progress === undefined) return;
   progress.heard();
-  progress.givesVotes = message.recovering !== true;
+  progress.grantsVotes = message.recovering !== true;
   // Messages in flight may be lost, so one more append may be sent. That way, a full window recovers.
   progress.paused = false;
   if (progress.match < core.log.lastIndex() || progress.state === 'probe') {
@@ -111,9 +108,7 @@ export function checkQuorum(core: CoreState): void {
   core.isCutOff = true;
 }
 
-/**
- * Messages since the last acknowledgement may be lost, so the leader must find out again which entries the peer has.
- */
+/** Probes a peer's log again, because messages since its last acknowledgement may be lost. */
 export function peerUnreachable(core: CoreState, node: NodeId): void {
   const progress = core.progress.get(node);
   if (core.role !== 'leader' || progress?.state !== 'replicate') return;
@@ -127,6 +122,6 @@ export function snapshotEnded(core: CoreState, node: NodeId, outcome: 'sent' | '
   if (core.role !== 'leader' || progress?.state !== 'snapshot') return;
   if (outcome === 'failed') progress.snapshotIndex = 0 as LogIndex;
   progress.becomeProbe();
-  // The peer takes a while to install it, so wait for its response, or for a heartbeat's.
+  // The peer takes a while to install the snapshot, so the leader waits for its response, or for that to a heartbeat.
   progress.paused = true;
 }

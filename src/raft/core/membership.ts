@@ -27,7 +27,7 @@ export function encodeMembershipChange(change: MembershipChange): Uint8Array {
   return out;
 }
 
-/** @throws InvariantError if `encodeMembershipChange` did not create `data`: log and code differ. */
+/** Decodes a `membership` entry. @throws InvariantError if it has an unknown format. */
 export function decodeMembershipChange(data: Uint8Array): MembershipChange {
   const kind = KINDS[data[1] ?? KINDS.length];
   const known = data.byteLength >= HEADER_BYTES && data[0] === FORMAT && kind !== undefined;
@@ -92,12 +92,12 @@ export function whyImpossible(
     case 'add-learner':
       return isMember(membership, node) ? `node ${node} is a member already` : undefined;
     case 'promote':
-      return membership.learners.includes(node) ? undefined : `node ${node} is no learner`;
+      return membership.learners.includes(node) ? undefined : `node ${node} is not a learner`;
     case 'demote':
-      if (!isVoter(membership, node)) return `node ${node} is no voter`;
+      if (!isVoter(membership, node)) return `node ${node} is not a voter`;
       return lastVoter ? `node ${node} is the last voter` : undefined;
     case 'remove':
-      if (!isMember(membership, node)) return `node ${node} is no member`;
+      if (!isMember(membership, node)) return `node ${node} is not a member`;
       return lastVoter ? `node ${node} is the last voter` : undefined;
     default:
       return unreachable(change);

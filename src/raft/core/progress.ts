@@ -21,8 +21,8 @@ export class Progress {
   /** Whether the peer was heard from recently: see `tick`. */
   recentlyActive = false;
   #quietTicks = 0;
-  /** The peer said that it grants votes. Unknown before its first heartbeat response. */
-  givesVotes = false;
+  /** Whether the peer reported that it grants votes. False before its first heartbeat response. */
+  grantsVotes = false;
   /** An append was sent without a response. The next one waits for a response to it or to a heartbeat. */
   paused = false;
   /** Send an append at the next flush even if it carries no entry: a probe. */
@@ -84,10 +84,7 @@ export class Progress {
     this.inflights.clear();
   }
 
-  /**
-   * The peer will need the entries after this index; `undefined` while it is silent, because it may be gone
-   * permanently.
-   */
+  /** The peer will need the entries after this index; `undefined` while it is silent and may be gone. */
   get neededAfter(): LogIndex | undefined {
     if (this.state === 'snapshot') return this.snapshotIndex;
     if (!this.recentlyActive) return undefined;
@@ -117,7 +114,7 @@ export class Progress {
     });
   }
 
-  /** @returns whether the peer has more than was known. */
+  /** Records the peer's acknowledgement. @returns whether `match` has advanced. */
   acknowledge(index: LogIndex): boolean {
     const moved = index > this.match;
     if (moved) {
@@ -130,7 +127,7 @@ export class Progress {
   }
 
   /**
-   * The peer does not have the entry that the append at `rejected` builds on.
+   * Handles a rejection: the peer does not have the entry that the append at `rejected` builds on.
    *
    * @param guess the highest index at which the logs may agree.
    * @returns false for a stale rejection, because a newer response is known already.

@@ -10,7 +10,7 @@ import type {
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** Must be on stable storage before any message that depends on it is sent. */
+/** The part of Raft's state that must be on stable storage before any message that depends on it is sent. */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId | undefined;
@@ -59,7 +59,7 @@ export interface ReadState {
 export interface Ready {
   readonly soft: { readonly leader: NodeId | undefined; readonly role: Role } | undefined;
   readonly hard: HardState | undefined;
-  /** Replaces everything from `entries[0].index` on. */
+  /** Entries to store. They replace everything from the first one's index on. */
   readonly append: readonly Entry[];
   readonly snapshot: SnapshotMeta | undefined;
   /** For each peer, the first entry that it needs next and that is no longer in memory. */
@@ -68,17 +68,14 @@ export interface Ready {
   readonly afterPersist: readonly Message[];
   readonly receipt: StorageReceipt | undefined;
   /**
-   * Committed and durable here; for a membership change, its commit index is durable, too. Pass these to the state
-   * machine in order, then call `applied(index)`.
+   * Entries that are committed and durable here; for a membership change, its commit index is durable, too. Pass these
+   * to the state machine in order, then call `applied(index)`.
    */
   readonly apply: readonly Entry[];
   readonly reads: readonly ReadState[];
   /** The answer to a standing question: see `RaftCore.takeQuestion`. */
   readonly standingAnswer: ReadState | undefined;
-  /**
-   * Reads that this node can no longer answer, because the leader was lost. The driver fails them, and the caller
-   * retries.
-   */
+  /** Reads that can't be answered because the leader was lost. The driver fails them, and callers retry. */
   readonly failedReads: readonly number[];
   /**
    * Whether the write must be synced: term, vote or entries changed, or a membership change waits for the commit index.
@@ -95,7 +92,7 @@ export interface LogReader {
   /** Entries below this index are compacted, but `termOf(firstIndex - 1)` still works. */
   firstIndex(): LogIndex;
   lastIndex(): LogIndex;
-  /** `undefined` if compacted, or after the last entry. */
+  /** The term of an entry; `undefined` if it is compacted, or after the last entry. */
   termOf(index: LogIndex): Term | undefined;
   /**
    * Entries in `[from, to)`, at least one if any, then as many as fit into `bytesMax`. `undefined` if `from` is
@@ -110,6 +107,6 @@ export interface InitialState {
   readonly hard: HardState;
   readonly membership: Membership;
   readonly applied: LogIndex;
-  /** This node must give no vote for this many ticks, because an earlier process of it may have promised that. */
+  /** This node must grant no vote for this many ticks, because an earlier process of it may have promised that. */
   readonly silentTicks?: number;
 }

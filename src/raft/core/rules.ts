@@ -1,7 +1,7 @@
 import type { CoreState } from './core-state.ts';
 import type { Entry, Message, Term } from './message.ts';
 
-/** A message that no member can send while it follows Raft. */
+/** A protocol violation: a message that no member can send while it follows Raft. */
 export interface Breach {
   readonly rule: string;
   readonly facts: Readonly<Record<string, number>>;
@@ -18,7 +18,7 @@ export function breachOf(core: CoreState, message: Message): Breach | undefined 
   if (message.term < core.term) return undefined;
   switch (message.kind) {
     case 'append':
-      return secondLeader(core, message) ?? disorder(message);
+      return secondLeader(core, message) ?? outOfOrder(message);
     case 'heartbeat':
       return secondLeader(core, message);
     case 'snapshot':
@@ -40,14 +40,14 @@ export function breachOf(core: CoreState, message: Message): Breach | undefined 
   }
 }
 
-/** Two leaders in one term would break everything built on it (Raft 5.2), so the first one stays. */
+/** Detects a second leader in one term, which Raft forbids (5.2). The first leader stays. */
 function secondLeader(core: CoreState, { term, from }: Message): Breach | undefined {
   const first = core.leaderOf(term);
   if (first === undefined || first === from) return undefined;
   return breach('a term has one leader', { term, leader: first });
 }
 
-function disorder({ prevIndex, prevTerm, entries, term }: Append): Breach | undefined {
+function outOfOrder({ prevIndex, prevTerm, entries, term }: Append): Breach | undefined {
   let before: Pick<Entry, 'index' | 'term'> = { index: prevIndex, term: prevTerm };
   for (const entry of entries) {
     const follows = entry.index === before.index + 1 && entry.term >= before.term;

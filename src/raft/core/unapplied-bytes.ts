@@ -19,8 +19,8 @@ export class UnappliedBytes {
     return this.#bytes;
   }
 
-  /** If nothing is outstanding, even a batch over the limit is accepted, because it never could be otherwise. */
-  hasRoomFor(bytes: number): boolean {
+  /** Whether a batch fits the limit. A larger one is accepted if nothing is outstanding, or it never could be. */
+  hasCapacityFor(bytes: number): boolean {
     return this.#bytes === 0 || bytes === 0 || this.#bytes + bytes <= this.#bytesMax;
   }
 

@@ -17,17 +17,17 @@ const CLUSTER_ID = /^[0-9a-f]{32}$/;
 
 /** How this process identifies itself to its peers. */
 export interface SelfIdentity {
-  /** 32 lower-case hex digits. */
+  /** The cluster's id: 32 lower-case hex digits. */
   readonly clusterId: string;
   readonly node: NodeId;
-  /** Increases with each start of this node: see `nextIncarnation`. */
+  /** A number that increases with each start of this node (see `nextIncarnation`). */
   readonly incarnation: number;
 }
 
 export interface AcceptedPeer {
   readonly node: NodeId;
   readonly incarnation: number;
-  /** The role in its certificate (`OU` of the subject), if any. */
+  /** The role in the peer's certificate (`OU` of the subject), if any. */
   readonly role: string | undefined;
 }
 
@@ -106,7 +106,7 @@ export function acceptHello(
   const highest = options.incarnations?.highestOf(node) ?? 0;
   if (!Number.isSafeInteger(incarnation) || incarnation < highest) {
     refuse(
-      `node ${node} comes as incarnation ${incarnation} after ${highest}: an old process, or one whose disk and clock were both set back; set its clock right and start it again`,
+      `node ${node} connects as incarnation ${incarnation} after ${highest}: an old process, or one whose disk and clock were both set back; correct its clock and restart it`,
     );
   }
   options.incarnations?.saw(node, incarnation);
@@ -128,7 +128,7 @@ export function refusalStatus(error: unknown): {
   return { code: status[error.traits.grpc], details: error.message, metadata };
 }
 
-/** A decoder may return 64-bit numbers as objects with a conversion method (protobufjs, Long). */
+/** Converts a 64-bit number, which a decoder may return as an object (protobufjs, Long). */
 function plainNumber(value: number | { toNumber(): number } | null | undefined): number {
   if (typeof value === 'object' && value !== null) return value.toNumber();
   return value ?? 0;
@@ -140,7 +140,7 @@ function certificateNames(call: PeerCall, uri: string): boolean {
   return alternativeNames(certificate?.subjectaltname ?? '').includes(`URI:${uri}`);
 }
 
-/** Node quotes a name that contains a separator, so text inside quotes is never a separate name. */
+/** Splits a certificate's alternative names, except inside the quotes that Node puts around separators. */
 export function alternativeNames(names: string): readonly string[] {
   return (names.match(/(?:[^,"]|"(?:[^"\\]|\\.)*")+/g) ?? []).map((name) => name.trim());
 }

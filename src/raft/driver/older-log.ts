@@ -3,7 +3,7 @@ import type { Logger } from '../../telemetry/index.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** A node that restarts has more urgent work first. */
+/** The delay before the older segments are read, because a node that restarts has more urgent work first. */
 const FIRST_REST_MS = 2_000;
 /** The work per turn of the event loop. */
 const WORK_MS = 5;
@@ -36,7 +36,7 @@ export async function readOlderLog(options: {
     if (damage !== undefined)
       log.error(
         { code: 'raft.log-corrupt', damage },
-        'A part of the Raft log that was applied long ago is damaged: it is put aside, and the state has all of it',
+        'A part of the Raft log that was applied long ago is damaged: it was set aside, and the state contains all of it',
       );
   } catch (error) {
     onFailure(error);

@@ -1,10 +1,10 @@
 import type { LogIndex, Message, NodeId, Term } from '../core/index.ts';
 
-/** The promises that a node has made. It may have lost them itself. */
+/** The promises (votes and acknowledgements) that a node has made, which it may have lost itself. */
 export interface Pledge {
-  /** The last term in which it voted, for any candidate. */
+  /** The last term in which the node voted, for any candidate. */
   readonly votedIn: Term;
-  /** It acknowledged everything up to `index`, to the leader of `ackedIn`. */
+  /** The node acknowledged everything up to `index` to the leader of this term. */
   readonly ackedIn: Term;
   readonly index: LogIndex;
 }
@@ -13,10 +13,10 @@ export interface Pledge {
 export interface Reminder {
   /** The known promises of the other node's earlier processes. */
   readonly pledge: Pledge;
-  /** Where its own log ends. It contains everything that the other node ever acknowledged to it. */
+  /** The end of the sender's log, which contains everything that the other node ever acknowledged to the sender. */
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** The voters that it knows of; empty from older versions. */
+  /** The voters that the sender knows of; empty from older versions. */
   readonly voters: readonly NodeId[];
 }
 
@@ -30,9 +30,9 @@ export interface PeerPledge extends Pledge {
 interface PeerPledges {
   /** The incarnation of the current process. */
   incarnation: number;
-  /** The promises of its earlier processes. */
-  former: Pledge;
-  /** Mutable, because every acknowledgement updates it. */
+  /** The promises of the peer's earlier processes. */
+  earlier: Pledge;
+  /** The promises of the peer's current process. Mutable, because every acknowledgement updates them. */
   readonly present: { -readonly [Field in keyof Pledge]: Pledge[Field] };
 }
 
@@ -54,17 +54,17 @@ export class Pledges {
   readonly #onChange: () => void;
   #isWritten = true;
 
-  /** @param onNews called if there are changes to store; not called again until they are stored. */
-  constructor(written: string, onNews: () => void) {
-    this.#onChange = onNews;
+  /** @param onChange called if there are changes to store; not called again until they are stored. */
+  constructor(written: string, onChange: () => void) {
+    this.#onChange = onChange;
     for (const [node, known] of decode(written)) this.#known.set(node, known);
   }
 
-  /** `node` greets this one. @returns the promises of its earlier processes. */
+  /** Handles a greeting from `node`. @returns the promises of its earlier processes. */
   greeted(node: NodeId, incarnation: number): Pledge {
     const known = this.#of(node);
     replace(known, incarnation);
-    return known.former;
+    return known.earlier;
   }
 
   /** Stores another node's promises, which the leader passed on. */
@@ -72,7 +72,7 @@ export class Pledges {
     const known = this.#of(node);
     replace(known, incarnation);
     const isPresent = incarnation === known.incarnation;
-    const before = isPresent ? known.present : known.former;
+    const before = isPresent ? known.present : known.earlier;
     const after = later(before, pledge);
     const isKnown =
       after.votedIn === before.votedIn &&
@@ -80,15 +80,15 @@ export class Pledges {
       after.index === before.index;
     if (isKnown) return;
     if (isPresent) Object.assign(known.present, after);
-    else known.former = after;
+    else known.earlier = after;
     this.#notifyOfChange();
   }
 
   /** All promises that this node can pass on. */
   all(): readonly PeerPledge[] {
-    return [...this.#known].flatMap(([node, { incarnation, former, present }]) =>
+    return [...this.#known].flatMap(([node, { incarnation, earlier, present }]) =>
       [
-        { node, incarnation: incarnation - 1, ...former },
+        { node, incarnation: incarnation - 1, ...earlier },
         { node, incarnation, ...present },
       ].filter(({ votedIn, ackedIn }) => votedIn + ackedIn > 0),
     );
@@ -113,11 +113,11 @@ export class Pledges {
     }
   }
 
-  /** Encodes them for the mark, in at most `charactersMax` characters. The newest acknowledgements come first. */
+  /** Encodes the pledges for the high-water mark, newest first, in at most `charactersMax` characters. */
   written(charactersMax: number): string {
     this.#isWritten = true;
     const peers = [...this.#known]
-      .map(([node, known]) => ({ node, ...known, pledge: later(known.former, known.present) }))
+      .map(([node, known]) => ({ node, ...known, pledge: later(known.earlier, known.present) }))
       .filter(({ pledge }) => pledge.votedIn + pledge.ackedIn > 0)
       .sort((a, b) => b.pledge.ackedIn - a.pledge.ackedIn || b.pledge.index - a.pledge.index);
     let text = '';
@@ -149,7 +149,7 @@ export class Pledges {
   #of(node: NodeId): PeerPledges {
     const known = this.#known.get(node);
     if (known !== undefined) return known;
-    const fresh = { incarnation: 0, former: NO_PLEDGE, present: { ...NO_PLEDGE } };
+    const fresh = { incarnation: 0, earlier: NO_PLEDGE, present: { ...NO_PLEDGE } };
     this.#known.set(node, fresh);
     return fresh;
   }
@@ -164,7 +164,7 @@ export class Pledges {
 /** Updates the peer's incarnation if this one is later. */
 function replace(known: PeerPledges, incarnation: number): void {
   if (incarnation <= known.incarnation) return;
-  known.former = later(known.former, known.present);
+  known.earlier = later(known.earlier, known.present);
   Object.assign(known.present, NO_PLEDGE);
   known.incarnation = incarnation;
 }
@@ -183,6 +183,6 @@ function decode(written: string): readonly (readonly [NodeId, PeerPledges])[] {
       .split('.')
       .map((digits) => Number.parseInt(digits, 36));
     const present = { votedIn, ackedIn, index } as Pledge;
-    return [node as NodeId, { incarnation: incarnation ?? 0, former: NO_PLEDGE, present }];
+    return [node as NodeId, { incarnation: incarnation ?? 0, earlier: NO_PLEDGE, present }];
   });
 }

@@ -12,17 +12,17 @@ export interface RollbackCheckOptions {
   readonly id: NodeId;
   /** The voters that this node knows of at its start. */
   readonly voters: readonly NodeId[];
-  /** This node cannot have forgotten anything, or its transport does not support reminders. */
-  readonly isNeedless: boolean;
-  /** The state on its disks at the start. */
+  /** Skips the check, because this node cannot have forgotten anything, or its transport does not support reminders. */
+  readonly isUnnecessary: boolean;
+  /** This node's stored term, vote and commit index at its start. */
   readonly hard: HardState;
   readonly lastIndex: LogIndex;
   /** An election timeout: how long to wait for nodes that do not respond. */
   readonly ticks: number;
   readonly log: Logger;
-  /** This node voted in `term`, but has no record of it. */
+  /** Called if this node voted in `term` but has no record of it. */
   readonly onForgottenVote: (term: Term) => void;
-  /** This node acknowledged entries, but no longer has them. */
+  /** Called if this node acknowledged entries but no longer has them. */
   readonly onForgottenEntries: (because: string) => void;
 }
 
@@ -46,7 +46,7 @@ export class RollbackCheck {
   readonly #answered = new Set<NodeId>();
   readonly #met = new Set<NodeId>();
   #ticks = 0;
-  /** Once true, it stays so: a change of the voters does not repeat the check. */
+  /** Whether this node may take part in elections. It stays true, even if the voters change. */
   #mayElect = false;
   /** The reminder with the longest log among the responses. */
   #furthest: Reminder | undefined;
@@ -76,13 +76,13 @@ export class RollbackCheck {
     return this.#voters.filter((voter) => voter !== id && !this.#answered.has(voter));
   }
 
-  /** `node` has contacted this one, which may not know any voters itself. */
+  /** Records that `node` has contacted this node, which may not know any voters itself. */
   met(node: NodeId): void {
     this.#met.add(node);
   }
 
   /** The nodes to greet, because a greeted node responds with a reminder. */
-  get toAsk(): readonly NodeId[] {
+  get toQuery(): readonly NodeId[] {
     const met = [...this.#met].filter((node) => !this.#answered.has(node));
     return [...new Set([...this.missing, ...met])];
   }
@@ -93,9 +93,9 @@ export class RollbackCheck {
    * this node.
    */
   get isReminded(): boolean {
-    const { isNeedless, id } = this.#options;
+    const { isUnnecessary, id } = this.#options;
     const count = this.#voters.length;
-    if (isNeedless) return true;
+    if (isUnnecessary) return true;
     return this.#voters.includes(id) && count - 1 - this.missing.length > count - majority(count);
   }
 
@@ -104,7 +104,7 @@ export class RollbackCheck {
     return this.#furthest?.lastTerm ?? (0 as Term);
   }
 
-  /** @param voters the present voters, as far as this node knows, because those from its start may all be gone. */
+  /** Advances time by one tick. `voters` are the present ones, because those from the start may be gone. */
   tick(voters: readonly NodeId[]): void {
     this.#ticks += 1;
     // A node that does not know that it is a voter trusts the longest log, because there may be no majority without
@@ -115,14 +115,14 @@ export class RollbackCheck {
   }
 
   #judge(): void {
-    if (this.#options.isNeedless) this.#mayElect = true;
+    if (this.#options.isUnnecessary) this.#mayElect = true;
     const missing = this.missing.length;
     const isLate = this.#ticks >= ELECTION_WAITS * this.#options.ticks;
     const isEnough = this.#voters.length - missing >= majority(this.#voters.length);
     this.#mayElect ||= missing === 0 || (isLate && isEnough);
   }
 
-  /** @param reminder undefined from a version that does not support reminders. */
+  /** Handles a node's response to this one's greeting. Older versions send no `reminder`. */
   answered(node: NodeId, reminder: Reminder | undefined): void {
     this.#answered.add(node);
     this.#judge();
@@ -156,13 +156,13 @@ export class RollbackCheck {
    * mattered is also in another node's log. False until all nodes have responded.
    */
   reaches(end: LogEnd): boolean {
-    const hasAsked = this.#voters.includes(this.#options.id) && this.missing.length === 0;
-    if (!hasAsked || this.#isPartial || this.#furthest === undefined) return false;
+    const hasQueried = this.#voters.includes(this.#options.id) && this.missing.length === 0;
+    if (!hasQueried || this.#isPartial || this.#furthest === undefined) return false;
     return isUpTo(end, this.#furthest);
   }
 }
 
-/** Raft 5.4.1. */
+/** Whether the first log is at least as up to date as the other (Raft 5.4.1). */
 function isUpTo(end: LogEnd, other: LogEnd): boolean {
   return (
     end.lastTerm > other.lastTerm ||

@@ -16,7 +16,7 @@ export interface ConsistencyGateOptions {
   readonly clock: Clock;
   /** If a replica cannot prove that its state is at least this fresh, it serves nothing. */
   readonly stalenessMaxMs?: number;
-  /** For a voter: it requests a proof only when it needs one, and not regularly as a replica does. */
+  /** Set on a voter, which requests a proof of freshness only on demand, and not regularly as a replica does. */
   readonly asksWhenStale?: boolean;
   /** How long a read may wait for its revision. */
   readonly waitMaxMs?: number;
@@ -26,7 +26,7 @@ export interface ConsistencyGateOptions {
 
 const WAIT_MAX_MS = 5000;
 
-/** Opens when the local state is fresh enough for a read. */
+/** Delays a read until the local state is fresh enough for it. */
 export class ConsistencyGate {
   readonly #options: ConsistencyGateOptions;
 
@@ -85,7 +85,7 @@ export class ConsistencyGate {
       using either = new LinkedCancel(limited);
       const reached = store.whenApplied(revision as Revision, either);
       try {
-        await Promise.race([reached, this.#neverMade(revision, either)]);
+        await Promise.race([reached, this.#rejectUnknownRevision(revision, either)]);
       } finally {
         reached.catch(() => undefined);
         either.abort(new StrongroomError('request.cancelled', 'The wait for a revision has ended'));
@@ -99,17 +99,17 @@ export class ConsistencyGate {
    * nodes. It also rejects if no quorum confirms anything, because then this node is cut off, and another one may have
    * the revision. Otherwise it never settles.
    */
-  async #neverMade(revision: number, signal: Cancellation): Promise<never> {
+  async #rejectUnknownRevision(revision: number, signal: Cancellation): Promise<never> {
     const confirmed = await this.#options.freshness.confirmed(signal);
     if (confirmed >= revision) return await new Promise<never>(() => {});
     throw new StrongroomError(
       'replication.unknown-revision',
-      `Revision ${revision} was asked for, but this cluster has committed no more than ${confirmed}: it is of another cluster, or from before a restore. Read without it`,
+      `Revision ${revision} was requested, but this cluster has committed no more than ${confirmed}: it is from another cluster, or from before a restore. Read without it`,
       { details: { revision: confirmed } },
     );
   }
 
-  /** An existing proof is sufficient; otherwise a read index provides one now. */
+  /** Waits until the state is within a staleness bound. It requests a read index unless an existing proof is enough. */
   async #bounded(stalenessMs: number, signal: Cancellation): Promise<void> {
     const { freshness, stalenessMaxMs } = this.#options;
     const boundMs = Math.min(stalenessMs, stalenessMaxMs ?? Number.POSITIVE_INFINITY);
@@ -129,10 +129,7 @@ export class ConsistencyGate {
     return stalenessMaxMs !== undefined && freshness.stalenessMs() > stalenessMaxMs;
   }
 
-  /**
-   * Also applies to reads that accept any age, because tokens that were revoked meanwhile must not stay valid
-   * indefinitely.
-   */
+  /** Enforces the node's own staleness limit on every read, so that revoked tokens do not stay valid. */
   async #withinOwnBound(signal: Cancellation): Promise<void> {
     const { stalenessMaxMs, asksWhenStale } = this.#options;
     if (stalenessMaxMs === undefined || !this.#isTooOld) return;
@@ -147,13 +144,13 @@ export class ConsistencyGate {
   ): Promise<void> {
     const { clock, store } = this.#options;
     const waitMaxMs = this.#options.waitMaxMs ?? WAIT_MAX_MS;
-    // Not with `using`, which is compiled to lists of resources, because every read runs this code.
+    // Avoids `using`, which compiles to slow lists of resources, because every read runs this code.
     const limit = new LinkedCancel(signal);
     const timer = clock.after(waitMaxMs, () =>
       limit.abort(
         new StrongroomError(
           code,
-          `This node has applied revision ${store.revision} and did not reach the one that was asked for within ${waitMaxMs} ms, ask another node`,
+          `This node has applied revision ${store.revision} and did not reach the requested one within ${waitMaxMs} ms, ask another node`,
           { details: { revision: store.revision } },
         ),
       ),

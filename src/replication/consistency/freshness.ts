@@ -13,7 +13,7 @@ export interface FreshnessOptions {
   readonly store: Pick<Store, 'revision' | 'whenApplied'>;
   readonly clock: Clock;
   /** Returns an index that was committed after the call, confirmed by a quorum. */
-  readonly askReadIndex: (signal: Cancellation) => Promise<number>;
+  readonly requestReadIndex: (signal: Cancellation) => Promise<number>;
   /** How often to request an index regularly, so that bounded reads find a fresh state. */
   readonly probeIntervalMs?: number;
 }
@@ -41,7 +41,7 @@ export class Freshness implements AsyncDisposable {
 
   constructor(options: FreshnessOptions) {
     this.#options = options;
-    this.#round = new SharedRound(() => this.#ask());
+    this.#round = new SharedRound(() => this.#query());
     if (options.probeIntervalMs !== undefined) this.#scheduleProbe(0);
   }
 
@@ -94,7 +94,7 @@ export class Freshness implements AsyncDisposable {
     this.#round.join(this.#stop).then(done, done);
   }
 
-  /** The state was replaced or found to be wrong, so earlier proofs are void. */
+  /** Drops all proofs of freshness, because the state was replaced or found to be wrong. */
   forget(): void {
     this.#asOfMs = Number.NEGATIVE_INFINITY;
     this.#confirmed.length = 0;
@@ -105,8 +105,8 @@ export class Freshness implements AsyncDisposable {
     this.#stop.abort(new StrongroomError('node.stopping', 'The node is stopping'));
   }
 
-  async #ask(): Promise<number> {
-    const { askReadIndex, clock } = this.#options;
+  async #query(): Promise<number> {
+    const { requestReadIndex, clock } = this.#options;
     const startMs = clock.monotonicMs();
     using timeout = new LinkedCancel(this.#stop);
     const timer = clock.after(ROUND_TIMEOUT_MS, () =>
@@ -118,7 +118,7 @@ export class Freshness implements AsyncDisposable {
       ),
     );
     try {
-      const index = await askReadIndex(timeout);
+      const index = await requestReadIndex(timeout);
       this.confirm(index, startMs);
       return index;
     } finally {

@@ -38,12 +38,12 @@ export interface FeedServerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
-  /** Set to false only where connections are not encrypted: in tests. */
+  /** Whether a replica must present a certificate. False only in tests without TLS. */
   readonly requirePeerCertificate: boolean;
   /** Proves to a replica that this node is unsealed; undefined while it is sealed. */
   readonly showKeys?: (to: NodeId, challenge: string) => Uint8Array | undefined;
   readonly incarnations?: Incarnations;
-  /** Called repeatedly, so that the feed of a removed replica ends. */
+  /** Whether a node is still a member. It is called repeatedly, so that the feed of a removed replica ends. */
   readonly isMember?: (node: NodeId) => boolean;
   readonly progressMs?: number;
   readonly followersMax?: number;
@@ -73,7 +73,7 @@ export class FeedServer {
     const stop = new AbortController();
     const gone = (): void => {
       if (stop.signal.aborted) return;
-      stop.abort(new StrongroomError('request.cancelled', 'The replica went away'));
+      stop.abort(new StrongroomError('request.cancelled', 'The replica disconnected'));
     };
     let session: FeedSession | undefined;
     call.on('error', gone);
@@ -110,7 +110,10 @@ export class FeedServer {
     signal.addEventListener('abort', () => {
       this.#followers--;
     });
-    log.info({ replica: node, region, from: message.appliedIndex ?? 0 }, 'Feeds a replica');
+    log.info(
+      { replica: node, region, from: message.appliedIndex ?? 0 },
+      'Started feeding a replica',
+    );
     session.run(message).catch((error: unknown) => {
       if (!signal.aborted) this.#refuse(call, error);
     });
@@ -120,13 +123,13 @@ export class FeedServer {
   #refuse(call: Call, error: unknown): void {
     const { log } = this.#options;
     // This node is stopping, and the replica changes to another source, as intended.
-    if (hasCode(error, 'raft.stopped')) log.info({}, 'Stops feeding a replica');
+    if (hasCode(error, 'raft.stopped')) log.info({}, 'Stopped feeding a replica');
     else log.warn({ error }, 'Ended the feed of a replica');
     call.emit('error', refusalStatus(error));
   }
 }
 
-/** Checked, because the label of a metric must come from a small set. */
+/** Validates the replica's region, because a metric label must come from a small set. */
 function regionOf(message: FollowRequestMessage): string {
   const region = message.region ?? '';
   if (/^[A-Za-z0-9._-]{1,64}$/.test(region)) return region;
@@ -209,7 +212,7 @@ class FeedSession {
   #outrun(index: number): StrongroomError {
     return new StrongroomError(
       'replication.behind',
-      `Cannot feed a replica after entry ${index}: more was written while it got a snapshot than node ${this.#options.self.node} keeps; it should follow a voter`,
+      `Cannot feed a replica after entry ${index}: more was written while it got a snapshot than node ${this.#options.self.node} retains; it should follow a voter`,
     );
   }
 
@@ -248,13 +251,13 @@ class FeedSession {
     await this.#write({ snapshotEnd: true });
   }
 
-  async #answerReadIndex(ask: number): Promise<void> {
+  async #answerReadIndex(queryId: number): Promise<void> {
     try {
       const index = await this.#options.readIndex(this.#signal);
-      await this.#write({ readIndex: { ask, index } });
+      await this.#write({ readIndex: { ask: queryId, index } });
     } catch (error) {
       if (this.#signal.aborted) return;
-      this.#call.write({ readIndex: { ask, failure: encodeFailure(error) } });
+      this.#call.write({ readIndex: { ask: queryId, failure: encodeFailure(error) } });
     }
   }
 

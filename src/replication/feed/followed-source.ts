@@ -41,7 +41,7 @@ export interface FollowedSourceOptions {
   readonly clock: Clock;
   /** A source that is silent for this long is abandoned. */
   readonly idleMs: number;
-  /** The same before its first message, including the time to connect. */
+  /** The timeout for the source's first message, including the time to connect. */
   readonly greetingMs: number;
   readonly stalenessMs: () => number;
   /** The challenge with which the source must prove that it is unsealed. */
@@ -54,14 +54,14 @@ export interface FollowedSourceOptions {
 /** The facts that a source has proved about itself. */
 export interface ShownBySource {
   readonly node: NodeId;
-  /** The role in its certificate. */
+  /** The role in the source's certificate. */
   readonly role: string | undefined;
   readonly challenge: string;
-  /** Empty while the source is sealed. */
+  /** The source's proof that it is unsealed; empty while it is sealed. */
   readonly keyProof: Uint8Array;
 }
 
-const ASKS_MAX = 64;
+const QUERIES_MAX = 64;
 const STALENESS_UNKNOWN_MS = 2 ** 31;
 
 type Frames = AsyncIterator<FollowResponseMessage>;
@@ -71,9 +71,9 @@ export class FollowedSource {
   readonly #options: FollowedSourceOptions;
   readonly #client: Client;
   readonly #stream: ClientDuplexStream<FollowRequestMessage, FollowResponseMessage>;
-  readonly #asks = new NumberMap<Deferred<number>>();
-  #lastAsk = 0;
-  /** Undefined while this replica processes received data, because the source is not responsible for that time. */
+  readonly #queries = new NumberMap<Deferred<number>>();
+  #lastQueryId = 0;
+  /** Since when this replica has waited for the source; undefined while it processes received data. */
   #awaitsSinceMs: number | undefined;
   #idleTimer: Timer | undefined;
   #hasSpoken = false;
@@ -123,25 +123,22 @@ export class FollowedSource {
 
   /** Requests an index from the source that was committed after this call. */
   async readIndex(signal: Cancellation): Promise<number> {
-    if (this.#closed || this.#asks.size >= ASKS_MAX) {
-      throw this.#lost('no read index can be asked for');
+    if (this.#closed || this.#queries.size >= QUERIES_MAX) {
+      throw this.#lost('no read index can be requested');
     }
-    const ask = ++this.#lastAsk;
+    const queryId = ++this.#lastQueryId;
     const answer = deferred<number>();
     answer.promise.catch(() => undefined);
-    this.#asks.set(ask, answer);
-    this.#stream.write({ ...this.#state(), readIndexAsk: ask });
+    this.#queries.set(queryId, answer);
+    this.#stream.write({ ...this.#state(), readIndexAsk: queryId });
     try {
       return await raceAbort(answer.promise, signal);
     } finally {
-      this.#asks.delete(ask);
+      this.#queries.delete(queryId);
     }
   }
 
-  /**
-   * Whether it may feed this node, according to its proofs. True before its first message, because nothing is known
-   * yet.
-   */
+  /** Whether the source may feed this node, according to its proofs. True before its first message. */
   get mayFeed(): boolean {
     return this.#shown === undefined || this.#options.mayFeed(this.#shown);
   }
@@ -156,8 +153,8 @@ export class FollowedSource {
     this.#left = this.#isRunning;
     this.#closed = true;
     this.#idleTimer?.cancel();
-    for (const answer of this.#asks.values()) answer.reject(this.#lost('the stream ended'));
-    this.#asks.clear();
+    for (const answer of this.#queries.values()) answer.reject(this.#lost('the stream ended'));
+    this.#queries.clear();
     this.#stream.cancel();
     this.#client.close();
   }
@@ -193,7 +190,7 @@ export class FollowedSource {
   #receiveSmall(message: FollowResponseMessage): void {
     if (message.readIndex) {
       const { ask, index, failure } = message.readIndex;
-      const answer = this.#asks.get(ask ?? 0);
+      const answer = this.#queries.get(ask ?? 0);
       if (failure) answer?.reject(reportedError(failure));
       else answer?.resolve(index ?? 0);
     }
@@ -210,7 +207,7 @@ export class FollowedSource {
 
   async #apply(message: FollowResponseMessage): Promise<void> {
     const { store, recent } = this.#options;
-    await store.room();
+    await store.whenWritable();
     const entries = (message.entries ?? [])
       .map(decodeEntry)
       .filter((entry) => entry.index > store.revision);
@@ -241,7 +238,7 @@ export class FollowedSource {
   async *#snapshotChunks(frames: Frames): AsyncGenerator<Uint8Array> {
     for (;;) {
       const { done, value } = await this.#next(frames);
-      if (done === true) throw this.#lost('the source ended in the midst of a snapshot');
+      if (done === true) throw this.#lost('the source ended in the middle of a snapshot');
       this.#receiveSmall(value);
       if (value.snapshotEnd === true) return;
       if (value.snapshotChunk && value.snapshotChunk.length > 0) yield value.snapshotChunk;
@@ -258,7 +255,7 @@ export class FollowedSource {
     if (own === undefined || equalBytes(own, expected.digest)) return;
     throw new StrongroomError(
       'store.diverged',
-      `The state of node ${this.#options.self.node} differs from that of node ${node} at revision ${expected.revision}. It serves nothing any more; remove its state and let it be fed a snapshot`,
+      `The state of node ${this.#options.self.node} differs from that of node ${node} at revision ${expected.revision}. It has stopped serving; remove its state and let it catch up from a snapshot`,
       { details: { node, revision: expected.revision } },
     );
   }
@@ -275,8 +272,8 @@ export class FollowedSource {
     const { clock, idleMs, greetingMs } = this.#options;
     this.#idleTimer = clock.after(idleMs / 2, () => {
       const nowMs = clock.monotonicMs();
-      const patienceMs = this.#hasSpoken ? idleMs : greetingMs;
-      if (nowMs - (this.#awaitsSinceMs ?? nowMs) >= patienceMs) this.#stream.cancel();
+      const timeoutMs = this.#hasSpoken ? idleMs : greetingMs;
+      if (nowMs - (this.#awaitsSinceMs ?? nowMs) >= timeoutMs) this.#stream.cancel();
       else this.#watchIdle();
     });
   }

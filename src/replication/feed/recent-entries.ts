@@ -44,7 +44,7 @@ export class RecentEntries implements EntrySource {
     this.#wake();
   }
 
-  /** A snapshot was installed, and the stored entries do not connect to it. */
+  /** Drops all entries, because a snapshot was installed and they do not connect to it. */
   reset(applied: number): void {
     this.#entries = [];
     this.#first = 0;
@@ -60,7 +60,7 @@ export class RecentEntries implements EntrySource {
       if (next < this.#firstIndex) {
         throw new StrongroomError(
           'store.compacted',
-          `Cannot feed from entry ${next}: this replica keeps entries from ${this.#firstIndex} on`,
+          `Cannot feed from entry ${next}: this replica has entries from ${this.#firstIndex} on`,
         );
       }
       const at = this.#first + (next - this.#firstIndex);

@@ -5,7 +5,7 @@ import type { KmsSlotConfig } from '../slot-config.ts';
 import type { KekFacts, SlotKey } from './slot-key.ts';
 
 const ANSWER_MS_MAX = 10_000;
-/** Encrypted once, because the answer says which key an alias points to. */
+/** A test value that is encrypted once, because the response says which key an alias points to. */
 const PROBE = new Uint8Array(32);
 const MECHANISMS = {
   awskms: 'aws-kms',
@@ -13,9 +13,7 @@ const MECHANISMS = {
   azurekeyvault: 'rsa-oaep-sha256',
 } as const satisfies Record<KmsSettings['kind'], string>;
 
-/**
- * A key in a cloud's key management service. People create it there, and the service rotates it by itself.
- */
+/** A key in a cloud's key management service. People create it there, and the service rotates it by itself. */
 export class KmsSlot implements SlotKey {
   readonly kind: KmsSettings['kind'];
   readonly name: string;
@@ -60,7 +58,7 @@ export class KmsSlot implements SlotKey {
     );
   }
 
-  /** Undefined, so that a node needs no right to ask the service for random bytes. */
+  /** Returns undefined, so that a node needs no permission to request random bytes from the service. */
   async randomBytes(): Promise<undefined> {
     return undefined;
   }

@@ -58,7 +58,7 @@ export class Pkcs11Slot implements SlotKey {
     const kek = await (fingerprint === undefined
       ? this.#makeKek(generation)
       : this.#takeKek(generation, fingerprint));
-    // Checked in the login that created the key; from here on, the fingerprint identifies it.
+    // The serial is checked in the login that created the key. From here on, the fingerprint identifies the key.
     const { info } = this.#token;
     if (serial === undefined || serial === info.serial) return kek;
     await this.discardKek(kek);
@@ -75,7 +75,7 @@ export class Pkcs11Slot implements SlotKey {
         this.#made.add(label);
         await this.#requireSound(kek);
         const { mechanism } = kek;
-        this.#log.info({ slot: this.name, mechanism }, 'Made a key in the HSM');
+        this.#log.info({ slot: this.name, mechanism }, 'Created a key in the HSM');
         if (this.#config.mechanism === undefined && mechanism !== 'aes-gcm') {
           this.#log.warn(
             { slot: this.name, mechanism },
@@ -100,12 +100,12 @@ export class Pkcs11Slot implements SlotKey {
         });
       if (kek === undefined) continue;
       await this.#requireSound(kek);
-      this.#log.info({ slot: this.name }, 'Took a key that was in the HSM');
+      this.#log.info({ slot: this.name }, 'Adopted an existing key in the HSM');
       return factsOf(kek, next);
     }
     throw new StrongroomError(
       'hsm.key-missing',
-      `Token "${this.#config.token.label}" of slot "${this.name}" has no key of a coming generation with fingerprint ${hex(fingerprint)}: bring it there first`,
+      `Token "${this.#config.token.label}" of slot "${this.name}" has no key of a future generation with fingerprint ${hex(fingerprint)}: bring it there first`,
       { details: { slot: this.name } },
     );
   }
@@ -152,7 +152,7 @@ export class Pkcs11Slot implements SlotKey {
     await this.#token[Symbol.asyncDispose]();
   }
 
-  /** Best effort, because the previous error may mean that the connection is dead. */
+  /** Tries to destroy a key, and only logs a failure, because the connection may already be dead. */
   async #discard(kek: KekInfo): Promise<void> {
     if (!this.#made.delete(kek.label)) return;
     try {
@@ -165,7 +165,7 @@ export class Pkcs11Slot implements SlotKey {
     }
   }
 
-  /** Attributes are only claims, so a token that reveals the key is rejected before anything is sealed. */
+  /** Probes a new key before anything is sealed, because the token's attributes are only claims. */
   async #requireSound(kek: KekInfo): Promise<void> {
     const findings = await this.#token.probeKek(kek).catch(async (error: unknown) => {
       await this.#discard(kek);

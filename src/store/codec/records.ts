@@ -37,7 +37,7 @@ const MEMBERS_MAX = 10_000;
 const CRC_BYTES = 4;
 /** The checksum of a data record's key starts with this value, which covers the key space byte. */
 const DATA_CHECKSUM = crc32(Buffer.from([keySpaces.data]));
-/** Reused, because most records are data records, and their bytes are copied immediately. */
+/** A reused buffer for data records, which are the most frequent kind and are copied immediately. */
 const dataWriter = new ByteWriter();
 
 /**
@@ -52,7 +52,7 @@ function sealUnder(keyChecksum: number, out: ByteWriter): Buffer {
   return out.u32(crc32(out.finish(), keyChecksum)).finish();
 }
 
-/** @throws StrongroomError `store.corrupt` */
+/** Verifies the checksum of a record and decodes it. @throws StrongroomError `store.corrupt` */
 export function openRecord<T>(
   physicalKey: Uint8Array,
   bytes: Uint8Array,
@@ -61,7 +61,7 @@ export function openRecord<T>(
   const at = bytes.length - CRC_BYTES;
   const body = bytes.subarray(0, Math.max(0, at));
   if (at < 0 || readU32(bytes, at) !== crc32(body, crc32(physicalKey))) {
-    throw corrupt(physicalKey, 'its checksum does not fit');
+    throw corrupt(physicalKey, 'its checksum does not match');
   }
   try {
     return decode(new ByteReader(body));
@@ -75,7 +75,7 @@ export function encodeData(physicalKey: Uint8Array, record: DataRecord): Buffer 
   return encodeDataUnder(crc32(physicalKey), record, new ByteWriter());
 }
 
-/** The same for a key as callers know it. The next call overwrites the returned buffer. */
+/** Encodes a data record for a user key. The next call overwrites the returned buffer. */
 export function encodeDataOf(key: Uint8Array, record: DataRecord): Buffer {
   return encodeDataUnder(crc32(key, DATA_CHECKSUM), record, dataWriter.rewind());
 }
@@ -90,12 +90,12 @@ export function decodeData(physicalKey: Uint8Array, bytes: Uint8Array): DataReco
   return openRecord(physicalKey, bytes, (source) => dataIn(source, 0));
 }
 
-/** The same for bytes that were written by this process, or were checked when they were read from the disk. */
+/** Decodes a data record without its checksum, for bytes that this process wrote or has already checked. */
 export function decodeCheckedData(bytes: Uint8Array): DataRecord {
   return dataIn(new ByteReader(bytes), CRC_BYTES);
 }
 
-/** @param behind the number of bytes after the value. */
+/** Decodes a data record. @param behind the number of bytes after the value. */
 function dataIn(source: ByteReader, behind: number): DataRecord {
   checkFormat(source);
   const revision = source.varint() as Revision;
@@ -159,7 +159,7 @@ export function readMembership(source: ByteReader): Membership {
   return { voters: nodes(), learners: nodes(), removed: nodes() };
 }
 
-/** `store.corrupt`. The message contains only the kind and length of the key, because keys may be confidential. */
+/** The error for a damaged record. It names only the kind and length of the key, because keys may be confidential. */
 export function corrupt(
   physicalKey: Uint8Array,
   because: string,
@@ -167,7 +167,7 @@ export function corrupt(
 ): StrongroomError {
   return new StrongroomError(
     'store.corrupt',
-    `Cannot read a record of kind ${physicalKey[0] ?? 0} (key of ${physicalKey.length} bytes) from the state: ${because}. Remove this node's state and let it be caught up by a snapshot`,
+    `Cannot read a record of kind ${physicalKey[0] ?? 0} (key of ${physicalKey.length} bytes) from the state: ${because}. Remove this node's state and let it catch up from a snapshot`,
     cause === undefined ? {} : { cause },
   );
 }

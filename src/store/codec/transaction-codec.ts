@@ -13,7 +13,7 @@ import type { RangeRead, Read, Revision, Transaction, Write } from '../transacti
 const VERSION = 1;
 const writeKinds = { put: 1, putExpiring: 2, delete: 3, deleteRange: 4, rewrap: 5 } as const;
 
-/** The result is copied to a slab, because the log holds it for some seconds. */
+/** A reused buffer. Each encoded transaction is copied to a slab, because the log holds it for some seconds. */
 const writer = new ByteWriter();
 const slab = new ByteSlab(64 * 1024);
 
@@ -43,11 +43,7 @@ export function encodeTransaction(tx: Transaction): Uint8Array {
   return bytes;
 }
 
-/**
- * Strict, so that every transaction has exactly one encoding. The parts are views into `bytes`.
- *
- * @throws StrongroomError `request.invalid`
- */
+/** Decodes a transaction strictly, as views into `bytes`. @throws StrongroomError `request.invalid` */
 export function decodeTransaction(bytes: Uint8Array): Transaction {
   try {
     return decode(bytes);
@@ -165,7 +161,7 @@ function decodeRange(source: ByteReader): { start: Uint8Array; end: Uint8Array }
 function checkBounds(tx: Transaction): void {
   const id = tx.requestId?.length;
   if (id !== undefined && (id < limits.requestIdBytesMin || id > limits.requestIdBytesMax)) {
-    invalid(`its request id has ${id} bytes, it takes 16 to 64`);
+    invalid(`its request id has ${id} bytes, it needs 16 to 64`);
   }
   atMost(tx.reads.length, limits.readsMax, 'reads');
   atMost(tx.rangeReads?.length ?? 0, limits.rangeReadsMax, 'range reads');

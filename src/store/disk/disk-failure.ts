@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../lib/index.ts';
 
-/** LevelDB reports errors of its synchronous calls and of the system only as text. */
+/** Matches LevelDB's messages about corruption, because its synchronous calls report errors only as text. */
 const DAMAGED = /^Corruption\b|^IO error: .*: Invalid argument$/;
 const HELD = /^IO error: lock .*: (?:already held by process|Resource temporarily unavailable)$/;
 
@@ -27,11 +27,11 @@ export function reasonOf(error: unknown): string {
   return error.cause instanceof Error ? error.cause.message : error.message;
 }
 
-/** `store.disk-failed` for a failed read or open. */
+/** The error for a read or open that the disk refused. */
 export function diskRefused(what: string, error: unknown): StrongroomError {
   return new StrongroomError(
     'store.disk-failed',
-    `Cannot ${what}: ${reasonOf(error)}. Nothing that is stored was changed or given up: mend the cause and start the node again`,
+    `Cannot ${what}: ${reasonOf(error)}. No stored data was changed or discarded: fix the cause and start the node again`,
     { cause: error },
   );
 }

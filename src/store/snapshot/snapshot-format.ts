@@ -11,16 +11,13 @@ export const chunkKinds = { header: 1, records: 2, trailer: 3 } as const;
 export type ChunkKind = (typeof chunkKinds)[keyof typeof chunkKinds];
 
 export const SNAPSHOT_FORMAT = 2;
-/**
- * This format had a separate record for each transaction. It can still be read, because a block may contain a single
- * one.
- */
+/** The old snapshot format, with a history record for each transaction. It is read as blocks of one. */
 export const LEGACY_SNAPSHOT_FORMAT = 1;
 export const CHUNK_BYTES_MAX = 256 * 1024;
 const PREFIX_BYTES = 9;
 export const PAYLOAD_BYTES_MAX = CHUNK_BYTES_MAX - PREFIX_BYTES;
 
-/** Packs payloads in order, and hashes them all. */
+/** Frames payloads as consecutive chunks, and hashes them all. */
 export class ChunkPacker {
   readonly #hash: Hash = createHash('sha256');
   #number = 0;
@@ -46,7 +43,7 @@ export class ChunkOpener {
   readonly #hash: Hash = createHash('sha256');
   #number = 0;
 
-  /** `digestBefore` is over all chunks before this one. @throws CodecError */
+  /** Verifies the next chunk. `digestBefore` in the result covers all earlier chunks. @throws CodecError */
   open(bytes: Uint8Array): { kind: number; payload: Uint8Array; digestBefore: () => Uint8Array } {
     const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     if (chunk.length < PREFIX_BYTES || chunk.length > CHUNK_BYTES_MAX) {
@@ -54,7 +51,7 @@ export class ChunkOpener {
     }
     const payload = chunk.subarray(PREFIX_BYTES);
     if (chunk.readUInt32BE(5) !== crc32(payload, crc32(chunk.subarray(0, 5)))) {
-      throw new CodecError(`the checksum of chunk ${this.#number} does not fit`);
+      throw new CodecError(`the checksum of chunk ${this.#number} does not match`);
     }
     if (chunk.readUInt32BE(1) !== this.#number) {
       throw new CodecError(`chunk ${chunk.readUInt32BE(1)} came where ${this.#number} belongs`);
@@ -69,7 +66,7 @@ export class ChunkOpener {
 export function snapshotInvalid(because: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'store.snapshot-invalid',
-    `Cannot install a snapshot: ${because}. Ask for it again, or from another node`,
+    `Cannot install a snapshot: ${because}. Request it again, or from another node`,
     cause === undefined ? {} : { cause },
   );
 }

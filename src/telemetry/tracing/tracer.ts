@@ -9,7 +9,7 @@ import { readTraceParent } from './traceparent.ts';
 const SPANS_MAX = 128;
 /** The limit of exported traces per node, even if all of them should be exported. */
 const EXPORTS_PER_SECOND_MAX = 100;
-/** Higher, because this node gets parts from every node that forwards requests. */
+/** The limit of exported parts. It is higher, because a node gets parts from all that forward requests. */
 const PARTS_PER_SECOND_MAX = 500;
 const SYNCS_MAX = 64;
 
@@ -22,7 +22,7 @@ export interface TracerOptions {
   readonly random: Random;
   readonly keep: (spans: readonly Span[]) => void;
   /** Called when a trace is exported of which these nodes have parts. They must then call `keepParts`. */
-  readonly tellNodes?: (nodes: Iterable<number>, traceId: string) => void;
+  readonly notifyNodes?: (nodes: Iterable<number>, traceId: string) => void;
 }
 
 /**
@@ -73,7 +73,7 @@ export class Tracer {
       return await this.#current.run(trace, work, id);
     } catch (error) {
       trace.root.error = codeOf(error);
-      trace.hasFailed = isOurs(error);
+      trace.hasFailed = isServerFault(error);
       if (isObject(error)) this.#traceOfError.set(error, id);
       throw error;
     } finally {
@@ -92,7 +92,7 @@ export class Tracer {
   keepParts(traceIds: readonly string[]): void {
     for (const id of traceIds)
       for (const part of this.#held.take(id, this.#nowMs()))
-        if (this.#mayKeep('parts')) this.#keep(part);
+        if (this.#mayRetain('parts')) this.#retain(part);
   }
 
   /** Records a step of the current request, which ends with its promise. */
@@ -107,9 +107,7 @@ export class Tracer {
     return promise;
   }
 
-  /**
-   * The same for work on another node. @param work receives the header that links the other node's part to this step.
-   */
+  /** Records a step on another node. `work` gets the header that links that node's part to this step. */
   async handOn<T>(name: string, work: (parent: string | undefined) => Promise<T>): Promise<T> {
     const trace = this.#current.getStore();
     const step = this.#begin(name, 'client');
@@ -155,15 +153,15 @@ export class Tracer {
     const { startMs, endMs } = trace.root;
     const isSlow = endMs - startMs >= this.#options.slowMs;
     const isOwn = trace.isSampled || isSlow || trace.hasFailed;
-    if (isOwn && this.#mayKeep('kept')) this.#keep(trace);
-    else if (isPart && this.#held.isWanted(trace.id, endMs) && this.#mayKeep('parts'))
-      this.#keep(trace);
+    if (isOwn && this.#mayRetain('kept')) this.#retain(trace);
+    else if (isPart && this.#held.isWanted(trace.id, endMs) && this.#mayRetain('parts'))
+      this.#retain(trace);
     else if (isPart) this.#held.hold(trace, endMs);
   }
 
-  #keep(trace: Trace): void {
+  #retain(trace: Trace): void {
     const { id, root, steps, parent, nodes } = trace;
-    if (nodes !== undefined) this.#options.tellNodes?.(nodes, id);
+    if (nodes !== undefined) this.#options.notifyNodes?.(nodes, id);
     const rootId = root.id(this.#options.random);
     const spans = [this.#spanOf(trace, root, parent?.spanId ?? '')];
     for (const step of steps) {
@@ -191,14 +189,14 @@ export class Tracer {
     );
   }
 
-  #mayKeep(which: 'kept' | 'parts'): boolean {
+  #mayRetain(which: 'kept' | 'parts'): boolean {
     const nowMs = this.#nowMs();
     if (nowMs - this.#second.startMs >= 1_000) this.#second = { startMs: nowMs, kept: 0, parts: 0 };
     const max = which === 'kept' ? EXPORTS_PER_SECOND_MAX : PARTS_PER_SECOND_MAX;
     return this.#second[which]++ < max;
   }
 
-  /** Based on the monotonic clock, so that no step ends before it began. */
+  /** The wall time, advanced by the monotonic clock, so that no step ends before it began. */
   #nowMs(): number {
     return this.#offsetMs + this.#options.clock.monotonicMs();
   }
@@ -217,7 +215,7 @@ function codeOf(error: unknown): string {
 }
 
 /** Whether the vault is at fault. Client errors do not count, because any client could fill the traces with them. */
-function isOurs(error: unknown): boolean {
+function isServerFault(error: unknown): boolean {
   if (error === undefined) return false;
   return !(error instanceof StrongroomError) || error.traits.http >= 500;
 }

@@ -1,6 +1,6 @@
 /** One line of the audit log before it is chained. */
 export interface AuditRecord {
-  /** `refusals` counts requests that have no records of their own. */
+  /** The kind of record. One of type `refusals` counts requests that have no records of their own. */
   readonly type: 'request' | 'response' | 'refusals';
   /**
    * The record's fields: a JSON object on one line, without its braces and with sensitive values already hashed. It is
@@ -9,10 +9,7 @@ export interface AuditRecord {
   readonly members: readonly string[];
 }
 
-/**
- * Where audit records go. Each sink chains its own records: every line carries the hash of the one
- * before it.
- */
+/** Where audit records go. Each sink chains its own records: every line carries the hash of the one before it. */
 export interface AuditSink {
   readonly name: string;
   readonly kind: string;

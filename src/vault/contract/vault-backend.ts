@@ -8,22 +8,16 @@ import type { Consistency, VaultAnswer, VaultRequest } from './vault.ts';
 export interface VaultBackend {
   /** The local replicated state. */
   readonly store: Store;
-  /** Undefined while sealed. Each unseal creates a new object, so that caches notice it. */
+  /** The current barrier; undefined while sealed. Each unseal creates a new object, so that caches notice it. */
   barrier(): Barrier | undefined;
   /**
    * Whether this node leads and has applied an entry of its own term. Before that a new leader's
    * local state may lack what its predecessor acknowledged, such as a revocation.
    */
   isLeader(): boolean;
-  /**
-   * Called before anything that adds data. If absent, free disk space isn't checked.
-   * @throws StrongroomError `store.disk-full`
-   */
-  requireRoom?(): void;
-  /**
-   * Proposes through Raft and waits until it is applied here.
-   * @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown`
-   */
+  /** Checks the free disk space before a write that adds data. @throws StrongroomError `store.disk-full` */
+  requireDiskSpace?(): void;
+  /** Commits through Raft and applies here. @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */
   commit(transaction: Transaction, signal: Cancellation): Promise<TransactionResult>;
   /** Waits until the local store is as fresh as requested. @throws StrongroomError if that takes too long */
   freshen(consistency: Consistency, signal: Cancellation): Promise<void>;
@@ -34,7 +28,7 @@ export interface VaultBackend {
    * neither recorded nor counted here, because the caller of the vault passes it on. By default, no request is.
    */
   forwardsAfter?(error: unknown): boolean;
-  /** Whether logins that change nothing are decided here for all clients, not only for those that accept stale state. */
+  /** Whether logins that change nothing are decided here, even for clients that don't accept stale state. */
   readonly decidesLogins?: boolean;
   /** This node's number in the cluster; 0 if there are no others. */
   readonly node?: number;

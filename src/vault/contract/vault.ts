@@ -20,12 +20,12 @@ export type Consistency = KnownConsistency & {
 /** A decoded request from the API. Nothing in it has been checked yet. */
 export interface VaultRequest {
   readonly operation: string;
-  /** "" is the root namespace; "team-a/db" a nested one. */
+  /** The namespace's path: "" is the root namespace, "team-a/db" a nested one. */
   readonly namespace: string;
   readonly token: string | undefined;
   /** The request message as a plain object (see `FieldSpec`). */
   readonly payload: Payload;
-  /** Makes a write safe to retry. */
+  /** A client-chosen id that makes a write safe to retry. */
   readonly requestId: Uint8Array | undefined;
   /** Time since the client's first attempt; 0 for the first attempt, or if unknown. */
   readonly requestAgeMs?: number;
@@ -36,13 +36,13 @@ export interface VaultRequest {
    */
   readonly wrapMs?: number | undefined;
   readonly correlationId: string;
-  /** The header of that name, as it was sent. It says to which trace the request belongs. */
+  /** The `traceparent` header as it was sent, which identifies the request's trace. */
   readonly traceparent?: string | undefined;
-  /** Set by another node that forwards the request. */
+  /** Whether another node that forwards the request is tracing it. */
   readonly isTracedByNode?: boolean | undefined;
   /** The id of the trace that this node records, for the audit log. */
   readonly traceId?: string | undefined;
-  /** The name that the client gives itself. Only its format is checked, so it must not give any rights. */
+  /** The name that the client reports for itself. Only its format is checked, so it must not grant any rights. */
   readonly consumer?: string | undefined;
   /** The peer's address, for the audit record. */
   readonly remoteAddress: string;
@@ -53,18 +53,12 @@ export interface VaultRequest {
   readonly clientCertificates?: readonly Uint8Array[] | undefined;
   /** The request headers for the audit log, already hashed if that is configured. */
   readonly auditedHeaders?: Readonly<Record<string, string>> | undefined;
-  /**
-   * The path that a client of Vault's API used, if it differs from the operation's own path. Policies are checked for
-   * both.
-   */
+  /** The path that a client of Vault's API used, if it isn't the operation's own. Policies apply to both. */
   readonly askedPath?: string | undefined;
   readonly signal: Cancellation;
-  /** Set by another node for a read that has to write something. Clients can't set it. */
+  /** Marks a read that has to write something. Only another node can set it, and never a client. */
   readonly needsWrite?: boolean;
-  /**
-   * Set by another process of this node if quotas have already counted the client's request, which may call the vault
-   * several times.
-   */
+  /** Set by another process of this node if quotas have already counted the client's request. */
   readonly isCounted?: boolean;
   /** Set for a request that others have approved. Only the vault itself can set it. */
   readonly approved?: ApprovedRun | undefined;
@@ -74,7 +68,7 @@ export interface VaultRequest {
 export interface ApprovedRun {
   /** The person who made the request. @throws StrongroomError if their token has ended */
   readonly caller: () => Caller;
-  /** Whether the required people have approved it. */
+  /** Whether the required people have approved the request. */
   readonly isApproved: (factors: readonly Factor[]) => boolean;
 }
 
@@ -86,7 +80,6 @@ export interface VaultAnswer {
 /** The vault, as the API uses it. It works the same on every node, because requests for other nodes are forwarded. */
 export interface Vault {
   readonly operations: ReadonlyMap<string, OperationFace>;
-  /** @throws StrongroomError */
   handle(request: VaultRequest): Promise<VaultAnswer>;
   /** The policy rule that a request needs, whoever sends it; undefined if it needs none. */
   ruleFor(operation: string, request: Payload): NeededRule | undefined;
@@ -110,10 +103,7 @@ export interface Vault {
     namespace: string,
     path: string,
   ): { readonly mount: string; readonly type: string } | undefined;
-  /**
-   * Splits a path into the namespace and the rest, and finds the engine there, if known: "team/kv/data/db" is
-   * "kv/data/db" in "team".
-   */
+  /** Splits a path into namespace and rest, and finds the engine: "team/kv/data/db" is "kv/data/db" in "team". */
   placeOf(
     namespace: string,
     path: string,
@@ -130,19 +120,16 @@ export interface Vault {
   cors(): { readonly origins: readonly string[]; readonly headers: readonly string[] } | undefined;
   /** Additional headers for web pages outside the API. */
   pageHeaders(): Readonly<Record<string, string>> | undefined;
-  /**
-   * The request headers that are recorded in the audit log; undefined: none.
-   * @param valueOf returns a header by its lower-case name.
-   */
+  /** The request headers for the audit log, if any. `valueOf` returns a header by its lower-case name. */
   auditedHeaders(valueOf: (name: string) => string | undefined): VaultRequest['auditedHeaders'];
   /** Whether this node accepts the token now. This is not a request, and isn't recorded. */
   knows(token: string): boolean;
   /**
-   * The same, but first waits for tokens that another node may have just created, and verifies signed ones.
+   * Like `knows`, but first waits for tokens that another node may have just created, and verifies signed ones.
    * @throws StrongroomError if that fails
    */
   learnsOf(token: string, signal: Cancellation, namespace: string): Promise<boolean>;
-  /** Waits until an operation may return a different response, or until the signal fires. It doesn't say which. */
+  /** Waits until an operation may return a different response, or until the signal fires. */
   untilChanged(answer: KnownAnswer): Promise<void>;
   /**
    * All changes below a path, in order. `revision` says up to which revision they are complete.

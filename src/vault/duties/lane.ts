@@ -13,9 +13,7 @@ const PAUSE = { minMs: 1_000, maxMs: 10 * 60_000 };
 /** If a failed record isn't found due again for this long after its pause, it is no longer due. */
 const FORGET_MS = 60_000;
 
-/**
- * For records that wait for external servers. The limits prevent one client with many records from blocking the others.
- */
+/** Concurrency limits for records that wait for external servers, so that no client can block the others. */
 export interface FairnessLimits {
   /** Limit on records processed at once. */
   readonly all: number;
@@ -26,7 +24,7 @@ export interface FairnessLimits {
 
 interface FailedRecord {
   readonly key: Uint8Array;
-  /** "" if all records share one queue. */
+  /** The record's folder, for fair scheduling; "" if all records share one queue. */
   readonly folder: string;
   failures: number;
   /** Monotonic time of the next attempt. Undefined while the record is queued or being processed. */
@@ -36,24 +34,18 @@ interface FailedRecord {
 /** Whether a record is finished or must be tried again. */
 export type Outcome = 'done' | 'again';
 
-/**
- * Expired records of one kind in one mount. Each lane has its own pace, so slow or failing records don't delay other
- * lanes.
- */
+/** Expired records of one kind in one mount. Slow or failing ones don't delay those of other lanes. */
 export class Lane {
   readonly #work: (key: Uint8Array, failures: number) => Promise<Outcome>;
   readonly #clock: Clock;
-  readonly #onRoom: (from: ExpiredKey | undefined) => void;
-  readonly #triesItself: boolean;
+  readonly #onCapacity: (from: ExpiredKey | undefined) => void;
+  readonly #retriesItself: boolean;
   readonly #known = new Map<string, FailedRecord>();
-  /**
-   * Records finished since the current search began. It may still return them, although their deadline has changed or
-   * is gone.
-   */
+  /** Records finished since the current search began, which it may still return. */
   readonly #justDone = new Set<string>();
   readonly #waiting: FailedRecord[] = [];
   readonly #running = new Set<Promise<void>>();
-  readonly #fairTurns: FairnessLimits | undefined;
+  readonly #fairness: FairnessLimits | undefined;
   /** Records being processed in each folder. */
   readonly #inFolder = new Map<string, number>();
   readonly #limits: { readonly min: number; readonly max: number };
@@ -62,34 +54,31 @@ export class Lane {
   #rest: { readonly from: ExpiredKey | undefined } | undefined;
 
   constructor(parts: {
-    /** @param failures the number of failed attempts. */
+    /** Ends one record. @param failures the number of failed attempts. */
     readonly work: (key: Uint8Array, failures: number) => Promise<Outcome>;
     readonly clock: Clock;
     /** Called when the lane has processed everything that it accepted, and there is more after `from`. */
-    readonly onRoom: (from: ExpiredKey | undefined) => void;
+    readonly onCapacity: (from: ExpiredKey | undefined) => void;
     /** Whether the lane retries failed records by itself, without another offer. */
-    readonly triesItself?: boolean;
-    readonly fairTurns?: FairnessLimits | undefined;
+    readonly retriesItself?: boolean;
+    readonly fairness?: FairnessLimits | undefined;
   }) {
     this.#work = parts.work;
     this.#clock = parts.clock;
-    this.#onRoom = parts.onRoom;
-    this.#triesItself = parts.triesItself ?? false;
-    this.#fairTurns = parts.fairTurns;
-    const { all } = parts.fairTurns ?? {};
+    this.#onCapacity = parts.onCapacity;
+    this.#retriesItself = parts.retriesItself ?? false;
+    this.#fairness = parts.fairness;
+    const { all } = parts.fairness ?? {};
     this.#limits = all === undefined ? AT_ONCE : { min: all, max: all };
     this.#atOnce = this.#limits.min;
   }
 
-  /** Call this before a search, whose results are then offered. */
-  lookBegins(): void {
+  /** Forgets the recently finished records. Call it before a search whose results are then offered. */
+  beginScan(): void {
     this.#justDone.clear();
   }
 
-  /**
-   * Adds a record whose deadline has passed. `before` is the record in front of it. Does nothing if the record is
-   * already known.
-   */
+  /** Adds an expired record, unless it is already known. `before` is the record in front of it. */
   offer({ key }: ExpiredKey, before: ExpiredKey | undefined): void {
     const id = idOf(key);
     const known = this.#known.get(id);
@@ -103,7 +92,7 @@ export class Lane {
         this.#rest ??= { from: before };
         return;
       }
-      const folder = this.#fairTurns?.folderOf(key) ?? '';
+      const folder = this.#fairness?.folderOf(key) ?? '';
       const one = { key, folder, failures: 0, againAtMs: undefined };
       this.#known.set(id, one);
       this.#waiting.push(one);
@@ -111,13 +100,13 @@ export class Lane {
     this.#begin();
   }
 
-  /** @returns the number of failed records that will be tried again. */
+  /** Forgets failed records that are no longer due. @returns the number of failed records that will be tried again. */
   tidy(): number {
     const nowMs = this.#clock.monotonicMs();
     let failing = 0;
     for (const [id, known] of this.#known) {
       const { failures, againAtMs = nowMs } = known;
-      if (this.#triesItself) {
+      if (this.#retriesItself) {
         if (againAtMs < nowMs) this.#queue(known);
       } else if (againAtMs + FORGET_MS < nowMs) {
         this.#known.delete(id);
@@ -130,7 +119,7 @@ export class Lane {
   }
 
   /** Whether another record would be processed soon. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#waiting.length < AT_ONCE.max;
   }
 
@@ -168,13 +157,13 @@ export class Lane {
     const rest = this.#rest;
     if (rest === undefined || this.#waiting.length > 0) return;
     this.#rest = undefined;
-    this.#onRoom(rest.from);
+    this.#onCapacity(rest.from);
   }
 
-  /** The first record in the queue. With fair turns, it comes from the folder with the fewest records in progress. */
+  /** The next record to process. With fairness limits, it comes from the folder with the fewest records in progress. */
   #next(): FailedRecord | undefined {
-    if (this.#fairTurns === undefined) return this.#waiting.shift();
-    let fewest = this.#fairTurns.inFolder;
+    if (this.#fairness === undefined) return this.#waiting.shift();
+    let fewest = this.#fairness.inFolder;
     let next = -1;
     for (const [at, { folder }] of this.#waiting.entries()) {
       const running = this.#runningIn(folder);
@@ -200,7 +189,7 @@ export class Lane {
       const id = idOf(one.key);
       this.#known.delete(id);
       // If the lane retries by itself, its records are offered only once, and not by the worker's searches.
-      if (!this.#triesItself) this.#justDone.add(id);
+      if (!this.#retriesItself) this.#justDone.add(id);
       return;
     }
     one.failures++;

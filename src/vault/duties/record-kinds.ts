@@ -1,4 +1,4 @@
-import type { Place } from '../../barrier/index.ts';
+import type { Location } from '../../barrier/index.ts';
 import { equalBytes } from '../../lib/index.ts';
 import { findLeftMount } from '../mounts/left-mounts.ts';
 import type { Plugin, RecordKind } from '../plugin/plugin.ts';
@@ -13,15 +13,18 @@ import { SYSTEM_MOUNT } from '../storage/system-record.ts';
 export interface FoundKind {
   readonly mount: MountRef;
   readonly kind: RecordKind;
-  /** For logs and metrics, such as "token.token". */
+  /** The kind's name in logs and metrics, such as "token.token". */
   readonly name: string;
 }
 
-/** @returns undefined if records of this kind don't expire, or if the mount is gone. */
+/**
+ * Finds the mount of a record, and the declaration of its kind.
+ * @returns undefined if records of this kind don't expire, or if the mount is gone.
+ */
 export async function findKind(
   storage: StorageView,
   plugins: readonly Plugin[],
-  { namespace, mount, kind }: Place,
+  { namespace, mount, kind }: Location,
 ): Promise<FoundKind | undefined> {
   const system = plugins.filter((one) => one.kind === 'system');
   if (equalBytes(mount, SYSTEM_MOUNT)) return kindOf(system, kind, systemMount(namespace));

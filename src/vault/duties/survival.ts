@@ -12,7 +12,6 @@ import type { TokenSurvival } from '../tokens/token-survival.ts';
 
 /** Where a plug-in stores records that can be used up or ended. */
 export interface SpendableRange {
-  /** The plug-in's type. */
   readonly type: string;
   readonly start: Uint8Array;
   readonly end: Uint8Array;
@@ -24,12 +23,10 @@ interface MountedPlugin {
   readonly plugin: Plugin;
 }
 
-/** Limit on reported changes. Nobody would read more. */
+/** The most changes that are reported, because nobody would read more. */
 const REPORTED_MAX = 1_000;
 
-/**
- * Decides which records may remain when an older state replaces this one, so that nothing used up or ended comes back.
- */
+/** Decides which records may remain when an older state is restored, so that nothing revoked comes back. */
 export class Survival {
   readonly #tokens: TokenSurvival;
   readonly #storage: StorageAccess;
@@ -113,7 +110,7 @@ export class Survival {
   survives(key: Uint8Array, type: string | undefined, nowMs: number): boolean {
     if (type === undefined) return this.#tokens.survives(key, nowMs);
     try {
-      const { path, ...area } = this.#storage.placeOf(key);
+      const { path, ...area } = this.#storage.locationOf(key);
       using view = this.#storage.view();
       const value = view.get(area, path);
       const mount = { area: (kind: number) => ({ ...area, kind }) };

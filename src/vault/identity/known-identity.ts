@@ -25,7 +25,7 @@ export function identityOf(
   return {
     id: entity.id,
     name: entity.name,
-    formerIds: entity.mergedIds,
+    mergedIds: entity.mergedIds,
     metadata: entity.metadata,
     aliases: entity.aliases.map(({ id, name, mount, metadata, customMetadata }) => ({
       id,
@@ -41,7 +41,10 @@ export function identityOf(
   };
 }
 
-/** Without policies of its own, the ceiling has only the default ones, which an agent that acts for nobody can't use. */
+/**
+ * Describes an agent and its ceiling. Without policies of its own, the ceiling has only the default ones, which an
+ * agent that acts for nobody can't use.
+ */
 function knownAgent(agent: AgentRecord): KnownAgent {
   return {
     id: agent.id,

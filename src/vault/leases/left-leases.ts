@@ -2,10 +2,7 @@ import { mountedKind } from '../records/lease-record.ts';
 import type { MountRef } from '../records/mount-record.ts';
 import type { StorageView } from '../storage/storage.ts';
 
-/**
- * Warns people who delete something that its existing leases continue.
- * @param folder the folder of these leases, below the mount.
- */
+/** The warning that the leases in `folder` continue, although what issued them was deleted. */
 export async function leasesLeft(
   { storage, mount }: { readonly storage: StorageView; readonly mount: MountRef },
   folder: readonly string[],

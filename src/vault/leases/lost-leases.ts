@@ -8,7 +8,7 @@ import type { RecordArea, StorageTransaction, StorageView } from '../storage/sto
 
 /** Shown as the reason why a lease hasn't ended. */
 export const CANNOT_BE_READ =
-  'Its record cannot be read: what it gave has to be taken back by hand';
+  'Its record cannot be read: its credentials have to be removed by hand';
 
 /**
  * A lease that must end but can't be read. Its record stays, because another node may have an intact copy. It is
@@ -16,16 +16,16 @@ export const CANNOT_BE_READ =
  */
 interface LostLease {
   readonly path: readonly string[];
-  /** The path of its engine before that was removed. Absent while the engine exists, even if it was moved. */
+  /** The last path of the lease's removed engine. Absent while the engine exists, even if it was moved. */
   readonly removedFrom?: string;
 }
 
 export interface FoundLost {
   readonly note: readonly string[];
   readonly path: readonly string[];
-  /** The current or last path of its engine. */
+  /** The current or last path of the lease's engine. */
   readonly mountPath: string;
-  /** Absent if the engine was removed, together with the lease's record. */
+  /** The engine's mount; absent if the engine was removed, together with the lease's record. */
   readonly mount?: MountRef;
 }
 
@@ -108,7 +108,6 @@ function found(
     : { note, path, mountPath: mount.path, mount };
 }
 
-/** Mounts by id. */
 async function mountsOf(
   storage: StorageView,
   namespace: Uint8Array,
@@ -123,7 +122,7 @@ async function mountsOf(
   return mounts;
 }
 
-/** The last part of a lease's path is random and unique. */
+/** The path of the note about a lost lease. It uses the last part of the lease's path, which is random and unique. */
 function noteOf(mount: Uint8Array, path: readonly string[]): readonly string[] {
   return [hex(mount), path.at(-1) ?? ''];
 }

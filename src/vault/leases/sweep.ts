@@ -7,18 +7,18 @@ import { DAMAGED } from '../storage/damaged.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { leaseWithin, markEnding, readSoundLease } from './lease-store.ts';
 
-/** Limit for each server in one request. */
+/** The most accounts that one request reports for each server. */
 const FOUND_MAX = 1_000;
 const REMOVED_AT_ONCE = 8;
 /** Time limit for each server. */
 const SWEEP_MS = 45_000;
 
 /** An account in the engine's own records. */
-export interface BookedAccount {
+export interface RegisteredAccount {
   readonly account: string;
-  /** The id of its lease. */
+  /** The id of the account's lease. */
   readonly lease: string;
-  /** False if another connection of the mount created it, which may lead to the same server. */
+  /** False if another connection of the mount created the account. That connection may lead to the same server. */
   readonly isHere: boolean;
 }
 
@@ -29,7 +29,7 @@ export interface SweptServer {
   /** Accounts with names like those that the engine creates for leases, unless they are known to be something else. */
   accounts(signal: AbortSignal): Promise<readonly string[]>;
   /** All accounts that the mount has leased. The engine records each one before it creates it. */
-  booked(storage: StorageTransaction): Promise<readonly BookedAccount[]>;
+  registered(storage: StorageTransaction): Promise<readonly RegisteredAccount[]>;
   remove(account: string, signal: AbortSignal): Promise<void>;
 }
 
@@ -75,14 +75,14 @@ export function sweepOperation(
         const servers = [];
         for (const one of await serversOf(c, name)) servers.push(await sweep(c, one, remove));
         const isAny = !remove && servers.some((one) => 'unknown' in one && one.unknown.length > 0);
-        return { servers, warnings: isAny ? [LOOK_FIRST] : [] };
+        return { servers, warnings: isAny ? [DRY_RUN_ADVICE] : [] };
       },
     },
   });
 }
 
-const LOOK_FIRST =
-  'Before you remove accounts that no lease has, make sure that nobody else makes some with such names: another mount, or another vault';
+const DRY_RUN_ADVICE =
+  'Before you remove accounts that no lease has, make sure that nothing else creates accounts with such names: another mount, or another vault';
 
 async function sweep(c: ProcedureContext, server: SweptServer, isRemoving: boolean) {
   const { name } = server;
@@ -126,7 +126,7 @@ async function sweep(c: ProcedureContext, server: SweptServer, isRemoving: boole
 
 interface LeaseOfAccount {
   readonly path: readonly string[];
-  /** Whether it was created on this server and isn't being revoked. */
+  /** Whether the account was created on this server and isn't being revoked. */
   readonly isLive: boolean;
 }
 
@@ -137,7 +137,7 @@ async function leasesOf(
 ): Promise<ReadonlyMap<string, LeaseOfAccount>> {
   const { result } = await c.transact(async (storage) => {
     const found = new Map<string, LeaseOfAccount>();
-    for (const { account, lease, isHere } of await server.booked(storage)) {
+    for (const { account, lease, isHere } of await server.registered(storage)) {
       const known = leaseWithin(storage, c.mount, lease);
       if (known === undefined) continue;
       const isLive = isHere && known.record !== DAMAGED && known.record.state === 'live';

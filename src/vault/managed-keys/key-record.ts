@@ -9,11 +9,11 @@ import type { KeyUse } from './key-uses.ts';
 
 /** A managed key as stored, under its name. */
 export interface ManagedKeyRecord {
-  /** See `managedKeyIdOf`. */
+  /** The key's id, which is derived from its public key. */
   readonly id: string;
   /** The HSM's name in the configuration of the nodes. */
   readonly hsm: string;
-  /** The label of its token. */
+  /** The label of the HSM's token. */
   readonly token: string;
   readonly label: string;
   /** CKA_ID, in hex. */
@@ -23,7 +23,7 @@ export interface ManagedKeyRecord {
   readonly publicKey: string;
   /** The operations that the HSM performed in a test. */
   readonly uses: readonly KeyUse[];
-  /** As provided, for tools that read it back. */
+  /** The mechanism as it was provided, for tools that read it back. */
   readonly mechanism: string;
   readonly allowsGenerating: boolean;
   readonly allowsReplacing: boolean;
@@ -34,23 +34,20 @@ export interface ManagedKeyRecord {
 /** The format of an id. Names in this format are rejected, because they could be mistaken for another key. */
 export const MANAGED_KEY_ID = /^[0-9a-f]{32}$/;
 
-/** Also accepts ids with dashes, as clients of Vault write them. */
+/** Parses the id of a managed key. It also accepts dashes, as clients of Vault write them. */
 export function managedKeyIdIn(named: string): string | undefined {
   const id = named.replaceAll('-', '').toLowerCase();
   return MANAGED_KEY_ID.test(id) ? id : undefined;
 }
 
-/**
- * Everything needed to use a key, stored under the id that engines use. It remains if the key's name is given to
- * another key.
- */
+/** Everything needed to use a key, stored under its id. It remains if its name passes to another key. */
 export interface KeyByIdRecord
   extends Pick<ManagedKeyRecord, 'hsm' | 'label' | 'keyId' | 'type' | 'publicKey' | 'uses'> {
   /** All names that the key has had. Their current settings decide who may use it. */
   readonly names: readonly string[];
 }
 
-/** Derived from the public key, so that the same key has the same id wherever and whenever it is registered. */
+/** Derives a managed key's id from its public key, so that the same key always has the same id. */
 export function managedKeyIdOf(publicKey: Uint8Array): string {
   return createHash('sha256').update(publicKey).digest('hex').slice(0, 32);
 }

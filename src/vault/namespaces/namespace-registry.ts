@@ -12,7 +12,7 @@ export { relativePath } from '../records/namespace-record.ts';
 const byPath: RecordKind<{ readonly ref: NamespaceRef; readonly record: NamespaceRecord }> = {
   prefix: 'namespace:',
   dropsAll: true,
-  place: (path) => ({
+  location: (path) => ({
     namespace: ROOT_NAMESPACE,
     mount: SYSTEM_MOUNT,
     kind: systemKind.namespace,
@@ -26,7 +26,7 @@ const byPath: RecordKind<{ readonly ref: NamespaceRef; readonly record: Namespac
 
 const byId: RecordKind<string> = {
   prefix: 'namespace-id:',
-  place: (id) => ({
+  location: (id) => ({
     namespace: ROOT_NAMESPACE,
     mount: SYSTEM_MOUNT,
     kind: systemKind.namespaceId,
@@ -45,10 +45,7 @@ export class NamespaceRegistry {
     this.#records = records;
   }
 
-  /**
-   * Finds a namespace by the path that a client sent.
-   * @throws StrongroomError `request.invalid`, `namespace.not-found`
-   */
+  /** Finds a namespace by a client's path. @throws StrongroomError `request.invalid`, `namespace.not-found` */
   resolve(path: string): NamespaceRef {
     const found = this.find(path);
     if (found.isAbsent === true) throw notFound();
@@ -64,7 +61,7 @@ export class NamespaceRegistry {
     const bare = namespaceSegments(path).join('/');
     if (bare === '') return rootNamespace;
     const found = this.#records.read(byPath, bare);
-    // Checked last, because earlier versions allowed a namespace with this name.
+    // The name "root" is checked last, because earlier versions allowed a namespace with this name.
     if (found === undefined && isNameOfRoot(bare)) return rootNamespace;
     if (found === undefined || found.record.deleting === true) {
       return { uuid: NO_NAMESPACE, path: bare, isAbsent: true };
@@ -82,7 +79,7 @@ export class NamespaceRegistry {
     return undefined;
   }
 
-  /** Undefined if it is gone or being deleted. */
+  /** Finds a namespace by id; undefined if it is gone or being deleted. */
   byUuid(uuid: Uuid): NamespaceRef | undefined {
     if (uuid === ROOT_NAMESPACE) return rootNamespace;
     const id = hex(uuid);
@@ -98,7 +95,6 @@ export class NamespaceRegistry {
 const NO_NAMESPACE: Uuid = new Uint8Array(16).fill(0xff);
 const ROOT_ID = hex(ROOT_NAMESPACE);
 
-/** @throws StrongroomError `namespace.locked` */
 export function requireUnlocked({ lockedBy }: NamespaceRef): void {
   if (lockedBy === undefined) return;
   throw new StrongroomError(

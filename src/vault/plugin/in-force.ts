@@ -8,14 +8,14 @@ export interface ValuesInForce {
   /** The current values; none if the secret is gone. */
   readonly current: readonly NamedValue[];
   /** Old values that still work for a while. */
-  readonly former?: readonly NamedValue[];
-  /** Grows with each change; 0 if changes aren't counted. */
+  readonly previous?: readonly NamedValue[];
+  /** The secret's version, which increases with each change; 0 if changes aren't counted. */
   readonly version: number;
   /** When the current values were written; 0: unknown. */
   readonly sinceMs: number;
 }
 
-/** Undefined if the engine doesn't store the value, so the vault can't know whether it is still in use. */
+/** Returns the values of a secret that still work; undefined if the engine doesn't store them. */
 export type InForce = (
   at: { readonly storage: StorageView; readonly mount: MountRef },
   path: string,

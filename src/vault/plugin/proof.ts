@@ -19,10 +19,7 @@ export interface ProofContext {
   readonly mount: MountRef;
   readonly nowMs: number;
   readonly remoteAddress: string;
-  /**
-   * The client's certificate as DER, followed by the others that it sent. TLS has only proven that the client has the
-   * key of the first.
-   */
+  /** The client's certificate chain as DER. TLS has only proven that the client has the key of the first. */
   readonly clientCertificates: readonly Uint8Array[];
   /** Fires when the client has disconnected, or the check takes too long. */
   readonly signal: AbortSignal;
@@ -40,8 +37,8 @@ export interface IssuedToken {
 
 export interface Renewing {
   /**
-   * Whether a node that doesn't lead may check the login first, and the leader again if something has to be stored. Not for
-   * proofs that work once, or that people could guess.
+   * Whether a node that doesn't lead may check the login first, and the leader again if something has to be stored. Not
+   * for proofs that work once, or that people could guess.
    */
   readonly onAnyNode?: true;
   /**
@@ -50,11 +47,14 @@ export interface Renewing {
    * @throws StrongroomError `auth.wrong-credentials` if the person couldn't log in any more.
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type
-  renew?(c: ProofContext, token: IssuedToken): Learnt | void | Promise<Learnt | void>;
+  renew?(
+    c: ProofContext,
+    token: IssuedToken,
+  ): RenewedIdentity | void | Promise<RenewedIdentity | void>;
 }
 
 /** The name and groups of a person in the auth method. */
-export type Learnt = Required<Pick<TokenGrant, 'alias' | 'groups'>>;
+export type RenewedIdentity = Required<Pick<TokenGrant, 'alias' | 'groups'>>;
 
 /** The context for finding the token that a request names. */
 export interface TokenFinding {

@@ -12,16 +12,16 @@ export function wrongCredentials(check = ''): StrongroomError {
   return withCheck(refusedLogin(), check);
 }
 
-/** @param method the type of the auth method, because Vault's clients expect a different text for each. */
+/** The error for a refused login, in the text that Vault's clients expect of this type of auth method. */
 export function refusedLogin(method?: string): StrongroomError {
   return new StrongroomError(
     'auth.wrong-credentials',
-    'Cannot log in: what was given is not right, or there is no such auth method',
+    'Cannot log in: the credentials are wrong, or there is no such auth method',
     method === undefined ? {} : { details: { method } },
   );
 }
 
-/** The same error, with a sentence for operators. */
+/** Attaches the failed check to a login error, as a sentence that only operators see. */
 export function withCheck(error: StrongroomError, check: string): StrongroomError {
   if (check !== '') checks.set(error, check);
   return error;

@@ -9,7 +9,7 @@ const TRIES_MAX = 50;
 
 interface Charset {
   readonly characters: readonly string[];
-  /** The minimum number of these characters. */
+  /** The minimum number of characters from this set. */
   readonly min: number;
 }
 
@@ -26,14 +26,14 @@ export function parsePasswordPolicy(text: string): PasswordPolicy {
   for (const { key, value } of block.items) {
     if (key === 'length') length = wholeNumber(value, 'length');
     else if (key === 'rule') charsets.push(...rulesIn(value));
-    else throw refused('it has settings beside length and rule');
+    else throw refused('it has settings other than length and rule');
   }
   if (length < LENGTH.min || length > LENGTH.max)
     throw refused(`its length is from ${LENGTH.min} to ${LENGTH.max}`);
   if (charsets.length === 0 || charsets.length > RULES_MAX)
     throw refused(`it has 1 to ${RULES_MAX} rules of charsets`);
   if (charsets.reduce((sum, { min }) => sum + min, 0) > length)
-    throw refused('its rules want more characters than its length');
+    throw refused('its rules require more characters than its length');
   return { length, charsets };
 }
 
@@ -51,10 +51,10 @@ export function generatePassword({ length, charsets }: PasswordPolicy, random: R
     .map(({ characters, min }) => ({ characters: new Set(characters), min }));
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const chosen = draw(length, all);
-    const isFit = needed.every(
+    const isValid = needed.every(
       ({ characters, min }) => chosen.filter((one) => characters.has(one)).length >= min,
     );
-    if (isFit) return chosen.join('');
+    if (isValid) return chosen.join('');
   }
   const chosen = charsets.flatMap(({ characters, min }) => draw(min, characters));
   return shuffled([...chosen, ...draw(length - chosen.length, all)], random).join('');
@@ -65,10 +65,7 @@ function shuffled(items: readonly string[], random: Random): readonly string[] {
   return items.map(() => left.splice(below(left.length, random), 1)[0] ?? '');
 }
 
-/**
- * A random number from 0 up to `bound`. All are equally likely, because values beyond the last full round are drawn
- * again.
- */
+/** A uniform random number below `bound`, by rejection sampling. */
 function below(bound: number, random: Random): number {
   const rounds = 0x1_0000 - (0x1_0000 % bound);
   for (;;) {
@@ -114,9 +111,9 @@ function isPrintable(characters: readonly string[]): boolean {
 function wholeNumber(value: HclValue, name: string): number {
   const number = typeof value === 'string' && /^\d{1,4}$/.test(value) ? Number(value) : value;
   if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
-  throw refused(`its ${name} is no whole number`);
+  throw refused(`its ${name} is not a whole number`);
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the password policy: ${why}`);
+  return invalidRequest(`Invalid password policy: ${why}`);
 }

@@ -42,14 +42,14 @@ const policies = new NamedRecords<PolicyRecord, 'namespace'>({
   request: message('PolicyRequest', { name }),
   store: { ...stored, get: (c, own) => stored.get(c, own) ?? unstoredPolicy(own) },
   shownFields: { name, policy },
-  names: { isName: isPolicyName, check: (given) => checkPolicyName(given, 'name') },
+  names: { isName: isPolicyName, check: (input) => checkPolicyName(input, 'name') },
   listedAs: 'names',
   answers: { put: change, delete: change },
-  // It is listed like any other policy, although it isn't stored.
+  // The root policy is listed like any other, although it isn't stored.
   builtIn: { [ROOT_POLICY_NAME]: { text: '', rules: [] } },
 });
 
-/** `policy.*`: each namespace has its own policies. @param all returns the operations that policies can refer to. */
+/** The plug-in `policy.*`. @param all returns the operations that policies can refer to. */
 export function policyPlugin(all: () => readonly Operation[]): Plugin {
   return {
     kind: 'system',
@@ -88,7 +88,7 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
         if (own === ROOT_POLICY_NAME) throw isProtected('read: it allows everything');
         return { name: own, policy: text };
       },
-      isKept: (own) =>
+      deleteRefusal: (own) =>
         own === ROOT_POLICY_NAME || own === DEFAULT_POLICY_NAME
           ? isProtected('deleted')
           : undefined,
@@ -97,15 +97,15 @@ function policyOperations(all: () => readonly Operation[]): readonly Operation[]
   ];
 }
 
-/** A rule for the same path counts as the same rule, even if the rest of the policy was rewritten. */
+/** The day on which each rule was added. Rules for the same path count as the same rule. */
 function daysOf(
   rules: readonly PolicyRule[],
-  former: PolicyRecord | undefined,
+  previous: PolicyRecord | undefined,
   today: number,
 ): Readonly<Record<string, number>> {
-  const known = new Set(former?.rules.map(({ path }) => path));
+  const known = new Set(previous?.rules.map(({ path }) => path));
   return Object.fromEntries(
-    rules.map(({ path }) => [path, known.has(path) ? (former?.since?.[path] ?? 0) : today]),
+    rules.map(({ path }) => [path, known.has(path) ? (previous?.since?.[path] ?? 0) : today]),
   );
 }
 

@@ -1,6 +1,6 @@
 /** The path of an operation, and the capabilities that it needs there. */
 export interface PolicyRoute {
-  /** Such as "secret/data/{path}". The last part can match several segments. */
+  /** The route's path, such as "secret/data/{path}". The last part can match several segments. */
   readonly path: string;
   readonly capabilities: readonly string[];
 }
@@ -35,7 +35,7 @@ export class RouteTree {
   }
 
   /** The routes that a rule could match; undefined if there are very many. */
-  meeting(rule: string): readonly PolicyRoute[] | undefined {
+  matching(rule: string): readonly PolicyRoute[] | undefined {
     const isGlob = rule.endsWith('*');
     const parts = (isGlob ? rule.slice(0, -1) : rule.replace(/\/$/, '')).split('/');
     const walk: Walk = { parts, isGlob, found: [], left: VISITED_MAX };

@@ -21,7 +21,7 @@ const result = message('PolicyTestResult', {
   reason: { type: 'string', sensitive: true, about: 'Why it failed' },
 });
 
-/** `policy.test`: checks a policy that isn't written yet. @param all returns the operations that policies can refer to. */
+/** Checks a policy that isn't written yet. @param all returns the operations that policies can refer to. */
 export function testOperation(all: () => readonly Operation[]): Operation {
   return defineOperation({
     name: 'policy.test',
@@ -43,8 +43,8 @@ export function testOperation(all: () => readonly Operation[]): Operation {
     },
     run: {
       kind: 'read',
-      async handle({ storage, namespace }, asked) {
-        const { policy: text } = asked;
+      async handle({ storage, namespace }, request) {
+        const { policy: text } = request;
         const rules = parsePolicy(text);
         return {
           rules: rules.map((one) => ({ path: one.path, capabilities: [...everyCapability(one)] })),

@@ -1,6 +1,6 @@
 import type { Payload } from '../../lib/index.ts';
 import { type CompiledPolicy, compilePolicy } from './compile-policy.ts';
-import { isOf } from './control-group.ts';
+import { appliesTo } from './control-group.ts';
 import type { Grant } from './grant.ts';
 import type { ParameterFields } from './parameter-fields.ts';
 import { mergeRules, withinLimits } from './parameters.ts';
@@ -31,14 +31,11 @@ export interface AclQuestion {
   readonly sudo: boolean;
   /** How long the answer will be wrapped; undefined: not at all; "any": as long as the rules require. */
   readonly wrapMs?: number | 'any' | undefined;
-  /**
-   * Whether this is an actual request and not just a question about permissions. Only requests count as a use of the
-   * rule.
-   */
+  /** Whether this is a request, which counts as a use of the rule, and not just a query of permissions. */
   readonly isUse?: boolean;
   /** Whether the required people have approved the request; absent: nobody has. */
   readonly isApproved?: ((factors: readonly Factor[]) => boolean) | undefined;
-  /** Called only if a rule limits parameters. */
+  /** Returns the request's parameters. It is called only if a rule limits them. */
   readonly parameters: () => Payload;
   /** The names that rules can use for the parameters. */
   readonly fields?: ParameterFields;
@@ -53,7 +50,7 @@ export interface Decision {
 /** One of several sets of rules that must all allow a request. */
 export interface Side {
   readonly acl: Acl;
-  /** Absent for the caller's own policies. */
+  /** The limit that these rules come from; absent for the caller's own policies. */
   readonly bound?: Bound;
 }
 
@@ -105,17 +102,17 @@ export function isLimited(capability: Capability): boolean {
  * are rules with "+", a few for each part of the path.
  */
 export class Acl {
-  /** Allows everything. */
+  /** The ACL of a root token, which allows everything. */
   static readonly root = new Acl([], true);
 
   readonly isRoot: boolean;
   readonly #exact = new Map<string, Combined>();
-  /** Prefixes without their "*", by length; lengths descending. */
+  /** Rules that end in "*", grouped by the length of their prefix, longest first. */
   readonly #prefixes: readonly PrefixGroup[];
   /** Grants with "+". The tree finds their paths. */
   readonly #segments = new Map<string, Combined>();
   readonly #tree: SegmentTree<string>;
-  /** The part that others have as well and share, so that only the differences are stored for each identity. */
+  /** The rules that many identities share, so that only the differences are stored for each. */
   readonly #shared: Acl | undefined;
   readonly #refused: readonly RegExp[];
 
@@ -148,7 +145,7 @@ export class Acl {
     this.#tree = new SegmentTree([...this.#segments.keys()].map((path) => [path, path]));
   }
 
-  /** @param names the names of the policies in the same order, for explanations. */
+  /** Combines the rules of several policies. @param names their names in the same order, for explanations. */
   static of(policies: readonly (readonly PolicyRule[])[], names: readonly string[] = []): Acl {
     return Acl.ofCompiled(policies.map((rules, at) => compilePolicy(rules, names[at])));
   }
@@ -157,10 +154,7 @@ export class Acl {
     return new Acl(policies, false);
   }
 
-  /**
-   * Combines shared rules with more rules, as if they were one set. Paths that match `refused` are denied, whatever the
-   * rules say.
-   */
+  /** Combines shared rules with more rules as one set. Paths that match `refused` are always denied. */
   static over(
     shared: Acl,
     own: {
@@ -195,7 +189,7 @@ export class Acl {
       : this.decide(question).judgement;
   }
 
-  /** A request with several paths is allowed if a rule for it allows one of them and no rule restricts any. */
+  /** Decides a request with several paths: it is allowed if a rule allows one of them and no rule restricts any. */
   decide(question: AclQuestion): Decision {
     const { path: own, alsoAllowedAt = [], alsoLimitedAt = [], isUse } = question;
     if (this.isRoot) return { judgement: 'allowed', path: own };
@@ -242,7 +236,7 @@ export class Acl {
     return 'allowed';
   }
 
-  /** Sorted, including those that need approval; `["root"]` for root, and `["deny"]` for none. */
+  /** The sorted capabilities at a path, also those that need approval; `["root"]` for root, `["deny"]` for none. */
   capabilities(path: string): readonly string[] {
     if (this.isRoot) return ['root'];
     const grant = this.#find(path, true);
@@ -256,7 +250,7 @@ export class Acl {
     if (this.isRoot || !this.capabilities(folder).includes('deny')) return true;
     for (const { path, capabilities, controlled } of this.grants) {
       const isAny = capabilities.size > 0 || controlled !== undefined;
-      if (isAny && !capabilities.has('deny') && mayLieBelow(path, folder)) return true;
+      if (isAny && !capabilities.has('deny') && mayMatchBelow(path, folder)) return true;
     }
     return false;
   }
@@ -291,7 +285,7 @@ export class Acl {
     return grantAt(this.#segments, path);
   }
 
-  /** Rules for "a" also apply to a listing of "a/". */
+  /** Finds the grant that decides a path. Rules for "a" also apply to a listing of "a/". */
   #find(path: string, isListing: boolean): Grant | undefined {
     const bare = isListing && path.endsWith('/') ? path.slice(0, -1) : undefined;
     for (const one of this.#refused)
@@ -338,7 +332,7 @@ export class Acl {
   }
 }
 
-/** A rule without capabilities denies what wider rules allow, as in Vault. */
+/** Whether a grant has no capabilities. It then denies what wider rules allow, as in Vault. */
 function isEmpty({ capabilities, controlled }: Grant): boolean {
   return capabilities.size === 0 && controlled === undefined;
 }
@@ -361,7 +355,7 @@ function mayWithApproval(grant: Grant, { capability, sudo }: NeededRight): boole
 /** The approvals that a request needs. */
 function factorsFor({ controlled }: Grant, { capability, sudo }: NeededRight): readonly Factor[] {
   return (controlled?.factors ?? []).filter(
-    (one) => isOf(one, capability) || (sudo && isOf(one, 'sudo')),
+    (one) => appliesTo(one, capability) || (sudo && appliesTo(one, 'sudo')),
   );
 }
 
@@ -372,7 +366,7 @@ function isWrappedLong({ wrapping }: Grant, wrapMs: AclQuestion['wrapMs']): bool
 }
 
 /** Whether a rule's path can match something below a folder. */
-function mayLieBelow(rule: string, folder: string): boolean {
+function mayMatchBelow(rule: string, folder: string): boolean {
   const parts = rule.split('/');
   const within = folder.split('/').slice(0, -1);
   return (
@@ -389,17 +383,17 @@ interface PrefixGroup {
   readonly grants: Map<string, Combined>;
 }
 
-/** @param other finds the grant of shared rules for the same path. */
+/** Adds a grant to those for its path. @param other finds the grant of shared rules for the same path. */
 function combine(
   grants: Map<string, Combined>,
   key: string,
   grant: Grant,
   other: (() => Grant | undefined) | undefined,
 ): void {
-  const former = grants.get(key) ?? other?.();
-  if (former === undefined) grants.set(key, grant);
-  else if (Array.isArray(former)) former.push(grant);
-  else grants.set(key, [former, grant]);
+  const previous = grants.get(key) ?? other?.();
+  if (previous === undefined) grants.set(key, grant);
+  else if (Array.isArray(previous)) previous.push(grant);
+  else grants.set(key, [previous, grant]);
 }
 
 function grantAt(grants: Map<string, Combined>, key: string): Grant | undefined {
@@ -443,8 +437,8 @@ function merged(a: Grant, b: Grant): Grant {
 }
 
 /**
- * If one policy requires approval for a capability, it is still required if another policy allows the capability
- * without it.
+ * Merges the capabilities of two grants. An approval that one policy requires is still required if the other allows the
+ * capability without it.
  */
 function mergedControl(a: Grant, b: Grant): Pick<Grant, 'capabilities' | 'controlled'> {
   const free = new Set([...a.capabilities, ...b.capabilities]);
@@ -452,7 +446,7 @@ function mergedControl(a: Grant, b: Grant): Pick<Grant, 'capabilities' | 'contro
   const groups = [a, b].flatMap(({ controlled }) => controlled ?? []);
   const factors = groups.flatMap((one) => one.factors);
   const all = new Set([...free, ...groups.flatMap(({ capabilities }) => capabilities)]);
-  const capabilities = [...all].filter((one) => factors.some((factor) => isOf(factor, one)));
+  const capabilities = [...all].filter((one) => factors.some((factor) => appliesTo(factor, one)));
   for (const one of capabilities) free.delete(one);
   return {
     capabilities: free,

@@ -8,7 +8,7 @@ export function capabilitiesOf(value: HclValue, where: string): readonly Capabil
   const names = strings(value, where);
   for (const name of names) {
     if (!CAPABILITIES.has(name)) {
-      throw invalid(`${where}: "${printable(name)}" is no capability, ${insteadOf(name)}`);
+      throw invalid(`${where}: "${printable(name)}" is not a capability, ${insteadOf(name)}`);
     }
   }
   // Permission to see everything below a folder includes its direct contents.
@@ -18,11 +18,11 @@ export function capabilitiesOf(value: HclValue, where: string): readonly Capabil
 
 function insteadOf(name: string): string {
   if (name.toLowerCase() === 'write') return 'write "create" and "update"';
-  return meant(name, [...CAPABILITIES]) ?? `these are: ${[...CAPABILITIES].join(', ')}`;
+  return suggestion(name, [...CAPABILITIES]) ?? `these are: ${[...CAPABILITIES].join(', ')}`;
 }
 
 /** Suggests a known word that is similar. */
-export function meant(word: string, known: readonly string[]): string | undefined {
+export function suggestion(word: string, known: readonly string[]): string | undefined {
   const nearest = nearestWord(word.toLowerCase(), known);
   return nearest === undefined ? undefined : `did you mean "${nearest}"?`;
 }
@@ -46,7 +46,7 @@ export function onlyOnce({ items }: HclBlock, where: string): ReadonlyMap<string
   return once;
 }
 
-/** Blocks can be repeated. In JSON policies, they are a list or a single object. */
+/** A value as a list, because a repeated block is either a list or a single object in JSON policies. */
 export function listed(value: HclValue): readonly HclValue[] {
   return isList(value) ? value : [value];
 }

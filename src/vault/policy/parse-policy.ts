@@ -9,10 +9,10 @@ import {
   isList,
   listed,
   lower,
-  meant,
   onlyOnce,
   printable,
   strings,
+  suggestion,
 } from './hcl-values.ts';
 import type { Capability, ParameterRules, PolicyRule } from './policy-rule.ts';
 
@@ -20,7 +20,7 @@ export const POLICY_BYTES_MAX = 128 * 1024;
 export const POLICY_PATHS_MAX = 1024;
 const PARAMETERS_MAX = 256;
 
-/** The short form in Vault's first policies. */
+/** The capabilities of the short form `policy = "read"` in Vault's first policies. */
 const LEGACY: Readonly<Record<string, readonly Capability[]>> = {
   deny: ['deny'],
   read: ['read', 'list'],
@@ -65,15 +65,19 @@ function read(text: string): HclBlock {
   }
 }
 
-function ruleOf(givenPath: string, body: HclValue): PolicyRule {
-  const path = givenPath.replace(/^\//, '');
+function ruleOf(rawPath: string, body: HclValue): PolicyRule {
+  const path = rawPath.replace(/^\//, '');
   const where = `path "${printable(path)}"`;
   if (path.includes('+*')) throw invalid(`${where}: "+*" is not allowed`);
   if (path.includes('${')) throw invalid(`${where}: "\${" is not allowed`);
   const templated = checkTemplates(path, where);
   const capabilities = new Set<Capability>();
   const wrapping = { minMs: 0, maxMs: 0 };
-  const parameters: Record<string, ParameterRules | readonly string[]> = {};
+  const parameters: {
+    allowedParameters?: ParameterRules;
+    deniedParameters?: ParameterRules;
+    requiredParameters?: readonly string[];
+  } = {};
   let control: HclValue | undefined;
   for (const [key, value] of onlyOnce(block(body, where), where)) {
     switch (key) {
@@ -84,13 +88,13 @@ function ruleOf(givenPath: string, body: HclValue): PolicyRule {
         for (const one of legacyOf(value, where)) capabilities.add(one);
         break;
       case 'allowed_parameters':
-        parameters['allowedParameters'] = parameterRules(value, `${where}: ${key}`);
+        parameters.allowedParameters = parameterRules(value, `${where}: ${key}`);
         break;
       case 'denied_parameters':
-        parameters['deniedParameters'] = parameterRules(value, `${where}: ${key}`);
+        parameters.deniedParameters = parameterRules(value, `${where}: ${key}`);
         break;
       case 'required_parameters':
-        parameters['requiredParameters'] = strings(value, `${where}: ${key}`).map(lower);
+        parameters.requiredParameters = strings(value, `${where}: ${key}`).map(lower);
         break;
       case 'min_wrapping_ttl':
         wrapping.minMs = durationOf(value, `${where}: ${key}`);
@@ -143,18 +147,16 @@ const KEYS = [
 /** Settings of Vault and OpenBao that aren't supported. If they were ignored, a rule would allow more than it says. */
 const UNSUPPORTED_SETTINGS: Readonly<Record<string, string>> = {
   mfa_methods:
-    'is not taken: ask for a second factor at the login, with identity/mfa/login-enforcement',
-  expiration: 'is not taken: give tokens an end, or have rights approved for a time',
-  pagination_limit: 'is not taken: answers are bounded for everybody',
+    'is not supported: require a second factor at the login, with identity/mfa/login-enforcement',
+  expiration: 'is not supported: give tokens a TTL, or have rights approved for a time',
+  pagination_limit: 'is not supported: responses are limited for everybody',
   list_scan_response_keys_filter_path:
-    'is not taken: "strongroom search" shows what the caller may list, and nothing else',
+    'is not supported: "strongroom search" shows what the caller may list, and nothing else',
 };
 
 function unknownKey(key: string): string {
-  const elsewhere = Object.hasOwn(UNSUPPORTED_SETTINGS, key)
-    ? UNSUPPORTED_SETTINGS[key]
-    : undefined;
-  return elsewhere ?? `is not known, ${meant(key, KEYS) ?? `these are: ${KEYS.join(', ')}`}`;
+  const hint = Object.hasOwn(UNSUPPORTED_SETTINGS, key) ? UNSUPPORTED_SETTINGS[key] : undefined;
+  return hint ?? `is not known, ${suggestion(key, KEYS) ?? `these are: ${KEYS.join(', ')}`}`;
 }
 
 function legacyOf(value: HclValue, where: string): readonly Capability[] {
@@ -180,7 +182,7 @@ function parameterRules(value: HclValue, where: string): ParameterRules {
   return rules;
 }
 
-/** @returns whether the path contains templates. */
+/** Validates the templates in a rule's path. @returns whether the path contains templates. */
 function checkTemplates(path: string, where: string): boolean {
   const rest = path.replace(/\{\{[^{}]*\}\}/g, '');
   if (rest.includes('{{') || rest.includes('}}')) {

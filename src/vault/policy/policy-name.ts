@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
 
 const CHARACTERS_MAX = 128;
-/** No invisible characters, because two policies could then have names that look the same. */
+/** The characters of a policy name. Invisible ones are excluded, because two names could then look the same. */
 const VISIBLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]+$/u;
 
 /** Whether a policy can have this name. As in Vault, "team/app reader" and "ana@example.com" are allowed. */
@@ -11,15 +11,15 @@ export function isPolicyName(name: string): boolean {
   return isText && name.split('/').every(isPart);
 }
 
-/** Requests contain the name in their path. */
+/** Whether a part of a policy name is valid as a path segment, because requests contain the name in their path. */
 function isPart(part: string): boolean {
   return part !== '' && part !== '.' && part !== '..' && part === part.trim();
 }
 
-/** @param what the name of the field, for the error. @throws StrongroomError `request.invalid` */
+/** Validates a policy name from the field `what`. @throws StrongroomError `request.invalid` */
 export function checkPolicyName(name: string, what: string): string {
   if (isPolicyName(name)) return name;
   throw invalidRequest(
-    `Cannot take the request: "${what}" must be 1 to ${CHARACTERS_MAX} visible characters without ",", and no part between "/" may be empty, "." or ".."`,
+    `Invalid request: "${what}" must be 1 to ${CHARACTERS_MAX} visible characters without ",", and no part between "/" may be empty, "." or ".."`,
   );
 }

@@ -1,7 +1,7 @@
 interface Node<T> {
-  /** By the text of the next part. */
+  /** The child nodes by the text of the next path segment. */
   readonly literal: Map<string, Node<T>>;
-  /** For a "+". */
+  /** The child node for a "+". */
   any: Node<T> | undefined;
   /** The pattern that ends here. */
   end: Ranked<T> | undefined;
@@ -17,10 +17,7 @@ interface Ranked<T> {
   readonly pluses: number;
 }
 
-/**
- * Finds patterns with "+" by the parts of a path. The cost depends on how many of them fit, and not on how many there
- * are.
- */
+/** Finds patterns with "+" by the parts of a path. The cost depends only on how many of them fit. */
 export class SegmentTree<T> {
   readonly #root: Node<T> = newNode();
   readonly isEmpty: boolean;
@@ -83,11 +80,11 @@ function best<T>(
   node: Node<T>,
   parts: readonly string[],
   at: number,
-  former: Ranked<T> | undefined,
+  previous: Ranked<T> | undefined,
 ): Ranked<T> | undefined {
-  if (at === parts.length) return better(former, node.end);
+  if (at === parts.length) return better(previous, node.end);
   const part = parts[at] ?? '';
-  let found = former;
+  let found = previous;
   for (const glob of node.globs) if (part.startsWith(glob.start)) found = better(found, glob.found);
   const next = node.literal.get(part);
   if (next !== undefined) found = best(next, parts, at + 1, found);

@@ -2,7 +2,7 @@ import { allowable, type Capability } from './policy-rule.ts';
 
 /** A test in a comment of a policy, such as "test: allow read on secret/data/team/db". */
 export interface PolicyTest {
-  /** From 1. */
+  /** The line number, counted from 1. */
   readonly line: number;
   readonly text: string;
   readonly isAllowed: boolean;
@@ -29,7 +29,7 @@ export function testsInPolicy(policy: string): readonly (PolicyTest | BrokenTest
     if (path === undefined)
       return [{ ...shared, problem: 'write "allow" or "deny", a capability, "on" and a path' }];
     if (capability === undefined)
-      return [{ ...shared, problem: `"${word}" is no capability: ${allowable.join(', ')}` }];
+      return [{ ...shared, problem: `"${word}" is not a capability: ${allowable.join(', ')}` }];
     return [{ ...shared, isAllowed: verdict === 'allow', capability, path }];
   });
 }

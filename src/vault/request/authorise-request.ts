@@ -12,15 +12,12 @@ import { requireAlsoNeeded } from './require-also-needed.ts';
 import type { AnonymousRequest, AuthorisedRequest, ResolvedRequest } from './resolved-request.ts';
 import type { WriteRunner } from './write-runner.ts';
 
-/**
- * Finds the mount that a request is for, and whether its caller may do that there.
- * @throws StrongroomError
- */
+/** Finds the mount that a request is for, and whether its caller may do that there. @throws StrongroomError */
 export function authoriseRequest(
   parts: RequestParts,
   resolved: ResolvedRequest,
   caller: Caller,
-  /** Says whether this is a retry of a request that succeeded. If so, it has created what exists. */
+  /** Finds out whether this is a retry of a request that succeeded, and so has created the existing record itself. */
   writes: Pick<WriteRunner, 'wasMade'>,
 ): AuthorisedRequest {
   const { request, operation, namespace, payload, policyPath, nowMs } = resolved;
@@ -70,7 +67,7 @@ export function authoriseRequest(
     const needed = operation.alsoNeeds(payload, { storage, namespace, mount });
     requireAlsoNeeded(resolved, caller, needed);
   }
-  // Written out, because a spread would cost more than the rest of this function.
+  // The fields are written out, because a spread would cost more than the rest of this function.
   return {
     request,
     operation,
@@ -88,7 +85,7 @@ export function authoriseRequest(
  * Resolves a request that needs no token. Undefined if no such engine is mounted. The request is then authorised like
  * all others, so that unauthenticated clients don't learn which mounts exist.
  */
-export function openToAnybody(
+export function resolveAnonymous(
   parts: RequestParts,
   resolved: ResolvedRequest,
 ): AnonymousRequest | undefined {
@@ -110,9 +107,13 @@ function splitAtMount(parts: RequestParts, resolved: ResolvedRequest): ResolvedR
   const { operation, namespace, payload } = resolved;
   const { mount, path } = payload;
   if (typeof mount !== 'string' || typeof path !== 'string') return undefined;
-  const place = parts.mounts.split(namespace, { mount, path });
-  if (place === undefined) return undefined;
-  const asked = { ...payload, ...place };
+  const split = parts.mounts.split(namespace, { mount, path });
+  if (split === undefined) return undefined;
+  const request = { ...payload, ...split };
   // Policies are always checked for the real mount and path.
-  return { ...resolved, payload: asked, policyPath: checkPolicyPath(operation.policyPath(asked)) };
+  return {
+    ...resolved,
+    payload: request,
+    policyPath: checkPolicyPath(operation.policyPath(request)),
+  };
 }

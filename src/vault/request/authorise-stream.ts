@@ -16,20 +16,20 @@ export type StreamEnd = (error?: unknown) => Promise<void>;
 /**
  * Authorises a stream, and records the request in the audit log.
  *
- * @param given the fields of the request, without the streamed data.
+ * @param input the fields of the request, without the streamed data.
  * @throws StrongroomError
  */
 export async function authoriseStream(
   parts: RequestParts,
   name: string,
   request: Omit<VaultRequest, 'operation' | 'payload'>,
-  given: Payload,
+  input: Payload,
 ): Promise<StreamEnd> {
   const operation = parts.operations.get(name);
   if (operation === undefined) {
     throw new StrongroomError('request.unknown-operation', 'There is no operation of this name');
   }
-  const payload = checkMessage(operation.request, given);
+  const payload = checkMessage(operation.request, input);
   parts.records.barrier();
   const namespace = parts.namespaces.find(request.namespace);
   const nowMs = parts.clock.wallMs();
@@ -63,12 +63,12 @@ export async function authoriseStream(
     if (caller === undefined) {
       const about = { operation: name, namespace: namespace.path, request, nowMs };
       const refused = { operation, namespace, policyPath, request, nowMs };
-      const shown = parts.refusals.toldStranger(error, refused, parts.authenticator);
+      const shown = parts.refusals.ofUnauthenticated(error, refused, parts.authenticator);
       await parts.auditor.refused(about, shown);
       throw shown;
     }
     const refused = { operation, namespace, policyPath, caller, request, nowMs };
-    const failure = parts.refusals.told(error, refused);
+    const failure = parts.refusals.ofCaller(error, refused);
     await audit(caller).refused(failure);
     throw failure;
   }
@@ -93,15 +93,15 @@ async function countUse(
     // Any request counts a use on the leader, even if it fails.
     await backend.forward({ ...request, operation: 'token.lookupSelf', payload: {} });
   } catch (error) {
-    const isAsked =
+    const isRequested =
       hasCode(error, 'auth.permission-denied') && error.details['because'] !== 'bad-token';
-    if (!isAsked) throw error;
+    if (!isRequested) throw error;
   }
 }
 
 /** Forwards a stream, and records how it ended: completely, with an error, or because the caller left. */
 export async function* withEnd<T>(sent: AsyncIterable<T>, ended: StreamEnd): AsyncGenerator<T> {
-  let failure: unknown = new StrongroomError('request.cancelled', 'The caller went away');
+  let failure: unknown = new StrongroomError('request.cancelled', 'The caller disconnected');
   try {
     yield* sent;
     failure = undefined;

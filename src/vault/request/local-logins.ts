@@ -14,9 +14,9 @@ const LEADER_MS = 60_000;
 class NeedsLeader extends Error {}
 
 /**
- * Decides logins on a node that doesn't lead. This works for a login that changes nothing: its role issues batch tokens,
- * and its entity is known and was already counted this month. The client has accepted that the state may be as old as for
- * a read, so a role that was just removed still lets its callers in for that time.
+ * Decides logins on a node that doesn't lead. This works for a login that changes nothing: its role issues batch
+ * tokens, and its entity is known and was already counted this month. The client has accepted that the state may be as
+ * old as for a read, so a role that was just removed still lets its callers in for that time.
  *
  * Only the leader refuses anybody. It knows the latest state, counts failures and writes them to its audit log.
  */
@@ -24,7 +24,7 @@ export class LocalLogins {
   readonly #parts: RequestParts;
   readonly #guard: LoginGuard;
   readonly #writes: WriteRunner;
-  /** Until when the logins of a role go to the leader, so that no proof is checked twice each time. */
+  /** Until when each role's logins go straight to the leader, so that credentials aren't checked twice. */
   readonly #atLeader = new RecentCache<string, number>({ sizeMax: ROLES_MAX });
 
   constructor(parts: RequestParts, guard: LoginGuard) {
@@ -34,7 +34,7 @@ export class LocalLogins {
     this.#writes = new WriteRunner(parts, new TransactionRunner(parts.storage, refuse), refuse);
   }
 
-  /** @returns undefined if the leader has to decide. */
+  /** Tries a login on this node. @returns undefined if the leader has to decide. */
   async decide(resolved: ResolvedRequest, mountOf: () => MountRef): Promise<Payload | undefined> {
     const { request } = resolved;
     try {

@@ -6,7 +6,7 @@ import type { MountRef } from '../records/mount-record.ts';
 import type { NamespaceRef } from '../records/namespace-record.ts';
 import type { StorageAccess } from '../storage/storage-access.ts';
 
-/** Limits for a node and for a mount, so that one hanging provider leaves room for the others. */
+/** The most concurrent checks on a node and in one mount, so that a hanging provider can't block the others. */
 const PROOFS_MAX = 512;
 const MOUNT_PROOFS_MAX = 128;
 const PROOF_MS_MAX = 15_000;
@@ -26,19 +26,19 @@ export interface ProofRequest {
 /** The result of a check, and whether the mount's data is still the same. */
 export interface Proven<T> {
   readonly found: T;
-  /** Must be called in the transaction, which then fails if that data changes. @throws Outdated */
+  /** Checks in the transaction that the data which the check has read is unchanged. @throws Outdated */
   readonly requireSame: (storage: MountView) => Promise<void>;
 }
 
 /** Thrown if the data on which a check was based has changed. */
 class Outdated extends Error {}
 
-/** Runs checks that ask other servers, limited in time and number. */
+/** Runs login checks that query other servers, limited in time and number. */
 export class Proofs {
   readonly #storage: StorageAccess;
   readonly #clock: Clock;
   readonly #log: Logger;
-  /** By mount. */
+  /** Limits concurrent checks, in total and by mount. */
   readonly #limit = new SharedLimit({ max: PROOFS_MAX, maxOfOne: MOUNT_PROOFS_MAX });
 
   constructor(parts: {
@@ -56,12 +56,12 @@ export class Proofs {
    * @throws StrongroomError `request.overloaded`, `request.deadline-exceeded`, and what the others throw.
    */
   async with<T, Result>(
-    asked: ProofRequest,
+    request: ProofRequest,
     prove: (c: ProofContext) => T | Promise<T>,
     use: (proven: Proven<T>) => Promise<Result>,
   ): Promise<Result> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const proven = await this.#prove(asked, prove);
+      const proven = await this.#prove(request, prove);
       try {
         return await use(proven);
       } catch (error) {
@@ -70,15 +70,15 @@ export class Proofs {
     }
     throw new StrongroomError(
       'store.conflict',
-      `Cannot tell who asks: the auth method was changed ${ATTEMPTS_MAX} times meanwhile, retry later`,
+      `Cannot check the login: the auth method was changed ${ATTEMPTS_MAX} times meanwhile, retry later`,
     );
   }
 
   async #prove<T>(
-    asked: ProofRequest,
+    requested: ProofRequest,
     prove: (c: ProofContext) => T | Promise<T>,
   ): Promise<Proven<T>> {
-    const { namespace, mount, nowMs, request } = asked;
+    const { namespace, mount, nowMs, request } = requested;
     const leave = this.#enter(`${namespace.path}:${mount.path}`);
     const stop = new AbortController();
     const cancel = () => stop.abort(request.signal.reason);
@@ -109,7 +109,10 @@ export class Proofs {
     }
   }
 
-  /** Opens a view for each read, so that none stays open while another server is asked. */
+  /**
+   * A view of the mount that records its reads. It opens a store view for each read, so that none stays open while
+   * another server is queried.
+   */
   #noting(notes: Note[]): MountView {
     const port = this.#storage;
     return {
@@ -142,7 +145,7 @@ export class Proofs {
     if (leave !== undefined) return leave;
     throw new StrongroomError(
       'request.overloaded',
-      'Cannot take the login: too many others wait for the same answer, retry with backoff',
+      'Cannot check the login: too many others wait for the same answer, retry with backoff',
     );
   }
 }
@@ -163,6 +166,6 @@ function untilAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T
 function tookTooLong(): StrongroomError {
   return new StrongroomError(
     'request.deadline-exceeded',
-    `Cannot tell who asks: the identity provider has not answered within ${PROOF_MS_MAX} ms`,
+    `Cannot check the login: the identity provider has not answered within ${PROOF_MS_MAX} ms`,
   );
 }

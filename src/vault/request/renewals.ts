@@ -18,17 +18,14 @@ type Write = Extract<BoundRun, { readonly kind: 'write' }>;
 export interface Renewal {
   readonly namespace: NamespaceRef;
   readonly mount: MountRef;
-  /** @returns a function that stores the result, to be called in the transaction of the renewal. */
+  /** Repeats the checks of the login. @returns a function that stores the result in the renewal's transaction. */
   check(c: ProofContext): Promise<(storage: StorageTransaction) => void>;
 }
 
-/**
- * Before a token is renewed, the checks of its login are repeated, because the person may have left since, or lost a
- * permission.
- */
+/** Repeats the checks of a login before its token is renewed, because the person may have lost access since. */
 export class Renewals {
   readonly #parts: RequestParts;
-  /** By type of auth method. */
+  /** The renewal checks, by type of auth method. */
   readonly #checks = new Map<string, Renew>();
 
   constructor(parts: RequestParts) {
@@ -38,7 +35,7 @@ export class Renewals {
         this.#checks.set(engine, run.renew.bind(run));
   }
 
-  /** Undefined if the request renews no token, or one that doesn't come from a login. @throws StrongroomError */
+  /** The check that a request needs if it renews the token of a login. @throws StrongroomError */
   of(resolved: AuthorisedRequest): Renewal | undefined {
     const { run } = resolved.operation;
     // Called for every write, so the expensive part is in a function of its own.
@@ -61,23 +58,23 @@ export class Renewals {
     const check = type === undefined ? undefined : this.#checks.get(type);
     if (home === undefined || type === undefined || check === undefined) return undefined;
     const mount = mounts.find(home, issuer.path, type);
-    const place = { namespace: home.uuid, mount: aliasMountOf(mount), nowMs };
+    const scope = { namespace: home.uuid, mount: aliasMountOf(mount), nowMs };
     return {
       namespace: home,
       mount,
       async check(c) {
         try {
-          const learnt = await check(c, { policies, meta, subject, createdAtMs });
+          const renewed = await check(c, { policies, meta, subject, createdAtMs });
           return (view) => {
-            if (learnt !== undefined && entityId !== undefined)
-              learnOfRenewal(view, place, entityId, learnt);
+            if (renewed !== undefined && entityId !== undefined)
+              learnOfRenewal(view, scope, entityId, renewed);
           };
         } catch (error) {
           if (!hasCode(error, 'auth.wrong-credentials')) throw error;
           throw withCheck(
             new StrongroomError(
               'token.not-renewable',
-              'Cannot renew the token: whoever it was given to would not be let in now; log in again',
+              'Cannot renew the token: its owner could not log in now; log in again',
             ),
             failedCheck(error),
           );

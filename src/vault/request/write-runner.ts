@@ -35,10 +35,7 @@ import {
 type Identified = ResolvedRequest & { readonly caller?: Caller | undefined };
 type Decided = AuthorisedRequest | AnonymousRequest;
 
-/**
- * Runs writes on the leader, as one transaction, or as several for a procedure. The retry of a successful request
- * gets the first answer.
- */
+/** Runs writes and procedures on the leader. The retry of a successful request gets the first response. */
 export class WriteRunner {
   readonly #parts: RequestParts;
   readonly #runner: TransactionRunner;
@@ -63,10 +60,10 @@ export class WriteRunner {
   run(resolved: Decided | LoginRequest): Promise<Payload> {
     const renewal = isAuthorised(resolved) ? this.#renewals.of(resolved) : undefined;
     if (renewal === undefined) return this.#run(resolved);
-    // Before the latch, so that a hanging directory only delays its own users.
-    const asked = { ...resolved, namespace: renewal.namespace, mount: renewal.mount };
+    // The renewal check runs before the latch is taken, so that a hanging directory only delays its own users.
+    const request = { ...resolved, namespace: renewal.namespace, mount: renewal.mount };
     const check = (c: ProofContext) => renewal.check(c);
-    return this.#proofs.with(asked, check, (proven) => this.#run(resolved, proven));
+    return this.#proofs.with(request, check, (proven) => this.#run(resolved, proven));
   }
 
   async #run(
@@ -78,11 +75,11 @@ export class WriteRunner {
     const turn = latch === undefined ? undefined : this.#latches.acquire(latch);
     if (turn !== undefined) await turn;
     try {
-      // Inside the latch, so that a retry waits for the result of the first attempt. Before the handler, because a
-      // check-and-set would fail the second time.
-      const former = requestId && this.#parts.backend.store.receiptOf(requestId);
-      if (requestId !== undefined && former !== undefined) {
-        return this.#replayed(resolved, requestId, former);
+      // The receipt is looked up inside the latch, so that a retry waits for the first attempt, and before the handler,
+      // whose check-and-set would fail the second time.
+      const previous = requestId && this.#parts.backend.store.receiptOf(requestId);
+      if (requestId !== undefined && previous !== undefined) {
+        return this.#replayed(resolved, requestId, previous);
       }
       if (requestId !== undefined) {
         const { requestAgeMs = 0 } = resolved.request;
@@ -93,11 +90,11 @@ export class WriteRunner {
           throw forgotten(resolved.operation.name);
       }
       const { run, name, addsData } = resolved.operation;
-      if (addsData) this.#parts.backend.requireRoom?.();
+      if (addsData) this.#parts.backend.requireDiskSpace?.();
       if ('beforeCommit' in resolved) return await this.#login(resolved, requestId);
       switch (run.kind) {
         case 'write': {
-          // Awaited here, because every additional async function costs another promise.
+          // The transaction is awaited in this function, because every additional async function costs another promise.
           let context: WritingContext | undefined;
           const work = (storage: StorageTransaction) => {
             if (isAuthorised(resolved) && resolved.dependsOnStored)
@@ -136,7 +133,7 @@ export class WriteRunner {
     return requestId !== undefined && this.#parts.backend.store.receiptOf(requestId) !== undefined;
   }
 
-  /** Asks other servers first if the auth method needs that. A retry of a successful login never gets here. */
+  /** Runs a login, after querying other servers if necessary. The retry of a successful one never gets here. */
   async #login(resolved: LoginRequest, requestId: Uint8Array | undefined): Promise<Payload> {
     const { operation, payload } = resolved;
     const { run } = operation;
@@ -225,7 +222,7 @@ export class WriteRunner {
       if (outcome.kind === 'replayed') {
         throw new StrongroomError(
           'raft.outcome-unknown',
-          `Cannot tell here what became of ${operation.name}: an earlier attempt made it, retry`,
+          `The result of ${operation.name} is not known here: an earlier attempt succeeded, retry`,
         );
       }
       revision = outcome.revision;
@@ -241,7 +238,7 @@ export class WriteRunner {
     return withRevision(answer, revision);
   }
 
-  /** Checks the policies again, because the thing may have been created or removed since the first check. */
+  /** Checks the policies again, because the target may have been created or removed since the first check. */
   #reauthorise(resolved: AuthorisedRequest, storage: StorageView): void {
     const { mount, operation, payload, namespace } = resolved;
     authorise({
@@ -281,18 +278,15 @@ export class WriteRunner {
   #replayed(
     owner: ReceiptOwner,
     requestId: Uint8Array,
-    former: { readonly revision: number; readonly receipt: Uint8Array | undefined },
+    previous: { readonly revision: number; readonly receipt: Uint8Array | undefined },
   ): Payload {
     const barrier = this.#parts.records.barrier();
-    const answer = openReceipt(barrier, owner, requestId, former.receipt);
-    return withRevision(answer, former.revision);
+    const answer = openReceipt(barrier, owner, requestId, previous.receipt);
+    return withRevision(answer, previous.revision);
   }
 }
 
-/**
- * Builds a procedure's further request. It has the client's address, trace and deadline, and only the delegated
- * credentials.
- */
+/** Builds a delegated request, with the client's address, trace and deadline, but only the new credentials. */
 function delegatedRequest(
   { request, namespace }: Decided,
   { operation, payload, token, clientCertificates }: DelegatedRequest,
@@ -314,11 +308,11 @@ function delegatedRequest(
   };
 }
 
-/** If the first attempt succeeded, repeating it could overwrite a newer value. */
+/** The error for a retry whose first attempt may be forgotten. Repeating it could overwrite a newer value. */
 function forgotten(operation: string): StrongroomError {
   return new StrongroomError(
     'raft.outcome-unknown',
-    `Cannot tell any more whether an earlier attempt at ${operation} was made: request ids are known for a minute. Read the current state before you try again`,
+    `It is no longer known whether an earlier attempt at ${operation} succeeded: request ids are known for a minute. Read the current state before you try again`,
     { details: { isFinal: true } },
   );
 }
@@ -341,24 +335,24 @@ function requestIdOf(resolved: Identified): Uint8Array | undefined {
   });
 }
 
-/** Writes with the same latch run one after the other, which avoids conflicts in the store. */
+/** The latch of a write. Writes with the same one run one after the other, which avoids conflicts in the store. */
 function latchOf(resolved: Decided | LoginRequest): string | undefined {
   const { mount, operation, payload, namespace, policyPath } = resolved;
   // Logins and new certificates are independent of each other. Only a retry has to wait for its first attempt.
-  if ('beforeCommit' in resolved || operation.makesNew) return ofRetries(resolved);
+  if ('beforeCommit' in resolved || operation.makesNew) return retryLatch(resolved);
   const path = payload['path'];
   if (typeof path === 'string' && mount !== undefined) {
     return `${namespace.path}:${mount.path}:${path}`;
   }
-  // The same holds for new tokens: the path names no record, so there is nothing to conflict about.
+  // A write whose path names no record, such as creating a token, can't conflict either.
   if (operation.run.kind === 'write' && !namesRecord(operation.pathTemplate)) {
-    return ofRetries(resolved);
+    return retryLatch(resolved);
   }
   return `${namespace.path}:${policyPath}`;
 }
 
-/** A retry has the same id as its first attempt and waits for it. Without an id there are no retries. */
-function ofRetries({ request: { requestId } }: ResolvedRequest): string | undefined {
+/** The latch that makes a retry wait for its first attempt: the request id, if there is one. */
+function retryLatch({ request: { requestId } }: ResolvedRequest): string | undefined {
   return requestId === undefined ? undefined : `request:${hex(requestId)}`;
 }
 

@@ -1,4 +1,4 @@
-import type { Place } from '../../barrier/index.ts';
+import type { Location } from '../../barrier/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
 import type { Write } from '../../store/index.ts';
 import { type Keyed, KeyMap } from './key-map.ts';
@@ -8,14 +8,14 @@ const WRITES_MAX = 16_384;
 
 /** An encrypted record that will be written. */
 export interface PendingPut extends Keyed {
-  readonly place: Place;
+  readonly location: Location;
 }
 
-/** Values are already encrypted, so no plaintext stays in memory. */
+/** A buffered write. Its value is already encrypted, so no plaintext stays in memory. */
 interface Pending extends Keyed {
   readonly write: Extract<Write, { kind: 'put' | 'delete' }>;
-  /** Absent for deletions and for records that aren't encrypted. */
-  readonly place: Place | undefined;
+  /** The record's location; absent for deletions and for records that aren't encrypted. */
+  readonly location: Location | undefined;
 }
 
 /** The writes of a transaction, and how they change its own reads. */
@@ -27,8 +27,8 @@ export class PendingWrites {
     return this.#byKey.size + this.#ranges.length;
   }
 
-  add(write: Pending['write'], place?: Place): void {
-    this.#byKey.set({ key: write.key, write, place });
+  add(write: Pending['write'], location?: Location): void {
+    this.#byKey.set({ key: write.key, write, location });
     this.#checkSize();
   }
 
@@ -39,7 +39,7 @@ export class PendingWrites {
   }
 
   /** The value that the key will have; undefined if the transaction hasn't changed it. */
-  look(key: Uint8Array): { readonly value: Uint8Array | undefined } | undefined {
+  find(key: Uint8Array): { readonly value: Uint8Array | undefined } | undefined {
     const pending = this.#byKey.get(key);
     if (pending !== undefined) {
       return { value: pending.write.kind === 'put' ? pending.write.value : undefined };
@@ -51,20 +51,20 @@ export class PendingWrites {
   }
 
   isDeleted(key: Uint8Array): boolean {
-    const pending = this.look(key);
+    const pending = this.find(key);
     return pending !== undefined && pending.value === undefined;
   }
 
   /** Encrypted records that will be written within a range of store keys. */
   putsWithin(start: Uint8Array, end: Uint8Array): readonly PendingPut[] {
     const puts: PendingPut[] = [];
-    for (const { key, place } of this.#byKey.values()) {
-      if (place !== undefined && isWithin(key, start, end)) puts.push({ key, place });
+    for (const { key, location } of this.#byKey.values()) {
+      if (location !== undefined && isWithin(key, start, end)) puts.push({ key, location });
     }
     return puts;
   }
 
-  /** Deleted ranges come first, because the remaining writes in such a range were made after the deletion. */
+  /** The writes in order. Deleted ranges come first, because any remaining write in them was made later. */
   toWrites(): readonly Write[] {
     const writes = this.#byKey.values().map(({ write }) => write);
     if (this.#ranges.length === 0) return writes;

@@ -1,4 +1,4 @@
-import { type Barrier, isInMount, type Place } from '../../barrier/index.ts';
+import { type Barrier, isInMount, type Location } from '../../barrier/index.ts';
 import { invariant, latin1Text, StrongroomError } from '../../lib/index.ts';
 import type { Store } from '../../store/index.ts';
 import { SYSTEM_MOUNT } from './system-record.ts';
@@ -18,8 +18,8 @@ interface Entry {
 export interface RecordKind<T> {
   /** Distinguishes the ids of this kind from those of others. */
   readonly prefix: string;
-  /** Must be in the vault's own mount, like everything in this cache. */
-  place(id: string): Place;
+  /** The location of a record, which must be in the vault's own mount, like everything in this cache. */
+  location(id: string): Location;
   decode(bytes: Uint8Array, id: string): T;
   /** Also caches that a record doesn't exist. Use it only if callers can't invent ids. */
   readonly rememberAbsent?: boolean;
@@ -38,9 +38,9 @@ export class RecordCache implements Disposable {
   readonly #store: Store;
   readonly #currentBarrier: () => Barrier | undefined;
   readonly #entriesMax: number;
-  /** By the prefix of their kind, then by id, so that a lookup doesn't have to build a text. */
+  /** The entries by the prefix of their kind, then by id, so that a lookup doesn't have to build a text. */
   readonly #byPrefix = new Map<string, Map<string, Entry>>();
-  /** By store key, the oldest first. */
+  /** The entries by store key, the oldest first. */
   readonly #byStoreKey = new Map<string, Entry>();
   readonly #unsubscribe: () => void;
   #barrier: Barrier | undefined;
@@ -67,14 +67,12 @@ export class RecordCache implements Disposable {
     return this.#policies;
   }
 
-  /** The same for groups. */
+  /** Increases when a group is dropped from the cache, which makes everything derived from it stale. */
   get groups(): number {
     return this.#groups;
   }
 
-  /**
-   * @throws StrongroomError `seal.sealed`
-   */
+  /** Reads a decoded record, from the cache if possible. @throws StrongroomError `seal.sealed` */
   read<T>(kind: RecordKind<T>, id: string): T | undefined {
     const barrier = this.barrier();
     const hit = this.#byPrefix.get(kind.prefix)?.get(id);
@@ -82,18 +80,18 @@ export class RecordCache implements Disposable {
   }
 
   #load<T>(barrier: Barrier, kind: RecordKind<T>, id: string): T | undefined {
-    const place = kind.place(id);
+    const location = kind.location(id);
     invariant(
-      place.mount === SYSTEM_MOUNT,
+      location.mount === SYSTEM_MOUNT,
       'Only records whose changes are reported may be cached',
       {},
     );
-    const key = barrier.sealPlace(place);
+    const key = barrier.sealLocation(location);
     using view = this.#store.view();
     const stored = view.get(key);
     if (stored === undefined && kind.rememberAbsent !== true) return undefined;
     const value =
-      stored === undefined ? undefined : kind.decode(barrier.openValue(place, stored.value), id);
+      stored === undefined ? undefined : kind.decode(barrier.openValue(location, stored.value), id);
     this.#remember({
       prefix: kind.prefix,
       id,

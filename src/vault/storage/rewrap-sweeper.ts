@@ -1,4 +1,4 @@
-import { type Barrier, type Place, SEALED_SPACE } from '../../barrier/index.ts';
+import { type Barrier, type Location, SEALED_SPACE } from '../../barrier/index.ts';
 import {
   type Cancellation,
   type Clock,
@@ -15,13 +15,13 @@ const BATCH_ENTRIES = 64;
 const BATCH_BYTES = 512 * 1024;
 const START_OF_SEALED = Uint8Array.of(SEALED_SPACE);
 const END_OF_SEALED = Uint8Array.of(SEALED_SPACE + 1);
-/** Counts records whose epoch can't be read. It may be any. */
+/** The pseudo-epoch of records whose epoch can't be read, and so may be any. */
 const UNREADABLE = 0;
 
 /** A record that is encrypted with the keyring, but stored outside the encrypted range. */
 export interface OutsideRecord {
   readonly key: Uint8Array;
-  readonly place: Place;
+  readonly location: Location;
 }
 
 export interface UnderEpoch {
@@ -41,7 +41,7 @@ export interface RewrapSweeperOptions {
   /** Returns a new view for each call. The sweeper closes it. */
   readonly view: () => View;
   readonly barrier: Barrier;
-  readonly elsewhere?: readonly OutsideRecord[];
+  readonly outsideRecords?: readonly OutsideRecord[];
   /**
    * Conditions that must still hold when a rewrap is applied, because otherwise nobody could decrypt the records.
    * Called in the same turn in which they are encrypted.
@@ -61,7 +61,7 @@ export interface RewrapSweeperOptions {
 
 export interface SweepResult {
   readonly epoch: number;
-  /** Counted before anything was rewrapped. */
+  /** The records under each epoch before anything was rewrapped. */
   readonly census: Census;
   readonly looked: number;
   readonly rewrapped: number;
@@ -153,14 +153,11 @@ class BackgroundSweeper implements RewrapSweeper {
     return { epoch, census: found, ...total, isClean };
   }
 
-  /**
-   * Everything that is encrypted: first the records outside the encrypted range, then that range from `start`. This is
-   * spread over time.
-   */
+  /** Reads all encrypted records in paced batches: those outside the encrypted range, then that from `start`. */
   async *#batches(start: Uint8Array, signal: Cancellation): AsyncGenerator<Batch> {
     signal.throwIfAborted();
-    const elsewhere = this.#readOutsideRecords();
-    if (elsewhere.length > 0) yield { entries: elsewhere, bytes: bytesOf(elsewhere) };
+    const outside = this.#readOutsideRecords();
+    if (outside.length > 0) yield { entries: outside, bytes: bytesOf(outside) };
     let from = start;
     for (;;) {
       signal.throwIfAborted();
@@ -175,9 +172,9 @@ class BackgroundSweeper implements RewrapSweeper {
   }
 
   #readOutsideRecords(): readonly StoredEntry[] {
-    const { view: open, elsewhere = [] } = this.#options;
+    const { view: open, outsideRecords = [] } = this.#options;
     using view = open();
-    return elsewhere.flatMap(({ key }) => {
+    return outsideRecords.flatMap(({ key }) => {
       const stored = view.get(key);
       return stored === undefined ? [] : [{ key, ...stored }];
     });
@@ -198,9 +195,11 @@ class BackgroundSweeper implements RewrapSweeper {
     }
   }
 
-  #placeOf(key: Uint8Array): Place {
-    const { barrier, elsewhere = [] } = this.#options;
-    return elsewhere.find((one) => equalBytes(one.key, key))?.place ?? barrier.openPlace(key);
+  #locationOf(key: Uint8Array): Location {
+    const { barrier, outsideRecords = [] } = this.#options;
+    return (
+      outsideRecords.find((one) => equalBytes(one.key, key))?.location ?? barrier.openLocation(key)
+    );
   }
 
   #reseal(entries: readonly StoredEntry[]): readonly Resealed[] {
@@ -208,9 +207,9 @@ class BackgroundSweeper implements RewrapSweeper {
     const resealed: Resealed[] = [];
     for (const entry of entries) {
       try {
-        const place = this.#placeOf(entry.key);
-        const plaintext = barrier.openValue(place, entry.value);
-        resealed.push({ ...entry, sealed: barrier.sealValue(place, plaintext) });
+        const location = this.#locationOf(entry.key);
+        const plaintext = barrier.openValue(location, entry.value);
+        resealed.push({ ...entry, sealed: barrier.sealValue(location, plaintext) });
         plaintext.fill(0);
       } catch (error) {
         // Without an HSM, records of seal-wrapped mounts can't be rewrapped yet, so their epoch stays.
@@ -227,8 +226,9 @@ class BackgroundSweeper implements RewrapSweeper {
   }
 
   /**
-   * @returns the rewrapped records. After a conflict, each is tried alone, so that one busy record doesn't block the
-   *   others.
+   * Commits a batch of rewraps. After a conflict, each is tried alone, so that one busy record doesn't block the
+   * others.
+   * @returns the rewrapped records.
    */
   async #commit(writes: readonly Resealed[], signal: Cancellation): Promise<readonly Resealed[]> {
     if (writes.length === 0) return [];

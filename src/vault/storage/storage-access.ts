@@ -1,4 +1,4 @@
-import type { Barrier, Place } from '../../barrier/index.ts';
+import type { Barrier, Location } from '../../barrier/index.ts';
 import type { Store } from '../../store/index.ts';
 import type { OnDamagedName } from './damaged-names.ts';
 import type { RecordCache } from './record-cache.ts';
@@ -9,13 +9,11 @@ import { openStorageView, type SoundView } from './storage-view.ts';
 export interface StorageAccess {
   view(): SoundView;
   transaction(): OpenTransaction;
-  /** The decrypted place of a key in the store. @throws StrongroomError `barrier.tampered` */
-  placeOf(key: Uint8Array): Place;
-  /**
-   * Number of records in the folders that the store counts; undefined in the first minutes after a node has started.
-   */
+  /** The decrypted location of a key in the store. @throws StrongroomError `barrier.tampered` */
+  locationOf(key: Uint8Array): Location;
+  /** The number of records in counted folders; undefined in the first minutes after a node has started. */
   countedFolders: Store['countedFolders'];
-  /** For scans that read each record only once, see `Barrier.aside`. */
+  /** Storage for scans that read each record only once, which doesn't displace cached names (see `Barrier.aside`). */
   aside(): StorageAccess;
 }
 
@@ -34,13 +32,13 @@ export function storageAccess(
       const barrier = records.barrier();
       return openStorageTransaction({ view: store.view(), barrier, onDamagedName });
     },
-    placeOf: (key) => records.barrier().openPlace(key),
+    locationOf: (key) => records.barrier().openLocation(key),
     countedFolders: () => store.countedFolders(),
     aside: () => storageAccess(store, { barrier: barrierAside(records) }, onDamagedName),
   };
 }
 
-/** Creates a new one if the barrier has changed, as after the node was sealed. */
+/** Returns a function that gives the barrier for scans, and creates a new one if the node was sealed in between. */
 function barrierAside(records: Pick<RecordCache, 'barrier'>): () => Barrier {
   let last: { readonly of: Barrier; readonly aside: Barrier } | undefined;
   return () => {

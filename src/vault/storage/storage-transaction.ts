@@ -1,4 +1,4 @@
-import { type Barrier, type Place, sealedRange } from '../../barrier/index.ts';
+import { type Barrier, type Location, sealedRange } from '../../barrier/index.ts';
 import { latin1Text, StrongroomError } from '../../lib/index.ts';
 import type {
   KeyRange,
@@ -13,7 +13,7 @@ import { ListingPage, storedChildren } from './children.ts';
 import { listedPastDamage, type OnDamagedName, unlessDamagedName } from './damaged-names.ts';
 import { KeyMap } from './key-map.ts';
 import { PendingWrites } from './pending-writes.ts';
-import { type Listing, placeIn, type RecordArea, type StorageTransaction } from './storage.ts';
+import { type Listing, locationIn, type RecordArea, type StorageTransaction } from './storage.ts';
 import { type StorageOptions, storedBelow } from './storage-view.ts';
 import { KEYRING_RECORD, systemKey } from './system-record.ts';
 
@@ -22,7 +22,7 @@ const RANGE_READS_MAX = 1024;
 const KEYRING_KEY = systemKey(KEYRING_RECORD);
 const OBJECT = Object.prototype;
 /** Limit on remembered store keys. They are needed again when a record is written back after it was read. */
-const PLACES_MAX = 4;
+const LOCATIONS_MAX = 4;
 
 /** A storage transaction with the function that only the vault uses. Handlers see a `StorageTransaction`. */
 export interface OpenTransaction extends StorageTransaction {
@@ -36,8 +36,8 @@ export function openStorageTransaction(options: StorageOptions): OpenTransaction
 }
 
 /** A location that was read, with its store key. */
-interface KnownPlace {
-  readonly place: Place;
+interface KnownLocation {
+  readonly location: Location;
   readonly key: Uint8Array;
   /** Decodes the record. A new value is cached in this form, so that the next reader finds it. */
   decode: ((bytes: Uint8Array) => unknown) | undefined;
@@ -48,9 +48,9 @@ class SealedTransaction implements OpenTransaction {
   readonly #barrier: Barrier;
   readonly #pending = new PendingWrites();
   readonly #reads = new KeyMap<Read>();
-  /** By their start keys. */
+  /** The ranges that were read, by their start keys. */
   #rangeReads: Map<string, RangeRead> | undefined;
-  readonly #places: KnownPlace[] = [];
+  readonly #locations: KnownLocation[] = [];
   readonly #onDamagedName: OnDamagedName;
   #hasKeyring = false;
 
@@ -65,9 +65,9 @@ class SealedTransaction implements OpenTransaction {
   }
 
   get(area: RecordArea, path: readonly string[]): Uint8Array | undefined {
-    const place = placeIn(area, path);
-    const sealed = this.#read(this.#sealPlace(place));
-    return sealed === undefined ? undefined : this.#barrier.openValue(place, sealed);
+    const location = locationIn(area, path);
+    const sealed = this.#read(this.#sealLocation(location));
+    return sealed === undefined ? undefined : this.#barrier.openValue(location, sealed);
   }
 
   read<T>(
@@ -75,23 +75,23 @@ class SealedTransaction implements OpenTransaction {
     path: readonly string[],
     decode: (bytes: Uint8Array) => T,
   ): T | undefined {
-    const place = placeIn(area, path);
-    const sealed = this.#read(this.#sealPlace(place));
+    const location = locationIn(area, path);
+    const sealed = this.#read(this.#sealLocation(location));
     if (sealed === undefined) return undefined;
     const found =
-      plainOf(this.#barrier.recalledValue(place, sealed, decode)) ??
-      this.#barrier.readValue(place, sealed, decode);
-    const known = plainOf(found) === undefined ? undefined : this.#known(place);
+      plainOf(this.#barrier.recalledValue(location, sealed, decode)) ??
+      this.#barrier.readValue(location, sealed, decode);
+    const known = plainOf(found) === undefined ? undefined : this.#known(location);
     if (known !== undefined) known.decode = decode;
     return found;
   }
 
   has(area: RecordArea, path: readonly string[]): boolean {
-    return this.#read(this.#barrier.sealPlace(placeIn(area, path))) !== undefined;
+    return this.#read(this.#barrier.sealLocation(locationIn(area, path))) !== undefined;
   }
 
   isKnownEmpty(area: RecordArea, folder: readonly string[]): boolean {
-    const range = this.#barrier.rangeBelow(placeIn(area, folder));
+    const range = this.#barrier.rangeBelow(locationIn(area, folder));
     if (!this.#view.isKnownEmpty(range)) return false;
     this.#rememberRange(range);
     return this.#pending.putsWithin(range.start, range.end).length === 0;
@@ -109,8 +109,8 @@ class SealedTransaction implements OpenTransaction {
       const isHidden = (key: Uint8Array) => this.#pending.isDeleted(key) || isDamaged(key);
       const children = storedChildren(this.#view, this.#barrier, area, folder, isHidden);
       for await (const child of children) wanted.add(child);
-      for (const { place } of this.#pending.putsWithin(start, end)) {
-        const { path } = place;
+      for (const { location } of this.#pending.putsWithin(start, end)) {
+        const { path } = location;
         const name = path[folder.length] ?? '';
         wanted.add({ name, isFolder: path.length > folder.length + 1 });
       }
@@ -127,19 +127,21 @@ class SealedTransaction implements OpenTransaction {
     const seen = new Set<string>();
     const names = { barrier: this.#barrier, area, onDamagedName: this.#onDamagedName };
     for await (const entry of storedBelow(this.#view, this.#barrier, area, folder, after)) {
-      // Checked at each step, because the caller may write during the walk.
-      const pending = this.#pending.look(entry.key);
+      // The transaction's own writes are checked at each step, because the caller may write during the walk.
+      const pending = this.#pending.find(entry.key);
       const value = pending === undefined ? entry.value : pending.value;
       if (pending !== undefined) seen.add(latin1Text(entry.key));
       if (value === undefined) continue;
-      const place = unlessDamagedName(names, entry.key, () => this.#barrier.openPlace(entry.key));
-      if (place === undefined) continue;
-      yield { path: place.path, value: this.#barrier.openValue(place, value) };
+      const location = unlessDamagedName(names, entry.key, () =>
+        this.#barrier.openLocation(entry.key),
+      );
+      if (location === undefined) continue;
+      yield { path: location.path, value: this.#barrier.openValue(location, value) };
     }
-    for (const { place, key } of this.#pending.putsWithin(start, end)) {
-      const value = this.#pending.look(key)?.value;
+    for (const { location, key } of this.#pending.putsWithin(start, end)) {
+      const value = this.#pending.find(key)?.value;
       if (seen.has(latin1Text(key)) || value === undefined) continue;
-      yield { path: place.path, value: this.#barrier.openValue(place, value) };
+      yield { path: location.path, value: this.#barrier.openValue(location, value) };
     }
   }
 
@@ -155,27 +157,27 @@ class SealedTransaction implements OpenTransaction {
     value: Uint8Array,
     options?: { readonly expiresAtMs?: number },
   ): void {
-    const asked = placeIn(area, path);
-    const known = this.#known(asked);
-    const place = known?.place ?? asked;
-    const key = known?.key ?? this.#barrier.sealPlaceOnce(place);
+    const wanted = locationIn(area, path);
+    const known = this.#known(wanted);
+    const location = known?.location ?? wanted;
+    const key = known?.key ?? this.#barrier.sealLocationOnce(location);
     this.#rememberKeyring();
-    const sealed = this.#barrier.sealValue(place, value);
+    const sealed = this.#barrier.sealValue(location, value);
     if (known?.decode !== undefined) {
       const both = { ciphertext: sealed, plaintext: value };
-      this.#barrier.rememberValue(place, both, known.decode);
+      this.#barrier.rememberValue(location, both, known.decode);
     }
     const expiresAtMs = options?.expiresAtMs;
     const write = { kind: 'put', key, value: sealed } as const;
-    this.#pending.add(expiresAtMs === undefined ? write : { ...write, expiresAtMs }, place);
+    this.#pending.add(expiresAtMs === undefined ? write : { ...write, expiresAtMs }, location);
   }
 
   delete(area: RecordArea, path: readonly string[]): void {
-    this.#pending.add({ kind: 'delete', key: this.#keyOf(placeIn(area, path)) });
+    this.#pending.add({ kind: 'delete', key: this.#keyOf(locationIn(area, path)) });
   }
 
   deleteBelow(area: RecordArea, folder: readonly string[]): void {
-    const { start, end } = this.#barrier.rangeBelow(placeIn(area, folder));
+    const { start, end } = this.#barrier.rangeBelow(locationIn(area, folder));
     this.#pending.addRange(start, end);
   }
 
@@ -188,7 +190,7 @@ class SealedTransaction implements OpenTransaction {
     const reads = this.#reads.values();
     const rangeReads = this.#rangeReads === undefined ? [] : [...this.#rangeReads.values()];
     const writes = this.#pending.toWrites();
-    // Written out, because extending a spread object costs more than everything else here.
+    // The fields are written out, because extending a spread object costs more than everything else here.
     if (requestId === undefined) return { reads, rangeReads, writes };
     if (receipt === undefined) return { reads, rangeReads, writes, requestId };
     return { reads, rangeReads, writes, requestId, receipt };
@@ -198,35 +200,35 @@ class SealedTransaction implements OpenTransaction {
     this.#view[Symbol.dispose]();
   }
 
-  #sealPlace(place: Place): Uint8Array {
-    const known = this.#known(place);
+  #sealLocation(location: Location): Uint8Array {
+    const known = this.#known(location);
     if (known !== undefined) return known.key;
-    const key = this.#barrier.sealPlace(place);
-    if (this.#places.length < PLACES_MAX) this.#places.push({ place, key, decode: undefined });
+    const key = this.#barrier.sealLocation(location);
+    if (this.#locations.length < LOCATIONS_MAX)
+      this.#locations.push({ location, key, decode: undefined });
     return key;
   }
 
-  /** The key for a write. If the location wasn't read before, it will hardly be needed again. */
-  #keyOf(place: Place): Uint8Array {
-    return this.#known(place)?.key ?? this.#barrier.sealPlaceOnce(place);
+  /** The store key for a write. It isn't cached unless the location was read, because it is hardly needed again. */
+  #keyOf(location: Location): Uint8Array {
+    return this.#known(location)?.key ?? this.#barrier.sealLocationOnce(location);
   }
 
-  /** Compares the path by identity, which costs nothing. */
-  #known(place: Place): KnownPlace | undefined {
-    for (const known of this.#places) if (isSamePlace(known.place, place)) return known;
+  /** Finds a location that was read before. It compares the path by identity, which costs nothing. */
+  #known(location: Location): KnownLocation | undefined {
+    for (const known of this.#locations) if (isSameLocation(known.location, location)) return known;
     return undefined;
   }
 
-  /** Own writes come first. They don't depend on stored data, so no read is recorded. */
+  /** Reads a key. The transaction's own writes come first, and for those no read is recorded. */
   #read(key: Uint8Array): Uint8Array | undefined {
-    const pending = this.#pending.look(key);
+    const pending = this.#pending.find(key);
     return pending === undefined ? this.#remember(key)?.value : pending.value;
   }
 
   /**
-   * Encrypted values depend on the keyring. If an epoch was added or a namespace destroyed in the meantime, they must
-   * be encrypted again. Otherwise, a slow transaction could leave a value under an epoch that was already swept and
-   * dropped.
+   * Makes the transaction conflict if the keyring changes, so that its values are encrypted again. Otherwise, a slow
+   * transaction could leave a value under an epoch that was already swept and dropped.
    */
   #rememberKeyring(): void {
     if (this.#hasKeyring) return;
@@ -242,7 +244,7 @@ class SealedTransaction implements OpenTransaction {
   }
 
   #rememberBelow(area: RecordArea, folder: readonly string[]): KeyRange {
-    const range = this.#barrier.rangeBelow(placeIn(area, folder));
+    const range = this.#barrier.rangeBelow(locationIn(area, folder));
     this.#rememberRange(range);
     return range;
   }
@@ -257,8 +259,8 @@ class SealedTransaction implements OpenTransaction {
 }
 
 /**
- * Undefined for objects with a state of their own, such as an open key. They may cache what they read, but in a
- * transaction this may never be committed.
+ * Returns a value only if it is plain data. An object with state, such as an open key, may cache what it reads, and a
+ * transaction may never commit that.
  */
 function plainOf<T>(value: T | undefined): T | undefined {
   const isPlain =
@@ -266,7 +268,7 @@ function plainOf<T>(value: T | undefined): T | undefined {
   return isPlain ? value : undefined;
 }
 
-function isSamePlace(a: Place, b: Place): boolean {
+function isSameLocation(a: Location, b: Location): boolean {
   return (
     a.path === b.path && a.kind === b.kind && a.mount === b.mount && a.namespace === b.namespace
   );

@@ -1,4 +1,4 @@
-import type { Place } from '../../barrier/index.ts';
+import type { Location } from '../../barrier/index.ts';
 import type { Revision } from '../../store/index.ts';
 
 /** One kind of record in a mount. Its records are named by path segments. */
@@ -9,7 +9,10 @@ export interface RecordArea {
 }
 
 /** The location of a record. The fields are written out for speed, because this runs with every read and write. */
-export function placeIn({ namespace, mount, kind }: RecordArea, path: readonly string[]): Place {
+export function locationIn(
+  { namespace, mount, kind }: RecordArea,
+  path: readonly string[],
+): Location {
   return { namespace, mount, kind, path };
 }
 
@@ -34,7 +37,7 @@ export interface ListedPage {
 /** Reads plaintext at one revision. */
 export interface StorageView extends Disposable {
   readonly revision: Revision;
-  /** Synchronous. The bytes belong to the caller. */
+  /** Reads and decrypts a record synchronously. The bytes belong to the caller. */
   get(area: RecordArea, path: readonly string[]): Uint8Array | undefined;
   /**
    * Returns the result of `decode`, which must not use the storage or retain the bytes, because they are overwritten
@@ -53,7 +56,7 @@ export interface StorageView extends Disposable {
    * transaction records the result as a read, like that of `list`.
    */
   isKnownEmpty(area: RecordArea, folder: readonly string[]): boolean;
-  /** At most `limit` names after `after`. It reads each child of the folder, but nothing below them. */
+  /** Lists at most `limit` names after `after`. It reads each child of the folder, but nothing below them. */
   list(area: RecordArea, folder: readonly string[], page: ListedPage): Promise<Listing>;
   /**
    * All records below `folder`, at all depths, to delete or move trees.
@@ -64,9 +67,7 @@ export interface StorageView extends Disposable {
     folder: readonly string[],
     after?: readonly string[],
   ): AsyncIterable<{ readonly path: readonly string[]; readonly value: Uint8Array }>;
-  /**
-   * Number of records below `folder`, at all depths. It reads each key, and outside transactions it decrypts nothing.
-   */
+  /** Counts the records below `folder`, at all depths. Outside transactions it reads keys and decrypts nothing. */
   count(area: RecordArea, folder: readonly string[]): Promise<number>;
 }
 

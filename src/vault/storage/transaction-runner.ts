@@ -3,14 +3,9 @@ import type { Transaction, TransactionResult } from '../../store/index.ts';
 import type { StorageTransaction } from './storage.ts';
 import type { StorageAccess } from './storage-access.ts';
 
-/**
- * Conflicts are rare, and after two of them a transaction waits for its turn, so this limit is never reached in
- * practice.
- */
+/** The most attempts of a transaction. It is hardly reached, because after two they run one at a time. */
 export const ATTEMPTS_MAX = 16;
-/**
- * One lock for all, because conflicts in a folder to which many requests add records name a different record each time.
- */
+/** All conflicting transactions share one lock, because each conflict in a busy folder names another record. */
 const MUTEX_KEY = 'turn';
 
 export interface RunOptions<T> {
@@ -33,27 +28,26 @@ export type RunOutcome<T> =
 export class TransactionRunner {
   readonly #storage: StorageAccess;
   readonly #commit: (tx: Transaction, signal: Cancellation) => Promise<TransactionResult>;
-  readonly #turns: KeyedMutex;
+  readonly #mutex: KeyedMutex;
 
   constructor(
     storage: StorageAccess,
     commit: (tx: Transaction, signal: Cancellation) => Promise<TransactionResult>,
-    turns = new KeyedMutex(),
+    mutex = new KeyedMutex(),
   ) {
     this.#storage = storage;
     this.#commit = commit;
-    this.#turns = turns;
+    this.#mutex = mutex;
   }
 
-  /** The same runner for another storage. */
+  /** A runner for another storage that shares this one's lock. */
   on(storage: StorageAccess): TransactionRunner {
-    return new TransactionRunner(storage, this.#commit, this.#turns);
+    return new TransactionRunner(storage, this.#commit, this.#mutex);
   }
 
   /**
-   * If many transactions change the same record, only one succeeds each time. Those that fail twice therefore take
-   * turns, so that all of them finish.
-   *
+   * Runs `work` in a transaction and commits it. If many change the same record, only one succeeds each time, so those
+   * that fail twice run one at a time.
    * @throws StrongroomError `store.conflict` after `ATTEMPTS_MAX`, what `work` throws, and what proposing throws.
    */
   async run<T>(
@@ -66,11 +60,11 @@ export class TransactionRunner {
         const outcome = await this.#attempt(work, options);
         if (outcome.kind !== 'conflict') return outcome;
         if (attempt === 0 || hasTurn) continue;
-        await this.#turns.acquire(MUTEX_KEY);
+        await this.#mutex.acquire(MUTEX_KEY);
         hasTurn = true;
       }
     } finally {
-      if (hasTurn) this.#turns.release(MUTEX_KEY);
+      if (hasTurn) this.#mutex.release(MUTEX_KEY);
     }
     throw new StrongroomError(
       'store.conflict',
@@ -112,13 +106,12 @@ export class TransactionRunner {
   }
 }
 
-/** @throws StrongroomError `request.cancelled`, `request.deadline-exceeded` */
 export function throwIfAborted(signal: Cancellation): void {
   if (!signal.aborted) return;
   if (signal.reason instanceof StrongroomError) throw signal.reason;
   const late = signal.reason instanceof Error && signal.reason.name === 'TimeoutError';
   throw new StrongroomError(
     late ? 'request.deadline-exceeded' : 'request.cancelled',
-    late ? 'Stopped: time ran out' : 'Stopped: the caller called it off',
+    late ? 'Stopped: time ran out' : 'Cancelled by the caller',
   );
 }

@@ -65,18 +65,14 @@ export async function bootstrapVault(parts: {
   throw new StrongroomError('seal.already-initialized', 'The vault was set up already');
 }
 
-/**
- * Adds another root token.
- * @throws StrongroomError `seal.uninitialized`
- */
+/** Adds another root token. @throws StrongroomError `seal.uninitialized` */
 export async function makeRootToken(parts: {
   readonly runner: TransactionRunner;
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: Cancellation;
-  /** 0: valid until someone revokes it. */
+  /** The token's lifetime; 0: until someone revokes it. */
   readonly ttlMs: number;
-  /** The token itself. */
   readonly text: string;
 }): Promise<{ readonly rootToken: string; readonly revision: number }> {
   const { runner, clock, random, signal, ttlMs, text } = parts;
@@ -108,8 +104,8 @@ function addRootToken(
     readonly text: string;
   },
 ): string {
-  const place = { namespace: ROOT_NAMESPACE, hash: hashToken(key, rootToken) };
-  addToken(storage, place, {
+  const location = { namespace: ROOT_NAMESPACE, hash: hashToken(key, rootToken) };
+  addToken(storage, location, {
     accessor: newAccessor(random),
     depth: 0,
     policies: [ROOT_POLICY_NAME],

@@ -7,16 +7,15 @@ interface HeadersRecord<Header> {
   readonly headers: readonly Header[];
 }
 
-/** Each of them is looked up in each request. */
+/** The most headers that operators can choose, because each is looked up in each request. */
 const HEADERS_MAX = 32;
 
 /** Headers that operators choose, stored in one record. The case of their names doesn't matter. */
 export class NamedHeaders<Header extends { readonly name: string }> {
   readonly #setting: Setting<HeadersRecord<Header>>;
-  /** For a `RecordCache`, which can be read with each request. */
+  /** The record's kind in the `RecordCache`, so that it can be read with each request. */
   readonly kind: RecordKind<HeadersRecord<Header>>;
 
-  /** @param record name of the record. */
   constructor(record: string) {
     this.#setting = new Setting(record);
     this.kind = this.#setting.kind;
@@ -33,7 +32,7 @@ export class NamedHeaders<Header extends { readonly name: string }> {
   /** Replaces the header with the same name. @throws StrongroomError `request.invalid` */
   put(storage: StorageTransaction, header: Header): void {
     if (!/^[\w-]+$/.test(header.name))
-      throw invalidRequest('a header has another name than letters, digits and dashes make');
+      throw invalidRequest('a header name may only contain letters, digits and dashes');
     const headers = [...this.#others(storage, header.name), header];
     if (headers.length > HEADERS_MAX)
       throw invalidRequest(`there can be no more than ${HEADERS_MAX} such headers`);

@@ -15,9 +15,7 @@ export function isBatchToken(token: string): boolean {
   return token.startsWith(PREFIX);
 }
 
-/**
- * The content of a batch token. The positions of the fields never change, because these tokens must survive upgrades.
- */
+/** The content of a batch token. Its fields never move, because these tokens must survive upgrades. */
 type Content = readonly [
   format: 1,
   namespace: string,
@@ -69,12 +67,12 @@ export function sealBatchToken(
   if (text.length <= TEXT_BYTES_MAX) return text;
   throw new StrongroomError(
     'request.too-large',
-    'Cannot make the batch token: it contains its metadata and policies, and they are too long',
+    'Cannot create the batch token: it contains its metadata and policies, and they are too long',
     { details: { max: TEXT_BYTES_MAX } },
   );
 }
 
-/** Undefined if this cluster didn't create the token. */
+/** Decrypts a batch token; undefined if this cluster didn't create it. */
 export function openBatchToken(
   barrier: Barrier,
   token: string,

@@ -1,6 +1,6 @@
 import { addressOfPeer, invalidRequest, Networks, requireSeen } from '../../lib/index.ts';
 
-/** @throws StrongroomError `request.invalid` with the first invalid network. */
+/** Validates a list of networks. @throws StrongroomError `request.invalid` with the first invalid network. */
 export function checkNetworks(networks: readonly string[]): readonly string[] {
   for (const network of networks) listOf([network]);
   return networks;
@@ -22,6 +22,6 @@ function listOf(networks: readonly string[]): Networks {
     return new Networks(networks);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    throw invalidRequest(`Cannot take the networks: ${error.message}`);
+    throw invalidRequest(`Invalid networks: ${error.message}`);
   }
 }

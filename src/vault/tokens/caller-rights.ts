@@ -34,7 +34,7 @@ export class CallerRights {
     return this.#caller.acl.allows(this.#question(path, capability, sudo));
   }
 
-  /** @throws StrongroomError `auth.permission-denied` */
+  /** Requires a capability at a path. @throws StrongroomError `auth.permission-denied` */
   demand(path: string, capability: Capability, sudo = false): void {
     const refused = refusedQuestion(this.#caller.acl, this.#question(path, capability, sudo));
     if (refused === undefined) return;
@@ -43,10 +43,7 @@ export class CallerRights {
     throw new PolicyRefusal({ ...refused, because });
   }
 
-  /**
-   * Whether there is any way to be allowed, such as other fields, wrapping or approval. One of the capabilities is
-   * enough.
-   */
+  /** Whether any of the capabilities could be allowed, such as with other fields, wrapping or approval. */
   could(path: string, ...anyOf: readonly Capability[]): boolean {
     return this.#caller.acl.sides.every(({ acl }) => {
       if (acl.isRoot) return true;
@@ -59,7 +56,7 @@ export class CallerRights {
     });
   }
 
-  /** Whether a rule denies it, which is stronger than if no rule allows it. */
+  /** Whether a rule explicitly denies the path, which is stronger than having no rule that allows it. */
   forbids(path: string, capability: Capability): boolean {
     const { acl } = this.#caller;
     if (acl.isRoot) return false;

@@ -1,26 +1,23 @@
 import type { TokenRecord } from '../records/token-record.ts';
 import { type DAMAGED, unlessDamaged } from '../storage/damaged.ts';
 import type { StorageTransaction, StorageView } from '../storage/storage.ts';
-import { readToken, type TokenPlace } from './token-store.ts';
+import { readToken, type TokenLocation } from './token-store.ts';
 import { putToken } from './token-uses.ts';
 
-/** Replaces data of the token that is lost. */
+/** The placeholder for the lost fields of a damaged token. */
 const UNKNOWN = 'unreadable';
 
-/** For callers that continue with other tokens if this one can't be read. */
+/** Reads a token without throwing if it is damaged, for callers that continue with other tokens. */
 export function readSoundToken(
   storage: StorageView,
-  place: TokenPlace,
+  location: TokenLocation,
 ): TokenRecord | typeof DAMAGED | undefined {
-  return unlessDamaged(() => readToken(storage, place));
+  return unlessDamaged(() => readToken(storage, location));
 }
 
-/**
- * Replaces the unreadable record of a token that must end with that of a revoked token, so that its children and leases
- * end as usual.
- */
-export function replaceDamaged(storage: StorageTransaction, place: TokenPlace): void {
-  putToken(storage, place.namespace, place.hash, {
+/** Replaces a token's unreadable record with a revoked one, so that its children and leases end as usual. */
+export function replaceDamaged(storage: StorageTransaction, location: TokenLocation): void {
+  putToken(storage, location.namespace, location.hash, {
     accessor: UNKNOWN,
     depth: 0,
     policies: [],

@@ -6,7 +6,7 @@ import type { ReadContext } from '../plugin/contexts.ts';
 import type { Caller } from '../records/caller.ts';
 import type { TokenRecord } from '../records/token-record.ts';
 import type { Authenticator } from './authenticator.ts';
-import { badToken, placeOfAccessor, type TokenPlace } from './token-store.ts';
+import { badToken, locationOfAccessor, type TokenLocation } from './token-store.ts';
 
 export interface TokenParts {
   readonly authenticator: Authenticator;
@@ -18,9 +18,7 @@ export interface TokenParts {
   readonly ended: Counter;
 }
 
-/**
- * Requests that name a token by its accessor have their own path, as in Vault, so that policies can allow only these.
- */
+/** The policy paths of an operation on a token. As in Vault, naming it by accessor has its own. */
 export function byTokenOrAccessor(path: string) {
   return { pathTemplate: path, namedBy: { token: path, accessor: `${path}-accessor` } };
 }
@@ -30,26 +28,26 @@ export function findToken(
   parts: TokenParts,
   context: Pick<ReadContext, 'namespace' | 'nowMs' | 'storage'>,
   request: { readonly token: string; readonly accessor: string },
-): { readonly place: TokenPlace; readonly record: TokenRecord; readonly caller: Caller } {
+): { readonly location: TokenLocation; readonly record: TokenRecord; readonly caller: Caller } {
   const { namespace, nowMs, storage } = context;
   if ((request.token === '') === (request.accessor === '')) {
     throw invalidRequest(
-      'Cannot tell which token is meant: name it by "token" or by "accessor", not both',
+      'The request must name exactly one token: name it by "token" or by "accessor", not both',
     );
   }
   const caller =
     request.token === ''
       ? parts.authenticator.findByHash(
-          placeOfAccessor(storage, namespace, request.accessor).hash,
+          locationOfAccessor(storage, namespace, request.accessor).hash,
           namespace,
           nowMs,
         )
       : parts.authenticator.find(request.token, nowMs);
   if (caller === undefined || relativePath(namespace, caller.namespace) === undefined)
     throw badToken();
-  return { place: placeOf(caller), record: caller.record, caller };
+  return { location: locationOf(caller), record: caller.record, caller };
 }
 
-export function placeOf(caller: Caller): TokenPlace {
+export function locationOf(caller: Caller): TokenLocation {
   return { namespace: caller.namespace.uuid, hash: caller.hash };
 }

@@ -13,7 +13,7 @@ import { tidyOperation } from './operations/tidy.ts';
 
 export type { TokenParts } from './find-token.ts';
 
-/** `token.*`: tokens and the roles that create them. */
+/** The plug-in `token.*`, for tokens and the roles that create them. */
 export function tokenPlugin(parts: TokenParts & { readonly endHeld: HeldEnd }): Plugin {
   return {
     kind: 'system',
@@ -34,7 +34,10 @@ export function tokenPlugin(parts: TokenParts & { readonly endHeld: HeldEnd }): 
         ended: (context, path) => endToken(context, path, parts),
         leftover: tokenLeftover(parts.ended),
         async endedDamaged({ namespace, log, transact }, [hash = '']) {
-          log.warn({}, 'Cannot read the record of a token: it ends with all that hangs on it');
+          log.warn(
+            {},
+            'Cannot read the record of a token: it is revoked with its children and leases',
+          );
           await transact((storage) => replaceDamaged(storage, { namespace, hash }));
         },
       },

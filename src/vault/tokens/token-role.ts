@@ -34,10 +34,7 @@ export const roleFields = {
   },
 } as const satisfies MessageSpec;
 
-/**
- * The properties of tokens that a role creates. Everyone who may use the role can issue them, whatever their own
- * permissions are.
- */
+/** The properties of a role's tokens. Everyone who may use the role can issue them, whatever their own rights. */
 export type TokenRole = MessageOf<typeof roleFields>;
 
 export const tokenRoles = new NamedRecords<TokenRole, 'namespace'>({
@@ -66,13 +63,10 @@ export const tokenRoles = new NamedRecords<TokenRole, 'namespace'>({
   notFound: 'token.role-not-found',
 });
 
-/**
- * The policies of a token that a role creates; undefined if the role doesn't limit them.
- * @throws StrongroomError `request.invalid`
- */
+/** The policies of a role's token, if the role limits them. @throws StrongroomError `request.invalid` */
 export function policiesByRole(
   role: TokenRole,
-  asked: readonly string[],
+  requested: readonly string[],
   own: readonly string[],
   noDefaultPolicy: boolean,
 ): readonly string[] | undefined {
@@ -83,22 +77,22 @@ export function policiesByRole(
     role.disallowedPolicies.includes(name) || fitsAny(role.disallowedPoliciesGlob, name);
   const hasDefault = !noDefaultPolicy && !role.tokenNoDefaultPolicy && !isDenied('default');
   const withDefault = hasDefault ? ['default'] : [];
-  const wanted = asked.length > 0 ? asked : isAllowing ? role.allowedPolicies : own;
-  const isFit = (name: string) =>
+  const wanted = requested.length > 0 ? requested : isAllowing ? role.allowedPolicies : own;
+  const isValid = (name: string) =>
     !isAllowing ||
     role.allowedPolicies.includes(name) ||
     (hasDefault && name === 'default') ||
     fitsAny(role.allowedPoliciesGlob, name);
-  const unfit = asked.find((name) => !isFit(name));
+  const unfit = requested.find((name) => !isValid(name));
   if (unfit !== undefined)
     throw refused(
       `token policies must be subset of the role's allowed policies: "${unfit}" is not`,
     );
   const denied = wanted.find(isDenied);
   if (denied !== undefined) throw refused(`token policy "${denied}" is disallowed by this role`);
-  const given = new Set([...wanted, ...withDefault]);
-  if (noDefaultPolicy) given.delete('default');
-  return [...given].sort();
+  const granted = new Set([...wanted, ...withDefault]);
+  if (noDefaultPolicy) granted.delete('default');
+  return [...granted].sort();
 }
 
 /** Matches patterns such as "app-*". Only the "*" has a special meaning. */
@@ -119,12 +113,12 @@ export function fitsAny(globs: readonly string[], name: string): boolean {
 }
 
 /** The type of a token, from the setting of its role or auth method and from the request. */
-export function typeBy(setting: string, asked: string): 'service' | 'batch' {
+export function typeBy(setting: string, requested: string): 'service' | 'batch' {
   if (setting === 'service' || setting === 'batch') return setting;
-  if (asked === 'service' || asked === 'batch') return asked;
+  if (requested === 'service' || requested === 'batch') return requested;
   return setting === 'default-batch' ? 'batch' : 'service';
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot make the token: ${why}`);
+  return invalidRequest(`Cannot create the token: ${why}`);
 }

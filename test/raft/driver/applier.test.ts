@@ -14,10 +14,10 @@ describe('applying entries', () => {
     const written = deferred<void>();
     const woken = deferred<void>();
     let full = true;
-    const stateMachine: Pick<StateMachine, 'apply' | 'applied' | 'room'> = {
+    const stateMachine: Pick<StateMachine, 'apply' | 'applied' | 'whenWritable'> = {
       applied: () => ({ index: 0 as LogIndex, term: 0 as Term, membership }),
       apply: (entries) => entries.map(() => undefined),
-      room: () => (full ? written.promise : undefined),
+      whenWritable: () => (full ? written.promise : undefined),
     };
     const applier = new Applier(
       stateMachine as StateMachine,

@@ -16,7 +16,7 @@ function watched() {
     clock,
     tickMs: TICK_MS,
     log: { ...quietLogger, info: note('info'), warn: note('warn') },
-    hindrances: { collectingMs: () => collectedMs, waitingMs: () => waitedMs, stop: () => {} },
+    stallCounters: { collectingMs: () => collectedMs, waitingMs: () => waitedMs, stop: () => {} },
   });
   const tick = (status: Partial<CoreStatus>, lateMs = 0) => {
     nowMs += TICK_MS + lateMs;
@@ -46,7 +46,7 @@ it('who loses the lead says for how long it stood still, and what it did meanwhi
     {
       level: 'warn',
       message: 'Lost leadership',
-      because: 'others have elected, or ask to',
+      because: 'other nodes have held or started an election',
       term: 4,
       leader: 2,
       stoodStillMs: 900,
@@ -77,7 +77,7 @@ it('a node that was cut off did not stand still, and what was long ago is no rea
 it('to hand the lead over is nothing to warn of', () => {
   const { watch, said, tick } = watched();
   tick({});
-  watch.handsOver();
+  watch.beginTransfer();
   tick(follower);
   tick(follower);
   expect(said).toEqual([{ level: 'info', message: 'Handed over leadership', term: 4, leader: 2 }]);

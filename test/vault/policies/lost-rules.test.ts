@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { lostRules, type PolicyGround } from '../../../src/vault/policies/lost-rules.ts';
+import { lostRules, type PolicyScope } from '../../../src/vault/policies/lost-rules.ts';
 import { parsePolicy } from '../../../src/vault/policy/parse-policy.ts';
 
-const ground: PolicyGround = {
+const ground: PolicyScope = {
   routes: [
     { path: 'secret/data/{path}', capabilities: ['create', 'read', 'update', 'patch', 'delete'] },
     { path: 'secret/metadata/{path}', capabilities: ['list', 'read', 'delete'] },
@@ -31,7 +31,7 @@ it.each([
   ['kv/data/x', 'read', 'nothing is mounted there'],
   ['auth/userpass/users/*', 'update', 'nothing is mounted there'],
   ['auth/ci/machines/role/x', 'read', 'nothing is mounted there'],
-  ['secret/data/team/*', 'list', 'no operation asks for list there'],
+  ['secret/data/team/*', 'list', 'no operation needs list there'],
   ['Secret/data/team/*', 'read', 'letter case counts, write "secret/data/team/*"'],
   ['secret/Data/Team', 'read', 'letter case counts, write "secret/data/Team"'],
 ])('a rule for %s with %s is pointed out', (path, capability, why) => {

@@ -117,9 +117,9 @@ export class EntryWindow {
     this.evict(index, -1);
     this.#baseIndex = index;
     this.#baseTerm = term;
-    let keep = 0;
-    while ((this.#terms[keep + 1]?.from ?? Number.MAX_SAFE_INTEGER) <= index + 1) keep += 1;
-    this.#terms = this.#terms.slice(keep);
+    let retained = 0;
+    while ((this.#terms[retained + 1]?.from ?? Number.MAX_SAFE_INTEGER) <= index + 1) retained += 1;
+    this.#terms = this.#terms.slice(retained);
   }
 
   /**
@@ -147,10 +147,7 @@ export class EntryWindow {
     this.#baseTerm = term;
   }
 
-  /**
-   * Adds the terms of older entries, which must join without a gap. Where both windows have an entry, this one's is
-   * newer.
-   */
+  /** Adds the terms of older entries, which must join without a gap. Where both overlap, this window wins. */
   extendBack(older: EntryWindow): void {
     const terms = older.#terms.filter(({ from }) => from <= this.#baseIndex);
     const own = this.#terms.filter((run) => run.term !== terms.at(-1)?.term);

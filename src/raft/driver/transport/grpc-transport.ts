@@ -41,7 +41,7 @@ import type { SnapshotMessage, Transport, TransportHandlers, TransportLink } fro
 
 export interface GrpcTransportOptions {
   readonly self: SelfIdentity;
-  /** Called for each new connection, so that certificates can be replaced. */
+  /** Returns the credentials for a new connection, so that certificates can be replaced. */
   readonly credentials: (peer: NodeId) => ChannelCredentials;
   /** `host:port` of a peer's server for other nodes; `undefined` while it is unknown. */
   readonly addressOf: (node: NodeId) => string | undefined;
@@ -56,11 +56,11 @@ export interface GrpcTransportOptions {
   readonly takesPart?: (node: NodeId, role: string | undefined) => boolean;
   readonly clock?: Clock;
   readonly random?: Random;
-  /** Shared with the other connections to peers. */
-  readonly knocks?: ReachabilityProbes;
+  /** Detects when a silent peer responds again. Shared with the other connections to peers. */
+  readonly probes?: ReachabilityProbes;
 }
 
-/** Elections and heartbeats are small. If more than this is queued, the messages are out of date anyway. */
+/** The queue limit for votes and heartbeats. They are small, so a longer queue would hold only outdated messages. */
 const URGENT_QUEUE_BYTES_MAX = 256 * 1024;
 const APPEND_QUEUE_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -131,7 +131,7 @@ export class GrpcTransport implements Transport {
       send: (messages) => {
         for (const message of messages) this.#send(groupId, message);
       },
-      tell: (to, pledges) => this.#streamTo(to, 'urgent').tell(groupId, pledges),
+      sendPledges: (to, pledges) => this.#streamTo(to, 'urgent').sendPledges(groupId, pledges),
       prepare: (to) => {
         if (this.#closed) return;
         for (const traffic of CLASSES) this.#streamTo(to, traffic).prepare();
@@ -162,7 +162,7 @@ export class GrpcTransport implements Transport {
     const key = keyOf(peer, traffic);
     const known = this.#streams.get(key);
     if (known !== undefined) return known;
-    const { self, addressOf, credentials, requirePeerCertificate, log, knocks } = this.#options;
+    const { self, addressOf, credentials, requirePeerCertificate, log, probes } = this.#options;
     const stream = new PeerStream({
       peer,
       addressOf,
@@ -176,7 +176,7 @@ export class GrpcTransport implements Transport {
       clock: this.#clock,
       random: this.#random,
       log,
-      ...(knocks === undefined ? {} : { knocks }),
+      ...(probes === undefined ? {} : { probes }),
       queueBytesMax: traffic === 'urgent' ? URGENT_QUEUE_BYTES_MAX : APPEND_QUEUE_BYTES_MAX,
       onLoss: () => {
         this.#lost.add(1, { peer: String(peer), class: traffic });
@@ -192,7 +192,7 @@ export class GrpcTransport implements Transport {
     return stream;
   }
 
-  /** One stream has reached the peer, so the others need not wait. Each stream has its own connection and backoff. */
+  /** Makes all streams to a peer reconnect now, without their backoff, because one of them has reached it. */
   #heard(peer: NodeId): void {
     for (const traffic of CLASSES) {
       this.#streams.get(keyOf(peer, traffic))?.hurry();
@@ -200,7 +200,7 @@ export class GrpcTransport implements Transport {
   }
 
   #unreachable(peer: NodeId): void {
-    // Deferred, because `send` is called while the core is handing out its messages.
+    // The report is deferred, because `send` is called while the core is handing out its messages.
     setImmediate(() => {
       for (const handlers of this.#groups.values()) handlers.unreachable(peer);
     });
@@ -308,14 +308,15 @@ export class GrpcTransport implements Transport {
     this.#requirePart(peer);
     const messages = decodeMessages(request.messages);
     const handlers = this.#groups.get(request.groupId);
-    if (request.pledges.length > 0) handlers?.told(peer.node, request.pledges.map(asPledge));
+    if (request.pledges.length > 0)
+      handlers?.receivePledges(peer.node, request.pledges.map(asPledge));
     for (const message of messages) {
       this.#checkAddress(peer, message);
       handlers?.message(message);
     }
   }
 
-  /** Called for each frame, because a node's role may become known after it was accepted. */
+  /** Rejects a peer that may not take part. It runs for each frame, because a node's role may be learned late. */
   #requirePart({ node, role }: AcceptedPeer): void {
     if (this.#options.takesPart?.(node, role) !== false) return;
     throw new StrongroomError(
@@ -337,7 +338,7 @@ export class GrpcTransport implements Transport {
     call: ServerDuplexStream<InstallSnapshotRequest, InstallSnapshotResponse>,
   ): Promise<void> {
     call.on('error', () => {
-      // The reading loop below receives the error as well.
+      // The error is ignored here, because the reading loop below receives it too.
     });
     try {
       const requests = call[Symbol.asyncIterator]() as AsyncIterator<InstallSnapshotRequest>;

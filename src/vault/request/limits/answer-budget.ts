@@ -21,6 +21,7 @@ export class AnswerBudget {
   }
 
   /**
+   * Waits for capacity in the budget.
    * @returns undefined if the request may go on now. Otherwise await it, then call `hold` in the same event loop turn.
    */
   enter(): Promise<void> | undefined {
@@ -28,7 +29,7 @@ export class AnswerBudget {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** @returns a function to call once, when the response was sent or dropped. */
+  /** Counts a response against the budget. @returns a function to call once, when the response was sent or dropped. */
   hold(answer: Payload): () => void {
     const bytes = bytesOf(answer);
     this.#heldBytes += bytes;
@@ -51,7 +52,7 @@ export class AnswerBudget {
   }
 }
 
-/** Only counts the large parts, because this runs for every answer. */
+/** Estimates the size of a response from its large parts only, because this runs for every response. */
 function bytesOf(answer: Payload): number {
   let bytes = 0;
   for (const name in answer) {

@@ -12,7 +12,7 @@ import {
 } from './approvable-request.ts';
 import type { Step } from './step-events.ts';
 
-/** Reviewed and refused requests are stored until the auditors' next visit. */
+/** How long reviewed and refused requests are stored: long enough for a yearly audit. */
 const RETENTION_MS = 400 * 86_400_000;
 
 /** A request and what can be done with it. */
@@ -22,8 +22,8 @@ export interface FoundRequest<Request extends ApprovableRequest> {
   /** Deadline for approval and use. */
   readonly endsAtMs: number;
   /** Stores the changed request until `endsAtMs` and sends notifications about the step. */
-  keep(step: Step, next: Request, endsAtMs: number): void;
-  told(request: Request): object;
+  save(step: Step, next: Request, endsAtMs: number): void;
+  response(request: Request): object;
   /** Returns why this person can't take a step that the state allows. */
   readonly objection: (step: 'approve' | 'review', who: Participant) => string | undefined;
 }
@@ -37,8 +37,8 @@ interface StepOptions<Request extends ApprovableRequest> {
   /** The fields that identify a request. */
   readonly request: MessageSpec;
   readonly response: MessageSpec;
-  /** @throws StrongroomError `TYPE.not-found` */
-  readonly find: (c: WriteContext, asked: Payload) => FoundRequest<Request>;
+  /** Finds the request that a step is for. @throws StrongroomError `TYPE.not-found` */
+  readonly find: (c: WriteContext, payload: Payload) => FoundRequest<Request>;
 }
 
 /** The changed request, and until when it is stored. */
@@ -50,7 +50,7 @@ export function approvalSteps<Request extends ApprovableRequest>(
 ): readonly Operation[] {
   const { type, paths, request, response, find } = options;
   const auth = options.auth === undefined ? {} : { auth: options.auth };
-  /** @param decide returns undefined if nothing changes. */
+  /** Defines the operation of one step. @param decide returns undefined if nothing changes. */
   const step = (
     name: keyof typeof paths,
     summary: string,
@@ -58,7 +58,7 @@ export function approvalSteps<Request extends ApprovableRequest>(
     decide: (
       c: WriteContext,
       found: FoundRequest<Request>,
-      asked: Payload,
+      payload: Payload,
     ) => Decided<Request> | undefined,
   ) =>
     defineOperation({
@@ -71,11 +71,11 @@ export function approvalSteps<Request extends ApprovableRequest>(
       response,
       run: {
         kind: 'write',
-        handle(c, asked: Payload) {
-          const found = find(c, asked);
-          const decided = decide(c, found, asked);
-          if (decided !== undefined) found.keep(...decided);
-          return found.told(decided?.[1] ?? found.request);
+        handle(c, payload: Payload) {
+          const found = find(c, payload);
+          const decided = decide(c, found, payload);
+          if (decided !== undefined) found.save(...decided);
+          return found.response(decided?.[1] ?? found.request);
         },
       },
     });
@@ -127,11 +127,12 @@ function otherThanRequester(
   doing: string,
 ): Participant {
   const who = participantOf(type, caller, nowMs);
-  // Otherwise, a text that an agent reads could approve something in the name of a person.
+  // Agents can't take these steps, because a text that an agent reads could otherwise approve something in a person's
+  // name.
   if (caller.actor !== undefined)
     throw notPossible(type, doing, 'an agent cannot do it for somebody: they have to log in');
   const isSame =
-    who.entityId === asked.entityId || caller.identity?.formerIds.includes(asked.entityId);
-  if (isSame === true) throw notPossible(type, doing, 'who asked for it cannot');
+    who.entityId === asked.entityId || caller.identity?.mergedIds.includes(asked.entityId);
+  if (isSame === true) throw notPossible(type, doing, 'the requester cannot do that');
   return who;
 }

@@ -21,7 +21,7 @@ export interface AuditControls {
     context: CallContext,
     request: MessageOf<typeof messages.auditHashRequest>,
   ): ReplyOf<typeof messages.auditHashResponse>;
-  /** @param isWanted whether to include requests for this operation. */
+  /** Searches this node's audit files. @param isWanted whether to include requests for this operation. */
   search(
     context: CallContext,
     request: MessageOf<typeof messages.auditSearchRequest>,
@@ -31,7 +31,7 @@ export interface AuditControls {
     context: CallContext,
     request: MessageOf<typeof messages.auditHeadsRequest>,
   ): ReplyOf<typeof messages.auditHeadsResponse>;
-  /** Undefined if the node's configuration doesn't let clients choose audit files. */
+  /** Adds and removes audit files; undefined if the node's configuration doesn't let clients do that. */
   readonly devices?: AuditDevices | undefined;
   /** Returns the keyed hash that replaces a sensitive value in audit records. Synchronous. */
   hashOf(value: string | Uint8Array, isName?: boolean): string;

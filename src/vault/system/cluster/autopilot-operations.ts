@@ -18,8 +18,8 @@ const fields = {
 } as const satisfies MessageSpec;
 type Autopilot = MessageOf<typeof fields>;
 
-/** Terraform's own defaults. */
-const USUAL: Autopilot = {
+/** The default autopilot settings, which are those of Terraform's provider. */
+const DEFAULTS: Autopilot = {
   cleanupDeadServers: false,
   deadServerLastContactThresholdMs: 86_400_000,
   lastContactThresholdMs: 10_000,
@@ -44,7 +44,7 @@ export function autopilotOperations(): readonly Operation[] {
       capability: 'read',
       request: {},
       response: { revision, ...fields },
-      run: { kind: 'read', handle: ({ storage }) => setting.read(storage) ?? USUAL },
+      run: { kind: 'read', handle: ({ storage }) => setting.read(storage) ?? DEFAULTS },
     }),
     defineOperation({
       ...shared,
@@ -55,12 +55,12 @@ export function autopilotOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
-          if (asked.cleanupDeadServers === true)
+        handle({ storage }, request) {
+          if (request.cleanupDeadServers === true)
             throw invalidRequest(
               'Cannot set cleanup_dead_servers: no member is ever removed automatically, see "strongroom operator members"',
             );
-          setting.put(storage, changedFields(fields, asked, setting.read(storage) ?? USUAL));
+          setting.put(storage, changedFields(fields, request, setting.read(storage) ?? DEFAULTS));
           return {};
         },
       },

@@ -42,9 +42,9 @@ export function factorRuleOperations(): readonly Operation[] {
     rules.put({
       summary: 'Sets which logins need a second factor',
       requestFields: messages.ruleFields,
-      async changed(c, asked, _, name) {
-        await checkRule(c, asked);
-        const { methodIds, accessors, types, groupIds, entityIds } = asked;
+      async changed(c, request, _, name) {
+        await checkRule(c, request);
+        const { methodIds, accessors, types, groupIds, entityIds } = request;
         return { name, methodIds, accessors, types, groupIds, entityIds };
       },
     }),
@@ -66,14 +66,17 @@ export function factorRuleOperations(): readonly Operation[] {
   ];
 }
 
-/** @throws StrongroomError `request.invalid` for a rule that would apply to nobody, or lock everybody out. */
+/**
+ * Validates a rule that requires a second factor.
+ * @throws StrongroomError `request.invalid` for a rule that would apply to nobody, or lock everybody out.
+ */
 async function checkRule(
   { storage, namespace }: WriteContext,
   { methodIds, accessors, types, groupIds, entityIds }: MessageOf<typeof messages.ruleFields>,
 ): Promise<void> {
   if (methodIds.length === 0) throw invalid('mfa_method_ids is needed');
   if ([accessors, types, groupIds, entityIds].every((list) => list.length === 0))
-    throw invalid('it says for nobody: name auth methods, groups or entities');
+    throw invalid('it applies to nobody: name auth methods, groups or entities');
   const missing = methodIds.find((id) => readMethod(storage, namespace.uuid, id) === undefined);
   if (missing !== undefined) throw invalid(`there is no method ${JSON.stringify(missing)}`);
   const foreign =

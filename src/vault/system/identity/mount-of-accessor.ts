@@ -12,7 +12,7 @@ import { decodeRecord, systemArea, systemKind } from '../../records/record-areas
 import type { StorageView } from '../../storage/storage.ts';
 import { invalid } from './identity-settings.ts';
 
-/** @throws StrongroomError `request.invalid` if no mount of this namespace has the accessor. */
+/** Finds the auth method with an accessor in this namespace. @throws StrongroomError `request.invalid` */
 export async function mountOfAccessor(
   storage: StorageView,
   namespace: NamespaceRef,
@@ -46,7 +46,7 @@ export async function findMountOfAccessor(
 }
 
 /**
- * The place of an alias for a trusted OAuth issuer, which can be named by itself or by its profile.
+ * The stand-in mount for aliases of a trusted OAuth issuer, which can be named by itself or by its profile.
  * @throws StrongroomError `request.invalid` if there is none
  */
 export function mountOfIssuer(

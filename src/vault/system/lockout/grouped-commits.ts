@@ -23,7 +23,7 @@ export class GroupedCommits {
     this.#runner = runner;
   }
 
-  /** Resolves once the work is committed, even if the client is gone. @throws StrongroomError */
+  /** Commits work in the next transaction, even if the client is gone. @throws StrongroomError */
   run<T>(work: (storage: StorageTransaction) => T): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       this.#waiting.push({ work, resolve: resolve as (result: unknown) => void, reject });
@@ -40,7 +40,7 @@ export class GroupedCommits {
           (storage) => group.map(({ work }) => work(storage)),
           { signal: new CancelSource() },
         );
-        invariant(outcome.kind === 'done', 'Only what has a request id is replayed');
+        invariant(outcome.kind === 'done', 'Only requests with an id are replayed');
         for (const [at, { resolve }] of group.entries()) resolve(outcome.result[at]);
       } catch (error) {
         for (const { reject } of group) reject(error);

@@ -48,10 +48,10 @@ export function issuesLease({ name, run, response }: Operation): boolean {
 export class LeaseLimit {
   readonly #parts: LimitParts;
   #quotas: LeaseQuotas | undefined;
-  /** By the key of the folder. */
+  /** The quotas that each folder counts for, by the folder's key. */
   readonly #countsFor = new Map<string, CountedQuotas>();
   /** The quotas of requests in progress, whose leases aren't stored yet. */
-  readonly #letIn = new Map<object, string>();
+  readonly #admitted = new Map<object, string>();
   /** Number of these requests by quota. */
   readonly #underWay = new Map<string, number>();
 
@@ -59,25 +59,22 @@ export class LeaseLimit {
     this.#parts = parts;
   }
 
-  /**
-   * Admits a request that creates a lease or token, until `leave` is called.
-   * @returns `cluster.too-many-leases` if there may be no more.
-   */
+  /** Admits a request that creates a lease or token, until `leave`. @returns the error if it is over quota. */
   enter(quotas: LeaseQuotas, requester: Requester, request: object): StrongroomError | undefined {
     const quota = quotas.table.find(requester);
     // If this node has just become the leader, a request that it wanted to forward comes here again.
-    if (quota === undefined || this.#letIn.has(request)) return undefined;
+    if (quota === undefined || this.#admitted.has(request)) return undefined;
     const underWay = this.#underWay.get(quota.name) ?? 0;
     if (this.#count(quotas, quota, underWay) >= quota.max) return tooMany(quota);
-    this.#letIn.set(request, quota.name);
+    this.#admitted.set(request, quota.name);
     this.#underWay.set(quota.name, underWay + 1);
     return undefined;
   }
 
   leave(request: object): void {
-    const name = this.#letIn.get(request);
+    const name = this.#admitted.get(request);
     if (name === undefined) return;
-    this.#letIn.delete(request);
+    this.#admitted.delete(request);
     const left = (this.#underWay.get(name) ?? 0) - 1;
     if (left > 0) this.#underWay.set(name, left);
     else this.#underWay.delete(name);
@@ -106,17 +103,17 @@ export class LeaseLimit {
   }
 
   #find({ table, mounts }: LeaseQuotas, folder: string): CountedQuotas {
-    const place = this.#open(folder);
-    const namespace = place && this.#parts.namespaces.byUuid(place.namespace)?.path;
-    if (place === undefined || namespace === undefined) return {};
+    const location = this.#open(folder);
+    const namespace = location && this.#parts.namespaces.byUuid(location.namespace)?.path;
+    if (location === undefined || namespace === undefined) return {};
     // Overdue leases are counted as leases already.
-    if (isOverdueKind(place.kind)) return {};
+    if (isOverdueKind(location.kind)) return {};
     // A mount without a quota may have any path. Tokens are stored below the path that issued them.
-    const uuid = hex(place.mount);
+    const uuid = hex(location.mount);
     const within = namespace === '' ? '' : `${namespace}/`;
-    const mount = equalBytes(place.mount, SYSTEM_MOUNT) ? within : mounts.get(uuid);
-    const isOfRole = place.kind === systemKind.tokenOfRole && mount === within;
-    const path = isOfRole ? place.path.slice(0, -1) : place.path;
+    const mount = equalBytes(location.mount, SYSTEM_MOUNT) ? within : mounts.get(uuid);
+    const isOfRole = location.kind === systemKind.tokenOfRole && mount === within;
+    const path = isOfRole ? location.path.slice(0, -1) : location.path;
     const quotaFor = (role: string) =>
       table.find({
         path: `${mount ?? `${within}${uuid}/`}${path.join('/')}`,
@@ -128,13 +125,13 @@ export class LeaseLimit {
     const quota = quotaFor('');
     if (!isOfRole) return { quota };
     // These tokens are also stored under their path without the role, and must count only once.
-    const ofRole = quotaFor(place.path.at(-1) ?? '');
+    const ofRole = quotaFor(location.path.at(-1) ?? '');
     return ofRole === quota ? {} : { quota: ofRole, instead: quota };
   }
 
   #open(folder: string) {
     try {
-      return this.#parts.backend.barrier()?.openPlace(Buffer.from(folder, 'latin1'));
+      return this.#parts.backend.barrier()?.openLocation(Buffer.from(folder, 'latin1'));
     } catch (error) {
       // The namespace was just deleted.
       if (hasCode(error, 'barrier.tampered', 'barrier.no-namespace-key')) return undefined;

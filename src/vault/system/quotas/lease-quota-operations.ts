@@ -1,9 +1,9 @@
 import type { Operation } from '../../plugin/define-operation.ts';
 import { NamedRecords } from '../../plugin/named-records.ts';
 import { allTogether } from '../../plugin/record-store.ts';
-import { type LeaseQuota, leasesFromStart } from '../../records/quota-record.ts';
+import { defaultLeaseQuotas, type LeaseQuota } from '../../records/quota-record.ts';
 import * as messages from './quota-messages.ts';
-import { placeOfQuota } from './quota-place.ts';
+import { resolveQuotaPath } from './quota-path.ts';
 import { putQuotas, readQuotas, refused, requireFew, requireRoles } from './stored-quotas.ts';
 
 const leaseQuotas = new NamedRecords<LeaseQuota, 'namespace'>({
@@ -13,7 +13,7 @@ const leaseQuotas = new NamedRecords<LeaseQuota, 'namespace'>({
   path: 'sys/quotas/lease-count/{name}',
   request: messages.quotaRequest,
   store: allTogether({
-    read: ({ storage }) => readQuotas(storage).leases ?? leasesFromStart,
+    read: ({ storage }) => readQuotas(storage).leases ?? defaultLeaseQuotas,
     write({ storage }, leases) {
       requireFew(leases);
       putQuotas(storage, { ...readQuotas(storage), leases });
@@ -35,12 +35,12 @@ export function leaseQuotaOperations(): readonly Operation[] {
       addsData: false,
       changed({ storage }, { path, role, max, inheritable }, _, name) {
         if (max === 0) throw refused("'max_leases' has to be above 0");
-        const place = placeOfQuota(storage, path);
-        requireRoles(place.path, role);
+        const location = resolveQuotaPath(storage, path);
+        requireRoles(location.path, role);
         return {
-          ...place,
+          ...location,
           name,
-          inheritable: place.path === '' || (inheritable ?? false),
+          inheritable: location.path === '' || (inheritable ?? false),
           role: role.toLowerCase(),
           identity: '',
           address: '',

@@ -7,7 +7,7 @@ import type { NamespaceRegistry } from '../../namespaces/namespace-registry.ts';
 import type { Operation } from '../../plugin/define-operation.ts';
 import type { NamespaceRef } from '../../records/namespace-record.ts';
 import {
-  leasesFromStart,
+  defaultLeaseQuotas,
   noQuotas,
   QUOTA_PATH,
   type QuotaRecord,
@@ -32,7 +32,7 @@ interface Ready {
 const kind: RecordKind<Ready> = {
   prefix: 'quotas:',
   rememberAbsent: true,
-  place: () => ({
+  location: () => ({
     namespace: ROOT_NAMESPACE,
     mount: SYSTEM_MOUNT,
     kind: systemKind.single,
@@ -47,17 +47,17 @@ function makeReady(record: QuotaRecord): Ready {
   return {
     record,
     rates: new QuotaTable(Object.values(record.rates)),
-    leases: new LeaseQuotas(Object.values(record.leases ?? leasesFromStart)),
+    leases: new LeaseQuotas(Object.values(record.leases ?? defaultLeaseQuotas)),
     isExempt: (path) =>
       exempt.includes(path) || globs.some((glob) => path.startsWith(glob.slice(0, -1))),
   };
 }
 
-/** No quota can have a longer role. */
+/** The longest role name in a quota. */
 const ROLE_MAX = 128;
 
-/** Applies until someone sets a quota. */
-const fromStart = makeReady(noQuotas);
+/** The default quotas, which apply until someone sets one. */
+const defaultQuotas = makeReady(noQuotas);
 
 interface GateParts {
   readonly backend: Pick<VaultBackend, 'barrier' | 'store'>;
@@ -69,16 +69,13 @@ interface GateParts {
   readonly clock: Clock;
 }
 
-/**
- * Checks the quotas of a request before anything is read or written for it. Without quotas, this costs one lookup in a
- * map.
- */
+/** Checks a request's quotas before anything is read for it. Without quotas, this costs one map lookup. */
 export class QuotaGate {
   readonly #parts: GateParts;
   readonly #limiter: RateLimiter;
   readonly #leases: LeaseLimit;
-  /** By cancellation signal, because one HTTP request may call the vault several times, and counts once. */
-  readonly #let = new WeakMap<Cancellation, Allowance | undefined>();
+  /** The admitted requests by signal, because an HTTP request counts once, however often it calls the vault. */
+  readonly #admitted = new WeakMap<Cancellation, Allowance | undefined>();
 
   constructor(parts: GateParts) {
     this.#parts = parts;
@@ -86,12 +83,12 @@ export class QuotaGate {
     this.#leases = new LeaseLimit(parts);
   }
 
-  /** Call it when a request has ended, whether it was admitted or not. */
+  /** Releases a request's share of the lease quota. Call it after every request, whether admitted or not. */
   leave(request: VaultRequest): void {
     this.#leases.leave(request);
   }
 
-  /** @returns the error if the request is refused: `request.rate-limited`, `cluster.too-many-leases`. */
+  /** Checks a request against the quotas. @returns `request.rate-limited` or `cluster.too-many-leases`, if any. */
   enter(
     operation: Operation,
     request: VaultRequest,
@@ -99,26 +96,26 @@ export class QuotaGate {
   ): StrongroomError | undefined {
     // A sealed node can't read the quotas, and does nothing that costs much.
     if (this.#parts.backend.barrier() === undefined) return undefined;
-    const ready = this.#parts.records.read(kind, '') ?? fromStart;
-    const isKnown = request.isCounted === true || this.#let.has(request.signal);
+    const ready = this.#parts.records.read(kind, '') ?? defaultQuotas;
+    const isKnown = request.isCounted === true || this.#admitted.has(request.signal);
     const isCounted = !ready.rates.isEmpty && !isKnown;
-    const gives = !ready.leases.table.isEmpty && issuesLease(operation);
-    if (!isCounted && !gives) return undefined;
-    const requester = this.#askerOf(operation, request, payload);
+    const isIssuing = !ready.leases.table.isEmpty && issuesLease(operation);
+    if (!isCounted && !isIssuing) return undefined;
+    const requester = this.#requesterOf(operation, request, payload);
     if (requester === undefined || ready.isExempt(requester.path)) return undefined;
-    const tooMany = gives ? this.#leases.enter(ready.leases, requester, request) : undefined;
+    const tooMany = isIssuing ? this.#leases.enter(ready.leases, requester, request) : undefined;
     if (tooMany !== undefined || !isCounted) return tooMany;
     const quota = ready.rates.find(requester);
     const allowance =
-      quota === undefined ? undefined : this.#limiter.take(quota, countedApart(quota, requester));
+      quota === undefined ? undefined : this.#limiter.take(quota, clientGroupOf(quota, requester));
     if (allowance?.isAllowed === false) return exceeded(allowance);
-    this.#let.set(request.signal, ready.record.settings.tellsAll ? allowance : undefined);
+    this.#admitted.set(request.signal, ready.record.settings.tellsAll ? allowance : undefined);
     return undefined;
   }
 
   /** Returns what is left of the caller's allowance, if responses should include it. */
   leftOf(signal: Cancellation): Allowance | undefined {
-    return this.#let.get(signal);
+    return this.#admitted.get(signal);
   }
 
   /** Whether any quota limits the rate of requests. */
@@ -131,7 +128,7 @@ export class QuotaGate {
     return this.#parts.records.read(kind, '')?.record.settings.audits === true;
   }
 
-  /** Called only if a quota applies to a role. */
+  /** The role of a login. Called only if a quota applies to a role. */
   #roleOf(operation: Operation, namespace: NamespaceRef, payload: Payload): string {
     const { mounts, storage: port } = this.#parts;
     if (operation.run.kind !== 'login' || operation.engine === undefined) return '';
@@ -145,8 +142,12 @@ export class QuotaGate {
     }
   }
 
-  /** Uses the same path as the vault will, however the request spells it. */
-  #askerOf(operation: Operation, request: VaultRequest, payload: Payload): Requester | undefined {
+  /** The client and path of a request for the quotas, with the path normalised as the vault will do it. */
+  #requesterOf(
+    operation: Operation,
+    request: VaultRequest,
+    payload: Payload,
+  ): Requester | undefined {
     const { namespaces, mounts, authenticator, clock } = this.#parts;
     let namespace: NamespaceRef;
     let path: string;
@@ -189,7 +190,7 @@ export function countedRoleOf(records: RecordCache, roleOf: () => string): strin
 }
 
 /** Returns the group of clients that share an allowance. */
-function countedApart({ groupBy, identity }: RateQuota, requester: Requester): string {
+function clientGroupOf({ groupBy, identity }: RateQuota, requester: Requester): string {
   if (identity !== '') return '';
   switch (groupBy) {
     case 'none':

@@ -5,7 +5,7 @@ import type { RateQuota } from '../../records/quota-record.ts';
 const COUNTED_MAX = 100_000;
 
 interface Count {
-  /** In monotonic time. */
+  /** When the present interval ends, in monotonic time. */
   endsAtMs: number;
   left: number;
   /** All requests are refused until then, whatever is left. */
@@ -18,21 +18,21 @@ export interface Allowance {
   readonly isAllowed: boolean;
   readonly limit: number;
   readonly left: number;
-  /** Time until there are more. */
+  /** The time until the allowance is refilled. */
   readonly resetMs: number;
 }
 
 /** Counts requests by quota and group of clients. Each node counts for itself, in memory. */
 export class RateLimiter {
   readonly #clock: Clock;
-  /** The oldest first. */
+  /** The counters by quota and group of clients, the oldest first. */
   readonly #counts = new Map<string, Count>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** @param who the group of clients; "" for all of them together. */
+  /** Counts one request against a quota. @param who the group of clients; "" for all of them together. */
   take(quota: RateQuota, who: string): Allowance {
     const nowMs = this.#clock.monotonicMs();
     const limit = Math.ceil(quota.rate);
@@ -40,7 +40,7 @@ export class RateLimiter {
     const key = `${quota.name}\n${quota.rate}\n${quota.intervalMs}\n${who}`;
     let count = this.#counts.get(key);
     if (count === undefined || (count.endsAtMs <= nowMs && count.blockedUntilMs <= nowMs)) {
-      // Moved to the end, so that the oldest counters are those that aren't used any more.
+      // The counter is moved to the end, so that the oldest ones are those that aren't used any more.
       this.#counts.delete(key);
       if (this.#counts.size >= COUNTED_MAX) this.#forgetOldest();
       count = { endsAtMs: nowMs + quota.intervalMs, left: limit, blockedUntilMs: 0 };

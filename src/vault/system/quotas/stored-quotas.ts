@@ -23,17 +23,17 @@ export function areLeasesBounded(storage: StorageView): boolean {
   return Object.keys(readQuotas(storage).leases ?? {}).length > 0;
 }
 
-/** The number is limited, because each request is checked. @throws StrongroomError `request.invalid` */
+/** Limits the number of quotas, which each request checks. @throws StrongroomError `request.invalid` */
 export function requireFew(quotas: Readonly<Record<string, unknown>>): void {
   if (Object.keys(quotas).length > QUOTAS_MAX) throw refused(`there are ${QUOTAS_MAX} already`);
 }
 
-/** @throws StrongroomError `request.invalid` for a role outside an auth method. */
+/** Checks that a quota with a role is for an auth method. @throws StrongroomError `request.invalid` */
 export function requireRoles(path: string, role: string): void {
   if (role !== '' && !/(?:^|\/)auth\//.test(path))
     throw refused('only an auth method has roles: name its path');
 }
 
 export function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the quota: ${why}`);
+  return invalidRequest(`Invalid quota: ${why}`);
 }

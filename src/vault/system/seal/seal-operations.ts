@@ -12,7 +12,7 @@ const always = () => true;
 type SealStatus = Awaited<ReturnType<SealControls['status']>>;
 
 const WITHHELD =
-  'its log says why, and so does this to a token that may read sys/seal-status; while it is sealed, to whoever asks on its own machine';
+  'the reason is in its log, and is shown to tokens that may read sys/seal-status, or while it is sealed to clients on its own machine';
 
 /** `seal.*`: the vault authorises and audits these operations, and the seal carries them out. */
 export function sealPlugin(seal: SealControls, schedule: ScheduleParts): Plugin {
@@ -31,7 +31,7 @@ export function sealPlugin(seal: SealControls, schedule: ScheduleParts): Plugin 
   };
 }
 
-/** Faults of a seal name files, tokens and modules, and show what would keep a node from starting. */
+/** Hides a seal's faults from untrusted callers, because they name files, tokens and modules. */
 function shownTo(context: CallContext, status: SealStatus): SealStatus {
   if (context.isTrusted()) return status;
   const reason = (status.reason ?? '') === '' ? '' : WITHHELD;

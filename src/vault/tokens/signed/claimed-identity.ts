@@ -11,15 +11,12 @@ export interface ClaimedIdentity {
   readonly actor: string | undefined;
 }
 
-/**
- * Applies a profile to the claims of a verified token.
- * @throws StrongroomError `auth.wrong-credentials`
- */
+/** Applies a profile to the claims of a verified token. @throws StrongroomError `auth.wrong-credentials` */
 export function claimedIdentity(profile: OAuthProfile, claims: SignedClaims): ClaimedIdentity {
   const { audiences, userClaim } = profile;
-  const given = [claims['aud']].flat();
-  if (audiences.length > 0 && !given.some((one) => audiences.includes(String(one))))
-    throw wrongCredentials('The audience of the signed token is none of the profile');
+  const input = [claims['aud']].flat();
+  if (audiences.length > 0 && !input.some((one) => audiences.includes(String(one))))
+    throw wrongCredentials('The audience of the signed token is not one that the profile accepts');
   const subject = nameAt(claims, userClaim);
   if (subject === undefined)
     throw wrongCredentials(`The signed token has no claim ${userClaim}, the user_claim`);
@@ -27,8 +24,8 @@ export function claimedIdentity(profile: OAuthProfile, claims: SignedClaims): Cl
 }
 
 /**
- * The current actor of a delegation (RFC 8693 4.1). Nested actors are only its history. A token with an actor that can't
- * be read is refused, because without one it would have the whole rights of its subject.
+ * The current actor of a delegation (RFC 8693 4.1). Nested actors are only its history. A token with an actor that
+ * can't be read is refused, because without one it would have the whole rights of its subject.
  */
 function actorIn({ actorClaim, issuerId }: OAuthProfile, claims: SignedClaims): string | undefined {
   const { act } = claims;

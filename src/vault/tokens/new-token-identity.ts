@@ -12,7 +12,7 @@ import { fitsAny, type TokenRole } from './token-role.ts';
  * entity.
  * @throws StrongroomError `request.invalid`
  */
-export function madeFor(
+export function identityOfNewToken(
   { caller, storage, namespace, random, nowMs }: WriteContext,
   role: TokenRole | undefined,
   alias: string,
@@ -31,16 +31,16 @@ export function madeFor(
     throw refused("invalid 'entity_alias' value: the role does not allow it");
   if (record.policies.includes(ROOT_POLICY_NAME))
     throw refused('a root token belongs to no person');
-  const place = { namespace: namespace.uuid, mount: TOKEN_MOUNT, random, nowMs };
+  const scope = { namespace: namespace.uuid, mount: TOKEN_MOUNT, random, nowMs };
   try {
-    const identity = entityOfLogin(storage, place, { name }, undefined);
+    const identity = entityOfLogin(storage, scope, { name }, undefined);
     return { record: { ...record, entityId: identity.id }, identity };
   } catch (error) {
     if (!hasCode(error, 'auth.wrong-credentials')) throw error;
-    throw refused('whom it is for is disabled');
+    throw refused('its entity is disabled');
   }
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot make the token: ${why}`);
+  return invalidRequest(`Cannot create the token: ${why}`);
 }

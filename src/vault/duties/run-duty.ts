@@ -32,7 +32,7 @@ export interface DutyParts {
 }
 
 /** Lets the plug-in that stores an expired record end it. */
-export async function workOff(
+export async function runDuty(
   { backend, clock, log, storage }: DutyParts,
   key: Uint8Array,
   { mount, kind, name }: FoundKind,
@@ -44,7 +44,7 @@ export async function workOff(
   );
   try {
     if (!backend.isLeader() || stopping.aborted) return 'done';
-    const { namespace, path } = storage.placeOf(key);
+    const { namespace, path } = storage.locationOf(key);
     const area = mount.area(kind.number);
     const value = unlessDamaged(() => stored(storage, area, path));
     if (value === undefined) return 'done';
