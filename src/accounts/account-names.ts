@@ -5,7 +5,7 @@ import { isLike, type Random, randomLetters, StrongroomError } from '../lib/inde
 const RANDOM_MAX = 256;
 const EXAMPLE = { DisplayName: 'token-example', RoleName: 'example' };
 
-/** The user who requested an account, and the role. */
+/** The caller and the role from which a new account's name is generated. */
 export interface NamedFor {
   readonly displayName: string;
   readonly roleName: string;
@@ -20,8 +20,9 @@ export class AccountNames {
   readonly #more: MoreForNames;
 
   /**
-   * @param lengthMax the server's limit in bytes. A server that truncated a longer name by itself would make the
-   *   account impossible to find.
+   * Parses a template for account names.
+   * @param lengthMax the server's limit for a name, in bytes. A server that truncated a longer name by itself would
+   * make the account impossible to find.
    * @param more returns further values that the template can use.
    * @throws StrongroomError `request.invalid` if the template is unusable.
    */
@@ -58,19 +59,22 @@ export class AccountNames {
   }
 }
 
-/** The features that all names from a template share, for any user and at any time. */
+/** The pattern that all account names from one template share, for any user and at any time. */
 export interface FormOfNames {
   readonly start: string;
   readonly lengthMin: number;
 }
 
 /**
- * The minimum number of characters that depend only on randomness and time. With fewer, the form would match other
- * names.
+ * A name template must produce at least this many characters from randomness and time. With fewer, its pattern would
+ * also match accounts that the vault didn't create.
  */
 const OWN_LETTERS_MIN = 8;
 
-/** @throws StrongroomError `request.invalid` for a template whose names cannot be distinguished from others. */
+/**
+ * Derives the pattern that all account names from a template share.
+ * @throws StrongroomError `request.invalid` for a template whose names cannot be distinguished from others.
+ */
 export function formOfNames(
   template: string,
   random: Random,
@@ -84,7 +88,7 @@ export function formOfNames(
   const [first = '', ...more] = made;
   let length = 0;
   while (length < first.length && more.every((name) => name[length] === first[length])) length++;
-  // The display name may be empty, and the role name has at least one character.
+  // The shortest name comes from an empty display name and a role name of one character.
   const lengthMin = Math.min(...made.map((name) => name.length)) - 1;
   if (length > 0 && lengthMin - length >= OWN_LETTERS_MIN)
     return { start: first.slice(0, length), lengthMin };

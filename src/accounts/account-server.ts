@@ -15,8 +15,8 @@ export type LoginAnswer = 'accepted' | 'refused' | 'undecided';
 /** A server on which the vault changes passwords. Each method may be called twice with the same arguments. */
 export interface PasswordServer {
   /**
-   * If true, a refused login always means that the password is wrong. Otherwise the current password is tried first,
-   * for comparison.
+   * If true, a refused login always means that the password is wrong. Otherwise a rotation first logs in with the
+   * current password, to see whether test logins work at all.
    */
   readonly isSure?: boolean;
   /**
@@ -26,7 +26,10 @@ export interface PasswordServer {
    *   `account.server-unreachable` if the outcome is unknown.
    */
   setPassword(login: Login, signal: AbortSignal, former?: Login): Promise<void>;
-  /** Logs in once, over a new connection. @throws StrongroomError `account.server-unreachable` */
+  /**
+   * Tests a password by logging in once, over a new connection.
+   * @throws StrongroomError `account.server-unreachable`
+   */
   tryLogin(login: Login, signal: AbortSignal): Promise<LoginAnswer>;
   /**
    * Removes the previous password, if an account can have two, so that only the current one is valid. If this method is
@@ -35,12 +38,18 @@ export interface PasswordServer {
   dropPassword?(former: Login, current: Login, signal: AbortSignal): Promise<void>;
 }
 
-/** @param what the attempted action and the server: "Cannot make the login at database "app"". */
+/**
+ * Creates the error for a server that doesn't answer.
+ * @param what the attempted action and the server, such as 'Cannot create the login at database "app"'.
+ */
 export function serverUnreachable(what: string, why: string): StrongroomError {
   return new StrongroomError('account.server-unreachable', `${what}: ${why}`);
 }
 
-/** @param code the server's error code. Never its error text, which may contain what was sent. */
+/**
+ * Creates the error for a request that a server refused.
+ * @param code the server's error code. Never its error text, which may contain what was sent.
+ */
 export function serverRefused(what: string, code: string, hint?: string): StrongroomError {
   const shown = hint === undefined ? '' : `: ${hint}`;
   return new StrongroomError('account.refused', `${what}, the server answers ${code}${shown}`, {
@@ -52,7 +61,7 @@ export function isRefusal(error: unknown): error is StrongroomError {
   return hasCode(error, 'account.refused');
 }
 
-/** @returns the error if the server refused. Other errors are thrown. */
+/** Awaits a request, and returns its error if the server refused it. Other errors are thrown. */
 export async function refusalOf(work: Promise<unknown>): Promise<StrongroomError | undefined> {
   try {
     await work;
@@ -63,10 +72,13 @@ export async function refusalOf(work: Promise<unknown>): Promise<StrongroomError
   }
 }
 
-/** Set in the details of an error that occurred after the password may have changed. */
+/** The key in an error's details that says that the server may already have the new password. */
 const MAY_HAVE_CHANGED = 'mayHaveChanged';
 
-/** Marks an error of a later step, after which the new password must not be deleted. */
+/**
+ * Marks an error as having occurred after the server may have accepted the new password, so that this password is not
+ * deleted.
+ */
 export function afterChange(error: unknown): unknown {
   if (!(error instanceof StrongroomError)) return error;
   const { code, message } = error;
@@ -86,7 +98,7 @@ export function isUnchangedAfter(error: unknown): boolean {
   );
 }
 
-/** The error for a caller whose requested change has an unknown outcome. */
+/** Creates the error for a password change whose outcome is unknown and that continues in the background. */
 export function goesOn(what: string, error: unknown): StrongroomError {
   const why =
     error instanceof StrongroomError ? error.message : 'nobody knows how far the change came';

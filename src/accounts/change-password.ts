@@ -8,14 +8,14 @@ import {
 } from './account-server.ts';
 import type { RotatingAccount } from './rotating-account.ts';
 
-/** A server that takes longer for one step counts as unreachable. */
+/** The timeout for each step of a password change. A slower server counts as unreachable. */
 const STEP_MS = 15_000;
 
 interface Change {
   readonly account: RotatingAccount & { readonly next: Login };
   /** An earlier attempt may have set the new password. */
   readonly isResumed: boolean;
-  /** Whether no other node has continued with this account. */
+  /** Returns false if another node has taken over this account's rotation. */
   readonly isCurrent: () => Promise<boolean>;
 }
 
@@ -67,7 +67,10 @@ async function isTested(server: PasswordServer, login: Login): Promise<boolean> 
   return login.password !== '' && (await accepts(server, login));
 }
 
-/** Some servers accept every password from some addresses, so a wrong one has to be refused. */
+/**
+ * Whether the server already has this password. A wrong one is tried too, because some servers accept every password
+ * from some addresses.
+ */
 async function isSet(server: PasswordServer, login: Login): Promise<boolean> {
   if (!(await accepts(server, login))) return false;
   const wrong = login.password.split('').reverse().join('');
@@ -78,7 +81,10 @@ async function accepts(server: PasswordServer, login: Login): Promise<boolean> {
   return (await server.tryLogin(login, limit())) === 'accepted';
 }
 
-/** For steps after which the new password may be the one that works: a refusal of such a step says nothing about it. */
+/**
+ * Awaits a step that runs when the server may already have the new password, and marks its errors so that this password
+ * is not deleted.
+ */
 async function keepingNext<T>(step: Promise<T>): Promise<T> {
   try {
     return await step;

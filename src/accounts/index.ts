@@ -17,7 +17,6 @@ export {
   serverRefused,
   serverUnreachable,
 } from './account-server.ts';
-export { accountsInForce } from './accounts-in-force.ts';
 export {
   type CanarySettings,
   canaryFields,
@@ -39,7 +38,6 @@ export {
   withTrial,
 } from './canary/password-trials.ts';
 export { judged, nextCheckMs, type Trial } from './canary/trial.ts';
-export { inventoriedAccounts } from './inventoried-accounts.ts';
 export { givenAccount, givesAccount, nameTaken } from './issued-account.ts';
 export {
   type KeyRotation,
@@ -67,13 +65,15 @@ export {
 export { whyUnchanged } from './order/why-unchanged.ts';
 export { holdingLogin, isSameLogin, ownLogin, sharedLogin, unlessOwnHolds } from './own-login.ts';
 export {
+  newLogins,
   PasswordRotator,
   type RotationContext,
   type RotationOf,
   type RotationResult,
 } from './password-rotator.ts';
 export { RestApi } from './rest-api.ts';
-export { type RotatingAccount, wakeOf } from './rotating-account.ts';
+export { type RootLogin, rootRotation } from './root-rotation.ts';
+export { firstAccount, type RotatingAccount, wakeOf } from './rotating-account.ts';
 export {
   beforeNewPlan,
   checkPlan,
@@ -85,15 +85,10 @@ export {
 } from './rotation-plan.ts';
 export { ServerConnections } from './server-connections.ts';
 export {
-  changeTimeFields,
-  changeTimesOf,
-  currentPasswordField,
-  firstAccount,
-  newLogins,
-  passwordRecords,
-  requireChangeable,
-  rotateNew,
-  staticStateFields,
-  takePasswordBack,
-} from './static-role.ts';
+  type ManagedAccount,
+  type MountAccess,
+  storedAccount,
+} from './static-roles/managed-account.ts';
+export { staticRoleSupport } from './static-roles/static-role-support.ts';
+export { StaticRoles } from './static-roles/static-roles.ts';
 export { Together } from './together.ts';

@@ -19,7 +19,10 @@ export const givesAccount = {
   response: givenAccount,
 } as const;
 
-/** For a name that belongs to an existing account, which the vault must not remove with the lease. */
+/**
+ * Creates the error for a generated name that belongs to an existing account, which the vault must not remove with the
+ * lease.
+ */
 export function nameTaken(username: string): StrongroomError {
   return invalidRequest(
     `username_template makes the name ${JSON.stringify(username)}, which is taken: give it a part that is always new, such as {{ random 20 }}`,

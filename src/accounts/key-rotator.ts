@@ -8,43 +8,43 @@ import type { RotationContext } from './password-rotator.ts';
 export interface KeyServer {
   /** How many keys the account can have at a time. */
   readonly keysMax: number;
-  /** The ids of the account's keys. */
+  /** Lists the ids of the account's keys. */
   list(signal: AbortSignal): Promise<readonly string[]>;
   create(signal: AbortSignal): Promise<IssuedKey>;
   isAccepted(key: IssuedKey, signal: AbortSignal): Promise<boolean>;
-  /** Succeeds if there is no such key. @param current the key that is valid now, if it is known. */
+  /** Deletes a key, and succeeds if it doesn't exist. @param current the key that is valid now, if it is known. */
   remove(id: string, signal: AbortSignal, current?: IssuedKey): Promise<void>;
 }
 
 /** An account whose key the vault replaces. */
 export interface RotatingKey {
-  /** The key that readers get. Undefined until the first one is accepted. */
+  /** The key that readers get. Undefined until the server has accepted the first one. */
   readonly key?: IssuedKey | undefined;
-  /** 0: the vault has not created it. */
+  /** When the vault created the current key; 0 if somebody else did. */
   readonly createdAtMs: number;
-  /** When the next change is planned; 0: only on request. */
+  /** When the next key rotation is planned; 0: only on request. */
   readonly dueAtMs: number;
-  /** Set while a key is being created: the ids of those that were there before. */
+  /** The ids of the keys that existed before a rotation began. Only set while a key is being created. */
   readonly before?: readonly string[];
   /** A new key that the server has not accepted yet. */
   readonly next?: IssuedKey;
   /** The id of the previous key, until it is deleted. */
   readonly former?: string;
-  /** The number of consecutive failures, and the reason for the last. */
+  /** The number of consecutive failed rotations, and the reason for the last failure. */
   readonly failures?: number;
   readonly why?: string;
 }
 
-/** One account: where it is stored, and its rules. */
+/** Describes an account whose key is rotated: its server, its record and its schedule. */
 export interface KeyRotation {
   readonly id: string;
-  /** For messages: 'the IAM user "ana"'. */
+  /** Names the account in error messages, such as 'the IAM user "ana"'. */
   readonly what: string;
   readonly server: KeyServer;
   read(storage: StorageTransaction): RotatingKey | undefined;
-  /** @param wakeAtMs when `rotateWhenDue` must be called. 0: never. */
+  /** Stores the account. @param wakeAtMs when `rotateWhenDue` must be called. 0: never. */
   write(storage: StorageTransaction, account: RotatingKey, wakeAtMs: number): void;
-  /** When the next change is due after one at `nowMs`; 0: only on request. */
+  /** Returns when the next rotation is due after one at `nowMs`; 0: only on request. */
   plan(nowMs: number): number | Promise<number>;
   /** Whether the previous key stays valid until the next change, for programs that still use it. */
   readonly keepsFormer: boolean;
@@ -65,12 +65,15 @@ export class KeyRotator {
     this.#clock = clock;
   }
 
-  /** @throws StrongroomError `account.refused`, `account.server-unreachable`: the previous key is still valid. */
+  /**
+   * Replaces the account's key now, regardless of its schedule.
+   * @throws StrongroomError `account.refused`, `account.server-unreachable`: the previous key is still valid.
+   */
   async rotate(c: RotationContext, account: KeyRotation): Promise<RotatingKey | undefined> {
     return await this.#turns.run(account.id, () => this.#rotate(c, account));
   }
 
-  /** For the background job: makes due changes, and finishes those that were interrupted. */
+  /** Rotates a key if it is due, and completes a rotation that was interrupted. The background job calls this. */
   async rotateWhenDue(c: RotationContext, account: KeyRotation): Promise<void> {
     await this.#turns.run(account.id, async () => {
       const stored = await c.transact((storage) => account.read(storage));
@@ -81,13 +84,13 @@ export class KeyRotator {
       try {
         await this.#rotate(c, account);
       } catch (error) {
-        // The failure is stored, with the time of the next attempt.
+        // Expected errors are not thrown, because the failure is already stored with the time of the next attempt.
         if (!(error instanceof StrongroomError)) throw error;
       }
     });
   }
 
-  /** Deletes all keys that the vault has created for an account, which it no longer manages. */
+  /** Deletes all keys that the vault has created for an account, when it stops managing that account. */
   async removeAll(
     { id, server }: Pick<KeyRotation, 'id' | 'server'>,
     stored: RotatingKey,
@@ -129,7 +132,7 @@ export class KeyRotator {
         account.write(storage, changed, wakeOfKey(changed, account));
         return changed;
       });
-      // If that fails, the background job tries again.
+      // If deleting the previous key fails, the background job tries again.
       if (!account.keepsFormer) await this.#dropPrevious(c, account, signal).catch(() => {});
       return done;
     } catch (error) {
@@ -138,7 +141,10 @@ export class KeyRotator {
     }
   }
 
-  /** The ids before it are stored first, so that a key that nobody got to know is found and deleted. */
+  /**
+   * Creates a key. The ids of the existing keys are stored first, so that the new key can be found and deleted if the
+   * server's response is lost.
+   */
   async #create(
     c: RotationContext,
     account: KeyRotation,
@@ -163,7 +169,7 @@ export class KeyRotator {
     }
     const change = (storage: StorageTransaction, changed: (from: RotatingKey) => RotatingKey) => {
       const from = account.read(storage);
-      // Due immediately, so that if this node fails, the next leader continues.
+      // The record is due immediately, so that the next leader continues the rotation if this node fails.
       if (from !== undefined) account.write(storage, changed(from), 1);
       return from !== undefined;
     };
@@ -175,7 +181,7 @@ export class KeyRotator {
     try {
       next = await server.create(signal);
     } catch (error) {
-      // Nothing was created, and a key that somebody else creates from now on is not the vault's.
+      // After a refusal no key was created, so the stored ids are cleared: a key that appears later is not the vault's.
       if (isRefusal(error))
         await c.transact((storage) => change(storage, (from) => without(from, 'before')));
       throw error;
@@ -228,7 +234,7 @@ function isBegun({ next, before }: RotatingKey): boolean {
   return next !== undefined || before !== undefined;
 }
 
-/** Warnings about keys that the vault can't delete any more, because somebody gives it another key. */
+/** Returns warnings about keys that the vault can no longer delete, because its own key is being replaced by hand. */
 export function leftByChange(stored: RotatingKey | undefined): readonly string[] {
   const isOpen = stored !== undefined && (isBegun(stored) || stored.former !== undefined);
   return isOpen
@@ -236,7 +242,7 @@ export function leftByChange(stored: RotatingKey | undefined): readonly string[]
     : [];
 }
 
-/** When the background job has to look at an account. 0: never. */
+/** When the background job must next check an account's key; 0: never. */
 export function wakeOfKey(
   account: RotatingKey,
   { keepsFormer }: Pick<KeyRotation, 'keepsFormer'>,

@@ -8,7 +8,7 @@ export interface IssuedKey {
 }
 
 const PAUSE_MS = 1_000;
-/** Clouds have many servers, and a new key reaches one after the other. */
+/** A new key must work this many times in a row, because it reaches the servers of a cloud one after the other. */
 const SUCCESSES = 2;
 
 /**
@@ -30,8 +30,8 @@ export async function waitForKey(
 }
 
 /**
- * Repeats a request about something new until the cloud knows it everywhere. Until then, some of its servers refuse it.
- * @param codes the codes of these refusals.
+ * Retries a request about a newly created object, which some of a cloud's servers refuse until they know the object.
+ * @param codes the error codes of these refusals.
  */
 export async function onceKnown<T>(
   ask: () => Promise<T>,

@@ -4,8 +4,8 @@ import type { Login } from './account-server.ts';
 import type { RotatingAccount } from './rotating-account.ts';
 
 /**
- * The vault's own login at a server, when its configuration is written. The writer may know an older password than the
- * vault.
+ * Chooses which login the vault stores for itself when a server's configuration is written. The writer may know an
+ * older password than the vault.
  * @param login the credentials that were found to be valid.
  * @param seen the stored account before that check.
  * @param stored the stored account now.
@@ -19,19 +19,19 @@ export function ownLogin(
   if (stored?.login.username !== login.username) return replaced;
   const hasChanged = stored.rotatedAtMs !== (seen?.rotatedAtMs ?? 0);
   if (hasChanged || isSameSecret(stored.login.password, login.password)) return stored;
-  // A change with an unknown outcome may have been made.
+  // The pending password of an interrupted rotation is retained, because the server may have accepted it.
   return stored.next === undefined ? replaced : { ...replaced, next: stored.next };
 }
 
-/** A login that works, or that nobody could check, with warnings. */
+/** The login to store, which works or could not be checked, with warnings for the caller. */
 interface CheckedLogin {
   readonly login: Login;
   readonly doubts: readonly string[];
 }
 
 /**
- * Tools such as Terraform write the initial password again. If the vault has changed it since, the vault's own one is
- * used.
+ * Returns the requested login if it works, or else the one that the vault has rotated to. Tools such as Terraform write
+ * the initial password again.
  * @param check returns warnings.
  * @throws the error of `check` if neither works.
  */
@@ -58,8 +58,8 @@ export async function holdingLogin(
 }
 
 /**
- * For a configuration that is written without checking the login, with another password than the one that the vault has
- * set. The vault gives up its own password only if that is invalid, because nobody else knows it.
+ * Chooses the login for a configuration that is written without a connection test. The vault replaces its own rotated
+ * password only if that is invalid, because nobody else knows it.
  * @param ask throws if a login is invalid; the error's cause is `account.server-unreachable` if that is unknown.
  */
 export async function unlessOwnHolds(

@@ -1,36 +1,36 @@
-import { backoffMs, hasCode, KeyedMutex, StrongroomError } from '../lib/index.ts';
+import { backoffMs, hasCode, KeyedMutex, type Random, StrongroomError } from '../lib/index.ts';
 import type { Logger } from '../telemetry/index.ts';
-import { isSameSecret, type StorageTransaction } from '../vault/index.ts';
+import { isSameSecret, newPassword, type StorageTransaction } from '../vault/index.ts';
 import { isUnchangedAfter, type Login, type PasswordServer } from './account-server.ts';
 import { changePassword } from './change-password.ts';
 import { begun, failed, published, type RotatingAccount, wakeAtMs } from './rotating-account.ts';
 
-/** A server that does not respond within this time counts as unreachable. */
+/** The timeout for each request to the server. A slower server counts as unreachable. */
 const STEP_MS = 15_000;
 const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
-/** A rotation that waits for others is woken by them. In case they no longer exist, it also checks this often. */
+/** How often a rotation that waits for others checks them. They normally wake it, but they may have been deleted. */
 const HELD_UP_MS = 60_000;
-/** How long a reader waits for a change in progress. */
+/** The longest time that a reader waits for a password change in progress. */
 const WAIT_MS = 10_000;
 
-/** The context that a request and the background job share. */
+/** The parts of a context that a rotation needs, which both requests and background jobs provide. */
 export interface RotationContext {
   readonly nowMs: number;
   readonly log: Logger;
   transact<T>(run: (storage: StorageTransaction) => T | Promise<T>): Promise<T>;
 }
 
-/** One account: where it is stored, and its rules. */
+/** Describes an account whose password is rotated: its server, its record and its schedule. */
 export interface RotationOf {
-  /** Identifies the account. It is the same for everything that may change this account. */
+  /** Identifies the account. Rotations with the same id never run at the same time. */
   readonly id: string;
   readonly server: PasswordServer;
   read(storage: StorageTransaction): RotatingAccount | undefined;
-  /** @param wakeAtMs when `rotateWhenDue` must be called. 0: never. */
+  /** Stores the account. @param wakeAtMs when `rotateWhenDue` must be called. 0: never. */
   write(storage: StorageTransaction, account: RotatingAccount, wakeAtMs: number): void;
   /** The next credentials to set: a new password, for the same account or for the other one of two that alternate. */
   fresh(storage: StorageTransaction, account: RotatingAccount): Login;
-  /** When the next change is due after one at `nowMs`; 0: only on request. */
+  /** Returns when the next rotation is due after one at `nowMs`; 0: only on request. */
   plan(nowMs: number): number | Promise<number>;
   /** How late a planned change may begin. After that, it waits for the next planned time. Missing or 0: any time. */
   readonly windowMs?: number;
@@ -38,7 +38,7 @@ export interface RotationOf {
   readonly graceMs: number;
   /** Whether a due change has to wait for other rotations that come first. */
   isHeldUp?(storage: StorageTransaction, nowMs: number): boolean;
-  /** Called when all readers get the new password. */
+  /** Called once all readers get the new password, which is after a canary trial if there is one. */
   changed?(storage: StorageTransaction, nowMs: number): void;
 }
 
@@ -53,7 +53,7 @@ export class PasswordRotator {
   readonly #turns = new KeyedMutex();
   readonly #count: (result: RotationResult) => void;
 
-  /** @param count called for each change that succeeded or failed, on request or planned. */
+  /** @param count called for each rotation that succeeded or failed, for metrics. */
   constructor(count: (result: RotationResult) => void = () => {}) {
     this.#count = count;
   }
@@ -67,8 +67,8 @@ export class PasswordRotator {
   }
 
   /**
-   * For the background job: makes due changes, and finishes those that a previous leader began. Failures are recorded,
-   * not thrown.
+   * Rotates a password if it is due, and completes a rotation that a previous leader began. The background job calls
+   * this. Failures are recorded, not thrown.
    */
   async rotateWhenDue(c: RotationContext, account: RotationOf): Promise<void> {
     await this.#turns.run(account.id, async () => {
@@ -92,7 +92,7 @@ export class PasswordRotator {
     });
   }
 
-  /** Runs other work that changes the account's passwords, without overlap. */
+  /** Runs other work on an account's passwords, while no rotation of that account runs. */
   async alone(id: string, work: () => Promise<void>): Promise<void> {
     await this.#turns.run(id, work);
   }
@@ -146,7 +146,7 @@ export class PasswordRotator {
       if (stored === undefined) return undefined;
       isResumed = stored.next !== undefined;
       const next = begun(stored, () => account.fresh(storage, stored));
-      // Due immediately, so that if this node fails, the next leader continues where it stopped.
+      // The record is due immediately, so that the next leader continues the rotation if this node fails.
       account.write(storage, next, 1);
       return next;
     });
@@ -177,7 +177,8 @@ export class PasswordRotator {
     const done = await c.transact((storage) => {
       isPublished = false;
       const stored = account.read(storage);
-      // Another node has continued with it, or the vault no longer manages the account.
+      // Nothing is published if another node has taken over the rotation, or if the vault no longer manages the
+      // account.
       if (stored === undefined || !isSameSecret(stored.next?.password ?? '', next.password))
         return stored;
       const changed = published({ ...stored, next }, { nowMs: c.nowMs, dueAtMs, formerUntilMs });
@@ -207,7 +208,7 @@ export class PasswordRotator {
         return 0;
       // A refused password is not tried again, because another one may satisfy the server's rules.
       const after = failed(stored, why, isUnchangedAfter(error) ? undefined : next);
-      // Repeated requests must not postpone the next planned attempt.
+      // Failed rotations on request must not postpone the next automatic retry.
       const isPause = (stored.failures ?? 0) > 0 && stored.dueAtMs > c.nowMs;
       const left = isPause ? { ...after, failures: stored.failures ?? 1 } : after;
       const againAtMs = c.nowMs + backoffMs(PAUSE, left.failures ?? 1);
@@ -233,6 +234,18 @@ export class PasswordRotator {
       account.write(storage, rest, wakeAtMs(rest));
     });
   }
+}
+
+/** Generates passwords for an account that keeps its name. @param defaultPolicy applies if `policy` is "". */
+export function newLogins(
+  { namespace, random }: { readonly namespace: Uint8Array; readonly random: Random },
+  policy: string,
+  defaultPolicy: string,
+): RotationOf['fresh'] {
+  return (storage, { login: { username } }) => {
+    const from = { storage, namespace: { uuid: namespace }, random };
+    return { username, password: newPassword(from, policy, defaultPolicy) };
+  };
 }
 
 function isNoted(error: unknown): boolean {

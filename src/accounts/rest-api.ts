@@ -19,9 +19,9 @@ export interface RestOptions {
   /** The name of the service for messages, such as "GitHub". */
   readonly service: string;
   readonly clock: Clock;
-  /** The addresses that it may connect to; undefined: all. */
+  /** The network addresses that the client may connect to; undefined: all. */
   readonly reach: Reach | undefined;
-  /** Advice for requests that the server refuses, by the status of the answer. */
+  /** Advice to add to the error when the server refuses a request, by HTTP status. */
   readonly hints: Readonly<Record<number, string>>;
 }
 
@@ -30,9 +30,12 @@ export interface RestRequest {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly json?: object;
-  /** It creates something each time that it is carried out, so it is only repeated if that certainly didn't happen. */
+  /**
+   * Whether the request creates something each time that it runs. It is then only retried if the server certainly
+   * didn't run it.
+   */
   readonly isOnce?: boolean;
-  /** Statuses of refusals that the caller handles. */
+  /** HTTP error statuses that are returned to the caller instead of thrown. */
   readonly accepts?: readonly number[];
 }
 
@@ -45,7 +48,7 @@ export class RestApi {
   }
 
   /**
-   * Repeats a request after growing pauses while the service is busy.
+   * Sends a request, and retries it with backoff while the service is busy.
    * @param what "Cannot create the token": the beginning of error messages.
    * @throws StrongroomError `account.refused` with the status in its details, `account.server-unreachable`
    */
@@ -98,7 +101,7 @@ export class RestApi {
       if (status < 200 || status >= 500 || (status >= 300 && status < 400))
         return { why: `it answers with status ${status}`, isUndone: false };
       const answer = objectIn(text);
-      // A refusal is one, whatever it looks like.
+      // Only a successful response needs a valid JSON body. An error status counts with any body.
       if (answer === undefined && status < 300)
         return { why: 'its answer is incomplete', isUndone: false };
       return { status, answer: answer ?? {} };

@@ -7,13 +7,13 @@ import type { Login } from './account-server.ts';
 export interface RotatingAccount {
   /** The credentials that readers get. The password is "" until the first change. */
   readonly login: Login;
-  /** 0 means never. */
+  /** When the password was last rotated; 0: never. */
   readonly rotatedAtMs: number;
   /** When the next change is planned; 0: only on request. */
   readonly dueAtMs: number;
   /** The new credentials of a change that has begun and whose outcome is unknown. */
   readonly next?: Login;
-  /** The previous credentials, valid until then if the server supports two passwords. */
+  /** The previous credentials, which stay valid until `untilMs` if the server supports two passwords. */
   readonly former?: Login & { readonly untilMs: number };
   /** If two accounts alternate: the credentials of the other one, which stay valid until it is changed. */
   readonly other?: Login;
@@ -22,17 +22,17 @@ export interface RotatingAccount {
   readonly why?: string;
 }
 
-/**
- * When the background job has to check an account whose settings have changed: immediately if a change of its password
- * has begun.
- */
-export function wakeOf({ next, dueAtMs, former }: RotatingAccount): number {
-  if (next !== undefined) return 1;
-  const times = [dueAtMs, former?.untilMs ?? 0].filter((one) => one > 0);
-  return times.length === 0 ? 0 : Math.min(...times);
+/** An account before its first rotation. @param password "" if it is unknown. */
+export function firstAccount(username: string, password: string): RotatingAccount {
+  return { login: { username, password }, rotatedAtMs: 0, dueAtMs: 0 };
 }
 
-/** The next change starts with the password of an interrupted attempt, or with a new one. */
+/** When the background job must check an account whose settings have changed: at once if a rotation has begun. */
+export function wakeOf(account: RotatingAccount): number {
+  return account.next === undefined ? wakeAtMs(account) : 1;
+}
+
+/** Starts a rotation, with the pending password of an interrupted attempt or with a new one. */
 export function begun(
   account: RotatingAccount,
   fresh: () => Login,
@@ -46,7 +46,7 @@ export function published(
   times: {
     readonly nowMs: number;
     readonly dueAtMs: number;
-    /** 0: the server has removed it already. */
+    /** How long the previous password stays valid; 0 if the server has removed it already. */
     readonly formerUntilMs: number;
   },
 ): RotatingAccount {

@@ -1,18 +1,18 @@
-import { type Payload, StrongroomError } from '../lib/index.ts';
+import { StrongroomError } from '../lib/index.ts';
 
 /** When a password changes: a fixed time after the last change, or on a schedule. */
 export interface RotationPlan {
-  /** 0: the schedule applies. */
+  /** The time between two rotations; 0: `schedule` applies instead. */
   readonly periodMs: number;
   /** Five cron fields, in UTC unless "CRON_TZ=Europe/Berlin " precedes them; "": the period applies. */
   readonly schedule: string;
   /** How late a change may begin; after that, it waits for the next scheduled time. 0: any time. */
   readonly windowMs: number;
-  /** It is switched off, so the password only changes on request. */
+  /** Whether scheduled rotation is switched off, so that the password only changes on request. */
   readonly isOff?: boolean;
 }
 
-/** The fields of a static role for its plan. */
+/** The API fields that say when a password is rotated. */
 export const planFields = {
   rotationPeriodMs: {
     type: 'uint64',
@@ -39,7 +39,7 @@ interface Planned {
   readonly rotationWindowMs: number;
 }
 
-/** Whether it has its own plan. */
+/** Whether a role has its own rotation period or schedule. */
 export function isPlanned({
   rotationPeriodMs,
   rotationSchedule,
@@ -55,16 +55,14 @@ export function planOf(role: Planned): RotationPlan {
   };
 }
 
-/**
- * The previous settings to combine with a request that changes the plan: a period replaces a schedule, and the reverse.
- */
+/** Clears the stored schedule if a request sets a period, and the stored period if it sets a schedule. */
 export function beforeNewPlan<Kept extends Partial<Planned>>(
   before: Kept | undefined,
-  asked: Payload,
+  request: { readonly rotationPeriodMs?: unknown; readonly rotationSchedule?: unknown },
 ): Kept | undefined {
-  const hasPeriod = Boolean(asked['rotationPeriodMs']);
-  const hasSchedule = Boolean(asked['rotationSchedule']);
-  // A request with both is rejected.
+  const hasPeriod = Boolean(request.rotationPeriodMs);
+  const hasSchedule = Boolean(request.rotationSchedule);
+  // A request with both a period and a schedule is rejected later, by `checkPlan`.
   if (before === undefined || hasPeriod === hasSchedule) return before;
   return hasPeriod
     ? { ...before, rotationSchedule: '', rotationWindowMs: 0 }

@@ -39,10 +39,11 @@ export class ServerConnections<Server extends AsyncDisposable> {
   }
 
   /**
-   * @param id of the configuration, independent of its mount's path.
+   * Runs `work` with the connection to a server, which is opened if necessary.
+   * @param id identifies the configuration, independent of its mount's path.
    * @param version changes with every setting that `open` uses.
    * @throws StrongroomError `account.server-unreachable` immediately while the server is known to be unreachable, and
-   *   any error of `work`.
+   * any error of `work`.
    */
   async use<T>(
     id: string,
@@ -61,9 +62,9 @@ export class ServerConnections<Server extends AsyncDisposable> {
       this.#troubles.delete(id);
       return result;
     } catch (error) {
-      // The error of a connection that was dropped before says nothing about the present one.
+      // An error of a connection that was already dropped says nothing about the current connection.
       if (hasCode(error, 'account.server-unreachable') && !stored.isDropped) {
-        // A new connection may find the server at another of its addresses.
+        // The connection is dropped, because a new one may find the server at another of its addresses.
         this.drop(id);
         this.#note(id, error.message, trouble?.failures);
       } else if (!hasCode(error, 'account.server-unreachable')) this.#troubles.delete(id);
@@ -117,7 +118,7 @@ export class ServerConnections<Server extends AsyncDisposable> {
 
   #close({ server, idle }: Stored<Server>): void {
     idle?.cancel();
-    // Nobody waits for the connection to close properly.
+    // The connection is closed in the background, and errors in closing it are ignored.
     server.then((one) => one[Symbol.asyncDispose]()).catch(() => {});
   }
 

@@ -1,6 +1,6 @@
 import { hasCode } from '../lib/index.ts';
 
-/** Limits the size of a group, so that the next requests do not wait long. */
+/** The most requests in one batch, so that the next requests don't wait long. */
 const TOGETHER_MAX = 64;
 
 interface Waiting<Item> {
@@ -11,7 +11,7 @@ interface Waiting<Item> {
 }
 
 /**
- * Combines requests that arrive while others are in progress, so that a server responds, and syncs its disk, once for
+ * Batches requests that arrive while others are in progress, so that a server responds, and syncs its disk, once for
  * all of them.
  */
 export class Together<Item> {
@@ -32,7 +32,7 @@ export class Together<Item> {
     this.#atOnce = atOnce;
   }
 
-  /** @throws the error of `work` for this item. */
+  /** Adds an item to the next batch, and resolves when it is processed. @throws the error of `work` for this item. */
   do(item: Item, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       if (signal.aborted) return reject(this.#late());
@@ -51,7 +51,7 @@ export class Together<Item> {
   async #run(): Promise<void> {
     this.#running++;
     while (this.#waiting.size > 0) {
-      // Requests that arrive at the same moment join this group.
+      // Waits one turn of the event loop, so that requests that arrive at the same moment join this batch.
       await new Promise((resolve) => setImmediate(resolve));
       const group = [...this.#waiting].slice(0, TOGETHER_MAX);
       for (const one of group) {
@@ -63,7 +63,7 @@ export class Together<Item> {
     this.#running--;
   }
 
-  /** Never rejects. */
+  /** Processes a batch and settles the promises of its requests. It never rejects. */
   async #settle(group: readonly Waiting<Item>[]): Promise<void> {
     try {
       await this.#work(group.map(({ item }) => item));
@@ -71,7 +71,7 @@ export class Together<Item> {
     } catch (error) {
       const isForAll = hasCode(error, 'account.server-unreachable', 'request.overloaded');
       if (isForAll || group.length === 1) for (const { reject } of group) reject(error);
-      // One of them fails, so each is processed alone and does not affect the others.
+      // The batch has failed, so each item is retried alone and one bad item doesn't affect the others.
       else for (const { item, resolve, reject } of group) this.#work([item]).then(resolve, reject);
     }
   }

@@ -7,12 +7,12 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const ANSWER_MS_MAX = 5_000;
 const ANSWER_BYTES_MAX = 64 * 1024;
 
-/** Asks a service on this machine or beside it. @throws StrongroomError */
+/** Requests credentials or a token from a metadata service of this machine or container. @throws StrongroomError */
 export async function askService(
   url: URL,
   question: Pick<HttpQuestion, 'method' | 'headers'>,
 ): Promise<string> {
-  // Loaded on demand, because most functions have their credentials in the environment.
+  // The HTTP client is loaded on demand, because most serverless functions have their credentials in the environment.
   const { askOutside } = await import('../egress/index.ts');
   let why: string;
   try {
@@ -30,7 +30,10 @@ export async function askService(
   throw noCredentials(url, why);
 }
 
-/** @throws StrongroomError for an answer without credentials. It repeats nothing of the answer. */
+/**
+ * Parses the credentials in a metadata service's JSON.
+ * @throws StrongroomError if there are none. The message quotes nothing of the response.
+ */
 export function credentialsIn(url: URL, json: string): AwsCredentials {
   try {
     const {
@@ -41,7 +44,7 @@ export function credentialsIn(url: URL, json: string): AwsCredentials {
     if ([accessKey, secretKey, sessionToken].every((one) => typeof one === 'string' && one !== ''))
       return { accessKey, secretKey, sessionToken } as AwsCredentials;
   } catch {
-    // Reported below.
+    // Invalid JSON is reported below, like missing credentials.
   }
   throw noCredentials(url, 'the answer has none');
 }

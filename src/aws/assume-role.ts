@@ -11,7 +11,7 @@ export interface AssumedRole {
   readonly seconds?: string | undefined;
 }
 
-/** Temporary credentials of another role, which has to trust the caller. @throws AwsError */
+/** Gets temporary credentials of another role from STS. That role has to trust the caller. @throws AwsError */
 export async function assumeRole(
   { role, session, externalId = '', seconds = '' }: AssumedRole,
   asking: AskingAws,

@@ -2,9 +2,9 @@
 export class AwsError extends Error {
   /** AWS's error code, such as "NoSuchEntity". Empty if AWS did not answer, or not in its own form. */
   readonly code: string;
-  /** The status of the answer; 0 without one. */
+  /** The HTTP status of AWS's response; 0 if there was none. */
   readonly status: number;
-  /** Whether AWS may have carried out the request nevertheless. */
+  /** Whether AWS may have carried out the request despite the error. */
   readonly mayBeDone: boolean;
 
   constructor(
@@ -25,17 +25,17 @@ export class AwsError extends Error {
   }
 }
 
-/** Codes with which services limit the rate of requests. Nothing was done then, and some send them with status 400. */
+/** AWS's error codes for rate limits. The request was not carried out, and some services send them with status 400. */
 const THROTTLED =
   /^(?:Throttl|RequestThrottled|TooManyRequests|TooManyUpdates|RequestLimitExceeded|SlowDown)/;
-/** The service failed, perhaps in the middle of its work. */
+/** AWS's error codes for a failure of the service, perhaps in the middle of the request. */
 const FAILED = /^(?:ServiceUnavailable|ServiceFailure|Internal|KMSInternal)/;
 
 export function isThrottled(status: number, code: string): boolean {
   return status === 429 || THROTTLED.test(code);
 }
 
-/** Whether the same request may succeed in a moment. */
+/** Whether an error is temporary, so that the same request may succeed in a moment. */
 export function isBusy(status: number, code: string): boolean {
   return status >= 500 || isThrottled(status, code) || FAILED.test(code);
 }

@@ -6,7 +6,7 @@ import type { AwsEndpoint } from './regions.ts';
 import { type AwsAnswer, type ReadAnswer, type SendOptions, sendRequest } from './send-request.ts';
 import { type AwsCredentials, queryRequest, signedRequest } from './signed-request.ts';
 
-/** The versions of the services with the query protocol. */
+/** The API versions of the AWS services that use the query protocol. */
 const QUERY = { iam: '2010-05-08', sts: '2011-06-15' } as const;
 /** The services with the JSON protocol, and the beginning of their `X-Amz-Target`. */
 const JSON_TARGETS = {
@@ -24,8 +24,8 @@ export interface AskingAws extends SendOptions {
 }
 
 /**
- * Asks IAM or STS.
- * @returns the whole answer: paths begin with its outermost element, such as "GetUserResponse".
+ * Calls an action of IAM or STS.
+ * @returns the whole response: paths begin with its outermost element, such as "GetUserResponse".
  * @throws AwsError
  */
 export async function askQueryService(
@@ -47,7 +47,7 @@ export async function askQueryService(
 }
 
 /**
- * Asks a service with AWS's JSON protocol 1.1.
+ * Calls an action of a service with AWS's JSON protocol 1.1.
  * @param fields as in AWS's reference: `{ SecretId: 'db' }`.
  * @throws AwsError
  */
@@ -81,13 +81,13 @@ function readJsonAnswer({ bytes }: HttpAnswer): ReadAnswer<Readonly<Record<strin
     const content: unknown = JSON.parse(utf8Text(bytes) || '{}') ?? {};
     if (typeof content === 'object' && content !== null && !Array.isArray(content)) {
       const { __type: type } = content as Readonly<Record<string, unknown>>;
-      // Some services write "com.amazonaws.kms#NotFoundException".
+      // Some services put a namespace before the error code, as in "com.amazonaws.kms#NotFoundException".
       const [, code = ''] =
         /(?:^|#)(\w{1,64})(?::|$)/.exec(typeof type === 'string' ? type : '') ?? [];
       return { code, content: content as Readonly<Record<string, unknown>> };
     }
   } catch {
-    // Reported as incomplete.
+    // A body that is not valid JSON is reported as an incomplete response.
   }
   return { code: '', content: undefined };
 }

@@ -3,14 +3,14 @@ import { StrongroomError } from '../lib/index.ts';
 import { askService, credentialsIn, type Environment } from './ask-for-credentials.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
-/** Where Amazon ECS answers its containers. */
+/** The address at which Amazon ECS serves credentials to its containers. */
 const ECS = 'http://169.254.170.2';
-/** Services on the container's own host: Amazon ECS, and EKS Pod Identity. */
+/** The addresses of the credential services on a container's own host: Amazon ECS and EKS Pod Identity. */
 const OWN_HOST: readonly string[] = ['169.254.170.2', '169.254.170.23', '[fd00:ec2::23]'];
 
 /**
- * The address at which a container gets its credentials. Undefined outside of one.
- * @throws StrongroomError for one that would send the container's token over the network in plain text.
+ * Returns the address at which a container gets its credentials; undefined outside of a container.
+ * @throws StrongroomError for an address that would send the container's token over the network in plain text.
  */
 export function containerAddress(environment: Environment): URL | undefined {
   const path = environment['AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'] ?? '';
@@ -39,7 +39,7 @@ export async function containerCredentials(
   return credentialsIn(url, await askService(url, { headers }));
 }
 
-/** The file is read each time, because EKS renews the token in it. */
+/** Returns the container's authorization token. Its file is read each time, because EKS renews the token in it. */
 async function tokenOf(environment: Environment): Promise<string> {
   const path = environment['AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE'] ?? '';
   if (path === '') return environment['AWS_CONTAINER_AUTHORIZATION_TOKEN'] ?? '';

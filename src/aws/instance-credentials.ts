@@ -5,7 +5,7 @@ import type { AwsCredentials } from './signed-request.ts';
 const IMDS = 'http://169.254.169.254';
 const SESSION_SECONDS = '60';
 
-/** The address of the metadata service of this EC2 instance. @throws StrongroomError if it must not be asked. */
+/** Returns the address of this EC2 instance's metadata service. @throws StrongroomError if its use is switched off. */
 export function instanceAddress(environment: Environment): URL {
   if (environment['AWS_EC2_METADATA_DISABLED']?.toLowerCase() === 'true')
     throw new StrongroomError(
@@ -17,7 +17,10 @@ export function instanceAddress(environment: Environment): URL {
   throw new StrongroomError('cli.usage', 'AWS_EC2_METADATA_SERVICE_ENDPOINT is no address');
 }
 
-/** The credentials of the instance's role, by version 2 of the service. @throws StrongroomError */
+/**
+ * Gets the credentials of the EC2 instance's role from version 2 of the metadata service (IMDSv2).
+ * @throws StrongroomError
+ */
 export async function instanceCredentials(address: URL): Promise<AwsCredentials> {
   const token = await askService(new URL('/latest/api/token', address), {
     method: 'PUT',

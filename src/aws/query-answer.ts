@@ -3,11 +3,11 @@ import { utf8Text } from '../lib/index.ts';
 import type { ReadAnswer } from './send-request.ts';
 import { xmlTexts } from './xml-texts.ts';
 
-/** The texts of an answer in XML, by the paths of their elements. */
+/** An XML response of AWS's query protocol, whose texts are looked up by the paths of their elements. */
 export interface QueryAnswer {
-  /** The text of an element that occurs once. */
+  /** Returns the text of an XML element that occurs once. */
   textAt(path: string): string | undefined;
-  /** The texts of a repeated element, in order. */
+  /** Returns the texts of a repeated XML element, in order. */
   textsAt(path: string): readonly string[];
 }
 
@@ -19,7 +19,7 @@ export async function readQueryAnswer({ bytes }: HttpAnswer): Promise<ReadAnswer
     const [text, ...others] = textsAt(path);
     return others.length === 0 ? text : undefined;
   };
-  // Some services have another element around it.
+  // Services differ in which elements they put around the error code.
   const reason = textAt('ErrorResponse/Error/Code') ?? textAt('ErrorResponse/Errors/Error/Code');
   const [code = ''] = /^[\w.]{1,64}$/.exec(reason ?? '') ?? [];
   return { code, content: { textAt, textsAt } };

@@ -4,28 +4,28 @@ export interface AwsEndpoint {
   readonly region: string;
 }
 
-/** Accounts, names and keys of one partition are unknown in the others. */
+/** The IAM endpoint of each partition. Accounts, names and keys of one partition are unknown in the others. */
 const IAM: Readonly<Record<string, AwsEndpoint>> = {
   aws: { url: 'https://iam.amazonaws.com/', region: 'us-east-1' },
   'aws-us-gov': { url: 'https://iam.us-gov.amazonaws.com/', region: 'us-gov-west-1' },
   'aws-cn': { url: 'https://iam.cn-north-1.amazonaws.com.cn/', region: 'cn-north-1' },
 };
 
-/** The global STS is in this region, and so are its signatures. */
+/** The global STS endpoint, whose requests are signed for the region us-east-1. */
 export const GLOBAL_STS: AwsEndpoint = {
   url: 'https://sts.amazonaws.com/',
   region: 'us-east-1',
 };
 
-/** Not those of isolated partitions, whose addresses have other endings. */
+/** Matches names of AWS regions, except those of isolated partitions, whose addresses have other endings. */
 const REGION = /^[a-z]{2}-(?:gov-)?[a-z]+-\d{1,2}$/;
 
-/** The STS of a region. Undefined if the text is no region. */
+/** Returns the STS endpoint of a region; undefined if the region's name is invalid. */
 export function stsOf(region: string): AwsEndpoint | undefined {
   return endpointOf('sts', region);
 }
 
-/** AWS's own address of a regional service. Undefined if the text is no region. */
+/** Returns AWS's own endpoint of a regional service; undefined if the region's name is invalid. */
 export function endpointOf(
   service: 'sts' | 'secretsmanager' | 'ssm' | 'kms',
   region: string,
@@ -41,7 +41,7 @@ export function isStsHost(host: string): boolean {
   return [GLOBAL_STS, stsOf(region)].some((one) => one !== undefined && hostOf(one) === host);
 }
 
-/** IAM has one address in each partition. Undefined for an unknown partition. */
+/** Returns the one IAM endpoint of a partition; undefined for an unknown partition. */
 export function iamOf(partition: string): AwsEndpoint | undefined {
   return Object.hasOwn(IAM, partition) ? IAM[partition] : undefined;
 }

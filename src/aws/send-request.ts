@@ -15,7 +15,7 @@ const PAUSE = { minMs: 100, maxMs: 5_000 };
 const RETRIES = 3;
 
 export interface SendOptions {
-  /** Ends the request with all its retries. */
+  /** Aborts the request, including its retries. */
   readonly signal: AbortSignal;
   /** How often a request is repeated while AWS is busy. Default: 3 times. */
   readonly retries?: number | undefined;
@@ -24,27 +24,27 @@ export interface SendOptions {
    * something at each call needs `false`.
    */
   readonly isRepeatable?: boolean | undefined;
-  /** Default: that of this machine. */
+  /** The clock for signatures and for pauses between retries. Default: the system clock. */
   readonly clock?: Clock | undefined;
-  /** The addresses that it may connect to. Default: all. */
+  /** The network addresses that the request may connect to. Default: all. */
   readonly reach?: Reach | undefined;
   readonly answerBytesMax?: number | undefined;
 }
 
-/** An answer in the format of a protocol. */
+/** A response of AWS, parsed by the rules of the service's protocol. */
 export interface ReadAnswer<Content> {
   /** AWS's error code; "" if there is none. */
   readonly code: string;
-  /** Undefined for an answer that is incomplete, or is none of AWS. */
+  /** The parsed body; undefined if it is incomplete or doesn't come from AWS. */
   readonly content: Content | undefined;
 }
 
 export type AwsAnswer<Content> = ReadAnswer<Content> & { readonly status: number };
 
-/** An attempt without a usable answer. */
+/** The outcome of an attempt that got no usable response. */
 type Failure = Pick<AwsError, 'code' | 'status' | 'mayBeDone'> & { readonly why: string };
 
-/** The connection failed before anything was sent. */
+/** Matches network errors that mean that the connection failed before anything was sent. */
 const UNSENT = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|EPERM/;
 
 /**
@@ -96,7 +96,7 @@ async function attempt<Content>(
     const isAnswered = status === 200 || (status >= 400 && !isBusy(status, code));
     if (isAnswered) return { status, code, content };
     const why = `status ${status} ${code}`.trim();
-    // A service that limits the rate has done nothing.
+    // A throttled request was certainly not carried out.
     return { why, code, status, mayBeDone: !isThrottled(status, code) };
   } catch (error) {
     const why = whyNoAnswer(error);

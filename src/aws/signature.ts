@@ -2,7 +2,7 @@ import { createHash, createHmac } from 'node:crypto';
 
 type Header = readonly [name: string, value: string];
 
-/** A signature is only valid for one region and service (AWS Signature Version 4). */
+/** The region and service for which a signature is valid (AWS Signature Version 4). */
 export interface AwsScope {
   readonly region: string;
   readonly service: string;
@@ -12,7 +12,7 @@ export const ALGORITHM = 'AWS4-HMAC-SHA256';
 
 /** A key that is derived for one day, region and service. */
 export interface SigningKey {
-  /** "20130524T000000Z" */
+  /** The time of the signature, in the form "20130524T000000Z". */
   readonly time: string;
   readonly scope: string;
   readonly key: Buffer;
@@ -30,14 +30,17 @@ export function signingKey(
   return { time, scope: parts.join('/'), key };
 }
 
-/** The value of the `Authorization` header, and its signature, which those of chunks build on. */
+/**
+ * Signs a request. Returns the value of the `Authorization` header, and the bare signature, which the signatures of
+ * chunks build on.
+ */
 export function authorization(
   request: {
     readonly method: string;
     readonly path: string;
-    /** Empty, or begins with "?". */
+    /** The query string: empty, or beginning with "?". */
     readonly query: string;
-    /** All of them are signed. */
+    /** The headers to sign. */
     readonly headers: readonly Header[];
     readonly payloadHash: string;
   },
@@ -71,7 +74,7 @@ function valuesOf(headers: readonly Header[], wanted: string): string {
     .join(',');
 }
 
-/** Amazon S3 takes the path as it is. All others encode what is already encoded once more. */
+/** Encodes a path for the signature. Amazon S3 takes it as it is, and all other services encode it a second time. */
 function canonicalUri(path: string, isS3: boolean): string {
   if (isS3)
     return path
@@ -107,7 +110,7 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Bytes, because not all that is encoded in a URL is UTF-8. */
+/** Decodes percent-escapes to bytes, because not everything that is encoded in a URL is UTF-8. */
 function decoded(text: string): Buffer {
   const latin1 = Buffer.from(text).toString('latin1');
   const bytes = latin1.replace(/%([\da-f]{2})/gi, (_, digits: string) =>

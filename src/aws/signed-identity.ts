@@ -3,9 +3,9 @@ import { GLOBAL_STS, stsOf } from './regions.ts';
 import { type AwsCredentials, queryRequest } from './signed-request.ts';
 
 export interface IdentityOptions {
-  /** The region of the STS that the vault asks. Default: the global one. */
+  /** The region of the STS endpoint that the vault sends the request to. Default: the global endpoint. */
   readonly region?: string | undefined;
-  /** The name of the vault, if it requires one. */
+  /** The value of the signed header that names the vault, if the vault requires one. */
   readonly headerValue?: string | undefined;
   readonly nowMs: number;
 }

@@ -3,14 +3,14 @@ import { type AwsScope, authorization, sha256, signingKey } from './signature.ts
 export interface AwsCredentials {
   readonly accessKey: string;
   readonly secretKey: string;
-  /** Only temporary credentials have one. */
+  /** The session token, which only temporary credentials have. */
   readonly sessionToken?: string | undefined;
 }
 
 export interface SignedRequest {
   readonly method: 'POST';
   readonly url: string;
-  /** By their lower-case names. */
+  /** The request's headers, by their lower-case names. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
 }
@@ -29,7 +29,7 @@ export function queryRequest(
   credentials: AwsCredentials,
   { nowMs, headers = {} }: SigningOptions,
 ): SignedRequest {
-  // AWS's own clients encode these two characters as RFC 3986 does.
+  // Two more characters are percent-encoded, as RFC 3986 and AWS's own clients do.
   const body = new URLSearchParams(fields).toString().replace(/\*/g, '%2A').replace(/%7E/g, '~');
   return signedRequest(url, scope, body, credentials, {
     nowMs,
@@ -37,7 +37,7 @@ export function queryRequest(
   });
 }
 
-/** @param body in the format that the `content-type` header names. */
+/** Builds a signed POST request. @param body in the format that the `content-type` header names. */
 export function signedRequest(
   url: string,
   scope: AwsScope,

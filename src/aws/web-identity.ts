@@ -10,17 +10,23 @@ const RESULT = 'AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResul
 
 export interface WebIdentity {
   readonly role: string;
-  /** A token of Kubernetes or another provider, which renews it in this file. */
+  /** The file with an identity token of Kubernetes or another provider, which renews it there. */
   readonly tokenFile: string;
 }
 
-/** The role of a pod on EKS (IAM roles for service accounts), or of a job elsewhere. Undefined without one. */
+/**
+ * Reads the role and token file of a pod on EKS (IAM roles for service accounts), or of another job, from the
+ * environment. Undefined if it has none.
+ */
 export function webIdentityIn(environment: Environment): WebIdentity | undefined {
   const { AWS_ROLE_ARN: role = '', AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile = '' } = environment;
   return role === '' || tokenFile === '' ? undefined : { role, tokenFile };
 }
 
-/** Exchanges the token for temporary credentials of the role. @throws StrongroomError, AwsError */
+/**
+ * Exchanges the identity token in a file for temporary credentials of an AWS role.
+ * @throws StrongroomError, AwsError
+ */
 export async function webIdentityCredentials(
   { role, tokenFile }: WebIdentity,
   environment: Environment,
@@ -59,7 +65,7 @@ export async function assumeWithToken(
   asked: { readonly role: string; readonly token: string; readonly sessionName: string },
   options: SendOptions,
 ): Promise<AwsCredentials | string> {
-  // Loaded on demand, because most functions have their credentials in the environment.
+  // The AWS client is loaded on demand, because most serverless functions have their credentials in the environment.
   const [{ readQueryAnswer }, { sendRequest }] = await Promise.all([
     import('./query-answer.ts'),
     import('./send-request.ts'),

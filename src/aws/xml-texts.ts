@@ -1,8 +1,9 @@
-/** Like `textsOfXml`, whose parser is loaded on first use, because a start doesn't need it. */
+/** Parses XML like `textsOfXml`, but loads the parser on first use, because a start doesn't need it. */
 export async function xmlTexts(
   xml: string,
 ): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
-  // Not the package itself: in the release, a CommonJS package that is imported like this has no named exports.
+  // Our own module is imported instead of the XML package, because in the release a dynamically imported CommonJS
+  // package has no named exports.
   const { textsOfXml } = await import('./texts-of-xml.ts');
   return textsOfXml(xml);
 }

@@ -15,7 +15,7 @@ interface Application {
   readonly authority: string;
 }
 
-/** An application with a secret. */
+/** The credentials of an Azure application that logs in with a client secret. */
 export interface AzureClientSecret extends Application {
   readonly kind: 'client-secret';
   readonly clientSecret: string;
@@ -30,9 +30,9 @@ export interface AzureFederation extends Application {
 /** The managed identity of this machine, container or function. */
 export interface AzureManagedIdentity {
   readonly kind: 'managed-identity';
-  /** Chooses one of several; "": the only one. */
+  /** The client id that chooses one of several managed identities; "": the only one. */
   readonly clientId: string;
-  /** Chooses it by the object id of its service principal instead. */
+  /** Chooses the managed identity by the object id of its service principal, instead of by client id. */
   readonly objectId?: string | undefined;
 }
 
@@ -84,7 +84,7 @@ async function proofOf(credentials: AzureClientSecret | AzureFederation) {
   try {
     return {
       client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
-      // The file is read each time, because the token in it is renewed.
+      // The token file is read each time, because the token in it is renewed.
       client_assertion: (await readFile(tokenFile, 'utf8')).trim(),
     };
   } catch (cause) {
@@ -117,7 +117,7 @@ function identityService(
   server.searchParams.set('api-version', isApp ? '2019-08-01' : '2018-02-01');
   server.searchParams.set('resource', resource);
   if (clientId !== '') server.searchParams.set('client_id', clientId);
-  // App Service has another name for it.
+  // App Service uses another name for the query parameter with the object id.
   if (objectId !== '') server.searchParams.set(isApp ? 'principal_id' : 'object_id', objectId);
   return { url: server, headers: isApp ? { 'x-identity-header': secret } : { metadata: 'true' } };
 }

@@ -1,16 +1,16 @@
 /** The addresses of one of Azure's clouds. Accounts of one are unknown in the others. */
 export interface AzureCloud {
-  /** Issues tokens. */
+  /** The address of Microsoft Entra ID, which issues tokens. */
   readonly authority: string;
-  /** Where the issuer of tokens of version 1.0 has its name. Those of version 2.0 name the authority. */
+  /** The beginning of the issuer claim in tokens of version 1.0. Tokens of version 2.0 name the authority instead. */
   readonly oldIssuer: string;
-  /** Azure Resource Manager, which is also the resource of its tokens. */
+  /** The address of Azure Resource Manager, which is also the resource that its tokens are for. */
   readonly management: string;
-  /** Microsoft Graph. */
+  /** The address of Microsoft Graph. */
   readonly graph: string;
 }
 
-/** By the names that Vault and Azure's tools use. */
+/** Azure's clouds, by the names that Vault and Azure's tools use. */
 const CLOUDS: Readonly<Record<string, AzureCloud>> = {
   AzurePublicCloud: {
     authority: 'https://login.microsoftonline.com',
@@ -34,7 +34,11 @@ const CLOUDS: Readonly<Record<string, AzureCloud>> = {
 
 export const AZURE_CLOUDS = Object.keys(CLOUDS);
 
-/** @param name upper and lower case make no difference; "": the public one. @returns undefined for an unknown one. */
+/**
+ * Looks up one of Azure's clouds.
+ * @param name not case-sensitive; "": the public cloud.
+ * @returns undefined for an unknown name.
+ */
 export function azureCloud(name: string): AzureCloud | undefined {
   const wanted = (name || 'AzurePublicCloud').toLowerCase();
   return Object.entries(CLOUDS).find(([one]) => one.toLowerCase() === wanted)?.[1];

@@ -4,22 +4,25 @@ import { azureCredentialsIn } from './own-credentials.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Where a program gets its identity. */
+/** The sources from which a program can get its Azure identity. */
 export const AZURE_SOURCES = ['Environment', 'ManagedIdentity'] as const;
 
 export interface AzureIdentityOptions {
-  /** The vault's application, as in the method's configuration. */
+  /** The resource that the token is for: the vault's application, as in the auth method's configuration. */
   readonly resource: string;
-  /** Default: the environment. The metadata service of a virtual machine is only asked for a managed identity. */
+  /**
+   * Where the identity comes from. Default: the environment. The metadata service of a virtual machine is only called
+   * for a managed identity.
+   */
   readonly source?: (typeof AZURE_SOURCES)[number] | undefined;
   /** Whether the managed identity is used if the environment has no credentials. */
   readonly isManagedOtherwise?: boolean | undefined;
-  /** Choose one of several managed identities. */
+  /** The ids that choose one of several managed identities. */
   readonly clientId?: string | undefined;
   readonly objectId?: string | undefined;
 }
 
-/** An access token for the vault, with which a program logs in. @throws StrongroomError */
+/** Gets an Azure access token with which a program logs in to the vault. @throws StrongroomError */
 export async function azureIdentity(
   { resource, source, isManagedOtherwise, clientId = '', objectId }: AzureIdentityOptions,
   options: { readonly nowMs: number; readonly environment: Environment },

@@ -25,7 +25,7 @@ export const cipherNames = Object.keys(ciphers) as readonly CipherName[];
 
 /** RSA with PKCS #1 v1.5, for keys and for signatures. */
 export const RSA = '1.2.840.113549.1.1.1';
-/** The same for signatures, with the digest in the identifier (RFC 8017 appendix A.2.4). */
+/** The identifiers of RSA signatures with PKCS #1 v1.5 that also name the digest (RFC 8017 appendix A.2.4). */
 export const rsaSignatures: ReadonlySet<string> = new Set([
   RSA,
   '1.2.840.113549.1.1.5',

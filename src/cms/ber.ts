@@ -1,17 +1,17 @@
 import { der, tags } from '../x509/index.ts';
 
-/** Deeper than the messages of all known programs. */
+/** The deepest nesting that the BER parser accepts. The messages of all known programs are flatter. */
 const DEPTH_MAX = 24;
 const CONSTRUCTED = 0x20;
-/** A tag with a number above 30, which no message has. */
+/** Marks a tag with a number above 30, which no CMS message has. */
 const LONG_TAG = 0x1f;
 const UNKNOWN_LENGTH = 0x80;
 
 interface Converted {
   readonly der: Uint8Array;
-  /** Where the next value begins. */
+  /** The offset at which the next value begins. */
   readonly end: number;
-  /** Whether it was DER already. */
+  /** Whether the value was DER already, so that nothing was converted. */
   readonly isSame: boolean;
 }
 
@@ -61,20 +61,20 @@ function partsUntilEnd(bytes: Uint8Array, from: number, depth: number) {
   return { parts, end: at + 2 };
 }
 
-/** A byte string in pieces. */
+/** The tag of a constructed OCTET STRING, whose content comes in pieces. */
 const PIECES = tags.octetString | CONSTRUCTED;
 
 function joined(tag: number, parts: readonly Uint8Array[]): Uint8Array {
   return tag === PIECES ? der(tags.octetString, ...parts.map(contentOf)) : der(tag, ...parts);
 }
 
-/** The content of a value that ends with `bytes`. */
+/** Returns the content of an encoded value, without its tag and length. */
 export function contentOf(bytes: Uint8Array): Uint8Array {
   const { from, end } = contentAt(bytes, 0);
   return bytes.subarray(from, end);
 }
 
-/** Where the content of a value begins and ends. @throws RangeError if it is longer than `bytes`. */
+/** Returns the offsets at which a value's content begins and ends. @throws RangeError if it is longer than `bytes`. */
 export function contentAt(
   bytes: Uint8Array,
   at: number,

@@ -27,7 +27,7 @@ const RECIPIENTS_MAX = 8;
 const CONSTRUCTED_0 = 0xa0;
 
 interface Recipient {
-  /** RecipientIdentifier. */
+  /** The RecipientIdentifier, which names the recipient's certificate. */
   readonly id: DerValue;
   readonly encryptedKey: Uint8Array;
 }
@@ -35,13 +35,13 @@ interface Recipient {
 /** A message that only the holders of some RSA keys can read. */
 export interface EncryptedMessage {
   readonly recipients: readonly Recipient[];
-  /** Undefined for an algorithm that is not supported. */
+  /** The cipher of the content; undefined if it is not supported. */
   readonly cipher: CipherName | undefined;
   readonly iv: Uint8Array;
   readonly content: Uint8Array;
 }
 
-/** Parses a message in BER (RFC 5652 6.1). @throws RangeError */
+/** Parses an encrypted CMS message in BER (RFC 5652 6.1). @throws RangeError */
 export function readEncryptedMessage(bytes: Uint8Array): EncryptedMessage {
   const parts = partsOfContent(derOfBer(bytes), contentTypes.enveloped);
   const recipients = derValues(required(parts.find(({ tag }) => tag === tags.set)).content);
@@ -54,13 +54,13 @@ export function readEncryptedMessage(bytes: Uint8Array): EncryptedMessage {
     recipients: recipients.flatMap(recipientIn),
     cipher: cipherNames.find((name) => ciphers[name].id === id),
     iv: parameters?.content ?? new Uint8Array(),
-    // The content may come in pieces.
+    // The encrypted content may be split into pieces, which are joined here.
     content:
       tag === CONSTRUCTED_0 ? Buffer.concat(derValues(sent).map((piece) => piece.content)) : sent,
   };
 }
 
-/** Skips recipients with other keys than RSA, and other kinds of padding. */
+/** Parses one recipient. Returns nothing for keys other than RSA, and for other kinds of padding. */
 function recipientIn({ tag, content }: DerValue): readonly Recipient[] {
   if (tag !== tags.sequence) return [];
   const [, id, algorithm, encryptedKey] = derValues(content);
@@ -68,9 +68,9 @@ function recipientIn({ tag, content }: DerValue): readonly Recipient[] {
   return [{ id: required(id), encryptedKey: required(encryptedKey).content }];
 }
 
-/** The key of one of the recipients. */
+/** The certificate and private key with which a recipient decrypts a message. */
 export interface RecipientKey {
-  /** In DER. */
+  /** The recipient's certificate, in DER. */
   readonly certificate: Uint8Array;
   /** An RSA key as PKCS#8, in DER. */
   readonly secret: Uint8Array;
@@ -102,7 +102,7 @@ export function decryptMessage(message: EncryptedMessage, key: RecipientKey): Ui
   return Buffer.concat([decipher.update(content), decipher.final()]);
 }
 
-/** The DER value at the beginning, without the padding after it. @throws RangeError */
+/** Returns the DER value at the beginning of decrypted bytes, without the padding after it. @throws RangeError */
 export const firstValue = (decrypted: Uint8Array): Uint8Array =>
   decrypted.subarray(0, contentAt(decrypted, 0).end);
 

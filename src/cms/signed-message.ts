@@ -31,24 +31,24 @@ const attributeIds = {
   messageDigest: '1.2.840.113549.1.9.4',
 } as const;
 const IMPLICIT_0 = 0xa0;
-/** A sender needs its own certificate and those above it. */
+/** The most certificates in a signed message. A sender only needs its own and their issuers'. */
 const CERTIFICATES_MAX = 8;
 
 /** A message with one signature. The signer's certificate is not checked. */
 export interface SignedMessage {
   readonly content: Uint8Array;
-  /** The signer's certificate first, in DER. */
+  /** The message's certificates in DER, beginning with the signer's. */
   readonly certificates: readonly [Uint8Array, ...Uint8Array[]];
   /** The values of the signed attributes, by object identifier. */
   readonly attributes: ReadonlyMap<string, DerValue>;
   readonly signature: Uint8Array;
-  /** Undefined for an algorithm that is not supported. */
+  /** The digest of the signature; undefined if it is not supported. */
   readonly digest: DigestName | undefined;
-  /** Whether the signer has signed the content and the attributes. */
+  /** Verifies the signature over the content and the attributes. */
   readonly isSigned: () => boolean;
 }
 
-/** Parses a message in BER (RFC 5652 5.1). Its signature is not checked yet. @throws RangeError */
+/** Parses a signed CMS message in BER (RFC 5652 5.1). Its signature is not checked yet. @throws RangeError */
 export function readSignedMessage(bytes: Uint8Array): SignedMessage {
   const [, , encapsulated, ...others] = partsOfContent(derOfBer(bytes), contentTypes.signed);
   const [, wrapped] = derValues(required(encapsulated).content);
@@ -77,7 +77,10 @@ export function readSignedMessage(bytes: Uint8Array): SignedMessage {
   return { ...parsed, isSigned: () => isSigned(parsed, required(attributes).whole) };
 }
 
-/** @throws RangeError also for a duplicate attribute, because two readers could use different ones. */
+/**
+ * Parses the signed attributes of a message.
+ * @throws RangeError also for a duplicate attribute, because two readers could use different ones.
+ */
 function attributesIn({ content }: DerValue): ReadonlyMap<string, DerValue> {
   const found = new Map<string, DerValue>();
   for (const attribute of derValues(content)) {
@@ -104,7 +107,8 @@ function isSigned(
   const { name } = digests[digest];
   const stated = attributes.get(attributeIds.messageDigest)?.content ?? new Uint8Array();
   if (!createHash(name).update(content).digest().equals(stated)) return false;
-  // The signature is over a set, not over the tag that replaces it in the message (RFC 5652 5.4).
+  // The signature covers the attributes with the tag of a SET, not with the tag that they have in the message (RFC 5652
+  // 5.4).
   const signed = Buffer.from(whole);
   signed[0] = tags.set;
   const key = readPublicKey(publicKeyIn(signer));
@@ -118,7 +122,7 @@ function publicKeyIn(certificate: Uint8Array): Uint8Array {
 
 /** The holder of an RSA key who signs a message. */
 export interface MessageSigner {
-  /** In DER. */
+  /** The signer's certificate, in DER. */
   readonly certificate: Uint8Array;
   readonly key: Pick<PrivateKey, 'sign'>;
 }

@@ -10,11 +10,14 @@ import {
   tags,
 } from '../x509/index.ts';
 
-/** Wraps the content of a message (RFC 5652 3). */
+/** Wraps the content of a CMS message in a ContentInfo (RFC 5652 3). */
 export const contentInfo = (type: string, content: Uint8Array): Buffer =>
   sequence(objectId(type), explicit(0, content));
 
-/** The parts of a message's content. @throws RangeError for a message of another type. */
+/**
+ * Unwraps a CMS message's ContentInfo, and returns the fields of its content.
+ * @throws RangeError for a message of another type.
+ */
 export function partsOfContent(message: Uint8Array, type: string): readonly DerValue[] {
   const [id, content] = derInside(message);
   if (dottedId(required(id).content) !== type)
@@ -22,7 +25,7 @@ export function partsOfContent(message: Uint8Array, type: string): readonly DerV
   return derInside(required(content).content);
 }
 
-/** The identifier of an algorithm, and its parameters. */
+/** Parses an AlgorithmIdentifier into its object id and its parameters. */
 export function algorithmIn({ content }: DerValue): {
   readonly id: string;
   readonly parameters: DerValue | undefined;
@@ -55,7 +58,7 @@ export function isNamed(certificate: Uint8Array, { tag, content, whole }: DerVal
 
 function namesIn(certificate: Uint8Array) {
   const values = derValues(required(derInside(certificate)[0]).content);
-  // Version 1 does not state its version.
+  // A certificate of version 1 has no version field, so its serial number comes first.
   const [serial, , issuer, ...others] = values[0]?.tag === 0xa0 ? values.slice(1) : values;
   return { serial: required(serial), issuer: required(issuer), others };
 }

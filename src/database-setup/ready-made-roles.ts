@@ -1,12 +1,14 @@
-/** Creation statements of the two roles that `database connect` makes: one reads, the other also writes. */
+/**
+ * The creation statements of the two roles that `database connect` creates: one that reads, and one that also writes.
+ */
 export interface ReadyMadeRoles {
   readonly read: readonly string[];
   readonly write: readonly string[];
 }
 
 /**
- * Rights in the database of the connection. PostgreSQL's own `pg_read_all_data` would cover every database of the
- * server, and the password hashes in `pg_authid`.
+ * Roles with rights in the connection's database only. PostgreSQL's own `pg_read_all_data` would cover every database
+ * of the server, and the password hashes in `pg_authid`.
  */
 export function postgresRoles(): ReadyMadeRoles {
   const create = `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}'`;
@@ -63,7 +65,10 @@ export function mysqlRoles(database: string): ReadyMadeRoles {
   };
 }
 
-/** Commands that affect only the own connection. `@connection` also has some that pause or end those of others. */
+/**
+ * The Redis commands that affect only the caller's own connection. The category `@connection` would also allow pausing
+ * or ending those of others.
+ */
 const REDIS_CONNECTION = [
   '+ping',
   '+echo',
@@ -73,8 +78,8 @@ const REDIS_CONNECTION = [
   '+client|setname',
 ];
 /**
- * `@keyspace` also has commands that empty other databases or copy keys to them. Commands can't be taken away by name,
- * because Redis refuses names that its release doesn't know.
+ * The Redis rights of a role that writes. The category `@keyspace` would also allow emptying other databases or copying
+ * keys to them. Commands can't be taken away by name, because Redis refuses names that its release doesn't know.
  */
 const REDIS_WRITE = [
   '+@write',
@@ -86,8 +91,8 @@ const REDIS_WRITE = [
 ];
 
 /**
- * All keys of one of Redis' numbered databases. Each connection begins in database 0, and a login that lacks `SELECT`
- * stays there.
+ * Roles for all keys of one of Redis' numbered databases. Each connection begins in database 0, and a login that lacks
+ * `SELECT` stays there.
  */
 export function redisRoles(database: number): ReadyMadeRoles {
   const select = database === 0 ? [] : [`+select|${database}`];

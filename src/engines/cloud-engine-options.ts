@@ -5,8 +5,8 @@ export interface CloudEngineOptions {
   readonly random?: Random;
   /** Loopback and link-local networks that tenants' settings may name. */
   readonly allowAddresses?: Networks | undefined;
-  /** For pauses between attempts. */
+  /** The clock for pauses between retries. */
   readonly clock?: Clock;
-  /** Where the cloud's own identity of this node is found. */
+  /** The environment variables in which the node's own cloud identity is found. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }

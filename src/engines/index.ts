@@ -1,7 +1,7 @@
 import { RotationOrder } from '../accounts/index.ts';
 import { deliveredLogins } from './database/delivered-logins.ts';
-import { orderedRoles as databaseRoles } from './database/static-accounts.ts';
-import { orderedRoles as directoryRoles } from './directory/account-rotation.ts';
+import { staticRoles as databaseRoles } from './database/static-role-records.ts';
+import { staticRoles as directoryRoles } from './directory/static/static-role-records.ts';
 import { deliveredSecrets } from './kv/delivered-secrets.ts';
 import { orderedSecrets } from './kv/rotation/ordered-secrets.ts';
 
@@ -29,5 +29,5 @@ export const handedOut = [deliveredSecrets, deliveredLogins] as const;
 
 /** Lets the rotations of secrets, database roles and directory roles follow each other. */
 export function rotationOrder(): RotationOrder {
-  return new RotationOrder([orderedSecrets, databaseRoles, directoryRoles]);
+  return new RotationOrder([orderedSecrets, databaseRoles.ordered(), directoryRoles.ordered()]);
 }

@@ -17,14 +17,9 @@ import {
   type RecordKind,
   revision,
 } from '../vault/index.ts';
+import { mountField } from './common-fields.ts';
 
-export const mountField = {
-  type: 'string',
-  max: 512,
-  about: 'Where the engine is mounted',
-} as const;
-
-/** When the vault replaces the key with which it manages a cloud. */
+/** The API fields that schedule the rotation of the key with which the vault manages a cloud. */
 export const ownKeyFields = {
   rotationPeriodMs: { type: 'uint64', about: "How often the vault's key changes; 0: on request" },
   rotationSchedule: { type: 'string', max: 256, about: 'When it changes instead, as cron says it' },
@@ -34,24 +29,25 @@ export const ownKeyFields = {
 
 type Planned = Parameters<typeof planOf>[0] & { readonly disableAutomatedRotation: boolean };
 
-/** When the key is due next; 0: never. */
+/** Returns when the vault's own key is next rotated; 0: never. */
 export function ownKeyDueMs(config: Planned, nowMs: number): Promise<number> {
   const plan = { ...planOf(config), isOff: config.disableAutomatedRotation };
   return nextRotationMs(plan, nowMs, nowMs);
 }
 
-/** The key of the only record of its kind. */
+/** The record key of a mount's only own key. */
 const ONLY = 'config';
 
 interface OwnKeyOptions<Known> {
   readonly engine: string;
   readonly rotator: KeyRotator;
-  /** The kind of `keys`. */
-  readonly number: number;
   readonly keys: MountRecords<RotatingKey>;
-  /** @throws StrongroomError if the mount is not configured. */
+  /** Reads the mount's configuration and key. @throws StrongroomError if the mount is not configured. */
   readonly known: (c: ReadsMount) => Known;
-  /** @throws StrongroomError if the vault has no key. */
+  /**
+   * Describes the key to rotate: its name in messages, its server and its schedule.
+   * @throws StrongroomError if the vault has no key.
+   */
   readonly rotated: (
     known: Known,
   ) => Pick<KeyRotation, 'what' | 'server'> & { readonly config: Planned };
@@ -64,10 +60,10 @@ interface OwnKeyOptions<Known> {
 
 /** Replaces the key with which the vault manages a cloud: on request, and when it is due. */
 export function ownKey<Known>(options: OwnKeyOptions<Known>): {
-  readonly records: RecordKind;
+  readonly records: Pick<RecordKind, 'ended'>;
   readonly rotateRoot: Operation;
 } {
-  const { engine, rotator, number, keys, known, rotated, response = {}, answer } = options;
+  const { engine, rotator, keys, known, rotated, response = {}, answer } = options;
   const rotation = (mount: MountRef, found: Known): KeyRotation => {
     const { what, server, config } = rotated(found);
     return {
@@ -83,8 +79,7 @@ export function ownKey<Known>(options: OwnKeyOptions<Known>): {
   };
   return {
     records: {
-      number,
-      // Also completes changes that were interrupted.
+      // The background job rotates the key when it is due, and completes rotations that were interrupted.
       async ended(c) {
         const { mount } = c;
         const found = await c.transact((storage) => known({ storage, mount }));

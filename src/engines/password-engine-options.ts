@@ -1,7 +1,7 @@
 import type { RotationOrder, RotationResult } from '../accounts/index.ts';
 import type { Networks, Random } from '../lib/index.ts';
 
-/** How an engine changes passwords at other servers. */
+/** The options of an engine that changes passwords at other servers. */
 export interface PasswordEngineOptions {
   readonly random?: Random;
   /** Loopback and link-local networks that canary checks and tenants' servers may use. */

@@ -8,7 +8,7 @@ export interface GoogleKey {
   readonly email: string;
   readonly privateKey: string;
   readonly keyId: string;
-  /** Where it is exchanged for tokens. */
+  /** The address at which the key is exchanged for access tokens. */
   readonly tokenUri: string;
   readonly projectId: string;
 }
@@ -24,10 +24,10 @@ export interface GoogleFederation {
   readonly audience: string;
   readonly tokenType: string;
   readonly tokenFile: string;
-  /** The field with the token, if the file has a JSON object. */
+  /** The name of the field with the token, if the token file contains a JSON object. */
   readonly tokenField: string;
   readonly tokenUrl: string;
-  /** Issues the token of a service account; "": the token is that of the federated identity. */
+  /** The address that issues the token of a service account; "": the federated identity's own token is used. */
   readonly impersonationUrl: string;
 }
 
@@ -106,7 +106,7 @@ function objectIn(json: string): Readonly<Record<string, unknown>> {
     const found: unknown = JSON.parse(json);
     if (typeof found === 'object' && found !== null) return found as Record<string, unknown>;
   } catch {
-    // Refused below, like other values.
+    // Invalid JSON is rejected below, like any value that is not an object.
   }
   throw invalidRequest('The credentials for Google are not a JSON object');
 }

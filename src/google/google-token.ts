@@ -46,7 +46,7 @@ export async function googleToken(
   }
 }
 
-/** The same for somebody else, who gets a token that lasts the whole hour. */
+/** Gets a new access token without the cache, for a caller who needs one that lasts the whole hour. */
 export async function newGoogleToken(
   key: GoogleKey,
   scopes: readonly string[],
@@ -55,7 +55,7 @@ export async function newGoogleToken(
   return await tokenOfKey(key, scopes.join(' '), nowMs);
 }
 
-/** Google's JWT bearer grant (RFC 7523 2.1). */
+/** Exchanges a service account's key for an access token, by Google's JWT bearer grant (RFC 7523 2.1). */
 async function tokenOfKey(key: GoogleKey, scope: string, nowMs: number): Promise<AccessToken> {
   const issuedAt = Math.floor(nowMs / 1000);
   const claims = {
@@ -87,8 +87,8 @@ async function federatedToken(
 }
 
 /**
- * Exchanges the other provider's token (RFC 8693). If the credentials name a service account, the new one can only be
- * used to act for it.
+ * Exchanges another provider's token for one of Google (RFC 8693). If the credentials name a service account, that
+ * token can only be used to impersonate it.
  */
 export async function exchangedToken(
   federation: GoogleFederation,
@@ -109,7 +109,7 @@ export async function exchangedToken(
   return await requestAccessToken(new URL(federation.tokenUrl), question, nowMs);
 }
 
-/** The file is read each time, because the token in it is renewed. */
+/** Reads the other provider's token. Its file is read each time, because the token in it is renewed. */
 async function subjectToken({ tokenFile, tokenField }: GoogleFederation): Promise<string> {
   let text: string;
   try {
@@ -126,7 +126,7 @@ async function subjectToken({ tokenFile, tokenField }: GoogleFederation): Promis
     const found = (JSON.parse(text) as Readonly<Record<string, unknown>>)[tokenField];
     if (typeof found === 'string') return found;
   } catch {
-    // Reported below, without the parser's message, because it may repeat the token.
+    // Invalid JSON is reported below, without the parser's message, because that may quote the token.
   }
   throw new StrongroomError('config.invalid', `${tokenFile} has no field ${tokenField}`);
 }

@@ -9,11 +9,14 @@ import { instanceAccount, METADATA_HEADERS } from './metadata.ts';
 export const GOOGLE_TYPES = ['iam', 'gce'] as const;
 
 export interface GoogleIdentityOptions {
-  /** The role of the vault, for which alone the token is valid. */
+  /** The vault role to log in with. The token is only valid for this role. */
   readonly role: string;
-  /** With "iam", the metadata server is asked if there is no file. By default, it is never asked. */
+  /**
+   * Where the identity comes from. With "iam", the metadata server is called if there is no file. By default, it is
+   * never called.
+   */
   readonly type?: (typeof GOOGLE_TYPES)[number] | undefined;
-  /** Default: the path in `GOOGLE_APPLICATION_CREDENTIALS`. */
+  /** The path of the credential file. Default: the one in `GOOGLE_APPLICATION_CREDENTIALS`. */
   readonly credentialsFile?: string | undefined;
 }
 
@@ -96,7 +99,7 @@ async function federatedIdentity(
     const { token } = JSON.parse(answer) as { readonly token?: unknown };
     if (typeof token === 'string') return token;
   } catch {
-    // Reported below, without the parser's message, because it may repeat the token.
+    // Invalid JSON is reported below, without the parser's message, because that may quote the token.
   }
   throw noIdentity(url, 'the answer has none');
 }

@@ -45,7 +45,7 @@ export async function impersonatedToken(
     const expiresAtMs = Date.parse(String(expireTime));
     if (typeof token === 'string' && token !== '' && expiresAtMs > 0) return { token, expiresAtMs };
   } catch {
-    // Reported below, without the parser's message, because it may repeat the token.
+    // Invalid JSON is reported below, without the parser's message, because that may quote the token.
   }
   throw unreachable(url, 'the answer has none');
 }

@@ -1,9 +1,12 @@
 import { metadataAddress } from '../egress/index.ts';
 
-/** Without this header, the server refuses every request. */
+/** The header that Google's metadata server requires in every request. */
 export const METADATA_HEADERS = { 'metadata-flavor': 'Google' } as const;
 
-/** The address of a value of this machine's own service account. @throws StrongroomError `config.invalid` */
+/**
+ * Returns the metadata server's address for a value of this machine's own service account.
+ * @throws StrongroomError `config.invalid`
+ */
 export function instanceAccount(
   value: 'token' | 'identity',
   environment: Readonly<Record<string, string | undefined>>,

@@ -3,7 +3,7 @@ import { invariant } from '../lib/index.ts';
 
 // ECDSA over an existing digest. Node itself signs only data that it hashes.
 
-/** Loaded on demand, so that a node starts without the library. */
+/** The curves are loaded on demand, so that a node starts without their library. */
 const curves = {
   'P-256': async () => (await import('@noble/curves/nist.js')).p256,
   'P-384': async () => (await import('@noble/curves/nist.js')).p384,
@@ -12,18 +12,18 @@ const curves = {
 
 const form = { prehash: false, lowS: false, format: 'der' } as const;
 
-/** @returns the signature in DER. */
+/** Signs a digest with ECDSA, and returns the signature in DER. */
 export async function signEcdsaDigest(key: KeyObject, digest: Uint8Array): Promise<Uint8Array> {
   const { curve, secret } = await opened(key);
   try {
-    // With additional randomness, so that equal digests have different signatures.
+    // The signature uses additional randomness, so that equal digests have different signatures.
     return curve.sign(digest, secret, { ...form, extraEntropy: true });
   } finally {
     secret.fill(0);
   }
 }
 
-/** @param signature in DER. */
+/** Verifies an ECDSA signature over a digest. @param signature in DER. */
 export async function verifyEcdsaDigest(
   key: KeyObject,
   digest: Uint8Array,
@@ -33,7 +33,7 @@ export async function verifyEcdsaDigest(
   try {
     return curve.verify(signature, digest, point, form);
   } catch {
-    // The bytes are not a signature.
+    // Bytes that can't be parsed as a signature count as an invalid one.
     return false;
   }
 }

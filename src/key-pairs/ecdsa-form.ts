@@ -1,7 +1,7 @@
 import { derInside } from '../lib/index.ts';
 import type { KeyPairType } from './key-type.ts';
 
-/** The size of half a signature; undefined for key types with other signatures. */
+/** The size of each of the two numbers in an ECDSA signature; undefined for other key types. */
 const halfBytes: Readonly<Partial<Record<KeyPairType, number>>> = {
   'ecdsa-p256': 32,
   'ecdsa-p384': 48,
@@ -31,13 +31,13 @@ function concatenated(der: Uint8Array, halfBytes: number): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Encodes the same numbers in DER. */
+/** Encodes the two concatenated numbers of an ECDSA signature in DER. */
 function inDer(signature: Uint8Array): Buffer {
   const half = signature.length / 2;
   const numbers = [signature.subarray(0, half), signature.subarray(half)].map((part) => {
     const from = part.findIndex((byte) => byte !== 0);
     const digits = from < 0 ? Buffer.of(0) : Buffer.from(part.subarray(from));
-    // A first bit of 1 would make the number negative.
+    // A zero byte is put in front if the first bit is 1, which would make the number negative.
     return value(INTEGER, (digits[0] ?? 0) > 127 ? Buffer.concat([Buffer.of(0), digits]) : digits);
   });
   return value(SEQUENCE, Buffer.concat(numbers));
@@ -45,7 +45,7 @@ function inDer(signature: Uint8Array): Buffer {
 
 const [INTEGER, SEQUENCE] = [0x02, 0x30];
 
-/** Signatures of P-521 have more than 127 bytes, but no signature has more than 255. */
+/** Encodes a DER value of up to 255 bytes. Signatures of P-521 have more than 127, but none has more than 255. */
 function value(tag: number, content: Buffer): Buffer {
   const length = content.length > 127 ? [0x81, content.length] : [content.length];
   return Buffer.concat([Buffer.of(tag, ...length), content]);

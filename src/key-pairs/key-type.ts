@@ -18,7 +18,7 @@ const curves: Readonly<Partial<Record<string, KeyPairType>>> = {
   secp521r1: 'ecdsa-p521',
 };
 
-/** Undefined for a type that is not in the list, such as an RSA key of 1024 bits. */
+/** Returns the type of a key; undefined if it is not supported, such as an RSA key of 1024 bits. */
 export function keyPairTypeOf(key: KeyObject): KeyPairType | undefined {
   const { asymmetricKeyType, asymmetricKeyDetails } = key;
   if (asymmetricKeyType === 'ed25519') return 'ed25519';

@@ -5,15 +5,16 @@ import { forgetOpenKeys } from './open-keys.ts';
 import { newP256Key } from './p256-key.ts';
 import { RsaKeys } from './rsa-keys.ts';
 
-/** Encoded by the thread that creates the key. */
+/** Options that make the thread that creates a key also encode it in DER. */
 const inDer = {
   publicKeyEncoding: { type: 'spki', format: 'der' },
   privateKeyEncoding: { type: 'pkcs8', format: 'der' },
 } as const;
-/** Starts no thread before the first request. */
+/** The node's source of RSA keys. It starts no thread before the first request. */
 const rsaKeys = new RsaKeys();
 
 /**
+ * Generates a key pair.
  * @param signal cancels the wait, and the next request takes this one's turn.
  * @returns the private key as PKCS#8, in DER.
  * @throws StrongroomError `request.overloaded`, and the reason of the signal.
@@ -36,7 +37,8 @@ export function keepKeysAhead(): void {
 }
 
 /**
- * Stops this until the next `keepKeysAhead`, and deletes the keys. Recently used keys are removed from the cache, too.
+ * Stops creating RSA keys in advance until the next `keepKeysAhead`, and overwrites those in stock. Recently used keys
+ * are removed from the cache, too.
  */
 export function wipeKeysAhead(): void {
   rsaKeys.wipeStock();

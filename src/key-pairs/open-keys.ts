@@ -1,6 +1,9 @@
 import { latin1Text, RecentCache, sha256, systemClock, type Timer } from '../lib/index.ts';
 
-/** Opening a key takes several times as long as signing with it, and an authority uses the same one all day. */
+/**
+ * The most opened private keys in the cache. Opening a key takes several times as long as signing with it, and an
+ * authority uses the same one all day.
+ */
 const KEYS_MAX = 128;
 const keys = new RecentCache<string, object>({ sizeMax: KEYS_MAX });
 /**
@@ -33,7 +36,7 @@ function ageLater(): Timer {
   });
 }
 
-/** Called when the node is sealed, so that its memory contains no opened keys. */
+/** Empties the cache when the node is sealed, so that its memory contains no opened keys. */
 export function forgetOpenKeys(): void {
   keys.clear();
   aging?.cancel();

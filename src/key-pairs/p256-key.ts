@@ -29,7 +29,7 @@ export function pkcs8OfP256(pair: ECDH): Uint8Array {
   const pointAt = HEAD.length + NUMBER_BYTES + BEFORE_POINT.length;
   const pkcs8 = new Uint8Array(pointAt + point.length);
   pkcs8.set(HEAD);
-  // The number comes without leading zeros.
+  // The private number is aligned to the right, because Node returns it without leading zeros.
   pkcs8.set(secret, HEAD.length + NUMBER_BYTES - secret.length);
   pkcs8.set(BEFORE_POINT, HEAD.length + NUMBER_BYTES);
   pkcs8.set(point, pointAt);

@@ -13,33 +13,37 @@ export type HashName =
   | 'sha3-512';
 
 export interface SignatureForm {
-  /** Absent for Ed25519, which has its own hash. */
+  /** The hash of the signature. Absent for Ed25519, which has its own. */
   readonly hash?: HashName;
-  /** The input is already the digest, not the message. */
+  /** Whether the input is already the digest, not the message. */
   readonly isHashed?: boolean;
-  /** For RSA; default: PKCS#1 v1.5. */
+  /** The padding of an RSA signature; default: PKCS#1 v1.5. */
   readonly padding?: 'pkcs1v15' | 'pss';
-  /** For PSS; default: as long as the digest. */
+  /** The salt length for PSS; default: as long as the digest. */
   readonly saltBytes?: number;
 }
 
 /** The parameters of RSA encryption: OAEP, with the same hash for all of its parts. */
 export interface EncryptionForm {
   readonly hash: HashName;
-  /** Default: empty. */
+  /** The OAEP label; default: empty. */
   readonly label?: Uint8Array;
 }
 
 /** A usable private key, in memory or in an HSM. */
 export interface PrivateKey {
   readonly type: KeyPairType;
-  /** DER (SubjectPublicKeyInfo). */
+  /** The public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
   /**
-   * @returns the signature, in DER for ECDSA. @throws StrongroomError `hsm.*` if the key is in an HSM that does not
-   *   respond.
+   * Signs data.
+   * @returns the signature, in DER for ECDSA.
+   * @throws StrongroomError `hsm.*` if the key is in an HSM that does not respond.
    */
   sign(data: Uint8Array, form: SignatureForm): Promise<Uint8Array>;
-  /** Only for an RSA key. @throws an error for invalid ciphertext, and StrongroomError `hsm.*` as `sign` does. */
+  /**
+   * Decrypts with an RSA key. Other keys don't support it.
+   * @throws an error for invalid ciphertext, and StrongroomError `hsm.*` as `sign` does.
+   */
   decrypt(ciphertext: Uint8Array, form: EncryptionForm): Promise<Uint8Array>;
 }

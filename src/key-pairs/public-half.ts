@@ -10,7 +10,8 @@ const EC_PUBLIC = 0xa1;
  */
 export function publicHalfOf(pkcs8: Uint8Array): Uint8Array {
   const [, algorithm, secret] = derInside(pkcs8);
-  // Only for elliptic curves (RFC 5915 3). Other keys are rarer, or take longer to create anyway.
+  // The public key is only read from the encoding for elliptic curves (RFC 5915 3). Other keys are rarer, or take
+  // longer to create anyway.
   const held = secret?.content[0] === 0x30 ? derInside(secret.content) : [];
   const bits = held.find(({ tag }) => tag === EC_PUBLIC);
   if (algorithm === undefined || bits === undefined) {

@@ -41,7 +41,7 @@ export async function signRsaDigest(
   return await rsaThread.run('privateEncrypt', form, whole);
 }
 
-/** @param form accepts a salt of any length unless it sets one. */
+/** Verifies an RSA signature over a digest. @param form accepts a salt of any length unless it sets one. */
 export function verifyRsaDigest(
   key: KeyObject,
   digest: Uint8Array,
@@ -77,7 +77,7 @@ function bitsOf(key: KeyObject): number {
   return key.asymmetricKeyDetails?.modulusLength ?? 0;
 }
 
-/** EMSA-PSS (RFC 8017 9.1.1). */
+/** Encodes a digest for a PSS signature (EMSA-PSS, RFC 8017 9.1.1). */
 function encodePss(digest: Uint8Array, hash: HashName, saltBytes: number, bits: number): Buffer {
   const salt = randomBytes(saltBytes);
   const seed = pssHash(digest, salt, hash);
@@ -89,7 +89,10 @@ function encodePss(digest: Uint8Array, hash: HashName, saltBytes: number, bits: 
   return Buffer.concat([block, seed, Buffer.of(0xbc)]);
 }
 
-/** RFC 8017 9.1.2. Our keys have a multiple of 8 bits, so one bit of the first byte is spare. */
+/**
+ * Verifies the PSS encoding of a digest (RFC 8017 9.1.2). Our keys have a multiple of 8 bits, so one bit of the first
+ * byte is spare.
+ */
 function isPssOf(
   encoded: Buffer,
   digest: Uint8Array,
@@ -116,7 +119,7 @@ function pssHash(digest: Uint8Array, salt: Uint8Array, hash: HashName): Buffer {
   return createHash(hash).update(new Uint8Array(8)).update(digest).update(salt).digest();
 }
 
-/** MGF1 of the same hash (RFC 8017 B.2.1), over the whole block. */
+/** Masks a whole block with MGF1, using the same hash as the signature (RFC 8017 B.2.1). */
 function mask(block: Buffer, seed: Uint8Array, hash: HashName): void {
   for (let count = 0, at = 0; at < block.length; count++) {
     const counter = Buffer.alloc(4);

@@ -4,7 +4,7 @@ import { RsaThreads } from './rsa-threads.ts';
 
 const THREADS_MAX = 4;
 const WAITING_MAX = 1_000;
-/** The number of keys in stock for each size. */
+/** The most RSA keys that are created in advance for each size. */
 const STOCK_MAX = 3;
 const STOCK_NICENESS = 10;
 
@@ -22,13 +22,13 @@ interface Waiting {
 export class RsaKeys {
   readonly #requested: RsaThreads;
   readonly #ahead = new RsaThreads(1, STOCK_NICENESS);
-  /** The sizes that threads are creating for requests. */
+  /** The sizes of the keys that threads are currently creating for requests. */
   readonly #making: number[] = [];
   readonly #waiting: Waiting[] = [];
   readonly #stock: Map<number, Uint8Array[]>;
   #keepsStock = false;
 
-  /** @param stock by size; contains the sizes that were requested. */
+  /** @param stock the keys that were created in advance, for each size that was requested. */
   constructor(
     threadsMax = Math.min(THREADS_MAX, Math.max(1, availableParallelism() - 1)),
     stock = new Map<number, Uint8Array[]>(),
@@ -38,6 +38,7 @@ export class RsaKeys {
   }
 
   /**
+   * Returns an RSA key from the stock, or waits for a new one.
    * @returns the private key as PKCS#8, in DER.
    * @throws StrongroomError `request.overloaded`, and the reason of the signal once it is cancelled.
    */
@@ -96,7 +97,7 @@ export class RsaKeys {
     }
   }
 
-  /** The size of the first request whose key no thread is creating. */
+  /** Returns the key size of the first waiting request whose key no thread is creating yet. */
   #nextRequested(): number | undefined {
     const making = [...this.#making];
     for (const { bits } of this.#waiting) {
@@ -120,7 +121,8 @@ export class RsaKeys {
     const creating = this.#ahead.create(bits);
     this.#ahead.keepProcess(false);
     const created = await creating.catch(() => undefined);
-    // A thread that cannot start would be restarted forever. The next request tries again.
+    // After a failure nothing is started, because a thread that cannot start would be restarted forever. The next
+    // request tries again.
     if (created === undefined) return;
     this.#handOut(bits, created);
     this.#work();

@@ -4,8 +4,8 @@ import { KeyedMutex } from '../lib/index.ts';
 import type { EncryptionForm, HashName } from './private-key.ts';
 import { rsaThread } from './rsa-thread.ts';
 
-// An operation with a private RSA key takes up to 10 ms, so threads of Node's pool run it. The same few threads write
-// the log, so this uses at most this many.
+// The most threads of Node's pool that run private RSA operations, which take up to 10 ms each. The same few threads
+// write the log, so some must stay free.
 const THREADS_MAX = 2;
 
 const threads = new KeyedMutex();
@@ -43,7 +43,7 @@ const webHashes: Readonly<Partial<Record<HashName, string>>> = {
 
 export class RsaDecryption {
   readonly #key: KeyObject;
-  /** One for each hash. */
+  /** The key as imported into Web Cryptography, once for each hash. */
   readonly #webKeys = new Map<string, Promise<webcrypto.CryptoKey>>();
 
   constructor(key: KeyObject) {

@@ -1,6 +1,6 @@
 import { constants, createPrivateKey, privateDecrypt, randomBytes } from 'node:crypto';
 
-/** The fewest bytes of padding (RFC 8017 7.2.1). */
+/** The fewest bytes of PKCS #1 v1.5 padding (RFC 8017 7.2.1). */
 const PADDING_MIN = 8;
 
 /**
@@ -24,12 +24,14 @@ export function decryptSecretKey(
   try {
     block = privateDecrypt({ key, padding: constants.RSA_NO_PADDING }, ciphertext);
   } catch {
-    // The ciphertext is longer or larger than the key's modulus, as its sender knows.
+    // This only fails for a ciphertext that is longer or larger than the key's modulus. Its sender knows that, so
+    // returning early reveals nothing.
     return secret;
   }
   const keyAt = block.length - keyBytes;
   if (keyAt < PADDING_MIN + 3) return secret;
-  // 0, 2, padding without a zero, 0, and the key. Every byte is looked at, without any branch.
+  // A valid block is 0, 2, padding without a zero, 0, and the key. Every byte is checked without any branch, so that
+  // the time reveals nothing.
   let fault = byteAt(block, 0) | (byteAt(block, 1) ^ 2) | byteAt(block, keyAt - 1);
   for (let at = 2; at < keyAt - 1; at++) fault |= ((byteAt(block, at) - 1) >> 8) & 1;
   const mask = ((fault - 1) >> 8) & 0xff;

@@ -4,7 +4,7 @@ import { type Deferred, deferred } from '../lib/index.ts';
 
 const IDLE_MS = 10_000;
 
-/** A text, because it has to be JavaScript even if the vault runs from source. */
+/** The thread's program. It is a string, because it has to be JavaScript even if the vault runs from source. */
 const RUNNER = `
   const crypto = require('node:crypto');
   const { parentPort } = require('node:worker_threads');
@@ -27,10 +27,10 @@ type Answer = { readonly result: Uint8Array } | { readonly error: Error };
 class RsaThread {
   #thread: Worker | undefined;
   #ending: NodeJS.Timeout | undefined;
-  /** In the order in which the thread answers them. */
+  /** The pending operations, in the order in which the thread answers them. */
   #waiting: Deferred<Uint8Array>[] = [];
 
-  /** @throws the error of the operation. */
+  /** Runs one private RSA operation in the thread. @throws the error of the operation. */
   async run(
     operation: 'privateEncrypt' | 'privateDecrypt',
     key: RsaPrivateKey,
@@ -38,7 +38,7 @@ class RsaThread {
   ): Promise<Uint8Array> {
     this.#thread ??= this.#start();
     clearTimeout(this.#ending);
-    // A copy, because for a view, the whole underlying buffer would be transferred.
+    // The data is copied, because for a view the whole underlying buffer would be transferred to the thread.
     const own = new Uint8Array(data);
     this.#thread.postMessage({ operation, key, data: own }, [own.buffer]);
     this.#thread.ref();
@@ -75,5 +75,5 @@ class RsaThread {
   }
 }
 
-/** One for the node. It starts its thread only when needed. */
+/** The node's one thread for private RSA operations, which is only started when needed. */
 export const rsaThread = new RsaThread();

@@ -4,8 +4,9 @@ import { deferred } from '../lib/index.ts';
 const IDLE_MS = 10_000;
 
 /**
- * A text, because it has to be JavaScript even if the vault runs from source. The thread creates the key synchronously,
- * so it does not occupy Node's thread pool, which serves the disk. On Linux the priority applies to this thread only.
+ * The thread's program. It is a string, because it has to be JavaScript even if the vault runs from source. The thread
+ * creates the key synchronously, so it does not occupy Node's thread pool, which serves the disk. On Linux the priority
+ * applies to this thread only.
  */
 const MAKER = `
   const { generateKeyPairSync } = require('node:crypto');

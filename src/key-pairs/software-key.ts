@@ -23,7 +23,7 @@ function open(pkcs8: Uint8Array): PrivateKey {
     sign: async (data, form) => {
       if (key.asymmetricKeyType === 'rsa') return await signRsa(key, data, form);
       const { hash, isHashed = false } = form;
-      // Ed25519 has its own hash, and signs only messages.
+      // Ed25519 never takes a digest, because it has its own hash and signs only messages.
       return isHashed && type !== 'ed25519' ? signEcdsaDigest(key, data) : sign(hash, data, key);
     },
     decrypt: (ciphertext, form) => decryption.decrypt(ciphertext, form),

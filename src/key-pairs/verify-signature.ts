@@ -7,8 +7,7 @@ import { verifyRsaDigest } from './rsa-digest.ts';
 const verifyApart = promisify(verify);
 
 /**
- * The counterpart of `PrivateKey.sign`.
- *
+ * Verifies a signature that `PrivateKey.sign` has made.
  * @param form accepts a PSS salt of any length unless it sets one.
  * @param isApart uses another thread, which costs more for a single signature, but is faster for many at once.
  */

@@ -36,7 +36,7 @@ export async function askForJson(
   try {
     return JSON.parse(utf8Text(bytes)) as Readonly<Record<string, unknown>>;
   } catch {
-    // The parser's message may repeat a part of the key.
+    // The error leaves out the parser's message, which may quote a part of the key.
     throw kmsFailure('hsm.unavailable', service, 'its answer is incomplete');
   }
 }

@@ -17,23 +17,23 @@ import {
 /** How a node reaches a key in AWS KMS. */
 export interface AwsKmsSettings {
   readonly kind: 'awskms';
-  /** Its ARN, its id, or an alias such as "alias/strongroom". */
+  /** The key's ARN, its id, or an alias such as "alias/strongroom". */
   readonly key: string;
   readonly region?: string | undefined;
-  /** Default: AWS's own address in the region. */
+  /** The address of KMS. Default: AWS's own address in the region. */
   readonly endpoint?: string | undefined;
   readonly identity?: Identity | undefined;
 }
 
 const ARN = /^arn:[a-z-]+:kms:([a-z0-9-]+):\d{12}:/;
-/** The name of the context in CloudTrail. */
+/** The name of the encryption context, which appears in CloudTrail. */
 const CONTEXT = 'strongroom-envelope';
 const SERVICE = 'AWS KMS';
 const MISSING = /^(?:NotFound|Disabled|KMSInvalidState|KeyUnavailable|InvalidKeyUsage)/;
 const DENIED =
   /^(?:AccessDenied|UnrecognizedClient|InvalidClientToken|ExpiredToken|InvalidSign|Incomplete|Missing|OptInRequired|NotAuthorized)/;
 
-/** @throws StrongroomError `config.invalid` if no region is named. */
+/** Opens a key in AWS KMS. @throws StrongroomError `config.invalid` if no region is named. */
 export function awsKmsKey(
   settings: AwsKmsSettings,
   environment: Environment,
@@ -85,7 +85,10 @@ function endpointFor(
   );
 }
 
-/** A multi-region key has the same id in each region, so a node uses the copy in its own. */
+/**
+ * Rewrites a key's ARN to the node's region. A multi-region key has the same id in each region, so a node uses the copy
+ * in its own.
+ */
 function inRegion(key: string, { region }: AwsEndpoint): string {
   return key.includes(':key/mrk-')
     ? key.replace(/^(arn:[a-z-]+:kms:)[a-z0-9-]+/, `$1${region}`)

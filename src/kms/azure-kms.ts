@@ -12,7 +12,7 @@ import {
 /** How a node reaches an RSA key in Azure Key Vault. */
 export interface AzureKmsSettings {
   readonly kind: 'azurekeyvault';
-  /** Its identifier, with or without a version: `https://VAULT.vault.azure.net/keys/NAME`. */
+  /** The key's identifier, with or without a version: `https://VAULT.vault.azure.net/keys/NAME`. */
   readonly key: string;
   readonly identity?: Identity | undefined;
 }
@@ -36,9 +36,9 @@ export function azureKmsKey(
     return await askForJson(SERVICE, url, token, { alg: ALGORITHM, value }, signal);
   };
   return {
-    // RSA authenticates no context. The envelope does that for every kind of key.
+    // The context is not sent, because RSA can't authenticate one. The envelope does that for every kind of key.
     async wrap(secret, _context, signal) {
-      // The newest version has an empty name.
+      // An identifier without a version means the newest version, whose name in the path is empty.
       const hasVersion = /\/keys\/[^/]+\/[^/]+$/.test(configured);
       const key = hasVersion ? configured : `${configured}/`;
       const { kid, value } = await ask(key, 'wrapkey', text(secret), signal);
@@ -52,12 +52,18 @@ export function azureKmsKey(
   };
 }
 
-/** Each of Azure's clouds has its own domain: "https://vault.azure.net" for "https://NAME.vault.azure.net". */
+/**
+ * Returns the resource that tokens for a key vault are for, which differs between Azure's clouds:
+ * "https://vault.azure.net" for "https://NAME.vault.azure.net".
+ */
 function resourceOf({ hostname }: URL): string {
   return `https://${hostname.replace(/^[^.]+\./, '')}`;
 }
 
-/** By the variables that Azure's own libraries read. @throws StrongroomError `config.invalid` */
+/**
+ * Finds the node's Azure credentials in the variables that Azure's own libraries read.
+ * @throws StrongroomError `config.invalid`
+ */
 function credentialsIn(environment: Environment, identity?: Identity): AzureCredentials {
   const found = azureCredentialsIn(environment, identity);
   if (found !== undefined) return found;

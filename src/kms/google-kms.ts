@@ -7,7 +7,7 @@ import { type Environment, type Identity, type KmsKey, noCredentials } from './k
 /** How a node reaches a key in Google Cloud KMS. */
 export interface GoogleKmsSettings {
   readonly kind: 'gcpckms';
-  /** `projects/P/locations/L/keyRings/R/cryptoKeys/K` */
+  /** The key's name: `projects/P/locations/L/keyRings/R/cryptoKeys/K`. */
   readonly key: string;
   readonly endpoint?: string | undefined;
   readonly identity?: Identity | undefined;

@@ -7,7 +7,10 @@ import type { Environment, KmsKey } from './kms-key.ts';
 export type { Environment, KmsKey } from './kms-key.ts';
 export type KmsSettings = AwsKmsSettings | AzureKmsSettings | GoogleKmsSettings;
 
-/** Loads only the code for the service in the settings. @throws StrongroomError `config.invalid` */
+/**
+ * Opens the key that the settings name, and loads only the code for its service.
+ * @throws StrongroomError `config.invalid`
+ */
 export async function openKms(
   settings: KmsSettings,
   environment: Environment,

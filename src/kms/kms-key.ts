@@ -1,8 +1,8 @@
 import { StrongroomError } from '../lib/index.ts';
 
 /**
- * Whose credentials a node uses: those that its environment names, or those of the machine it runs on. The machine's
- * metadata service is only asked if the configuration says so.
+ * The source of a node's credentials: its environment, or the machine that it runs on. The machine's metadata service
+ * is only called if the configuration says so.
  */
 export type Identity = 'environment' | 'instance';
 
@@ -22,11 +22,13 @@ export interface WrappedByKms {
  */
 export interface KmsKey {
   /**
+   * Encrypts a secret with the key.
    * @param context is authenticated by the services that can do so.
    * @throws StrongroomError `hsm.*`
    */
   wrap(secret: Uint8Array, context: Uint8Array, signal: AbortSignal): Promise<WrappedByKms>;
   /**
+   * Decrypts what `wrap` has encrypted.
    * @param key the full name that `wrap` returned. Some services need its version.
    * @throws StrongroomError `hsm.*`
    */
@@ -38,7 +40,10 @@ export interface KmsKey {
   ): Promise<Uint8Array>;
 }
 
-/** @param how the ways to provide credentials, besides the machine's own. */
+/**
+ * Creates the error for a node that has no credentials for its key service.
+ * @param how the ways to provide credentials, besides the machine's own.
+ */
 export function noCredentials(service: string, how: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'config.invalid',
@@ -56,6 +61,7 @@ const FAILURES = {
 } as const;
 
 /**
+ * Creates the error for a failed request to a key service.
  * @param service as people call it, such as "AWS KMS".
  * @param said the service's own code or status, never its text.
  */

@@ -15,7 +15,7 @@ export async function connectDirectory(
   settings: DirectorySettings,
   signal: Pick<Cancellation, 'throwIfAborted'>,
 ): Promise<Client> {
-  // Loaded on demand, so that a node starts without the library.
+  // The LDAP library is loaded on demand, so that a node starts without it.
   const { Client } = await import('ldapts');
   const tls = tlsOptions(settings);
   const lookup = settings.reach && { lookup: settings.reach.lookup };
@@ -29,9 +29,9 @@ export async function connectDirectory(
       timeout: bounded(settings.requestTimeoutMs),
       connectTimeout: bounded(settings.connectionTimeoutMs),
       strictDN: false,
-      // If any TLS options are set, the library uses TLS from the first byte.
+      // TLS options are only passed for ldaps://, because with any of them the library uses TLS from the first byte.
       ...(url.startsWith('ldaps:') ? { tlsOptions: { ...tls, ...lookup, host } } : {}),
-      // The library would reconnect by itself, and then continue without TLS.
+      // Only one connection is allowed, because the library would reconnect by itself, and then continue without TLS.
       createConnection: ((port: number) => {
         if (connections++ > 0) throw new Error('The directory has closed the connection');
         return connectTcp({ port, host, ...lookup });
@@ -40,7 +40,7 @@ export async function connectDirectory(
     try {
       settings.reach?.require(host);
       if (settings.starttls && url.startsWith('ldap:')) await client.startTLS({ ...tls, host });
-      // Connects and logs in.
+      // The library only connects with its first request, which is this login.
       if (settings.binddn !== '') await client.bind(settings.binddn, settings.bindpass);
       return client;
     } catch (error) {
@@ -48,7 +48,7 @@ export async function connectDirectory(
       await client.unbind().catch(() => {});
     }
   }
-  // Wrapped, because a login failure of the vault's own account must not look like a user's wrong password.
+  // The error is wrapped, because a failed login of the vault's own account must not look like a user's wrong password.
   throw new Error('No directory answers', { cause: failure });
 }
 
@@ -63,7 +63,7 @@ function tlsOptions(settings: DirectorySettings): ConnectionOptions {
   };
 }
 
-/** Clients send 0 if they have no preference. */
+/** Limits a configured timeout. Clients send 0 if they have no preference. */
 function bounded(ms: number): number {
   return Math.min(ms || ANSWER_MS_MAX, ANSWER_MS_MAX);
 }

@@ -3,9 +3,9 @@ import { invalidRequest, type Reach } from '../lib/index.ts';
 
 /** The address of a directory, how to connect to it, and the account to use. */
 export interface DirectorySettings {
-  /** Several are separated by commas; the first one that responds is used. */
+  /** The directory's URLs, separated by commas. The first one that responds is used. */
   readonly url: string;
-  /** PEM of the authorities that may issue its certificate; "" for those of this system. */
+  /** The CAs that may issue the directory's certificate, in PEM; "" for those of this system. */
   readonly certificate: string;
   /** PEM of the client certificate. */
   readonly clientTlsCert: string;
@@ -14,12 +14,12 @@ export interface DirectorySettings {
   readonly tlsMaxVersion: string;
   readonly starttls: boolean;
   readonly insecureTls: boolean;
-  /** "" for an anonymous connection. */
+  /** The account to log in with; "" for an anonymous connection. */
   readonly binddn: string;
   readonly bindpass: string;
   readonly connectionTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  /** The permitted addresses; undefined for all. */
+  /** The network addresses that the client may connect to; undefined: all. */
   readonly reach?: Reach | undefined;
 }
 
@@ -32,7 +32,10 @@ export function hostOf(url: string): string {
   return new URL(url.replace(/^ldaps?/, 'https')).hostname.replace(/^\[|\]$/g, '');
 }
 
-/** Whether attackers could learn passwords. Only a lenient node uses such a directory. */
+/**
+ * Whether a connection's settings let attackers on the network learn passwords. Only a lenient node uses such a
+ * directory.
+ */
 export function isOpenToOthers(settings: DirectorySettings): boolean {
   return settings.insecureTls || urlsOf(settings).some((url) => isOpen(url, settings));
 }
@@ -55,6 +58,7 @@ function isOpen(url: string, { starttls }: Pick<DirectorySettings, 'starttls'>):
 }
 
 /**
+ * Validates the settings of a connection to a directory.
  * @param isLenient accepts a directory whose identity cannot be verified.
  * @throws StrongroomError `request.invalid`
  */

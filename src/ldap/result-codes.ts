@@ -23,7 +23,7 @@ export const resultCodes = {
   objectClassViolation: 65,
   notAllowedOnNonLeaf: 66,
   entryAlreadyExists: 68,
-  /** Not in the RFC: some servers return it for an unknown extended operation. */
+  /** This code is not in the RFC. Some servers return it for an unknown extended operation. */
   notSupported: 92,
 } as const;
 
@@ -36,7 +36,7 @@ export function resultCodeOf(error: unknown): number | undefined {
   return typeof error.code === 'number' ? error.code : undefined;
 }
 
-/** The same for an error that may be wrapped in others, such as those of `connectDirectory`. */
+/** Returns the LDAP result code of an error that may be wrapped in others, such as those of `connectDirectory`. */
 export function causeCodeOf(error: unknown): number | undefined {
   const code = resultCodeOf(error);
   return code === undefined && error instanceof Error ? causeCodeOf(error.cause) : code;

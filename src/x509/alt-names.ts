@@ -22,7 +22,7 @@ export const noAltNames: AltNames = { dns: [], emails: [], ips: [], uris: [], ot
 
 const kinds = { other: 0xa0, email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
 
-/** @returns undefined if there are no names, so that the extension is omitted. */
+/** Encodes alternative names in DER; undefined if there are none, so that the extension is omitted. */
 export function generalNames({ dns, emails, ips, uris, others }: AltNames): Buffer | undefined {
   const written = [
     ...others.map(({ id, value }) =>
@@ -43,7 +43,7 @@ export const uriName = (uri: string): Buffer => implicit(6, utf8Bytes(uri));
 export const ipName = (address: string): Buffer => implicit(7, addressBytes(address));
 
 /**
- * The alternative names in such an extension. Kinds that no role supports are skipped.
+ * Parses the extension with a subject's alternative names. Kinds that no role supports are skipped.
  * @throws RangeError
  */
 export function readAltNames(extension: Uint8Array): AltNames {
@@ -68,7 +68,7 @@ function readOther(bytes: Uint8Array): OtherName {
   return { id: dottedId(id.content), value: utf8Text(value.content) };
 }
 
-/** Rejects other alphabets, in which a name could look like another one. */
+/** Decodes an ASCII name, and rejects other alphabets, in which a name could look like another one. */
 function asciiText(bytes: Uint8Array): string {
   const text = latin1Text(bytes);
   if (!/^[\x20-\x7e]*$/.test(text)) throw new RangeError('A name has characters beyond ASCII');

@@ -4,26 +4,26 @@ import { derInside, fromHex } from '../lib/index.ts';
 import { der, explicit, integer, sequence, tags, time } from './der-writer.ts';
 import { algorithmOf, type SignatureChoice, signed } from './signature.ts';
 
-// Written here, because the X.509 library that reads certificates from clients takes 1.5 ms to create one, twenty times
-// as long as the signature.
+// Certificates are encoded by our own code, because an X.509 library takes 1.5 ms to create one, twenty times as long
+// as the signature.
 
 /** The content of a certificate (RFC 5280 4.1.2), except the issuer. */
 export interface CertificateContent {
-  /** Hex. */
+  /** The serial number, in hex. */
   readonly serial: string;
-  /** DER (Name). */
+  /** The subject's name, in DER. */
   readonly subject: Uint8Array;
-  /** DER (SubjectPublicKeyInfo). */
+  /** The subject's public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** DER (Extension). */
+  /** The extensions, each in DER. */
   readonly extensions: readonly Uint8Array[];
 }
 
 /** The issuer that signs a certificate: an authority, or the subject itself if it is self-signed. */
 export interface Signer {
-  /** DER (Name). */
+  /** The issuer's name, in DER. */
   readonly name: Uint8Array;
   readonly key: PrivateKey;
   readonly signature: SignatureChoice;
@@ -31,7 +31,7 @@ export interface Signer {
 
 const VERSION_3 = explicit(0, integer(2));
 
-/** @returns the certificate in DER. */
+/** Signs a certificate, and returns it in DER. */
 export function signCertificate(content: CertificateContent, signer: Signer): Promise<Buffer> {
   const algorithm = algorithmOf(signer.key.type, signer.signature);
   const { serial, subject, publicKey, notBeforeMs, notAfterMs, extensions } = content;
@@ -54,10 +54,7 @@ export function keyIdOf(publicKey: Uint8Array): Buffer {
   return createHash('sha1').update(bits).digest();
 }
 
-/**
- * A request for a certificate (RFC 2986).
- * @param asked includes the requested extensions.
- */
+/** Creates a certificate signing request (RFC 2986). @param asked includes the requested extensions. */
 export function signRequest(
   asked: Pick<CertificateContent, 'subject' | 'extensions'>,
   key: PrivateKey,
@@ -71,5 +68,5 @@ export function signRequest(
   return signed(content, key, algorithmOf(key.type, signature));
 }
 
-/** 1.2.840.113549.1.9.14 */
+/** The encoded object id of the attribute extensionRequest, 1.2.840.113549.1.9.14. */
 const EXTENSION_REQUEST = Buffer.from('06092a864886f70d01090e', 'hex');

@@ -22,7 +22,8 @@ export const tags = {
 export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   let length = 0;
   for (const part of parts) length += part.length;
-  // The shortest form: up to 127 the length itself, otherwise the number of its bytes, followed by them.
+  // DER needs the shortest form of a length: up to 127 the length itself, otherwise the number of its bytes, followed
+  // by them.
   const sizeBytes = length < 0x80 ? 0 : Math.ceil((32 - Math.clz32(length)) / 8);
   const bytes = Buffer.allocUnsafe(2 + sizeBytes + length);
   bytes[0] = tag;
@@ -56,14 +57,14 @@ export const explicit = (number: number, ...parts: readonly Uint8Array[]): Buffe
 export const implicit = (number: number, content: Uint8Array): Buffer =>
   der(0x80 + number, content);
 
-/** A positive number, from big-endian bytes. */
+/** Encodes a positive DER integer, from a number or big-endian bytes. */
 export function integer(value: number | Uint8Array): Buffer {
   let bytes =
     typeof value === 'number' ? fromHex(value.toString(16).padStart(16, '0')) : Buffer.from(value);
   let zeros = 0;
   while (zeros < bytes.length - 1 && bytes[zeros] === 0) zeros++;
   bytes = bytes.subarray(zeros);
-  // The highest bit is the sign.
+  // A zero byte is put in front if the highest bit is set, because that bit is the sign.
   return ((bytes[0] ?? 0) & 0x80) === 0
     ? der(tags.integer, bytes)
     : der(tags.integer, Buffer.of(0), bytes);
@@ -71,14 +72,15 @@ export function integer(value: number | Uint8Array): Buffer {
 
 const objectIds = new Map<string, Buffer>();
 
-/** @param dotted such as "2.5.4.3", checked by {@link isObjectId}. */
+/** Encodes an object identifier in DER. @param dotted such as "2.5.4.3", checked by {@link isObjectId}. */
 export function objectId(dotted: string): Buffer {
   const known = objectIds.get(dotted);
   if (known !== undefined) return known;
   const [first = 0n, second = 0n, ...rest] = dotted.split('.').map(BigInt);
   const bytes = [first * 40n + second, ...rest].flatMap(base128);
   const made = der(tags.objectId, Buffer.from(bytes));
-  // The cache is for the few identifiers that this program itself uses; there may be many others.
+  // The cache is limited, because it is meant for the few identifiers that this program uses itself, and clients may
+  // send many others.
   if (objectIds.size < 64) objectIds.set(dotted, made);
   return made;
 }
@@ -95,7 +97,7 @@ function base128(value: bigint): readonly number[] {
   return bytes;
 }
 
-/** Years before 2050 have two digits (RFC 5280 4.1.2.5). */
+/** Encodes a time for a certificate. Years before 2050 have two digits (RFC 5280 4.1.2.5). */
 export function time(ms: number): Buffer {
   const digits = new Date(ms).toISOString().replace(/\.\d+|[-:T]/g, '');
   return ms < Date.UTC(2050)

@@ -39,7 +39,7 @@ function nameText(value: string): Buffer {
   return der(isPrintable ? tags.printableString : tags.utf8String, utf8Bytes(value));
 }
 
-/** @throws RangeError for an invalid name, or one with unreadable texts. */
+/** Parses a distinguished name in DER. @throws RangeError for an invalid name, or one with unreadable texts. */
 export function readName(name: Uint8Array): NameParts {
   const found: Partial<Record<keyof typeof nameParts, string[]>> = {};
   for (const { id, value } of attributesIn(name).flat()) {
@@ -52,7 +52,7 @@ export function readName(name: Uint8Array): NameParts {
 /** An attribute of a name. */
 export interface NameAttribute {
   readonly id: string;
-  /** "#" and the value in hex if it is not a text (RFC 4514 2.4). */
+  /** The attribute's value; "#" and its hex if it is not a text (RFC 4514 2.4). */
   readonly text: string;
 }
 
@@ -94,7 +94,7 @@ const partsById = new Map(
 const NUMERIC_STRING = 0x12;
 const VISIBLE_STRING = 0x1a;
 const BMP_STRING = 0x1e;
-/** Older programs store Latin-1 in it, and OpenSSL and Go read it as such. */
+/** The tag of a TeletexString. Older programs store Latin-1 in it, and OpenSSL and Go read it as such. */
 const TELETEX_STRING = 0x14;
 const texts: ReadonlySet<number> = new Set([
   tags.utf8String,

@@ -41,7 +41,10 @@ export const subjectKeyId = (id: Uint8Array): Buffer => named('subjectKeyId', oc
 export const authorityKeyId = (id: Uint8Array): Buffer =>
   named('authorityKeyId', sequence(implicit(0, id)));
 
-/** @param pathLength the most authorities between this one and an end-entity certificate; undefined for any number. */
+/**
+ * Creates the basic constraints extension of an authority.
+ * @param pathLength the most authorities between this one and an end-entity certificate; undefined for any number.
+ */
 export const ofAuthority = (pathLength: number | undefined): Buffer =>
   named(
     'basicConstraints',
@@ -65,13 +68,16 @@ export function extendedKeyUsage(ids: readonly string[]): Buffer | undefined {
   return named('extendedKeyUsage', sequence(...[...new Set(ids)].map(objectId)));
 }
 
-/** Critical if there is no subject, because then only these names identify the holder (RFC 5280 4.2.1.6). */
+/**
+ * Creates the extension with alternative names. It is critical if there is no subject, because then only these names
+ * identify the holder (RFC 5280 4.2.1.6).
+ */
 export function altNames(names: AltNames, hasSubject: boolean): Buffer | undefined {
   const written = generalNames(names);
   return written && named('altNames', written, { isCritical: !hasSubject });
 }
 
-/** The only domains that an authority may issue for (RFC 5280 4.2.1.10). */
+/** Creates the name constraints extension with the only domains that an authority may issue for (RFC 5280 4.2.1.10). */
 export function permittedDomains(domains: readonly string[]): Buffer | undefined {
   if (domains.length === 0) return undefined;
   const subtrees = domains.map((domain) => sequence(implicit(2, Buffer.from(domain, 'latin1'))));

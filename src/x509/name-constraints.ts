@@ -19,7 +19,11 @@ const PERMITTED = 0xa0;
 const EXCLUDED = 0xa1;
 const tags = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
 
-/** @returns undefined if the authority may issue for any name. @throws RangeError */
+/**
+ * Parses an authority's name constraints.
+ * @returns undefined if the authority may issue for any name.
+ * @throws RangeError
+ */
 export function nameConstraintsIn(extensions: Extensions): NameConstraints | undefined {
   const found = extensions.get(extensionIds.nameConstraints);
   if (found === undefined) return undefined;
@@ -34,14 +38,14 @@ export function nameConstraintsIn(extensions: Extensions): NameConstraints | und
   return { permitted: subtrees(PERMITTED), excluded: subtrees(EXCLUDED) };
 }
 
-/** @returns the first name that the constraints forbid; undefined if there is none. */
+/** Returns the first name that an authority's constraints forbid; undefined if there is none. */
 export function forbiddenName(
   { permitted, excluded }: NameConstraints,
   { dns, emails, uris, ips }: AltNames,
 ): string | undefined {
   const isForbidden = (tag: number, isIn: (base: Uint8Array) => boolean): boolean => {
     const covers = (one: Subtree) => one.tag === tag && isIn(one.base);
-    // A kind of name that no permitted subtree has is not limited.
+    // A kind of name is only limited if some permitted subtree is of that kind.
     const isLimited = permitted.some((one) => one.tag === tag);
     return excluded.some(covers) || (isLimited && !permitted.some(covers));
   };
@@ -53,7 +57,7 @@ export function forbiddenName(
   );
 }
 
-/** A base that begins with a dot covers only what is below it. */
+/** Whether a host is within a name constraint. A constraint that begins with a dot covers only the hosts below it. */
 function isHostIn(host: string, base: string): boolean {
   const [name, domain] = [host.toLowerCase(), base.toLowerCase()];
   if (domain === '') return true;
@@ -73,7 +77,7 @@ function isEmailIn(email: string, base: string): boolean {
 
 const hostOf = (uri: string): string => /^[^/]*\/\/(?:[^/?#@]*@)?([^/?#:]*)/.exec(uri)?.[1] ?? '';
 
-/** The base is an address, and then its mask. */
+/** Whether an IP address is within a name constraint, which is an address followed by its mask. */
 function isAddressIn(address: Uint8Array, base: Uint8Array): boolean {
   if (base.length !== 2 * address.length) return false;
   return address.every((byte, at) => {

@@ -2,7 +2,7 @@ import { asBuffer } from '../lib/index.ts';
 
 const LINE = 64;
 
-/** Without a line break at the end, as in Vault's responses. */
+/** Encodes DER as PEM, without a line break at the end, as in Vault's responses. */
 export function toPem(der: Uint8Array, label: string): string {
   const text = asBuffer(der).toString('base64');
   let lines = '';
@@ -23,7 +23,7 @@ const BLOCK = /-----BEGIN ([A-Z0-9 ]{1,64})-----([^-]*)-----END \1-----/g;
 export function pemBlocks(text: string): readonly PemBlock[] {
   return [...text.matchAll(BLOCK)].map(([, label = '', body = '']) => ({
     label,
-    // Older keys have headers before the data.
+    // Header lines are skipped, which older PEM keys have before their data.
     der: new Uint8Array(Buffer.from(body.replace(/^[\w-]+:.*$/gm, ''), 'base64')),
   }));
 }

@@ -6,7 +6,7 @@ import { dottedId, extensionIds } from './object-ids.ts';
 
 /** An extension of a certificate or request. */
 export interface ReadExtension {
-  /** DER (Extension). */
+  /** The whole extension, in DER. */
   readonly whole: Uint8Array;
   readonly value: Uint8Array;
   readonly isCritical: boolean;
@@ -16,9 +16,9 @@ export type Extensions = ReadonlyMap<string, ReadExtension>;
 
 export interface ReadCertificate {
   readonly der: Uint8Array;
-  /** Hex, without the zero that keeps it positive. */
+  /** The serial number in hex, without the zero byte that keeps it positive. */
   readonly serial: string;
-  /** DER (Name). */
+  /** The issuer's name, in DER. */
   readonly issuer: Uint8Array;
   readonly subject: Uint8Array;
   readonly publicKey: Uint8Array;
@@ -27,11 +27,11 @@ export interface ReadCertificate {
   readonly extensions: Extensions;
 }
 
-/** @throws RangeError for an invalid certificate. */
+/** Parses a certificate in DER. @throws RangeError for an invalid certificate. */
 export function readCertificate(bytes: Uint8Array): ReadCertificate {
   const [content] = derInside(bytes);
   const values = derValues(required(content).content);
-  // Version 1 does not state its version.
+  // A certificate of version 1 has no version field, so its serial number comes first.
   const [serial, , issuer, validity, subject, publicKey, ...others] =
     values[0]?.tag === 0xa0 ? values.slice(1) : values;
   const [from, until] = derValues(required(validity).content);
@@ -48,11 +48,14 @@ export function readCertificate(bytes: Uint8Array): ReadCertificate {
   };
 }
 
-/** Hex, without the zero that keeps it positive. */
+/** Returns a serial number in hex, without the zero byte that keeps it positive. */
 export const readSerial = ({ content }: DerValue): string =>
   hex(content).replace(/^(?:00)+(?=.)/, '');
 
-/** @throws RangeError also for a duplicate extension, because two readers could use different ones. */
+/**
+ * Parses the extensions of a certificate or request.
+ * @throws RangeError also for a duplicate extension, because two readers could use different ones.
+ */
 export function readExtensions(values: readonly DerValue[] = []): Extensions {
   const found = new Map<string, ReadExtension>();
   for (const { whole, content } of values) {
@@ -78,7 +81,7 @@ export function authorityIn(
 }
 
 function pathLengthOf({ tag, content }: DerValue): number {
-  // A negative or empty number would otherwise be read as a large one, or as no limit.
+  // A negative or empty path length is rejected, because it would be read as a large one, or as no limit.
   if (tag !== tags.integer || content[0] === undefined || content[0] > 127)
     throw new RangeError('The path length cannot be read');
   return Number.parseInt(hex(content), 16);
@@ -90,7 +93,7 @@ export function subjectKeyIdIn(extensions: Extensions): Uint8Array | undefined {
   return found && derValues(found.value)[0]?.content;
 }
 
-/** @throws RangeError for an unsupported key. */
+/** Opens a public key in DER. @throws RangeError for an unsupported key. */
 export function readPublicKey(spki: Uint8Array): KeyObject {
   try {
     return (
@@ -111,7 +114,7 @@ export function readTime({ tag, content }: DerValue): number {
   return Date.UTC(century + year, month - 1, ...rest);
 }
 
-/** @throws RangeError if a part of a structure is missing. */
+/** Returns a part of a DER structure that has to be there. @throws RangeError if a part of a structure is missing. */
 export function required<T>(value: T | undefined): T {
   if (value === undefined) throw new RangeError('Something is missing in it');
   return value;

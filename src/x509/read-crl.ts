@@ -4,7 +4,7 @@ import { readSerial, readTime, required } from './read-certificate.ts';
 
 /** A certificate revocation list (RFC 5280 5.1). */
 export interface ReadCrl {
-  /** DER (Name). */
+  /** The issuer's name, in DER. */
   readonly issuer: Uint8Array;
   readonly thisUpdateMs: number;
   readonly nextUpdateMs: number | undefined;
@@ -14,11 +14,11 @@ export interface ReadCrl {
 
 const isTime = ({ tag }: DerValue) => tag === tags.utcTime || tag === tags.generalizedTime;
 
-/** @throws RangeError if `bytes` are not a revocation list. */
+/** Parses a revocation list in DER. @throws RangeError if `bytes` are not a revocation list. */
 export function readCrl(bytes: Uint8Array): ReadCrl {
   const [content] = derInside(bytes);
   const values = derValues(required(content).content);
-  // Version 1 does not state its version.
+  // A revocation list of version 1 has no version field, so its algorithm comes first.
   const [, issuer, thisUpdate, ...others] =
     values[0]?.tag === tags.integer ? values.slice(1) : values;
   const nextUpdate = others.find(isTime);

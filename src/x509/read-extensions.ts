@@ -7,14 +7,17 @@ const OCSP = '1.3.6.1.5.5.7.48.1';
 const KEY_ID = 0x80;
 const URI = 0x86;
 
-/** Whether the key may be used for this. A certificate without the extension allows everything (RFC 5280 4.2.1.3). */
+/**
+ * Whether a certificate's key usage allows a use. A certificate without the extension allows everything (RFC 5280
+ * 4.2.1.3).
+ */
 export function allowsKeyUsage(extensions: Extensions, usage: KeyUsage): boolean {
   const found = extensions.get(extensionIds.keyUsage);
   if (found === undefined) return true;
   const bits = required(derValues(found.value)[0]);
   if (bits.tag !== tags.bitString) throw new RangeError('The key usage cannot be read');
   const bit = keyUsages.indexOf(usage);
-  // The first byte is the number of unused bits.
+  // The bits begin in the second byte of a bit string, because the first is the number of unused bits.
   return ((bits.content[1 + (bit >> 3)] ?? 0) & (0x80 >> (bit & 7))) !== 0;
 }
 

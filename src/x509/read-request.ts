@@ -9,10 +9,10 @@ import { isSignedBy } from './signature.ts';
 
 /** A request for a certificate (RFC 2986), whose sender holds the private key. */
 export interface ReadRequest {
-  /** DER (Name). */
+  /** The subject's name, in DER. */
   readonly subject: Uint8Array;
   readonly subjectParts: NameParts;
-  /** DER (SubjectPublicKeyInfo). */
+  /** The subject's public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
   readonly key: KeyObject;
   readonly extensions: Extensions;
@@ -33,7 +33,8 @@ export function readRequest(der: Uint8Array): ReadRequest {
   let isSigned: boolean;
   try {
     request = parseRequest(der);
-    // The signature only shows that the sender has the key, so printers and routers may still use SHA-1.
+    // SHA-1 is accepted, as printers and routers still use it, because a request's signature only shows that the sender
+    // has the key.
     isSigned = isSignedBy(der, request.key, { isSha1Allowed: true });
   } catch (error) {
     if (error instanceof RangeError)

@@ -8,7 +8,7 @@ import { dottedId } from './object-ids.ts';
 export interface SignatureChoice {
   /** The size of the digest; 0 selects the one that fits the key. */
   readonly bits: number;
-  /** For RSA: PSS instead of PKCS#1 v1.5. */
+  /** Whether an RSA key signs with PSS instead of PKCS#1 v1.5. */
   readonly isPss: boolean;
 }
 
@@ -29,7 +29,10 @@ const digests: Readonly<Record<Hash, string>> = {
   sha384: '2.16.840.1.101.3.4.2.2',
   sha512: '2.16.840.1.101.3.4.2.3',
 };
-/** Signatures that are only read. Collisions of these digests can be computed. */
+/**
+ * Signature algorithms that are recognized but never used for signing, because collisions of their digests can be
+ * computed.
+ */
 const weak: ReadonlyMap<string, 'md5' | 'sha1'> = new Map([
   ['1.2.840.113549.1.1.4', 'md5'],
   ['1.2.840.113549.1.1.5', 'sha1'],
@@ -42,7 +45,7 @@ const ED25519 = '1.3.101.112';
 const PSS = '1.2.840.113549.1.1.10';
 const MGF1 = '1.2.840.113549.1.1.8';
 
-/** For an elliptic curve, the digest is always as long as the key, whatever the settings say. */
+/** The digest size for each elliptic curve. It always matches the key's size, whatever the settings say. */
 const digestBitsOf: Readonly<Partial<Record<PrivateKey['type'], number>>> = {
   'ecdsa-p256': 256,
   'ecdsa-p384': 384,
@@ -50,10 +53,10 @@ const digestBitsOf: Readonly<Partial<Record<PrivateKey['type'], number>>> = {
 };
 
 interface Algorithm {
-  /** DER (AlgorithmIdentifier). */
+  /** The algorithm's identifier (AlgorithmIdentifier), in DER. */
   readonly id: Buffer;
   readonly form: SignatureForm;
-  /** The name in Go, and therefore in Vault's API. */
+  /** The algorithm's name in Go, and therefore in Vault's API. */
   readonly name: string;
 }
 
@@ -99,7 +102,7 @@ export async function signed(
 }
 
 /**
- * Whether the holder of `key` has signed this.
+ * Whether the holder of `key` has signed a certificate, request or revocation list.
  * @param options.isSha1Allowed for data that is still signed with SHA-1, such as the lists of old authorities.
  * @throws RangeError for another structure.
  */
@@ -118,7 +121,7 @@ export function isSignedBy(
   try {
     return verify(hash, content.whole, { key, ...padding }, signature.content.subarray(1));
   } catch {
-    // The key's type does not match the signature.
+    // Node throws if the key's type doesn't match the signature, which then counts as invalid.
     return false;
   }
 }
@@ -136,7 +139,10 @@ function signedParts(whole: Uint8Array) {
   return { content, algorithm, signature };
 }
 
-/** `hash` is null for an algorithm with its own hash, and undefined for an unknown algorithm. */
+/**
+ * Parses the identifier of a signature algorithm. `hash` is null for an algorithm with its own hash, and undefined for
+ * an unknown algorithm.
+ */
 function readAlgorithm({ content }: DerValue): {
   readonly hash: Hash | 'md5' | 'sha1' | null | undefined;
   readonly isPss: boolean;
@@ -151,7 +157,7 @@ function readAlgorithm({ content }: DerValue): {
 
 const hashes: readonly Hash[] = ['sha256', 'sha384', 'sha512'];
 
-/** SHA-1 unless the parameters state another digest (RFC 4055 3.1). */
+/** Returns the digest of a PSS signature, which is SHA-1 unless the parameters state another (RFC 4055 3.1). */
 function pssHash(parameters: DerValue | undefined): Hash | 'sha1' | undefined {
   const [digest] = derValues(parameters?.content ?? new Uint8Array());
   if (digest?.tag !== 0xa0) return 'sha1';

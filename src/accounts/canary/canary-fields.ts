@@ -42,7 +42,7 @@ export function hasCanary({
   return canaryConsumers.length > 0 || canaryPercent > 0;
 }
 
-/** @throws the error that `refused` creates from the reason. */
+/** Validates the canary settings of a rotation. @throws the error that `refused` creates from the reason. */
 export function checkCanary(
   settings: CanarySettings & { readonly rotationPeriodMs: number },
   refused: Refused,
@@ -70,7 +70,7 @@ export function checkAddress(what: string, text: string, refused: Refused): void
     throw refused(`${what} is no address of HTTP: write https://HOST/PATH`);
   if (url.username !== '' || url.password !== '')
     throw refused(`${what} holds a password: requests are signed instead`);
-  // Requests to this address contain secrets.
+  // Plain HTTP is only allowed on this machine, because requests to this address contain secrets.
   if (url.protocol === 'http:' && !/^(127\.\d+\.\d+\.\d+|\[::1\]|localhost)$/.test(url.hostname))
     throw refused(`${what} is plain text to another machine: use https`);
 }

@@ -10,7 +10,8 @@ const ANSWER_BYTES_MAX = 1024 * 1024;
 export type HealthGate = () => Promise<string | undefined>;
 
 /**
- * Undefined if no check is configured, so that the trial succeeds unless somebody stops it in time.
+ * Builds the health check of a canary trial. Returns undefined if none is configured; the trial then succeeds unless
+ * somebody stops it in time.
  * @param ca PEM; "" for the authorities that this system trusts.
  */
 export function healthGate(
@@ -59,7 +60,7 @@ function queryAt(address: URL, query: string): URL {
   return url;
 }
 
-/** The value of a scalar, or of a vector with one sample. */
+/** Extracts the number from a Prometheus response with a scalar or with a vector of one sample. */
 function valueIn(text: string): number | undefined {
   interface Answer {
     readonly data?: { readonly resultType?: string; readonly result?: unknown };

@@ -10,12 +10,12 @@ import { judged, nextCheckMs, type Trial } from './trial.ts';
 
 const AGAIN_MS = 60_000;
 const STEP_MS = 15_000;
-/** The planned end of the trial comes first. */
+/** A postponed rotation wakes this long after the trial's planned end, so that the trial has ended by then. */
 const AFTER_TRIAL_MS = 1_000;
 
 /** A new password that only some consumers have so far. It is stored next to its account. */
 export interface PasswordTrial extends Trial {
-  /** The credentials that all others have, and since when. */
+  /** The previous credentials, which consumers outside the canary group still get, and when they were set. */
   readonly former: Login;
   readonly formerSinceMs: number;
 }
@@ -25,7 +25,7 @@ export interface TrialOf {
   readonly account: RotationOf;
   readonly settings: CanarySettings;
   readTrial(storage: StorageTransaction): PasswordTrial | undefined;
-  /** @param trial undefined if it is over. @param wakeAtMs when `watchTrial` must be called. */
+  /** Stores the trial, or deletes it if `trial` is undefined. @param wakeAtMs when `watchTrial` must be called. */
   writeTrial(storage: StorageTransaction, trial: PasswordTrial | undefined, wakeAtMs: number): void;
 }
 
@@ -59,7 +59,10 @@ export function withTrial(of: TrialOf): RotationOf {
   };
 }
 
-/** The account as this consumer sees it. */
+/**
+ * Returns the account as one consumer sees it: during a trial, consumers outside the canary group get the previous
+ * password.
+ */
 export function accountFor(
   account: RotatingAccount,
   trial: PasswordTrial | undefined,
@@ -98,8 +101,8 @@ export function stopTrial(storage: StorageTransaction, of: TrialOf): boolean {
 }
 
 /**
- * For the background job: all consumers get the new password when the trial's time is over, or the previous one if it
- * failed.
+ * Runs one health check of a canary trial. All consumers get the new password when the trial's time is over, or the
+ * previous one if the trial failed.
  */
 export async function watchTrial(
   c: RotationContext,
@@ -127,14 +130,14 @@ export function endTrial(storage: StorageTransaction, of: TrialOf, nowMs: number
   const account = of.account.read(storage);
   of.writeTrial(storage, undefined, 0);
   if (account === undefined) return;
-  // Written again, so that watchers of the account are notified.
+  // The account is written again unchanged, so that its watchers are notified.
   of.account.write(storage, account, wakeAtMs(account));
   of.account.changed?.(storage, nowMs);
 }
 
 /**
- * Completes a failed trial. All consumers have the previous password already. This makes it the only valid one, so that
- * it can be changed again. Each step may be repeated.
+ * Completes a failed trial by making the previous password the only valid one at the server. All consumers have that
+ * password already. Each step may be repeated.
  */
 export async function goBack(
   c: RotationContext,
@@ -152,10 +155,12 @@ export async function goBack(
     try {
       const { server } = account;
       const tryLogin = (login: Login) => server.tryLogin(login, AbortSignal.timeout(STEP_MS));
-      // If two accounts alternate, the other one still has its password.
+      // The previous password only has to be set again on the same account. If two accounts alternate, the other one
+      // still has it.
       if (former.username === kept.login.username)
         await server.setPassword(former, AbortSignal.timeout(STEP_MS));
-      // Accounts that need a client certificate, for example, are refused with every password.
+      // A refusal only counts if the new password works, because some accounts refuse every password, such as those
+      // that need a client certificate.
       if ((await tryLogin(former)) === 'refused' && (await tryLogin(kept.login)) === 'accepted')
         throw new StrongroomError('account.refused', 'The previous password no longer works');
     } catch (error) {

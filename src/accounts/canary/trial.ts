@@ -1,7 +1,7 @@
 import type { CanarySettings } from './canary-fields.ts';
 
 const CHECK_EVERY_MS = 10_000;
-/** A few consecutive failures are needed, because one check may fail by chance. */
+/** A trial fails after this many consecutive failed health checks, because one may fail by chance. */
 const BAD_MAX = 3;
 
 /** A new value that only some consumers have so far. */
@@ -10,7 +10,7 @@ export interface Trial {
   /** The number of consecutive failed checks, and the problem that the last one found. */
   readonly bad: number;
   readonly found?: string;
-  /** Why all consumers go back to the previous value. */
+  /** The reason why the trial failed. Once it is set, all consumers get the previous value again. */
   readonly why?: string;
 }
 
@@ -28,7 +28,10 @@ export function nextCheckMs(
   return Math.max(nowMs + 1, Math.min(nowMs + CHECK_EVERY_MS, sinceMs + canaryMs));
 }
 
-/** @param wrong the problem that the latest check found; undefined if it found none. */
+/**
+ * Decides after a health check whether a trial continues, succeeds or fails.
+ * @param wrong the problem that the latest check found; undefined if it found none.
+ */
 export function judged<T extends Trial>(
   trial: T,
   { canaryMs }: Pick<CanarySettings, 'canaryMs'>,

@@ -10,19 +10,19 @@ import { keyOf } from './order-records.ts';
 import type { RotationPlace } from './ordered-rotations.ts';
 import { nth, orderRefused, type RotationOrder } from './rotation-order.ts';
 
-/** The caller, as request handlers know them. */
+/** The caller of a request, with what is needed to check their rights. */
 export type Requester = ConstructorParameters<typeof CallerRights>[0];
 
-/** A rotation with its name for users, after its mount's present path was looked up. */
+/** A rotation with the name that users see, which contains the current path of its mount. */
 export interface NamedRotation {
   readonly place: RotationPlace;
-  /** Includes the mount, unless both rotations are secrets in the same mount. */
+  /** The name includes the mount's path, unless both rotations are secrets in the same mount. */
   readonly name: string;
-  /** The mount or the rotation no longer exists, so this is its last name. */
+  /** Whether the mount or the rotation no longer exists. `name` is then its last known name. */
   readonly isGone: boolean;
 }
 
-/** The rotations that directly precede this one. */
+/** Returns the rotations that directly precede a rotation, with the names that users see. */
 export async function namedAfter(
   order: RotationOrder,
   storage: StorageView,
@@ -31,7 +31,7 @@ export async function namedAfter(
   return await Promise.all(order.after(storage, of).map((one) => named(order, storage, of, one)));
 }
 
-/** @param from the rotation whose settings or state mention `place`. */
+/** Looks up the name that users see for a rotation. @param from the rotation whose settings or state mention it. */
 export async function named(
   order: RotationOrder,
   storage: StorageView,
@@ -47,7 +47,7 @@ export async function named(
 }
 
 /**
- * Makes a rotation follow the named ones.
+ * Stores which rotations a rotation follows.
  * @param names undefined: nothing changes.
  * @throws StrongroomError `request.invalid`, `auth.permission-denied`
  */
@@ -76,7 +76,7 @@ async function findRotations(
   const found = new Map<string, RotationPlace>();
   for (const [at, name] of names.entries()) {
     const meant = [
-      // A name that is written back unchanged still means the same rotation.
+      // A name that a caller writes back unchanged still means the same rotation, even if its mount has moved.
       ...known.flatMap((one) => (one.name === name && !one.isGone ? [one.place] : [])),
       ...placesCalled(order, c.storage, of, name),
     ];
@@ -103,13 +103,16 @@ export function maySee(
   return paths.some((path) => rights.may(`${mount.path}/${path}`, 'read'));
 }
 
-/** The path that a policy must allow for that. */
+/** The path on which a policy must allow reading, for a caller to see a rotation's state. */
 function statePath(order: RotationOrder, place: RotationPlace | undefined): string | undefined {
   const [path] = (place && order.engineOf(place.mount.type)?.seenBy(place.name)) ?? [];
   return place && path && `${place.mount.path}/${path}`;
 }
 
-/** A secret in the same mount is named by its path there; all other rotations are preceded by their mount. */
+/**
+ * Finds the rotations that a name can mean. A secret in the same mount is named by its path there; all other names
+ * begin with a mount's path.
+ */
 function placesCalled(
   order: RotationOrder,
   storage: StorageView,

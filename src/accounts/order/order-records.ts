@@ -2,21 +2,21 @@ import { hex } from '../../lib/index.ts';
 import { MountRecords, type StorageTransaction, type StorageView } from '../../vault/index.ts';
 import type { OrderedRotations, RotationPlace } from './ordered-rotations.ts';
 
-/** A rotation in the same mount, by its name alone, or one in another mount. */
+/** A stored reference to a rotation: just its name in the same mount, or its name and another mount. */
 export type RotationLink =
   | string
   | {
       /** The mount's id, which never changes. */
       readonly mount: string;
       readonly engine: string;
-      /** The mount's path when this was written, only for display. */
+      /** The mount's path when the link was written, only for display. */
       readonly at: string;
       readonly name: string;
     };
 
 /** The stored position of a rotation in the order. */
 interface OrderRecord {
-  /** The rotations in the same mount that directly follow this one. Older nodes know no others. */
+  /** The rotations in the same mount that directly follow this one. Nodes of older releases read only this field. */
   readonly paths: readonly string[];
   readonly others?: readonly RotationLink[];
   /** The rotations that directly precede this one; missing if an older release stored them with the rotation itself. */
@@ -61,7 +61,7 @@ export function writeNeighbours(
   });
 }
 
-/** Identifies one rotation. */
+/** Returns a string that identifies a rotation, for use as a map key. */
 export function keyOf({ mount, name }: RotationPlace): string {
   return `${hex(mount.uuid)}/${name}`;
 }
@@ -74,7 +74,7 @@ function linkTo(from: RotationPlace['mount'], { mount, name }: RotationPlace): R
 function placeOf(from: RotationPlace['mount'], link: RotationLink): RotationPlace {
   if (typeof link === 'string') return { mount: from, name: link };
   const uuid = new Uint8Array(Buffer.from(link.mount, 'hex'));
-  // An order never crosses namespaces.
+  // The linked mount is in the same namespace, because a rotation order never crosses namespaces.
   const area = (kind: number) => ({ ...from.area(kind), mount: uuid });
   return { mount: { uuid, type: link.engine, path: link.at, area }, name: link.name };
 }

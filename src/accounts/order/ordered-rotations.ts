@@ -8,31 +8,33 @@ export interface RotationPlace {
   readonly name: string;
 }
 
-/** The state of a rotation that matters for those after it. */
+/** The part of a rotation's state that the rotations after it depend on. */
 export interface OrderedRotation {
   readonly account: RotatingAccount;
-  /** A new value that only some consumers have so far, so for the others nothing has changed yet. */
+  /** The canary trial in progress. Until it ends, the rotation doesn't count as done. */
   readonly trial: Trial | undefined;
-  /** Whether it has its own plan, and follows it. */
+  /** Whether the rotation has an active schedule of its own. */
   readonly isPlanned: boolean;
-  /** The rotations that it follows, as older releases stored them. */
+  /** The predecessors of the rotation, as older releases stored them. */
   readonly after?: readonly string[];
 }
 
-/** The rotations of an engine, for an order that spans several. */
+/** The interface through which an engine's rotations take part in the rotation order, which spans several engines. */
 export interface OrderedRotations {
-  /** The engine's type. */
   readonly engine: string;
   /** The part of the path between the mount and the name: "static-roles/". */
   readonly folder: string;
   /** The kind of the records that store the order. */
   readonly kind: number;
-  /** The name as a path of records. @throws StrongroomError `request.invalid` for an invalid name. */
+  /**
+   * Converts a rotation's name to the path of its record.
+   * @throws StrongroomError `request.invalid` for an invalid name.
+   */
   segments(name: string): readonly string[];
-  /** Paths below the mount. A caller who may read any of them may know the rotation's state. */
+  /** Returns paths below the mount. A caller who may read any of them may see the rotation's state. */
   seenBy(name: string): readonly string[];
-  /** Undefined if the engine has none of this name. */
+  /** Reads a rotation's state; undefined if the engine has no rotation of this name. */
   look(at: ReadsMount, name: string): OrderedRotation | undefined;
-  /** @param wakeAtMs when the background job checks it. */
+  /** Stores a rotation's account. @param wakeAtMs when the background job must check it. */
   write(at: WritesMount, name: string, account: RotatingAccount, wakeAtMs: number): void;
 }

@@ -36,7 +36,7 @@ export class RotationOrder {
     return this.#engines.get(type);
   }
 
-  /** Undefined if the rotation does not exist. */
+  /** Reads a rotation's state; undefined if the rotation doesn't exist. */
   look(storage: StorageView, { mount, name }: RotationPlace): OrderedRotation | undefined {
     return this.engineOf(mount.type)?.look({ storage, mount }, name);
   }
@@ -55,7 +55,10 @@ export class RotationOrder {
     return followers.filter((one) => this.look(storage, one) !== undefined);
   }
 
-  /** @throws StrongroomError `request.invalid` if the rotation would follow itself. */
+  /**
+   * Stores which rotations a rotation follows.
+   * @throws StrongroomError `request.invalid` if the rotation would follow itself.
+   */
   put(storage: StorageTransaction, of: RotationPlace, after: readonly RotationPlace[]): void {
     for (const [at, one] of after.entries())
       if (this.#isBefore(storage, of, one)) throw orderRefused(`${nth(at)} comes after this one`);
@@ -76,7 +79,7 @@ export class RotationOrder {
     this.#write(storage, of, { after: undefined, followers });
   }
 
-  /** Moves a rotation to another place, with the same neighbours in the order. */
+  /** Renames a rotation, and keeps its predecessors and followers. */
   move(storage: StorageTransaction, from: RotationPlace, to: RotationPlace): void {
     const after = this.after(storage, from);
     const { followers } = this.#neighbours(storage, from);
@@ -101,10 +104,12 @@ export class RotationOrder {
     }
   }
 
-  /** The first unfinished rotation in the chain before this one, because the others wait for it. */
+  /**
+   * Finds the earliest unfinished rotation among the direct and indirect predecessors, which all later ones wait for.
+   */
   obstacleOf(storage: StorageView, of: RotationPlace, nowMs: number): Obstacle | undefined {
     let first: Obstacle | undefined;
-    // Rotations further ahead are found later.
+    // The search begins with the direct predecessors, so the last match is the earliest in the chain.
     for (const [place, found] of this.#allBefore(storage, of)) {
       const kind = found && standingOf(found, nowMs);
       if (found !== undefined && kind !== undefined) first = { place, found, kind };
@@ -112,7 +117,9 @@ export class RotationOrder {
     return first;
   }
 
-  /** When programs should check for a new value, if the rotation's own plan does not say so. */
+  /**
+   * Estimates when a rotation without its own schedule runs next, so that programs know when to check for a new value.
+   */
   likelyAtMs(
     storage: StorageView,
     of: RotationPlace,
@@ -140,7 +147,7 @@ export class RotationOrder {
     of: RotationPlace,
   ): Iterable<readonly [RotationPlace, OrderedRotation | undefined]> {
     const seen = new Map(this.after(storage, of).map((one) => [keyOf(one), one]));
-    // The loop also visits the entries that it adds.
+    // This is a breadth-first search: the loop also visits the entries that it adds.
     for (const place of seen.values()) {
       yield [place, this.look(storage, place)];
       if (seen.size > BEFORE_MAX) return;
@@ -149,7 +156,10 @@ export class RotationOrder {
     }
   }
 
-  /** Whether `place` is `other`, or precedes it directly or indirectly. @throws StrongroomError `request.invalid` */
+  /**
+   * Whether the first rotation is the same as the second, or precedes it directly or indirectly.
+   * @throws StrongroomError `request.invalid`
+   */
   #isBefore(storage: StorageView, place: RotationPlace, other: RotationPlace): boolean {
     if (isSame(place, other)) return true;
     let count = 0;
@@ -180,7 +190,7 @@ export class RotationOrder {
     added?: RotationPlace,
   ): void {
     const { after, followers } = this.#neighbours(storage, of);
-    // Removed mounts have left their entries behind.
+    // Followers in removed mounts are dropped, because removing a mount leaves their links behind.
     const others = followers.filter(
       (one) => keyOf(one) !== (gone && keyOf(gone)) && this.look(storage, one) !== undefined,
     );
@@ -201,7 +211,7 @@ function isAmong(all: readonly RotationPlace[], place: RotationPlace): boolean {
   return all.some((one) => isSame(one, place));
 }
 
-/** Undefined if all consumers have the latest value, and nothing is due. */
+/** Returns why a rotation blocks its followers; undefined if all consumers have the latest value and nothing is due. */
 function standingOf(
   { account, trial }: OrderedRotation,
   nowMs: number,
@@ -213,7 +223,7 @@ function standingOf(
   return account.dueAtMs > 0 && account.dueAtMs <= nowMs ? 'due' : undefined;
 }
 
-/** Errors are logged, so they must not contain names of secrets. */
+/** Names a rotation by its position in the list, because errors are logged and must not contain names of secrets. */
 export function nth(at: number): string {
   return `the ${ORDINALS[at] ?? `${at + 1}th`} one in after`;
 }

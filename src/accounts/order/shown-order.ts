@@ -60,7 +60,7 @@ const remedies: Readonly<Record<Obstacle['kind'], string>> = {
   due: 'Wait: what it waits for has its turn now',
 };
 
-/** A rotation without its own plan is not retried automatically after a request. */
+/** Advice after a failed rotation. One without its own schedule is not retried automatically. */
 function remedyOfFailure(dueAtMs: number): string {
   return dueAtMs > 0
     ? 'Mend what went wrong: it is tried again by itself, or at once with "strongroom rotation run"'
@@ -69,7 +69,7 @@ function remedyOfFailure(dueAtMs: number): string {
 
 type RequesterInTransaction = Requester & { readonly storage: StorageView; readonly nowMs: number };
 
-/** The caller, within a transaction of a procedure. */
+/** Combines a procedure's caller with a transaction, for checks of rights inside it. */
 export function requesterIn<Storage extends StorageView>(
   { caller, namespace, wrapMs, nowMs }: Omit<RequesterInTransaction, 'storage'>,
   storage: Storage,
@@ -80,7 +80,7 @@ export function requesterIn<Storage extends StorageView>(
 export interface ShownStanding {
   readonly phase: string;
   readonly why: string;
-  /** "" if it waits for nothing, or for a rotation that the caller may not see. */
+  /** The name of the rotation that this one waits for; "" if there is none, or if the caller may not see it. */
   readonly waitsFor: string;
   readonly remedy: string;
 }
@@ -98,7 +98,7 @@ export async function shownStanding(
   return { phase, why, waitsFor, remedy: remedy || own };
 }
 
-/** The values of all `orderFields`. */
+/** Returns a rotation's position and state in the order, as `orderFields` declares them. */
 export async function shownOrder(
   order: RotationOrder,
   c: RequesterInTransaction,
@@ -123,12 +123,12 @@ function phaseOf(found: OrderedRotation | undefined, isWaiting: boolean): string
 export interface ShownWaiting {
   readonly waitsFor: string;
   readonly remedy: string;
-  /** Why it waits, or never gets its turn; "" if nothing blocks it. */
+  /** Why the rotation waits, or never gets its turn; "" if nothing blocks it. */
   readonly because: string;
   readonly isWaiting: boolean;
 }
 
-/** The rotation that this one waits for, as far as the caller may see it. */
+/** Describes what a rotation waits for, as far as the caller may see it. */
 export async function shownWaiting(
   order: RotationOrder,
   c: RequesterInTransaction,
@@ -155,7 +155,10 @@ export async function shownWaiting(
   };
 }
 
-/** @throws the error that `refused` creates from the reason, if others have to change first. */
+/**
+ * Rejects a rotation on request while a predecessor is unfinished.
+ * @throws the error that `refused` creates from the reason.
+ */
 export async function requirePredecessorsRotated(
   order: RotationOrder,
   c: RequesterInTransaction,

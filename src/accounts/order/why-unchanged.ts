@@ -4,7 +4,7 @@ import type { RotationOrder } from './rotation-order.ts';
 import { shownStanding } from './shown-order.ts';
 
 /**
- * For the inventory: why a rotation has not changed its value, for callers who may read its state.
+ * Explains in the inventory why a rotation has not changed its value, to callers who may read its state.
  * @param nameAt returns the rotation whose value is at a path below the mount.
  */
 export function whyUnchanged(

@@ -1,7 +1,7 @@
 import type { KeyServer } from '../../accounts/index.ts';
 import { type AwsAccount, isAbsent, textIn } from './aws-account.ts';
 
-/** A quota of IAM that AWS does not raise. */
+/** The most access keys that an IAM user can have. AWS does not raise this quota. */
 const KEYS_MAX = 2;
 
 /** The access keys of an IAM user. @param username "" for the user whose key the vault has. */

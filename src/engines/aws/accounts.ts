@@ -11,10 +11,10 @@ import { rootFields } from './root-fields.ts';
 
 export const rootKeys = new MountRecords<RotatingKey>(kinds.rootKey);
 
-/** The settings of a mount and the vault's key. */
+/** The AWS settings of a mount, with the vault's own access key. */
 export interface KnownRoot {
   readonly root: AwsRoot;
-  /** Undefined: the identity of the node. */
+  /** The vault's access key; undefined if it uses the identity of the node. */
   readonly key: AwsCredentials | undefined;
   /** Signs identity tokens of this mount, if the vault uses a role that trusts them. */
   readonly tokens?: MountTokens | undefined;
@@ -37,12 +37,11 @@ export function credentialsOf(key: RotatingKey['key']): AwsCredentials | undefin
   return key === undefined ? undefined : { accessKey: key.id, secretKey: key.secret };
 }
 
-/** Replaces the vault's own key, with that key. */
+/** Rotates the vault's own AWS access key, using that same key. */
 export function ownUserKey(parts: AwsParts, rotator: KeyRotator) {
   return ownKey<KnownRoot>({
     engine: 'awscredentials',
     rotator,
-    number: kinds.rootKey,
     keys: rootKeys,
     known: knownRoot,
     rotated(known) {

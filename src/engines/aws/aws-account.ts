@@ -16,21 +16,21 @@ import { type Clock, invalidRequest, type Reach, StrongroomError } from '../../l
 import type { AwsRoot } from './records.ts';
 import { RETRIES_BY_DEFAULT } from './root-fields.ts';
 
-/** An account has 5,000 users, unless AWS raises the quota. */
+/** The most items that are read from a list of IAM. An account has at most 5,000 users, unless AWS raises the quota. */
 const LISTED_MAX = 50_000;
 
 type Fields = Readonly<Record<string, string>>;
 
-/** Parts that the clients of all accounts share. */
+/** The dependencies that the clients of all AWS accounts share. */
 export interface AwsParts {
   readonly clock: Clock;
-  /** The addresses that tenants may use. */
+  /** The network addresses that tenants' settings may lead to. */
   readonly outside: Reach;
-  /** Where the identity of this node is found. */
+  /** The environment variables in which the node's AWS identity is found. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Codes with which AWS refuses a key, and not what is done with it. */
+/** The error codes with which AWS rejects an access key itself, as opposed to the requested action. */
 const UNKNOWN_KEY: ReadonlySet<string> = new Set([
   'InvalidClientTokenId',
   'SignatureDoesNotMatch',
@@ -45,13 +45,16 @@ export type MountTokens = (audience: string, ttlMs: number, nowMs: number) => Pr
 const TOKEN_MS = 3_600_000;
 const ASSUME_MS_MAX = 10_000;
 
-/** IAM and STS of one account, as the vault's user may use them. */
+/** A client for IAM and STS of one AWS account, with the rights of the vault's user. */
 export class AwsAccount {
   readonly #parts: AwsParts;
   readonly #root: AwsRoot;
   readonly #own: () => Promise<AwsCredentials>;
 
-  /** @param key undefined: the role that trusts `tokens`, or without them the identity of the node. */
+  /**
+   * @param key the vault's access key. Without one, the client assumes the role that trusts `tokens`, or else uses the
+   * identity of the node.
+   */
   constructor(
     parts: AwsParts,
     root: AwsRoot,
@@ -73,7 +76,7 @@ export class AwsAccount {
     };
   }
 
-  /** Temporary credentials of the role, which trusts the vault's identity tokens. */
+  /** Exchanges an identity token of the mount for temporary credentials of the AWS role that trusts it. */
   async #federated(tokens: MountTokens): Promise<AwsCredentials> {
     const {
       roleArn: role,
@@ -111,6 +114,7 @@ export class AwsAccount {
   }
 
   /**
+   * Calls an action of IAM.
    * @param fields the parameters of the action. Those that are "" are left out.
    * @param options.once the action creates something each time that it runs.
    * @throws StrongroomError `account.refused` with the code in its details, `account.server-unreachable`
@@ -124,7 +128,10 @@ export class AwsAccount {
     return await this.#ask('iam', action, fields, signal, await this.#own(), options.once);
   }
 
-  /** The texts at a path of all pages. AWS may return pages that are shorter than their limit. */
+  /**
+   * Calls a list action of IAM, and collects the texts at a path from all pages. AWS may return pages that are shorter
+   * than their limit.
+   */
   async list(
     action: string,
     fields: Fields,
@@ -146,7 +153,7 @@ export class AwsAccount {
     return await this.#ask('sts', action, fields, signal, await this.#own());
   }
 
-  /** The ARN of the one who has a key; undefined if AWS does not know the key. Nobody needs a right for that. */
+  /** Returns the ARN of an access key's owner; undefined if AWS doesn't know the key. This call needs no permission. */
   async whoHas(key: AwsCredentials | undefined, signal: AbortSignal): Promise<string | undefined> {
     try {
       const own = key ?? (await this.#own());
@@ -200,7 +207,7 @@ function hintFor(code: string, action: string): string | undefined {
   return `the vault's key needs the right to ${action}${trust}`;
 }
 
-/** The code with which AWS refused; "" for other errors. */
+/** Returns AWS's error code of a refusal; "" for other errors. */
 export function codeOf(error: unknown): string {
   const { code, details } = (error ?? {}) as {
     readonly code?: unknown;
@@ -214,14 +221,17 @@ export function isAbsent(error: unknown): boolean {
   return codeOf(error).startsWith('NoSuchEntity');
 }
 
-/** @throws StrongroomError `account.server-unreachable` if the answer lacks the text. */
+/**
+ * Returns a text that AWS's response must contain.
+ * @throws StrongroomError `account.server-unreachable` if the answer lacks the text.
+ */
 export function textIn(answer: QueryAnswer, action: string, path: string): string {
   const text = answer.textAt(`${action}Response/${action}Result/${path}`);
   if (text !== undefined) return text;
   throw serverUnreachable(`Cannot use the answer to ${action}`, 'it is none of AWS');
 }
 
-/** All regions of a partition share one IAM. */
+/** Returns the IAM endpoint for a configuration. All regions of a partition share one. */
 export function iamAt({
   iamEndpoint,
   region,

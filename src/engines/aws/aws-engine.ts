@@ -3,6 +3,7 @@ import { outsideReach } from '../../egress/index.ts';
 import { Networks, SystemRandom, systemClock } from '../../lib/index.ts';
 import type { Plugin } from '../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
+import { recordKinds } from '../record-kinds.ts';
 import { ownUserKey } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
 import { leaseOperations } from './config-lease.ts';
@@ -26,19 +27,14 @@ export function awsEngine({
   const { records: rootKeyRecords, rotateRoot } = ownUserKey(parts, rotator);
   return {
     kind: 'secrets',
-    // Not "aws", because an auth method has that name and operations that begin with it.
+    // The type is not "aws", because an auth method has that name and operations that begin with it.
     type: 'awscredentials',
     mountedAs: 'aws',
     about: 'Short-lived credentials for AWS.',
-    records: {
-      root: { number: kinds.root },
+    records: recordKinds(kinds, {
       rootKey: rootKeyRecords,
-      times: { number: kinds.times },
-      role: { number: kinds.role },
-      user: { number: kinds.user },
-      staticRole: { number: kinds.staticRole },
       staticKey: staticKeyRecords(parts, rotator),
-    },
+    }),
     errors: { 'awscredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { user: userLease(parts), session: sessionLease },
     operations: [

@@ -1,6 +1,6 @@
 import { goDuration, invalidRequest } from '../../lib/index.ts';
 import { defineOperation, lifeTimeWarnings, type Operation, revision } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, warningsField } from '../common-fields.ts';
 
 import { ONLY, times } from './records.ts';
 
@@ -14,7 +14,7 @@ const fields = {
   leaseMaxMs: { type: 'uint64', toHttp, about: 'Their maximum lifetime; 0: as set for the mount' },
 } as const;
 
-/** The lifetime of IAM users. Sessions have one of their own, which AWS enforces. */
+/** The operations that set and show the lifetime of IAM users. Sessions have their own lifetime, which AWS enforces. */
 export function leaseOperations(): readonly Operation[] {
   const face = { pathTemplate: '{mount}/config/lease', engine: 'awscredentials' } as const;
   return [
@@ -24,7 +24,7 @@ export function leaseOperations(): readonly Operation[] {
       summary: 'Sets the lifetime of IAM users',
       capability: 'update',
       request: { mount: mountField, ...fields },
-      response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+      response: { revision, warnings: warningsField },
       run: {
         kind: 'write',
         handle(c, { leaseMs: ttlMs, leaseMaxMs: maxTtlMs }) {

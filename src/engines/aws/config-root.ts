@@ -12,7 +12,8 @@ import {
   type ProcedureContext,
   revision,
 } from '../../vault/index.ts';
-import { mountField, ownKeyDueMs } from '../own-key.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { ownKeyDueMs } from '../own-key.ts';
 import { accountOf, rootKeys } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
 import { namesOf } from './names.ts';
@@ -46,7 +47,7 @@ export function rootOperations(parts: AwsParts, random: Random): readonly Operat
       capability: 'update',
       addsData: true,
       request,
-      response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+      response: { revision, warnings: warningsField },
       run: { kind: 'procedure', handle: (c, asked) => putRoot(parts, random, c, asked) },
     }),
     defineOperation({
@@ -85,7 +86,7 @@ async function putRoot(
   const { accessKey, ...settings } = changedFields(
     rootFields,
     asked,
-    // A new role replaces the key, and a new key the role.
+    // Setting a role clears the access key, and setting an access key clears the role.
     {
       ...before.root,
       accessKey: roleArn ? '' : (before.key?.id ?? ''),
@@ -97,7 +98,7 @@ async function putRoot(
   for (const type of ['IAM', 'STS'] as const)
     namesOf(type, settings.usernameTemplate, random, c.nowMs);
   await checkPlan(planOf(settings));
-  // Only the vault knows the secret key after it has changed it.
+  // The same access key id keeps its stored secret, because only the vault knows the secret after a rotation.
   const isSame = accessKey !== '' && accessKey === before.key?.id && secretKey === '';
   const secret = isSame ? (before.key?.secret ?? '') : secretKey;
   if ((accessKey === '') !== (secret === ''))
@@ -137,7 +138,7 @@ async function putRoot(
       );
     roots.write(at, [ONLY], { ...root, account: account || (isSame ? (last?.account ?? '') : '') });
     const stored = rootKeys.read(at, ONLY);
-    // A rotation of this key may be in progress.
+    // The stored state of an unchanged key is retained, because a rotation of it may be in progress.
     const own = stored?.key?.id === accessKey ? stored : { createdAtMs: 0 };
     const changed = { ...own, key, dueAtMs };
     rootKeys.write(at, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
@@ -146,7 +147,10 @@ async function putRoot(
   return { warnings: [...warnings, ...left] };
 }
 
-/** New keys of IAM are unknown for some seconds, and tools write them here at once. So a refused key is only a warning. */
+/**
+ * Looks up the AWS account of a key. A refused key is only a warning, because IAM doesn't know a new key for some
+ * seconds, and tools write it here at once.
+ */
 async function accountNumber(
   parts: AwsParts,
   known: Parameters<typeof accountOf>[1],

@@ -11,36 +11,37 @@ import {
   type ProcedureContext,
   revision,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, roleField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { accountOf, knownRoot } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
 import { dropUser, hasUser, makeUser } from './iam-users.ts';
-import { namesOf, roleField } from './names.ts';
+import { namesOf } from './names.ts';
 import { book, kinds, ONLY, times } from './records.ts';
 import { requireRole, SESSION_MS_MIN } from './roles.ts';
 import { chosenArn, newSession } from './sessions.ts';
 
 const LIMIT_MS = 20_000;
 const SESSION_MS = 3_600_000;
-/** A new user may be unknown to some servers of AWS for this long. */
+/** A new IAM user may be unknown to some of AWS's servers for this long. */
 const SETTLED_MS = 30_000;
 
-/** The data of a lease about its user. */
+/** The data that a lease stores about its IAM user. */
 interface UserLease {
   readonly username: string;
   readonly madeAtMs: number;
 }
 
-/** AWS ends sessions itself, and nobody can end them earlier. */
+/** The lease of an STS session. Revoking it does nothing, because AWS can't end a session early. */
 export const sessionLease: LeaseKind = { revoke: () => Promise.resolve() };
 
-/** Users are deleted with their leases. */
-export function userLease(parts: AwsParts): LeaseKind {
+/** The lease of an IAM user. Revoking it deletes the user. */
+export function userLease(parts: AwsParts): TypedLeaseKind<UserLease> {
   return {
     server: () => 'aws',
     needs: [kinds.root, kinds.rootKey, kinds.user],
     async revoke(c, { data }) {
-      const { username, madeAtMs } = data as UserLease;
+      const { username, madeAtMs } = data;
       const { mount } = c;
       const known = await c.transact((storage) => knownRoot({ storage, mount }));
       const isGone = await dropUser(
@@ -56,7 +57,7 @@ export function userLease(parts: AwsParts): LeaseKind {
         );
     },
     forgotten(storage, mount, { data }) {
-      book.delete({ storage, mount }, (data as UserLease).username);
+      book.delete({ storage, mount }, data.username);
     },
   };
 }
@@ -90,7 +91,10 @@ const response = {
   arn: { type: 'string', httpUnset: 'left-out', about: 'Whose credentials they are' },
 } as const;
 
-/** Clients read credentials or write to the same path, which takes another right. */
+/**
+ * The two operations that issue AWS credentials. Clients either read or write the same path, which takes different
+ * rights.
+ */
 export function issuingOperations(parts: AwsParts, random: Random): readonly Operation[] {
   const ways = [
     ['awscredentials.issue', 'read'],
@@ -136,7 +140,8 @@ async function issue(
 
   if (role.credentialType === 'iam_user') {
     const username = nameFor('IAM');
-    // Default names are unique. Any other may belong to an existing user, which the vault must not delete.
+    // Default names are unique. A name from a custom template may belong to an existing user, which the vault must not
+    // delete.
     const isOwnName = usernameTemplate !== '';
     if (isOwnName && (await hasUser(account, username, AbortSignal.timeout(LIMIT_MS))))
       throw nameTaken(username);
@@ -169,7 +174,7 @@ async function issue(
     asked.roleSessionName || nameFor(role.credentialType === 'federation_token' ? 'STS' : 'IAM');
   const maxTtlMs = role.maxStsTtlMs;
   const ttlMs = asked.ttlMs || role.defaultStsTtlMs || SESSION_MS;
-  // The mount's own limit may be below the least that AWS issues.
+  // The mount's maximum lifetime may be shorter than the shortest session that AWS issues.
   const longestMs = Math.min(ttlMs, maxTtlMs || ttlMs, lifeTimes(mount.tuning ?? {}).maxMs);
   if (longestMs < SESSION_MS_MIN) throw tooShort();
   const grant = { kind: 'session', path, data: {}, ttlMs, maxTtlMs, renewable: false };

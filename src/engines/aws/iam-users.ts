@@ -5,7 +5,7 @@ import { type AwsAccount, isAbsent } from './aws-account.ts';
 import type { AwsRole } from './roles.ts';
 import { members, tagsOf } from './sessions.ts';
 
-/** The name of the policy in a user that has `policy_document`. */
+/** The name of the inline policy that an IAM user gets from the role's `policy_document`. */
 const OWN_POLICY = 'strongroom';
 
 /**
@@ -48,7 +48,7 @@ export async function makeUser(
   );
 }
 
-/** Deletes a user with everything that belongs to it. @returns false if there is none. */
+/** Deletes an IAM user with everything that belongs to it. @returns false if the user doesn't exist. */
 export async function dropUser(
   account: AwsAccount,
   username: string,
@@ -65,7 +65,7 @@ export async function dropUser(
       await unlessAbsent(account.iam(removal, { ...user, [field]: one }, signal));
   };
   try {
-    // The keys end first, because the rest may fail.
+    // The access keys are deleted first, so that the user loses access even if a later step fails.
     await each(
       'ListAccessKeys',
       'AccessKeyMetadata/member/AccessKeyId',

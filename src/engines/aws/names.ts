@@ -1,27 +1,17 @@
 import { AccountNames, type MoreForNames } from '../../accounts/index.ts';
-import { invalidRequest, type Random } from '../../lib/index.ts';
-import type { NameForm } from '../../vault/index.ts';
+import { type Random } from '../../lib/index.ts';
+import { nameRule } from '../common-fields.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const roleNames = nameRule(/^[\w+=,.@-]{1,128}$/, 'or characters of "_+=,.@-"');
 
-export const roleNames: NameForm = {
-  isName: (given) => /^[\w+=,.@-]{1,128}$/.test(given) && given !== '.' && given !== '..',
-  check(given) {
-    if (roleNames.isName(given)) return given;
-    throw invalidRequest(
-      'Cannot take the name: it has 1 to 128 letters, digits, or characters of "_+=,.@-"',
-    );
-  },
-};
-
-/** The limits of IAM for users and sessions of roles, and of STS for federated users. */
+/** The maximum lengths of names: IAM's for users and role sessions, and STS's for federated users. */
 const LENGTHS = { IAM: 64, STS: 32 } as const;
-/** Begins like Vault's names, but keeps all random letters. */
+/** The default template for AWS user names. They begin like Vault's, but the random letters are never cut off. */
 export const USUAL_TEMPLATE =
   '{{ if (eq .Type "STS") }}{{ printf "vault-%s-%s" (unix_time) (random 15) }}{{ else }}' +
   '{{ printf "vault-%s-%s-%s" (printf "%s-%s" (.DisplayName) (.PolicyName) | truncate 26) (unix_time) (random 20) }}{{ end }}';
 
-/** @param type "STS" for federated users. */
+/** The extra values that a template for AWS user names can use. @param type "STS" for federated users. */
 export const moreFor =
   (type: keyof typeof LENGTHS): MoreForNames =>
   ({ roleName }) => ({ Type: type, PolicyName: roleName });
@@ -30,7 +20,11 @@ export function lengthMaxOf(type: keyof typeof LENGTHS): number {
   return LENGTHS[type];
 }
 
-/** @param template "" for the default. @throws StrongroomError `request.invalid` */
+/**
+ * Returns a function that generates AWS user names from a template.
+ * @param template "" for the default.
+ * @throws StrongroomError `request.invalid`
+ */
 export function namesOf(
   type: keyof typeof LENGTHS,
   template: string,
@@ -48,7 +42,7 @@ export function namesOf(
     allowed(names.make({ displayName: allowed(displayName), roleName }));
 }
 
-/** AWS accepts only these characters. */
+/** Replaces the characters that AWS doesn't accept in names. */
 function allowed(text: string): string {
   return text.replace(/[^\w+=,.@-]/g, '_');
 }

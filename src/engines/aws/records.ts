@@ -2,19 +2,19 @@ import type { MountIdentity } from '../../features/index.ts';
 import { type MessageOf, MountRecords, type ReadsMount } from '../../vault/index.ts';
 import type { rootFields } from './root-fields.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the AWS engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
-  /** The settings for the account. */
+  /** The settings of the AWS account. */
   root: 1,
-  /** The key with which the vault manages the account. */
+  /** The access key with which the vault manages the AWS account. */
   rootKey: 2,
-  /** The lifetime of users. */
+  /** The configured lifetime of IAM users. */
   times: 3,
-  /** By name. */
+  /** Roles, by name. */
   role: 4,
   /** The lease of each user, by the user's name. */
   user: 5,
-  /** By name. */
+  /** Static roles, by name. */
   staticRole: 6,
   /** The keys of static roles, by the user's name. */
   staticKey: 7,
@@ -23,13 +23,16 @@ export const kinds = {
 /** The key of the only record of a kind. */
 export const ONLY = 'config';
 
-/** The settings without the key, which changes by itself. */
+/** The stored settings of an AWS account. The access key has its own record, because it is rotated. */
 export interface AwsRoot extends Omit<MessageOf<typeof rootFields>, 'accessKey'> {
   /** The number of the AWS account; "" if it is unknown. */
   readonly account: string;
-  /** Written by a tenant's administrator, so it may not lead to the node's own machine or use its identity. */
+  /**
+   * Whether a tenant's administrator wrote the settings. They may then neither lead to the node's own machine nor use
+   * its identity.
+   */
   readonly isOutsideOnly: boolean;
-  /** With `roleArn`: as whom the vault gets credentials of this role. */
+  /** The identity in the tokens with which the vault assumes `roleArn`. */
   readonly identity?: MountIdentity;
 }
 

@@ -9,14 +9,14 @@ import {
   type Operation,
   storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
-import { roleField, roleNames } from './names.ts';
+import { mountField, roleField } from '../common-fields.ts';
+import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
 
 export const TYPES = ['assumed_role', 'iam_user', 'federation_token', 'session_token'] as const;
 export type CredentialType = (typeof TYPES)[number];
 
-/** AWS's limits for sessions. */
+/** The shortest lifetime that AWS allows for a session. */
 export const SESSION_MS_MIN = 900_000;
 const ARNS_MAX = 100;
 
@@ -78,7 +78,7 @@ export function requireRole(...[c, name]: Parameters<typeof roles.read>): AwsRol
   return role;
 }
 
-/** The settings that belong to only some types. */
+/** The role settings that only some credential types allow, with those types. */
 const ONLY_FOR: Readonly<Partial<Record<keyof AwsRole, readonly CredentialType[]>>> = {
   roleArns: ['assumed_role'],
   externalId: ['assumed_role'],
@@ -130,14 +130,14 @@ function check(role: AwsRole): void {
       );
 }
 
-/** AWS limits the length of policies, also that of their white space. */
+/** Removes white space from a policy's JSON, because it counts towards AWS's length limit. */
 function compact(policy: string): string {
   if (policy.trim() === '') return '';
   try {
     const found: unknown = JSON.parse(policy);
     if (typeof found === 'object' && found !== null) return JSON.stringify(found);
   } catch {
-    // Refused below.
+    // Invalid JSON is rejected below.
   }
   throw invalidRequest('policy_document is no JSON object');
 }

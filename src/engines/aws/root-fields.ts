@@ -3,13 +3,13 @@ import type { MessageSpec } from '../../vault/index.ts';
 import { ownKeyFields } from '../own-key.ts';
 
 const text = (about: string) => ({ type: 'string', max: 2048, about }) as const;
-/** Clients send -1 for the default. */
+/** The stored value of `max_retries` that means the default. Clients send it as -1. */
 export const RETRIES_BY_DEFAULT = 0xffff_ffff;
 export const RETRIES_MAX = 10;
 
-/** The fields of the configuration that can be read. */
+/** The fields of the AWS configuration that callers can read back. */
 export const rootFields = {
-  // Hidden in the audit log, because people mix it up with the secret one.
+  // The access key id is hidden in the audit log, because people mix it up with the secret key.
   accessKey: {
     ...text('Access key id of the vault\'s user; "": the identity of the node'),
     sensitive: true,
@@ -40,7 +40,10 @@ export const rootFields = {
   ...ownKeyFields,
 } as const satisfies MessageSpec;
 
-/** Settings that tools write with each request, read back and compare. */
+/**
+ * Vault's settings that have only one possible value here. Tools write them with each request, read them back and
+ * compare.
+ */
 export const fixedRootFields = {
   sts_fallback_endpoints: { is: [], or: [null, ''], why: 'there is one address for STS' },
   sts_fallback_regions: { is: [], or: [null, ''], why: 'there is one address for STS' },

@@ -2,21 +2,21 @@ import { invalidRequest } from '../../lib/index.ts';
 import { type AwsAccount, textIn } from './aws-account.ts';
 import type { AwsRole } from './roles.ts';
 
-/** Credentials as AWS issues them for a limited time. It ends them itself. */
+/** Temporary credentials from STS, which AWS expires by itself. */
 export interface AwsSession {
   readonly accessKey: string;
   readonly secretKey: string;
   readonly securityToken: string;
-  /** The session of a role, or the federated user. */
+  /** The ARN of the role session, or of the federated user. */
   readonly arn: string;
 }
 
 interface SessionRequest {
   readonly role: AwsRole;
-  /** For logs of AWS. */
+  /** The session's name, which appears in AWS's logs. */
   readonly name: string;
   readonly ttlMs: number;
-  /** Which of the role's `roleArns`; "": the only one. */
+  /** The AWS role to assume, which must be in the role's `roleArns`; "": the only one there. */
   readonly roleArn: string;
   readonly mfaCode: string;
 }
@@ -79,7 +79,7 @@ export function chosenArn({ roleArns }: AwsRole, wanted: string): string {
   );
 }
 
-/** A list in the query protocol: "Tags.member.1.Key". */
+/** Encodes a list as parameters of AWS's query protocol, such as "Tags.member.1.Key". */
 export function members(
   name: string,
   items: readonly Readonly<Record<string, string>>[],

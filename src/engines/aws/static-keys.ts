@@ -14,11 +14,11 @@ import { kinds } from './records.ts';
 /** The keys of a user that a static role manages. */
 interface StaticKey extends RotatingKey {
   readonly periodMs: number;
-  /** The role was deleted, and its keys follow. */
+  /** Whether the role was deleted, so that the background job deletes its keys. */
   readonly isLeaving?: boolean;
 }
 
-/** By the name of the user. */
+/** The access keys of static roles, by the name of the IAM user. */
 export const staticKeys = new MountRecords<StaticKey>(kinds.staticKey);
 
 export function staticRotation(
@@ -49,7 +49,7 @@ export function staticRotation(
 export function staticKeyRecords(parts: AwsParts, rotator: KeyRotator): RecordKind {
   return {
     number: kinds.staticKey,
-    // A slow user must not hold up the others.
+    // Several users are rotated at the same time, so that a slow one doesn't hold up the others.
     atOnce: { all: 8, inFolder: 8 },
     async ended(c, [username = '']) {
       const { mount } = c;

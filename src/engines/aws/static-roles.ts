@@ -13,10 +13,10 @@ import {
   storeOf,
   type WritesMount,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, roleField } from '../common-fields.ts';
 import { knownRoot } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
-import { roleField, roleNames } from './names.ts';
+import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
 import { staticKeys, staticRotation, wakeOfStatic } from './static-keys.ts';
 
@@ -37,7 +37,7 @@ const staticRoles = new NamedRecords<MessageOf<typeof fields>>({
   shownFields: fields,
 });
 
-/** Users of IAM that exist already, and whose keys the vault replaces. */
+/** The operations for AWS static roles: existing IAM users whose access keys the vault rotates. */
 export function staticRoleOperations(parts: AwsParts, rotator: KeyRotator): readonly Operation[] {
   return [
     putStaticRole(parts, rotator),
@@ -49,7 +49,7 @@ export function staticRoleOperations(parts: AwsParts, rotator: KeyRotator): read
   ];
 }
 
-/** A new role has a key that works before the request succeeds. */
+/** Creates or changes an AWS static role. A new role gets a working key before the request succeeds. */
 function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
   return defineOperation({
     name: 'awscredentials.putStaticRole',
@@ -103,7 +103,10 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
   });
 }
 
-/** Deletes a role without a key, which would be useless. @returns false if there may be a key. */
+/**
+ * Deletes a static role whose first key could not be created.
+ * @returns false if a key may exist, so that the role stays.
+ */
 function dropUnused(c: WritesMount, name: string, username: string): boolean {
   const { key, next, before } = staticKeys.read(c, username) ?? {};
   if (key !== undefined || next !== undefined || before !== undefined) return false;

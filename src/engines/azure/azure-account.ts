@@ -11,7 +11,7 @@ import { type AzureConfig, cloudOf, credentialsOf, type KnownAzure } from './con
 
 export interface AzureParts {
   readonly clock: Clock;
-  /** Can name the address of the metadata service. */
+  /** The environment variables, which can name the address of Azure's metadata service. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
@@ -22,7 +22,7 @@ interface Asked {
   readonly headers?: Readonly<Record<string, string>>;
   readonly json?: object;
   readonly isOnce?: boolean;
-  /** Statuses of refusals for which the answer has no fields but `error`. */
+  /** HTTP error statuses that are not thrown. The response then has only the field `error`. */
   readonly accepts?: readonly number[];
 }
 
@@ -32,12 +32,12 @@ interface Password {
   readonly hint: string;
 }
 
-/** More than anybody needs. Azure limits the size of an application instead. */
+/** The most secrets of the vault's own application. Azure has no such limit, but limits the size of an application. */
 const SECRETS_MAX = 100;
-/** Of the API for roles and their assignments. */
+/** The version of Azure's API for roles and role assignments. */
 const ROLES_VERSION = '2022-04-01';
 
-/** The applications in a tenant that the vault may manage. */
+/** A client for the applications that the vault may manage in an Azure tenant. */
 export class AzureDirectory {
   readonly #parts: AzureParts;
   readonly #config: AzureConfig;
@@ -66,7 +66,7 @@ export class AzureDirectory {
     });
   }
 
-  /** @param id the object id of an application, or "appId=" and its client id. */
+  /** Reads an application's client id and secrets. @param id its object id, or "appId=" and its client id. */
   async describe(
     id: string,
     signal: AbortSignal,
@@ -82,7 +82,10 @@ export class AzureDirectory {
     throw serverUnreachable('Cannot read the application', 'the answer is none of Microsoft Graph');
   }
 
-  /** @param name by which the secret is found if the answer gets lost. */
+  /**
+   * Adds a secret to an application.
+   * @param name the display name by which the secret is found if the response is lost.
+   */
   async addSecret(
     id: string,
     name: string,
@@ -99,19 +102,22 @@ export class AzureDirectory {
     throw serverUnreachable('Cannot create the secret', 'the answer is none of Microsoft Graph');
   }
 
-  /** Finds secrets whose ids were lost, because the answer or this node failed. */
+  /**
+   * Finds an application's secrets by display name, for when their ids were lost because the response or this node
+   * failed.
+   */
   async secretsNamed(id: string, name: string, signal: AbortSignal): Promise<readonly string[]> {
     try {
       const { passwords } = await this.describe(id, signal);
       return passwords.filter((one) => one.displayName === name).map(({ keyId }) => keyId);
     } catch (error) {
-      // With the application, its secrets are gone.
+      // An application that no longer exists has no secrets.
       if (isRefusal(error) && error.details['code'] === '404') return [];
       throw error;
     }
   }
 
-  /** Succeeds if there is no such secret or application. */
+  /** Deletes a secret of an application. Succeeds if either doesn't exist. */
   async removeSecret(id: string, keyId: string, signal: AbortSignal): Promise<void> {
     await this.graph('POST', `${pathOf(id)}/removePassword`, signal, {
       json: { keyId },
@@ -131,7 +137,7 @@ export class AzureDirectory {
     }
   }
 
-  /** The secrets of the vault's own application. */
+  /** Lets `KeyRotator` rotate the secrets of the vault's own application. */
   ownSecrets(): KeyServer {
     const { clientId, rootPasswordTtlMs } = this.#config;
     const own = `appId=${clientId}`;
@@ -149,14 +155,14 @@ export class AzureDirectory {
         if (hint === undefined) return await this.removeSecret(own, id, signal);
         const { passwords } = await this.describe(own, signal);
         const [found, ...others] = passwords.filter((one) => one.hint === hint);
-        // With two that begin alike, nobody knows which one it was. Both are left for people to decide.
+        // If two secrets begin alike, it is unknown which one the vault had, so neither is deleted.
         if (found !== undefined && others.length === 0)
           await this.removeSecret(own, found.keyId, signal);
       },
     };
   }
 
-  /** The subscription in which roles are looked up by name; "": that of their scope. */
+  /** The subscription in which Azure roles are looked up by name; "": the one in the role's scope. */
   get subscription(): string {
     return this.#config.subscriptionId;
   }
@@ -165,7 +171,7 @@ export class AzureDirectory {
     return azureCloud(this.#config.environment)?.graph ?? '';
   }
 
-  /** Asks Microsoft Graph. */
+  /** Sends a request to Microsoft Graph. */
   async graph(
     method: HttpMethod,
     path: string,
@@ -175,7 +181,7 @@ export class AzureDirectory {
     return await this.#askAt('graph', `/v1.0${path}`, method, signal, options);
   }
 
-  /** Asks Azure Resource Manager about roles. */
+  /** Sends a request about roles to Azure Resource Manager. */
   async manage(
     method: HttpMethod,
     path: string,
@@ -186,7 +192,9 @@ export class AzureDirectory {
     return await this.#askAt('management', encodeURI(path), method, signal, all);
   }
 
-  /** Tokens are for the cloud's own address, even if it is reached at another one. */
+  /**
+   * Returns the resource that an access token is for: the cloud's own address, even if a custom endpoint is configured.
+   */
   #resource(server: 'graph' | 'management'): string {
     return azureCloud(this.#config.environment)?.[server] ?? '';
   }
@@ -207,7 +215,7 @@ export class AzureDirectory {
     const request = { method, url: url.href, headers: all, ...options };
     const api = server === 'graph' ? this.#api : this.#manager;
     const { status, answer } = await api.ask('Cannot manage the application', request, signal);
-    // Accepted refusals count as an answer without content, except for the text of the error.
+    // For an accepted error status, only the field `error` of the response is returned.
     return status < 300 ? answer : { error: answer['error'] };
   }
 }

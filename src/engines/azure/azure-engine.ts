@@ -3,6 +3,7 @@ import { invalidRequest, systemClock } from '../../lib/index.ts';
 import type { Plugin } from '../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
+import { recordKinds } from '../record-kinds.ts';
 import { AzureDirectory, type AzureParts } from './azure-account.ts';
 import { configOperations, type KnownAzure, kinds, knownAzure, ownSecrets } from './config.ts';
 import { roleOperations } from './roles.ts';
@@ -18,16 +19,11 @@ export function azureEngine({
   const { records: ownSecretRecords, rotateRoot } = ownSecret(parts);
   return {
     kind: 'secrets',
-    // Not "azure", because an auth method has that name and operations that begin with it.
+    // The type is not "azure", because an auth method has that name and operations that begin with it.
     type: 'azurecredentials',
     mountedAs: 'azure',
     about: 'Short-lived credentials for Azure.',
-    records: {
-      config: { number: kinds.config },
-      ownSecret: ownSecretRecords,
-      role: { number: kinds.role },
-      secret: { number: kinds.secret },
-    },
+    records: recordKinds(kinds, { ownSecret: ownSecretRecords }),
     errors: { 'azurecredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { secret: secretLease(parts), application: principalLease(parts) },
     operations: [
@@ -40,12 +36,11 @@ export function azureEngine({
   };
 }
 
-/** Replaces the secret of the vault's own application, with that secret. */
+/** Rotates the secret of the vault's own Azure application, using that same secret. */
 function ownSecret(parts: AzureParts) {
   return ownKey<KnownAzure>({
     engine: 'azurecredentials',
     rotator: new KeyRotator(parts.clock),
-    number: kinds.ownSecret,
     keys: ownSecrets,
     known: knownAzure,
     rotated({ config, secret }) {

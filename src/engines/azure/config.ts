@@ -24,21 +24,22 @@ import {
   type ReadsMount,
   revision,
 } from '../../vault/index.ts';
-import { mountField, ownKeyDueMs, ownKeyFields } from '../own-key.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { ownKeyDueMs, ownKeyFields } from '../own-key.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the Azure engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
   config: 1,
   /** The secret of the vault's own application. */
   ownSecret: 2,
-  /** By name. */
+  /** Roles, by name. */
   role: 3,
   /** The secrets of leases, by their names in Azure. */
   secret: 4,
 } as const;
 
 const SERVERS = ['authority', 'management', 'graph'] as const;
-/** As in Vault: 182 days. */
+/** The default lifetime of the vault's own Azure secret: 182 days, as in Vault. */
 const OWN_SECRET_MS = 15_724_800_000;
 
 const text = (about: string) => ({ type: 'string', max: 1024, about }) as const;
@@ -109,7 +110,10 @@ export function cloudOf({ environment, customEndpoint }: AzureConfig): AzureClou
   return { ...cloud, ...Object.fromEntries(own) };
 }
 
-/** @param clientSecret "" for the managed identity of the node. */
+/**
+ * Returns the credentials with which the vault calls Azure.
+ * @param clientSecret "" for the managed identity of the node.
+ */
 export function credentialsOf(config: AzureConfig, clientSecret: string): AzureCredentials {
   const { tenantId, clientId } = config;
   return clientSecret === ''
@@ -142,7 +146,7 @@ export function configOperations(): readonly Operation[] {
           isTyped: true,
         },
       },
-      response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+      response: { revision, warnings: warningsField },
       run: {
         kind: 'write',
         async handle(c, { clientSecret, ...asked }) {
@@ -152,7 +156,8 @@ export function configOperations(): readonly Operation[] {
           });
           const isSame = clientSecret === '' && before?.clientId === config.clientId;
           const stored = isSame ? ownSecretAt(c) : undefined;
-          // Azure only shows how a secret begins, so that is how it is found when it is replaced.
+          // A secret that the caller provides is identified by its first characters, because Azure shows only those. A
+          // rotation deletes it by this hint.
           const given =
             clientSecret === ''
               ? undefined
@@ -200,7 +205,10 @@ export function configOperations(): readonly Operation[] {
   ];
 }
 
-/** @param isTenant has no rights on the node, so its settings lead to Azure alone. */
+/**
+ * Validates the Azure configuration.
+ * @param isTenant whether a tenant writes it, who may use neither the node's identity nor custom endpoints.
+ */
 function check(config: AzureConfig, hasSecret: boolean, isTenant: boolean): void {
   const { tenantId, clientId, useManagedIdentity, customEndpoint } = config;
   if (useManagedIdentity && (hasSecret || isTenant))
@@ -220,7 +228,7 @@ function check(config: AzureConfig, hasSecret: boolean, isTenant: boolean): void
     throw invalidRequest('custom_endpoint is only for the root namespace');
 }
 
-/** Objects of Azure have UUIDs. */
+/** Whether a text is a UUID, as the ids of Azure's objects are. */
 export function isId(text: string): boolean {
   return /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(text);
 }

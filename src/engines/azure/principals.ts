@@ -6,10 +6,10 @@ import type { AzureRole } from './roles.ts';
 
 const ASSIGNMENTS = '/providers/Microsoft.Authorization/roleAssignments';
 
-/** Names of applications that the vault creates begin with this. */
+/** The prefix of the names of all applications that the vault creates. */
 export const PREFIX = 'strongroom-app-';
 
-/** An application that the vault creates for one lease. All of it is decided before Azure knows it. */
+/** An application that the vault creates for one lease. All its names and ids are chosen before Azure is called. */
 export interface NewPrincipal {
   readonly name: string;
   /** The roles with their scopes, and the paths of their assignments. */
@@ -61,14 +61,15 @@ export async function makePrincipal(
   );
   const made = { application: String(id), clientId: String(appId) };
   await noted(made.application);
-  // Until the application is known everywhere, Azure answers that it is invalid, or somebody else's.
+  // The request is retried, because Azure calls a new application invalid, or somebody else's, until all its servers
+  // know it.
   const principal = await soon(
     () => principalOf(directory, made.clientId, signal),
     ['400', '403', '404'],
   );
   for (const { path, role } of assignments)
     await directory.manage('PUT', path, signal, {
-      // With its type, Azure accepts a principal that it doesn't know everywhere yet.
+      // If the request names the principal's type, Azure accepts a principal that not all its servers know yet.
       json: {
         properties: {
           roleDefinitionId: role,
@@ -76,7 +77,7 @@ export async function makePrincipal(
           principalType: 'ServicePrincipal',
         },
       },
-      // It was assigned by a request whose answer got lost.
+      // A conflict means that an earlier attempt assigned the role, and its response was lost.
       accepts: [409],
     });
   for (const group of groups) await soon(() => join(directory, group, principal, signal), ['404']);
@@ -120,7 +121,7 @@ export async function removePrincipal(
 const at = (name: string) => `/applications(uniqueName='${name}')`;
 const ofClient = (clientId: string) => `/servicePrincipals(appId='${clientId}')?$select=id`;
 
-/** The object id of an application's service principal, which is created if there is none. */
+/** Returns the object id of an application's service principal, and creates the principal if there is none. */
 async function principalOf(
   directory: AzureDirectory,
   clientId: string,
@@ -145,7 +146,7 @@ async function join(
     accepts: [400],
   });
   const { message: said = '' } = (error ?? {}) as { readonly message?: string };
-  // It joined by a request whose answer got lost.
+  // "Already exists" means that an earlier attempt added the member, and its response was lost.
   if (error !== undefined && !/already exist/i.test(said))
     throw serverRefused(
       'Cannot add the application to a group',

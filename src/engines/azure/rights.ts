@@ -3,10 +3,12 @@ import { invalidRequest, type Payload } from '../../lib/index.ts';
 import type { AzureDirectory } from './azure-account.ts';
 import { isId } from './config.ts';
 
-/** A role of Azure that applies to a scope, such as a subscription. By the names of Vault's API. */
+/**
+ * An Azure role with the scope that it applies to, such as a subscription. The field names are those of Vault's API.
+ */
 export interface GivenRole {
   readonly role_name: string;
-  /** Its path in Azure Resource Manager. */
+  /** The role's path in Azure Resource Manager. */
   readonly role_id: string;
   readonly scope: string;
 }
@@ -17,7 +19,7 @@ export interface GivenGroup {
   readonly object_id: string;
 }
 
-/** Enough for any program. Each takes a request to Azure while a caller waits. */
+/** The most Azure roles or groups in a role of the vault. Each takes a request to Azure while a caller waits. */
 const RIGHTS_MAX = 20;
 const DEFINITIONS = '/providers/Microsoft.Authorization/roleDefinitions';
 
@@ -43,7 +45,10 @@ export function groupsIn(json: string): readonly GivenGroup[] {
   });
 }
 
-/** Completes names and ids. @throws StrongroomError `request.invalid` for a role that doesn't exist, or isn't the only one */
+/**
+ * Looks up the missing name or id of each Azure role.
+ * @throws StrongroomError `request.invalid` for a role that doesn't exist or is ambiguous.
+ */
 export async function withRoleIds(
   directory: AzureDirectory,
   given: readonly GivenRole[],
@@ -67,7 +72,7 @@ export async function withRoleIds(
   return found;
 }
 
-/** The same for groups. */
+/** Looks up the missing name or id of each Azure group. */
 export async function withGroupIds(
   directory: AzureDirectory,
   given: readonly GivenGroup[],
@@ -91,7 +96,7 @@ export async function withGroupIds(
   return found;
 }
 
-/** @returns undefined if there is none. */
+/** Runs a lookup in Azure, and returns undefined if the object doesn't exist. */
 async function sought(ask: () => Promise<Payload>): Promise<Payload | undefined> {
   try {
     return await ask();
@@ -110,7 +115,7 @@ function onlyOne(what: string, name: string, answer: unknown): Payload {
   throw invalidRequest(`Azure ${why} ${what} "${name}"${advice}`);
 }
 
-/** Other fields of the items are ignored, as in Vault. */
+/** Parses a JSON list of roles or groups. Unknown fields of the items are ignored, as in Vault. */
 function itemsIn(
   field: string,
   json: string,
@@ -139,7 +144,7 @@ function parsed(json: string): unknown {
   }
 }
 
-/** A path of Azure Resource Manager. It becomes a part of a URL. */
+/** Whether a text is a valid path of Azure Resource Manager, so that it is safe in a URL. */
 function isPath(text: string): boolean {
   return (
     /^\/[^?#%\\]+$/.test(text) && !text.split('/').some((part) => part === '..' || part === '.')

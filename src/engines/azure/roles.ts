@@ -10,14 +10,12 @@ import {
   type Operation,
   storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { lifetimeFields, mountField, roleField } from '../common-fields.ts';
 import { AzureDirectory, type AzureParts } from './azure-account.ts';
 import { isId, kinds, knownAzure } from './config.ts';
 import { groupsIn, rolesIn, withGroupIds, withRoleIds } from './rights.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
-
-/** Who can log in with an application, by the names of Microsoft Graph. */
+/** The sign-in audiences of Microsoft Graph, which say who can log in with an application. */
 const AUDIENCES = [
   'AzureADMyOrg',
   'AzureADMultipleOrgs',
@@ -48,14 +46,16 @@ const fields = {
     about:
       'Delete such an application at once, instead of after 30 days in which it can be restored',
   },
-  ttlMs: { type: 'uint64', about: 'Lifetime without renewal; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'Maximum lifetime; 0: as set for the mount' },
+  ...lifetimeFields,
   explicitMaxTtlMs: { type: 'uint64', about: 'The same, by another name; the shorter one counts' },
 } as const satisfies MessageSpec;
 
 export type AzureRole = MessageOf<typeof fields>;
 
-/** Settings that tools write with each request, read back and compare. */
+/**
+ * Vault's settings that have only one possible value here. Tools write them with each request, read them back and
+ * compare.
+ */
 const fixed = {
   persist_app: {
     is: false,
@@ -89,7 +89,7 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
         const [azureRoles, azureGroups] = [rolesIn(role.azureRoles), groupsIn(role.azureGroups)];
         const stored = { ...role, azureRoles: '[]', azureGroups: '[]' };
         if (azureRoles.length + azureGroups.length > 0) {
-          // An application that exists needs nothing from Azure yet.
+          // Azure is only called to look up roles and groups. A role for an existing application has none.
           const { result: known } = await c.transact((storage) => knownAzure({ storage, mount }));
           const directory = new AzureDirectory(parts, known);
           const signal = AbortSignal.timeout(LIMIT_MS);
@@ -101,7 +101,7 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
       },
     }),
     ...roles.others({
-      // Roles of earlier builds only have an application.
+      // Roles that older releases stored have neither `azureRoles` nor `azureGroups`.
       shown: ({ azureRoles = '[]', azureGroups = '[]', ...role }: Partial<AzureRole>) => ({
         ...role,
         azureRoles,
@@ -112,7 +112,7 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
   ];
 }
 
-/** The maximum lifetime; 0: that of the mount. */
+/** Returns a role's maximum lifetime, the shorter of its two settings; 0: that of the mount. */
 export function longestOf({
   maxTtlMs,
   explicitMaxTtlMs = 0,

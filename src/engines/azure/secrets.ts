@@ -11,7 +11,8 @@ import {
   revision,
   type StorageTransaction,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, roleField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { AzureDirectory, type AzureParts } from './azure-account.ts';
 import { kinds, knownAzure, secretIds } from './config.ts';
 import {
@@ -21,25 +22,28 @@ import {
   PREFIX,
   removePrincipal,
 } from './principals.ts';
-import { type AzureRole, longestOf, roleField, roles } from './roles.ts';
+import { type AzureRole, longestOf, roles } from './roles.ts';
 
 const LIMIT_MS = 20_000;
 const NAME_LETTERS = 24;
 /** Some of Azure's servers may not know a new application for this long. */
 const SETTLED_MS = 60_000;
 
-/** The data of a lease. The name is chosen before Azure knows the secret. */
+/**
+ * The data that a lease stores about a secret of an existing application. The secret's name is chosen before Azure is
+ * called.
+ */
 interface SecretLease {
   readonly application: string;
   readonly name: string;
 }
 
-/** The data of a lease with an application of its own. */
+/** The data that a lease stores about the application that was created for it. */
 interface PrincipalLease extends NewPrincipal {
   readonly madeAtMs: number;
 }
 
-/** Deletes the secret with the lease. */
+/** The lease of an Azure secret. Revoking it deletes the secret. */
 export function secretLease(parts: AzureParts): LeaseKind {
   return leaseOf<SecretLease>(
     parts,
@@ -51,7 +55,7 @@ export function secretLease(parts: AzureParts): LeaseKind {
   );
 }
 
-/** Deletes the application with the lease. */
+/** The lease of an Azure application. Revoking it deletes the application. */
 export function principalLease(parts: AzureParts): LeaseKind {
   return leaseOf<PrincipalLease>(parts, async (directory, lease, { assigned, signal, nowMs }) => {
     const wasThere = await removePrincipal(directory, lease, assigned, signal);
@@ -71,20 +75,19 @@ function leaseOf<Data extends { readonly name: string }>(
     data: Data,
     c: { readonly assigned: string; readonly signal: AbortSignal; readonly nowMs: number },
   ) => Promise<void>,
-): LeaseKind {
+): TypedLeaseKind<Data> {
   return {
     server: () => 'azure',
     needs: [kinds.config, kinds.ownSecret, kinds.secret],
     async revoke({ mount, nowMs, transact }, { data }) {
       const { known, assigned } = await transact((storage) => ({
         known: knownAzure({ storage, mount }),
-        assigned: secretIds.read({ storage, mount }, (data as Data).name)?.id ?? '',
+        assigned: secretIds.read({ storage, mount }, data.name)?.id ?? '',
       }));
       const signal = AbortSignal.timeout(LIMIT_MS);
-      await remove(new AzureDirectory(parts, known), data as Data, { assigned, signal, nowMs });
+      await remove(new AzureDirectory(parts, known), data, { assigned, signal, nowMs });
     },
-    forgotten: (storage, mount, { data }) =>
-      secretIds.delete({ storage, mount }, (data as Data).name),
+    forgotten: (storage, mount, { data }) => secretIds.delete({ storage, mount }, data.name),
   };
 }
 
@@ -143,7 +146,10 @@ async function issueForExisting(parts: AzureParts, c: ProcedureContext, wanted: 
   );
 }
 
-/** The lease knows all that will be created, so nothing remains if a step fails. */
+/**
+ * Creates an application for one lease. The lease is stored first and names everything, so nothing remains if a step
+ * fails.
+ */
 async function issueApplication(parts: AzureParts, c: ProcedureContext, wanted: Wanted) {
   const { role, directory } = wanted;
   const name = `${PREFIX}${randomLetters(c.random, NAME_LETTERS)}`;
@@ -195,14 +201,14 @@ async function workingSecret(
   const { mount } = c;
   const { application, clientId, name } = to;
   const { maxMs } = lifeTimes(mount.tuning ?? {});
-  // Azure refuses the secret from then on, whatever happens to the vault.
+  // The secret gets an end date in Azure, so that it expires even if the vault never revokes it.
   const endsAtMs = parts.clock.wallMs() + Math.min(longestOf(role) || maxMs, maxMs);
   const isNew = role.applicationObjectId === '';
   const add = () => directory.addSecret(application, name, endsAtMs, signal);
   const { id, secret } = isNew
     ? await onceKnown(add, ['404'], { clock: parts.clock, signal })
     : await add();
-  // An application of its own takes its secrets with it.
+  // The secret's id is only stored for an existing application, because deleting a new application deletes its secrets.
   if (!isNew) await c.transact((storage) => secretIds.write({ storage, mount }, [name], { id }));
   const isAccepted = () => directory.isAccepted(clientId, secret);
   if (await waitForKey(isAccepted, parts.clock, signal)) return { clientId, clientSecret: secret };

@@ -33,7 +33,7 @@ export function sweepApplications(parts: AzureParts): Operation {
             found.push(...all.map(({ displayName }) => displayName));
             const next = answer['@odata.nextLink'];
             if (typeof next !== 'string' || !URL.canParse(next)) break;
-            // Only the query is used, so that the token goes to no other server.
+            // Only the query of the next page's link is used, so that the access token goes to no other server.
             query = Object.fromEntries(new URL(next).searchParams);
           }
           return found;

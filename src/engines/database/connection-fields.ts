@@ -33,7 +33,7 @@ export const detailFields = {
   passwordAuthentication: text('"password" or "scram-sha-256" (PostgreSQL)'),
 } as const satisfies MessageSpec;
 
-/** Stored, but never returned. */
+/** The connection details that are stored, but never returned. */
 export const secretFields = {
   privateKey: {
     ...pem('The key of the client certificate, in PEM (PostgreSQL)'),

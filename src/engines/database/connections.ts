@@ -12,15 +12,16 @@ import {
   storeOf,
   type WritesMount,
 } from '../../vault/index.ts';
+import { mountField, recordNames } from '../common-fields.ts';
 import { type Details, detailFields, NO_IDLE } from './connection-fields.ts';
-import { connectionField, mountField, names } from './names.ts';
+import { connectionField } from './names.ts';
 import { kinds, roots } from './records.ts';
 
 /** A configured database. */
 export interface Connection {
-  /** Unlike the name, the id never changes or gets reused. Leases refer to it. */
+  /** The connection's id, which leases refer to. Unlike the name, it never changes or gets reused. */
   readonly id: string;
-  /** Changes with every write. */
+  /** A random text that changes with every write, so that open connections are replaced. */
   readonly version: string;
   readonly plugin: string;
   readonly pluginVersion: string;
@@ -29,9 +30,9 @@ export interface Connection {
   readonly allowedRoles: readonly string[];
   readonly rootRotationStatements: readonly string[];
   readonly passwordPolicy: string;
-  /** Password changes of the vault's own login. */
+  /** The schedule for rotating the password of the vault's own login. */
   readonly rotation: Required<RotationPlan>;
-  /** Written by a tenant's administrator, so it may not lead to the node's own machine. */
+  /** Whether a tenant's administrator wrote the connection. It may then not lead to the node's own machine. */
   readonly isOutsideOnly?: boolean;
 }
 
@@ -42,7 +43,7 @@ export const connections = new NamedRecords<Connection>({
   what: 'Connection',
   path: '{mount}/config/{name}',
   request: { mount: mountField, name: connectionField },
-  names,
+  names: recordNames,
   store: storeOf(kinds.connection),
   shownFields: {
     pluginName: text('Type of the database'),
@@ -115,7 +116,7 @@ function noConnection(name: string): StrongroomError {
 
 const retired = new MountRecords<Connection & { readonly name: string }>(kinds.retired);
 
-/** Connections that were deleted or moved to another server while they had logins. */
+/** Lists the connections that were deleted or moved to another server while they still had logins. */
 export async function* retiredConnections({
   storage,
   mount,

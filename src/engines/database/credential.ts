@@ -9,7 +9,7 @@ export const credentialFields = {
 
 export type CredentialFields = MessageOf<typeof credentialFields>;
 
-/** Credentials that Vault supports for some databases, but none of those here. */
+/** Credential types that Vault supports for some databases, but not for any that this engine supports. */
 const OTHERS = ['rsa_private_key', 'client_certificate'];
 
 /** @throws StrongroomError `request.invalid` */

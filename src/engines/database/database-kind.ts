@@ -2,32 +2,33 @@ import type { Login, LoginAnswer } from '../../accounts/index.ts';
 import type { Reach } from '../../lib/index.ts';
 import type { Details } from './connection-fields.ts';
 
-/** A login to create. */
+/** A database login that is about to be created. */
 export interface NewLogin extends Login {
   readonly expiresAtMs: number;
 }
 
 /** A kind of database: how it is configured, and how its logins are made. */
 export interface DatabaseKind {
-  /** Its names in `plugin_name`. */
+  /** The values of `plugin_name` that select this kind of database. */
   readonly plugins: readonly string[];
-  /** The connection details that it supports. */
+  /** The connection details that this kind of database supports. */
   readonly takes: readonly (keyof Details)[];
   readonly usernames: {
     readonly template: string;
-    /** In bytes. */
+    /** The maximum length of a user name, in bytes. */
     readonly lengthMax: number;
   };
-  /** On some of its servers an account can have two passwords, which gives applications time to switch. */
+  /** Whether some servers of this kind let an account have two passwords, which gives applications time to switch. */
   readonly keepsFormer?: boolean;
   /**
-   * Checks the details and extracts the login. They are stored and returned without its password.
+   * Validates the connection details and extracts the login from them. The details are stored and returned without the
+   * password.
    * @throws StrongroomError `request.invalid`
    */
   read(details: Details): ReadDetails;
-  /** Addresses of its servers as "host:port", to recognize connections to the same server. */
+  /** Returns the addresses of the database's servers as "host:port", to recognize connections to the same server. */
   places(details: Details): readonly string[];
-  /** Opens no connection yet, so an unreachable server only fails the first query. */
+  /** Creates a client without connecting yet, so an unreachable server only fails the first query. */
   open(settings: DatabaseSettings): Promise<Database>;
 }
 
@@ -44,13 +45,13 @@ export interface DatabaseSettings {
   readonly details: Details;
   /** The account with which the vault manages others. */
   readonly login: Login;
-  /** The addresses that it may connect to; undefined: all. */
+  /** The network addresses that the client may connect to; undefined: all. */
   readonly reach?: Reach | undefined;
 }
 
 /**
- * A detail of a refusal: the servers of a cluster that did not answer while others did. The error is a refusal, so that
- * the cluster as a whole does not count as unreachable.
+ * The key in an error's details for the servers of a cluster that didn't answer while others did. Such an error is a
+ * refusal, so that the cluster as a whole doesn't count as unreachable.
  */
 export const PARTLY_AWAY = 'away';
 
@@ -63,9 +64,9 @@ export interface Database extends AsyncDisposable {
   check(signal: AbortSignal): Promise<readonly string[]>;
   /** Warnings about accounts that a restart of the server would lose. Absent if it never loses any. */
   restartWarnings?(signal: AbortSignal): Promise<readonly string[]>;
-  /** Leaves nothing behind if it fails. */
+  /** Creates a login, and leaves nothing behind if that fails. */
   makeLogin(login: NewLogin, statements: LoginStatements, signal: AbortSignal): Promise<void>;
-  /** Extends the expiry date, if the database has one. */
+  /** Extends a login's expiry date, if the database has one. */
   renewLogin(
     login: Pick<NewLogin, 'username' | 'expiresAtMs'>,
     statements: readonly string[],
@@ -74,7 +75,7 @@ export interface Database extends AsyncDisposable {
   /** Refuses new sessions, ends the open ones and removes the login. Succeeds if the login does not exist. */
   dropLogin(username: string, statements: readonly string[], signal: AbortSignal): Promise<void>;
   setPassword(login: Login, signal: AbortSignal, change: PasswordChange): Promise<void>;
-  /** Logs in once, with a new connection. */
+  /** Tests a password by logging in once, over a new connection. */
   tryLogin(login: Login, signal: AbortSignal): Promise<LoginAnswer>;
   /** Whether an account can have two passwords at the same time on this server. Absent: it can't. */
   keepsFormer?(signal: AbortSignal): Promise<boolean>;
@@ -92,6 +93,6 @@ export interface PasswordChange {
 
 export interface LoginStatements {
   readonly creation: readonly string[];
-  /** These undo a creation that failed. */
+  /** The statements that undo a failed creation of a login. */
   readonly rollback: readonly string[];
 }

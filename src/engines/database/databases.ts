@@ -24,7 +24,7 @@ export class Databases {
   readonly #open: ServerConnections<Database>;
   readonly #outside: Reach;
 
-  /** @param outside the addresses that tenants may use. */
+  /** @param outside the network addresses that tenants' connections may lead to. */
   constructor(kinds: readonly DatabaseKind[], outside: Reach, clock: Clock = systemClock) {
     this.#outside = outside;
     this.#kinds = new Map(
@@ -63,7 +63,7 @@ export class Databases {
     return await this.#open.use(idOf(at.mount, connection), version, open, work);
   }
 
-  /** Compares only the addresses. */
+  /** Whether two connections lead to the same server, judged only by their addresses. */
   isSameServer(one: Connection, other: Pick<Connection, 'plugin' | 'details'>): boolean {
     const [places, others] = [one, other].map(({ plugin, details }) =>
       this.kindOf(plugin).places(details),
@@ -103,7 +103,7 @@ export class Databases {
   }
 
   /**
-   * The login that works now. After an interrupted change of the vault's own password, this may be the old or the new
+   * Finds out which of the vault's own passwords works. After an interrupted rotation, it may be the old or the new
    * one.
    */
   async #holding(

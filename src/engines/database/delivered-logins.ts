@@ -1,25 +1,29 @@
 import type { RotatingAccount } from '../../accounts/index.ts';
-import { type Delivering, decodeRecord, type Plugin } from '../../vault/index.ts';
-import { accounts, kinds, trials } from './records.ts';
+import { type Delivering, decodeRecord, type MessageOf, type Plugin } from '../../vault/index.ts';
+import { type ResponseOf } from '../../wire/index.ts';
+import { kinds } from './records.ts';
 import { staticRoles } from './static-role-records.ts';
 
 const LOGINS = 'static-creds/';
 
-/** Passwords of static roles, so that people can see which program has which. The version is the time of the change. */
-export const deliveredLogins: Delivering = {
+/** Tracks which program has received which password of a static role. The version is the time of the rotation. */
+export const deliveredLogins: Delivering<
+  MessageOf<typeof staticRoles.options.request>,
+  ResponseOf<'database.staticLogin'>
+> = {
   engine: 'database',
   operation: 'database.staticLogin',
   delivered: ({ name }, { lastRotationAtMs }) => ({
-    path: `${LOGINS}${staticRoles.spelled(String(name))}`,
-    version: Number(lastRotationAtMs),
+    path: `${LOGINS}${staticRoles.spelled(name)}`,
+    version: lastRotationAtMs,
   }),
   current(storage, mount, path) {
     if (!path.startsWith(LOGINS)) return undefined;
-    const name = path.slice(LOGINS.length);
-    const account = accounts.read({ storage, mount }, name);
+    const found = staticRoles.find({ storage, mount }, path.slice(LOGINS.length));
+    if (found === undefined) return undefined;
     // During a trial of a new password, programs with the previous one are up to date, too.
-    const atMs = trials.read({ storage, mount }, name)?.formerSinceMs ?? account?.rotatedAtMs;
-    return account && atMs !== undefined ? { version: atMs, sinceMs: atMs } : undefined;
+    const atMs = found.trial?.formerSinceMs ?? found.account.rotatedAtMs;
+    return { version: atMs, sinceMs: atMs };
   },
 };
 
@@ -32,9 +36,10 @@ export const watchedLogins: NonNullable<Plugin['watching']> = {
     const shown = { path: path.join('/'), revision };
     if (value === undefined) return [{ ...shown, kind: 'purge', version: 0 }];
     const { next, failures, rotatedAtMs } = decodeRecord<RotatingAccount>(value);
-    // Until the new password has worked, readers get the previous one.
+    // Watchers are only notified once the new password has worked, because readers get the previous one until then.
     const isNews = next === undefined && failures === undefined && rotatedAtMs > 0;
-    // Passwords have no version numbers, and a time in milliseconds is too long for one.
+    // The version is the rotation's time in seconds, because passwords have no version numbers and milliseconds don't
+    // fit the field.
     return isNews ? [{ ...shown, kind: 'put', version: Math.floor(rotatedAtMs / 1000) }] : [];
   },
 };

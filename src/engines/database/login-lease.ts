@@ -1,6 +1,7 @@
 import { isRefusal } from '../../accounts/index.ts';
 import { hasCode, hex, StrongroomError, sha256, utf8Bytes } from '../../lib/index.ts';
-import { type LeaseContext, type LeaseKind, MountRecords } from '../../vault/index.ts';
+import { type LeaseContext, MountRecords } from '../../vault/index.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { type Connection, connectionOfLogin, connections, forgetRetired } from './connections.ts';
 import { type Database, PARTLY_AWAY } from './database-kind.ts';
 import { type Databases, noRoot } from './databases.ts';
@@ -19,18 +20,17 @@ export interface LoginLease {
   readonly renewalId: string;
 }
 
-/** The lease of each login. */
+/** The lease id of each database login, by connection and user name. */
 export const loginLeases = new MountRecords<{ readonly lease: string }>(kinds.login);
 
 type Work = (database: Database, statements: readonly string[]) => Promise<void>;
 
-/** Logins are renewed and removed with their leases. */
-export function loginLease(databases: Databases): LeaseKind {
+/** The lease of a database login. Renewing or revoking it renews or removes the login. */
+export function loginLease(databases: Databases): TypedLeaseKind<LoginLease> {
   return {
-    server: (data) => (data as LoginLease).connectionId,
+    server: (data) => data.connectionId,
     needs: [kinds.connection, kinds.root, kinds.login, kinds.retired, kinds.statements],
-    async revoke(c, { data }) {
-      const lease = data as LoginLease;
+    async revoke(c, { data: lease }) {
       const drop: Work = async (database, statements) => {
         try {
           await database.dropLogin(lease.username, statements, limit());
@@ -45,21 +45,20 @@ export function loginLease(databases: Databases): LeaseKind {
       } catch (error) {
         const away = awayIn(error);
         if (away === undefined) throw error;
-        // The login is removed there once that server is back. Leases that don't need it are not held up.
+        // The error names the unreachable server of the cluster, so that only leases that need this server wait for it.
         const server = `${lease.connectionId} ${hex(sha256(utf8Bytes(away))).slice(0, 16)}`;
         const { message } = error as Error;
         throw new StrongroomError('account.server-unreachable', message, { details: { server } });
       }
     },
-    async renew(c, { data, endsAtMs }) {
-      const lease = data as LoginLease;
+    async renew(c, { data: lease, endsAtMs }) {
       const login = { username: lease.username, expiresAtMs: endsAtMs + GRACE_MS };
       await useWhereItIs(databases, c, lease, lease.renewalId, (database, statements) =>
         database.renewLogin(login, statements, limit()),
       );
     },
     async forgotten(storage, mount, { data }) {
-      const { connectionId, username } = data as LoginLease;
+      const { connectionId, username } = data;
       loginLeases.delete({ storage, mount }, connectionId, username);
       await forgetRetired({ storage, mount }, connectionId);
     },
@@ -114,7 +113,7 @@ async function useWhereItIs(
     if (!isDone || !hasCode(error, 'account.server-unreachable')) throw error;
   }
   if (!hasCode(failure, 'account.server-unreachable')) return failure;
-  // Leases that only need the previous server don't wait for this one.
+  // The error names the current server, so that leases that only need the previous server don't wait for it.
   const server = now?.connection.id ?? connectionId;
   return new StrongroomError(failure.code, failure.message, { details: { server } });
 }
@@ -123,21 +122,21 @@ export async function isThere(database: Database, username: string): Promise<boo
   try {
     return (await database.loginsWith(username, limit())).includes(username);
   } catch (error) {
-    // An account that may not list logins just tries.
+    // If the vault's account may not list logins, the operation is tried without that check.
     if (!isRefusal(error)) throw error;
     return false;
   }
 }
 
-/** The servers of a cluster that did not answer while the others succeeded. */
+/** Returns the servers of a cluster that an error names as unreachable while the others succeeded. */
 function awayIn(error: unknown): string | undefined {
   const away = error instanceof StrongroomError ? error.details[PARTLY_AWAY] : undefined;
   return typeof away === 'string' ? away : undefined;
 }
 
 /**
- * A database that rejects the vault's own login would refuse every request. It is treated as unreachable, so that the
- * lease waits for it.
+ * Reports the database as unreachable if the database rejects the vault's own login. It would refuse every request, so
+ * the lease has to wait for it.
  * @throws StrongroomError `account.server-unreachable`
  */
 async function requireAdmission(database: Database): Promise<void> {
@@ -149,7 +148,7 @@ async function requireAdmission(database: Database): Promise<void> {
   }
 }
 
-/** A database that takes longer for one login counts as unreachable. */
+/** The timeout for creating or removing one login. A slower database counts as unreachable. */
 const LIMIT_MS = 20_000;
 
 function limit(): AbortSignal {

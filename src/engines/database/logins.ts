@@ -14,10 +14,10 @@ import {
   type ProcedureContext,
   type ReadsMount,
 } from '../../vault/index.ts';
+import { mountField, roleField } from '../common-fields.ts';
 import { requireConnection } from './connections.ts';
 import { type Databases, noRoot } from './databases.ts';
 import { GRACE_MS, isThere, type LoginLease, loginLeases } from './login-lease.ts';
-import { mountField, roleField } from './names.ts';
 import { USUAL_PASSWORD } from './passwords.ts';
 import { roots } from './records.ts';
 import { roles } from './roles.ts';
@@ -75,8 +75,8 @@ export function issueLogin(databases: Databases, random: Random): Operation {
         // revoked.
         const at = { mount, name: role.dbName };
         return await databases.use(at, connection, root, async (database) => {
-          // Default names are unique. Any other may belong to an existing account, which the vault must not remove
-          // with the lease.
+          // Default names are unique. A name from a custom template may belong to an existing account, which the vault
+          // must not remove with the lease.
           if (isOwnName && (await isThere(database, username))) throw nameTaken(username);
           return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
             const login = { username, password, expiresAtMs: endsAtMs + GRACE_MS };
@@ -117,8 +117,8 @@ class KnownTemplates {
 }
 
 /**
- * People choose their display names. A statement may have the name in nested quotes, as in EXECUTE '.. "{{name}}" ..',
- * where escaping it once is not enough.
+ * Removes quotes from a display name, which people choose themselves. A statement may have the name in nested quotes,
+ * as in EXECUTE '.. "{{name}}" ..', where escaping it once is not enough.
  */
 function withoutQuotes(displayName: string): string {
   return displayName.replace(/['"`\\$;]/g, '-');
@@ -141,7 +141,7 @@ function planned(
   return { role, connection, root, password };
 }
 
-/** An empty list allows no role. */
+/** Whether a connection's `allowed_roles` include a role. An empty list allows none. */
 export function isAllowed(allowed: readonly string[], role: string): boolean {
   return allowed.some((pattern) => isLike(pattern, role));
 }

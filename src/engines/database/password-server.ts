@@ -1,20 +1,28 @@
-import type { PasswordServer } from '../../accounts/index.ts';
-import type { Database, DatabaseKind } from './database-kind.ts';
+import type { PasswordServer, RotatingAccount } from '../../accounts/index.ts';
+import type { MountRef } from '../../vault/index.ts';
+import type { Connection } from './connections.ts';
+import type { Database } from './database-kind.ts';
+import type { Databases } from './databases.ts';
 import { statementsIn } from './statement-fields.ts';
 
-/** Changes passwords at a database for `PasswordRotator`. */
+/** Lets `PasswordRotator` change passwords at a database. @param at the mount and the name of the connection. */
 export function passwordServer(
-  kind: DatabaseKind,
-  use: <T>(work: (database: Database) => Promise<T>) => Promise<T>,
-  written: readonly string[],
+  databases: Databases,
+  at: { readonly mount: MountRef; readonly name: string },
+  { connection, root }: { readonly connection: Connection; readonly root: RotatingAccount },
+  customStatements: readonly string[],
 ): PasswordServer {
-  const statements = statementsIn(written);
+  const kind = databases.kindOf(connection.plugin);
+  const statements = statementsIn(customStatements);
+  const use = <T>(work: (database: Database) => Promise<T>) =>
+    databases.use(at, connection, root, work);
   const server: PasswordServer = {
     setPassword: (login, signal, former) =>
       use((one) => one.setPassword(login, signal, { statements, former })),
     tryLogin: (login, signal) => use((one) => one.tryLogin(login, signal)),
   };
-  // Custom statements may or may not leave the previous password valid.
+  // There is no grace period with custom statements, because it is unknown whether they leave the previous password
+  // valid.
   if (kind.keepsFormer !== true || statements.length > 0) return server;
   return {
     ...server,

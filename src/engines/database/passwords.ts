@@ -1,6 +1,5 @@
 /**
- * The default password policy, which is the same as Vault's. A statement can have such a password in any kind of
- * quotes.
+ * The default policy for database passwords, the same as Vault's. Its characters are safe in any kind of SQL quotes.
  */
 export const USUAL_PASSWORD = `
 length = 20

@@ -10,7 +10,7 @@ import {
   unlessOwnHolds,
   wakeOf,
 } from '../../accounts/index.ts';
-import { invalidRequest, type Payload, randomLetters } from '../../lib/index.ts';
+import { invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
@@ -23,11 +23,12 @@ import {
   revision,
   warningsOfPolicy,
 } from '../../vault/index.ts';
+import { mountField, warningsField } from '../common-fields.ts';
 import { type Details, detailFields, secretFields } from './connection-fields.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import type { Databases } from './databases.ts';
-import { connectionField, mountField } from './names.ts';
+import { connectionField } from './names.ts';
 import { roots } from './records.ts';
 import { withKnownPassword } from './shared-logins.ts';
 import { statementsField } from './statement-fields.ts';
@@ -56,7 +57,27 @@ const settings = {
 
 const details = { ...detailFields, ...secretFields } as const;
 
-/** Settings that are left out keep their values. */
+const request = {
+  mount: mountField,
+  name: connectionField,
+  ...changeOf(settings),
+  ...changeOf(details),
+  // `verifyConnection` defaults to true on each write, regardless of the stored value.
+  verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
+  username: { type: 'string', max: 512, optional: true, about: 'The account of the vault' },
+  password: {
+    type: 'string',
+    max: 4096,
+    sensitive: true,
+    isTyped: true,
+    optional: true,
+    about: 'Its password; change it with `rotate-root`, so that nobody else knows it',
+  },
+} as const satisfies MessageSpec;
+
+type ConnectionRequest = MessageOf<typeof request>;
+
+/** Creates or changes a database connection. Settings that the request leaves out keep their values. */
 export function putConnection(databases: Databases): Operation {
   return defineOperation({
     name: 'database.putConnection',
@@ -65,36 +86,14 @@ export function putConnection(databases: Databases): Operation {
     capability: 'create-or-update',
     engine: 'database',
     exists: (storage, mount, { name }) => connections.read({ storage, mount }, name) !== undefined,
-    request: {
-      mount: mountField,
-      name: connectionField,
-      ...changeOf(settings),
-      ...changeOf(details),
-      // Defaults to true on each write, whatever is stored.
-      verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
-      username: { type: 'string', max: 512, optional: true, about: 'The account of the vault' },
-      password: {
-        type: 'string',
-        max: 4096,
-        sensitive: true,
-        isTyped: true,
-        optional: true,
-        about: 'Its password; change it with `rotate-root`, so that nobody else knows it',
-      },
-    },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    request,
+    response: { revision, warnings: warningsField },
     run: {
       kind: 'procedure',
       handle: (c, asked) => put(databases, c, asked.name, asked),
     },
   });
 }
-
-type ConnectionRequest = Payload & {
-  readonly verifyConnection: boolean | undefined;
-  readonly username: string | undefined;
-  readonly password: string | undefined;
-};
 
 async function put(
   databases: Databases,
@@ -148,7 +147,7 @@ async function put(
     const last = connections.read(at, name);
     const stored = roots.read(at, last?.id ?? connection.id);
     connections.write(at, name, connection);
-    // Logins that were made at the previous server end there.
+    // If the connection moves to another server, the previous one is retained so that its logins can be revoked there.
     if (last !== undefined && last.id !== connection.id) await retireConnection(at, name, last);
     const root = { ...ownLogin(login, known.root, stored), dueAtMs };
     roots.write(at, [connection.id], root, wakeOf(root));
@@ -158,7 +157,11 @@ async function put(
   return { warnings: [...read.doubts, ...doubts, ...policyDoubts] };
 }
 
-/** The role's next change would lock the vault out. @throws StrongroomError `request.invalid` */
+/**
+ * Rejects an account of a static role as the vault's own login, because the role's next rotation would lock the vault
+ * out.
+ * @throws StrongroomError `request.invalid`
+ */
 function requireNoRole(c: ReadsMount, name: string, username: string): void {
   const owner = username === '' ? undefined : owners.read(c, name, username)?.role;
   if (owner !== undefined)
@@ -168,8 +171,8 @@ function requireNoRole(c: ReadsMount, name: string, username: string): void {
 }
 
 /**
- * Checks a template before a role needs it. Names must be unique, or the vault would later remove an account that it
- * has not made.
+ * Checks that a `username_template` generates unique names. Otherwise the vault would later remove an account that it
+ * has not created.
  * @throws StrongroomError `request.invalid`
  */
 function checkTemplate(c: ProcedureContext, { usernames }: DatabaseKind, template: string): void {
@@ -194,11 +197,14 @@ function settingsOf(connection: Connection): MessageOf<typeof settings> {
   };
 }
 
-/** @throws StrongroomError `request.invalid` for a field that this kind of database does not support. */
+/**
+ * Merges a request's connection details with the stored ones.
+ * @throws StrongroomError `request.invalid` for a field that this kind of database does not support.
+ */
 function changedDetails(
   kind: DatabaseKind,
   plugin: string,
-  asked: Payload,
+  asked: ConnectionRequest,
   before: Connection | undefined,
 ): Details {
   for (const field of Object.keys(details) as (keyof Details)[])

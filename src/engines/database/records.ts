@@ -1,15 +1,15 @@
-import type { PasswordTrial, RotatingAccount } from '../../accounts/index.ts';
+import type { RotatingAccount } from '../../accounts/index.ts';
 import { MountRecords } from '../../vault/index.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the database engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
-  /** By name. */
+  /** Database connections, by name. */
   connection: 1,
   /** The login with which the vault manages others, by the connection's id. */
   root: 2,
-  /** By name. */
+  /** Roles for temporary logins, by name. */
   role: 3,
-  /** By name. */
+  /** Static roles, by name. */
   staticRole: 4,
   /** The login of a static role, by the role's name. */
   account: 5,
@@ -28,5 +28,3 @@ export const kinds = {
 } as const;
 
 export const roots = new MountRecords<RotatingAccount>(kinds.root);
-export const accounts = new MountRecords<RotatingAccount>(kinds.account);
-export const trials = new MountRecords<PasswordTrial>(kinds.trial);

@@ -1,7 +1,8 @@
 import { defineOperation, type Operation, revision } from '../../vault/index.ts';
+import { mountField } from '../common-fields.ts';
 import { connections, requireConnection } from './connections.ts';
 import type { Databases } from './databases.ts';
-import { connectionField, mountField } from './names.ts';
+import { connectionField } from './names.ts';
 import { sweepLogins } from './sweep.ts';
 
 /**

@@ -10,8 +10,8 @@ import {
   type Operation,
   storeOf,
 } from '../../vault/index.ts';
+import { mountField, recordNames, roleField } from '../common-fields.ts';
 import { type CredentialFields, checkCredential, credentialFields } from './credential.ts';
-import { mountField, names, roleField } from './names.ts';
 import { kinds } from './records.ts';
 import { statementsField } from './statement-fields.ts';
 import { checkNames } from './statements.ts';
@@ -42,17 +42,17 @@ export const roles = new NamedRecords<Role>({
   what: 'Role',
   path: '{mount}/roles/{name}',
   request: { mount: mountField, name: roleField },
-  names,
+  names: recordNames,
   store: storeOf(kinds.role),
   shownFields: fields,
 });
 
-/** Settings that are left out keep their values. */
+/** The operations for database roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates a role for logins, or changes it',
-      requestFields: changeOf(fields) as MessageSpec,
+      requestFields: changeOf(fields),
       changed(c, asked, before, name) {
         const role = checkCredential(changedFields(fields, asked, before));
         if (role.dbName === '') throw invalidRequest('database name is required');

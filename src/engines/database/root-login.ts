@@ -1,137 +1,71 @@
 import {
-  newLogins,
-  nextRotationMs,
+  type MountAccess,
   type PasswordRotator,
+  type RootLogin,
   type RotatingAccount,
-  type RotationOf,
+  rootRotation,
 } from '../../accounts/index.ts';
-import type { Random } from '../../lib/index.ts';
-import { invalidRequest } from '../../lib/index.ts';
-import {
-  asDuty,
-  defineOperation,
-  type MountRef,
-  type Operation,
-  type RecordKind,
-  revision,
-} from '../../vault/index.ts';
+import { invalidRequest, type Random } from '../../lib/index.ts';
+import type { StorageView } from '../../vault/index.ts';
+import { mountField } from '../common-fields.ts';
 import { type Connection, connections, requireConnection } from './connections.ts';
-import type { Database } from './database-kind.ts';
 import type { Databases } from './databases.ts';
-import { connectionField, mountField } from './names.ts';
+import { connectionField } from './names.ts';
 import { passwordServer } from './password-server.ts';
 import { USUAL_PASSWORD } from './passwords.ts';
-import { kinds, roots } from './records.ts';
-import { type SharingConnection, shareLogin, sharingConnections } from './shared-logins.ts';
+import { roots } from './records.ts';
+import { shareLogin, sharingConnections } from './shared-logins.ts';
 
-interface Parts {
-  readonly databases: Databases;
-  readonly rotator: PasswordRotator;
-  readonly random: Random;
-}
+/** Rotates the vault's own login of each database connection. */
+export function databaseRootRotation(
+  databases: Databases,
+  rotator: PasswordRotator,
+  random: Random,
+) {
+  async function rootLogin(
+    { storage, mount, namespace }: MountAccess & { readonly storage: StorageView },
+    name: string,
+    connection: Connection,
+    root: RotatingAccount,
+  ): Promise<RootLogin> {
+    const sharing = await sharingConnections(databases, storage, namespace, connection, root.login);
+    const statements = connection.rootRotationStatements;
+    return {
+      key: connection.id,
+      server: passwordServer(databases, { mount, name }, { connection, root }, statements),
+      plan: connection.rotation,
+      passwordPolicy: connection.passwordPolicy,
+      defaultPolicy: USUAL_PASSWORD,
+      share: (transaction, account) => shareLogin(transaction, sharing, root.login, account),
+      disconnect: () => databases.drop(mount, connection),
+    };
+  }
 
-interface OwnLogin {
-  readonly connection: Connection;
-  readonly root: RotatingAccount;
-  readonly sharing: readonly SharingConnection[];
-}
-
-/** Changes the password of the vault's own login, with that login. */
-function rootRotation(
-  { databases, random }: Parts,
-  at: { readonly namespace: Uint8Array; readonly mount: MountRef; readonly name: string },
-  { connection, root, sharing }: OwnLogin,
-): RotationOf {
-  const { mount } = at;
-  const { id, rotation, rootRotationStatements } = connection;
-  const use = <T>(work: (database: Database) => Promise<T>) =>
-    databases.use(at, connection, root, work);
-  return {
-    id: `root ${id}`,
-    graceMs: 0,
-    server: passwordServer(databases.kindOf(connection.plugin), use, rootRotationStatements),
-    read: (storage) => roots.read({ storage, mount }, id),
-    write(storage, account, wakeAtMs) {
-      roots.write({ storage, mount }, [id], account, wakeAtMs);
-      shareLogin(storage, sharing, root.login, account);
-    },
-    fresh: newLogins(
-      { namespace: at.namespace, random },
-      connection.passwordPolicy,
-      USUAL_PASSWORD,
-    ),
-    windowMs: rotation.windowMs,
-    plan: (nowMs) => nextRotationMs(rotation, nowMs, nowMs),
-  };
-}
-
-export function rotateRoot(parts: Parts): Operation {
-  return defineOperation({
-    name: 'database.rotateRoot',
+  return rootRotation({
+    engine: 'database',
     summary: "Changes the vault's own password at a database, so that nobody else knows it",
     pathTemplate: '{mount}/rotate-root/{name}',
-    capability: 'update',
-    engine: 'database',
     request: { mount: mountField, name: connectionField },
-    response: { revision },
-    run: {
-      kind: 'procedure',
-      async handle(c, { name }) {
-        const { mount } = c;
-        const { result: known } = await c.transact(async (storage) => {
-          const connection = requireConnection({ storage, mount }, name);
-          const root = roots.read({ storage, mount }, connection.id);
-          if (root === undefined || root.login.username === '')
-            throw invalidRequest('unable to rotate root credentials: no username in configuration');
-          if (root.login.password === '')
-            throw invalidRequest('unable to rotate root credentials: no password in configuration');
-          const sharing = await sharingConnections(
-            parts.databases,
-            storage,
-            c.namespace.uuid,
-            connection,
-            root.login,
-          );
-          return { connection, root, sharing };
-        });
-        const at = { namespace: c.namespace.uuid, mount, name: connections.spelled(name) };
-        const account = rootRotation(parts, at, known);
-        await parts.rotator.rotate(asDuty(c, mount), account);
-        parts.databases.drop(mount, known.connection);
-        return {};
-      },
+    roots,
+    rotator,
+    random,
+    requested(at, name) {
+      const connection = requireConnection(at, name);
+      const root = roots.read(at, connection.id);
+      if (root === undefined || root.login.username === '')
+        throw invalidRequest('unable to rotate root credentials: no username in configuration');
+      if (root.login.password === '')
+        throw invalidRequest('unable to rotate root credentials: no password in configuration');
+      return rootLogin(at, name, connection, root);
+    },
+    async due(at, id) {
+      const root = roots.read(at, id);
+      if (root === undefined) return undefined;
+      for await (const [name, connection] of connections.all(at))
+        if (connection.id === id) return await rootLogin(at, name, connection, root);
+      // The connection was deleted. Its login is only stored to revoke the remaining leases.
+      roots.write(at, [id], { ...root, dueAtMs: 0 });
+      return undefined;
     },
   });
-}
-
-/** Rotates the vault's own logins when they are due, and completes changes that were interrupted. */
-export function rootRecords(parts: Parts): RecordKind {
-  return {
-    number: kinds.root,
-    async ended(c, [id = '']) {
-      const { mount } = c;
-      const found = await c.transact(async (storage) => {
-        const at = { storage, mount };
-        const root = roots.read(at, id);
-        for await (const [name, connection] of connections.all(at))
-          if (connection.id === id && root !== undefined) {
-            const sharing = await sharingConnections(
-              parts.databases,
-              storage,
-              c.namespace,
-              connection,
-              root.login,
-            );
-            return { name, connection, root, sharing };
-          }
-        // The connection was deleted. Its login is only kept for removing the remaining ones.
-        if (root !== undefined) roots.write(at, [id], { ...root, dueAtMs: 0 });
-        return undefined;
-      });
-      if (found === undefined) return;
-      const at = { namespace: c.namespace, mount, name: found.name };
-      await parts.rotator.rotateWhenDue(c, rootRotation(parts, at, found));
-      parts.databases.drop(mount, found.connection);
-    },
-  };
 }

@@ -6,7 +6,7 @@ import { roots } from './records.ts';
 import { type StaticRole, staticRoles } from './static-role-records.ts';
 
 /**
- * Rejects an account whose password is already changed by another role, also through other connections and mounts,
+ * Rejects an account whose password another static role already rotates, also through other connections and mounts,
  * because each change would lock out the readers of the other role.
  * @throws StrongroomError `request.invalid`
  */

@@ -1,4 +1,7 @@
-/** Statements are stored and returned exactly as they were written, because Terraform compares the two. */
+/**
+ * Converts statements from an HTTP request to a list. They are stored and returned exactly as they were written,
+ * because Terraform compares the two.
+ */
 function statementsSent(sent: unknown): { readonly items: readonly unknown[] } {
   const list = Array.isArray(sent) ? sent : [sent ?? ''];
   return { items: list.filter((one) => one !== '') };
@@ -22,7 +25,7 @@ function listIn(text: string): readonly string[] | undefined {
   }
 }
 
-/** A statement contains a space, which base64 never does. */
+/** Decodes a statement if it is in base64. A plain statement is recognized by its spaces, which base64 never has. */
 function decoded(sent: string): string {
   if (sent.length < 8 || !/^[A-Za-z0-9+/]+={0,2}$/.test(sent)) return sent;
   const text = Buffer.from(sent, 'base64').toString();

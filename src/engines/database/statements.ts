@@ -1,18 +1,18 @@
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import { statementsIn } from './statement-fields.ts';
 
-/** Values for the names in braces. */
+/** The values for the placeholders of a statement, such as {{name}}. */
 export type StatementValues = Readonly<Record<string, string>>;
 
 /** How a database parses quotes and comments. */
 export interface QuoteRules {
-  /** In '..' a backslash escapes the next character. */
+  /** Whether a backslash escapes the next character inside single quotes. */
   readonly hasBackslashes: boolean;
-  /** `$tag$ .. $tag$` contains code. */
+  /** Whether the database has dollar quotes (`$tag$ .. $tag$`), which contain code. */
   readonly hasDollars: boolean;
-  /** `#` begins a comment, as `--` does. */
+  /** Whether `#` begins a comment, as `--` does. */
   readonly hasHashes: boolean;
-  /** The server executes the text in `/*! .. *\/`. */
+  /** Whether the server executes the text in `/*! .. *\/`. */
   readonly runsComments: boolean;
 }
 
@@ -70,7 +70,7 @@ export function eachStatement(text: string, rules: QuoteRules): readonly string[
   return found;
 }
 
-/** Also true for white space. */
+/** Whether the token at a position of a statement is a comment or white space. */
 function isComment(text: string, at: number, length: number): boolean {
   return length > 1 ? !text.startsWith('$', at) : /[\s#]/.test(text[at] ?? '');
 }
@@ -85,11 +85,11 @@ function placeholderAt(statement: string, at: number) {
 /** Tracks the quotes around the current position of a statement. */
 class Quotes {
   readonly #rules: QuoteRules;
-  /** `'`, `"` or a backtick; "" outside of quotes. */
+  /** The open quote character: `'`, `"` or a backtick; "" outside of quotes. */
   #quote = '';
   /** The tag of the dollar quotes around the position; "" outside. */
   #dollars = '';
-  /** Inside a comment that the server executes. */
+  /** Whether the position is inside a comment that the server executes. */
   #isRun = false;
 
   constructor(rules: QuoteRules) {
@@ -100,7 +100,7 @@ class Quotes {
     return this.#quote === '' && this.#dollars === '' && !this.#isRun;
   }
 
-  /** @returns the length of the token at this position. */
+  /** Advances over the token at a position of a statement, and returns its length. */
   pass(statement: string, at: number): number {
     const letter = statement[at] ?? '';
     if (this.#quote !== '') {
@@ -160,7 +160,9 @@ function toCommentEnd(statement: string, at: number): number {
   return found < 0 ? statement.length - at : found + 2 - at;
 }
 
-/** The vault formats this value itself, from digits and signs. */
+/**
+ * Whether a placeholder is the expiry time, which needs no escaping because the vault formats it from digits and signs.
+ */
 function isTime(name: string): boolean {
   return name === 'expiration';
 }
@@ -175,7 +177,8 @@ function refused(why: string): StrongroomError {
 }
 
 /**
- * Statements that don't use the name would create another login than the one that is returned.
+ * Requires creation statements to use the name placeholder, because otherwise they would create another login than the
+ * one that is returned.
  * @throws StrongroomError `request.invalid`
  */
 export function requireCreation(statements: readonly string[]): void {
@@ -186,7 +189,10 @@ export function requireCreation(statements: readonly string[]): void {
 
 const NAMES: ReadonlySet<string> = new Set(['name', 'username', 'password', 'expiration']);
 
-/** Checks statements when they are stored. @throws StrongroomError `request.invalid` for unknown names. */
+/**
+ * Checks the placeholders in statements before they are stored.
+ * @throws StrongroomError `request.invalid` for an unknown placeholder.
+ */
 export function checkNames(written: readonly string[]): void {
   for (const statement of statementsIn(written))
     for (const [, name = ''] of statement.matchAll(/\{\{([^}]*)\}\}/g))

@@ -1,19 +1,17 @@
-import { canaryFields, planFields, staticStateFields } from '../../accounts/index.ts';
+import { canaryFields, planFields, StaticRoles } from '../../accounts/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   type MessageOf,
   type MessageSpec,
   MountRecords,
-  NamedRecords,
   type ReadsMount,
-  storeOf,
 } from '../../vault/index.ts';
+import { mountField, recordNames, roleField } from '../common-fields.ts';
 import { credentialFields } from './credential.ts';
-import { mountField, names, roleField } from './names.ts';
 import { kinds } from './records.ts';
 import { statementsField } from './statement-fields.ts';
 
-export const staticFields = {
+const staticFields = {
   dbName: { type: 'string', max: 128, about: 'The connection' },
   username: { type: 'string', max: 512, about: 'The existing account' },
   otherUsername: {
@@ -36,15 +34,14 @@ export const staticFields = {
 
 export type StaticRole = MessageOf<typeof staticFields>;
 
-export const staticRoles = new NamedRecords<StaticRole>({
-  type: 'database',
-  what: 'StaticRole',
-  noun: 'static role',
-  path: '{mount}/static-roles/{name}',
+export const staticRoles = new StaticRoles<StaticRole>({
+  engine: 'database',
+  folders: { roles: 'static-roles', logins: 'static-creds' },
+  kinds,
   request: { mount: mountField, name: roleField },
-  names,
-  store: storeOf(kinds.staticRole),
-  shownFields: { ...staticFields, ...staticStateFields },
+  names: recordNames,
+  fields: staticFields,
+  accountKey: (name) => name,
 });
 
 /** The static role of each account, because only one role may change a password. */
@@ -52,7 +49,11 @@ export const owners = new MountRecords<{ readonly role: string }>(kinds.accountO
 
 const dynamicRoles = new MountRecords(kinds.role);
 
-/** Policies and people refer to a role by its name alone. @throws StrongroomError `request.invalid` */
+/**
+ * Rejects a name that a role of the other kind already has, because policies and people refer to a role by its name
+ * alone.
+ * @throws StrongroomError `request.invalid`
+ */
 export function requireFree(c: ReadsMount, kind: 'role' | 'static role', name: string): void {
   const other =
     kind === 'role'

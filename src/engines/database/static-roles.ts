@@ -1,204 +1,108 @@
-import {
-  accountFor,
-  afterField,
-  beforeNewPlan,
-  changeTimeFields,
-  changeTimesOf,
-  checkCanary,
-  checkPlan,
-  currentPasswordField,
-  firstAccount,
-  isPlanned,
-  leftBehind,
-  planOf,
-  putAfter,
-  type RotatingAccount,
-  requesterIn,
-  requireChangeable,
-  rotateNew,
-  serverUnreachable,
-  shownOrder,
-  takePasswordBack,
-  wakeOf,
-  withTrial,
-} from '../../accounts/index.ts';
-import type { Payload, StrongroomError } from '../../lib/index.ts';
+import { hasCanary, serverUnreachable, staticRoleSupport } from '../../accounts/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
-import {
-  asDuty,
-  changedFields,
-  changeOf,
-  defineOperation,
-  NEEDS_WRITE,
-  type Operation,
-  type ProcedureContext,
-  pluginError,
-  type ReadContext,
-  type ReadsMount,
-  revision,
-} from '../../vault/index.ts';
+import type { MountRef, ReadsMount } from '../../vault/index.ts';
 import { checkCredential } from './credential.ts';
-import { mountField, roleField } from './names.ts';
-import { accounts, kinds, trials } from './records.ts';
+import type { Databases } from './databases.ts';
 import { requireOnlyOne } from './same-account.ts';
 import { checkNames } from './statements.ts';
 import {
+  accessOf,
   endPreviousPassword,
-  reachOf,
-  requireTwoPasswords,
-  rotationId,
-  rotationOf,
-  type StaticAccount,
+  managedAccount,
+  type RoleAccess,
   type StaticParts,
-  trialOf,
 } from './static-accounts.ts';
-import {
-  owners,
-  requireFree,
-  type StaticRole,
-  staticFields,
-  staticRoles,
-} from './static-role-records.ts';
+import { owners, requireFree, type StaticRole, staticRoles } from './static-role-records.ts';
 
-const CHECK_MS = 10_000;
-const NONE: Promise<readonly string[]> = Promise.resolve([]);
-const request = { mount: mountField, name: roleField } as const;
+const WARNINGS_TIMEOUT_MS = 10_000;
+const CHECK_TIMEOUT_MS = 15_000;
 
-export function staticRoleOperations(parts: StaticParts): readonly Operation[] {
-  return [
-    putStaticRole(parts),
-    ...staticRoles.others({
+/** The static roles of databases. A role has one account, or two that take turns. */
+export function databaseStaticRoles(parts: StaticParts) {
+  const { databases } = parts;
+  return staticRoleSupport({
+    ...parts,
+    roles: staticRoles,
+    help: {
       delete: 'Deletes a static role; the account keeps its last password',
-      shown: async (role, c, name) => ({
-        ...role,
-        lastRotationAtMs: accounts.read(c, name)?.rotatedAtMs ?? 0,
-        ...(await shownOrder(parts.order, c, { mount: c.mount, name })),
-      }),
-      deleteWarnings: (c, name) => leftBehind(parts.order, c, { mount: c.mount, name }),
-      dropped(c, name, role) {
-        parts.order.forget(c.storage, { mount: c.mount, name });
-        endPreviousPassword(parts, c, name, role);
-        accounts.delete(c, name);
-        trials.delete(c, name);
-        for (const username of usernamesOf(role)) owners.delete(c, role.dbName, username);
-      },
-    }),
-    staticLogin(parts),
-    rotateRole(parts),
-    takeBack(parts),
-  ];
+      rotate: 'Changes the password of a static role now',
+      endsFormer:
+        'The old password has leaked: end it now, even if it would normally keep working for a while',
+    },
+    unknownRole: { read: () => 'unknown role', rotate: () => 'no static role found for role name' },
+    skipImportRotation: {
+      type: 'bool',
+      about:
+        'Keep the password of a new role until the first scheduled change; then also give `password`',
+    },
+    loginFields: {
+      username: { type: 'string', about: 'The account' },
+      password: { type: 'string', sensitive: true, about: 'Its password' },
+    } as const,
+    shownLogin(name, _, { login, next }) {
+      if (login.password !== '' || next === undefined) return login;
+      throw serverUnreachable(
+        `Cannot return the password of ${JSON.stringify(name)}`,
+        'its first change has not ended yet',
+      );
+    },
+    hasTwoAccounts: (role) => role.otherUsername !== '',
+    account: (at, name) => managedAccount(parts, at, name),
+    check: (_, { settings, before }, isScheduled): StaticRole =>
+      check(settings, before, isScheduled),
+    async prepare(c, { name, settings: role, before }, skipsRotation) {
+      const { mount } = c;
+      const { result: access } = await c.transact((storage) =>
+        accessOf({ storage, mount }, name, role),
+      );
+      await requireTwoPasswords(databases, mount, role, access);
+      if (before === undefined)
+        await c.transact(async (storage) => {
+          requireUnclaimed({ storage, mount }, name, role);
+          await requireOnlyOne(databases, storage, c.namespace.uuid, role, access.connection);
+        });
+      return { role, rotatesNow: !skipsRotation };
+    },
+    claim(at, name, role) {
+      requireFree(at, 'static role', name);
+      requireUnclaimed(at, name, role);
+      for (const username of usernamesOf(role))
+        owners.write(at, [role.dbName, username], { role: name });
+    },
+    release(at, role) {
+      for (const username of usernamesOf(role)) owners.delete(at, role.dbName, username);
+    },
+    // Warns about a server that would lose the new password, because applications could not log in after a restart.
+    async warningsAfterCreation({ mount, transact }, name, role) {
+      try {
+        const { result } = await transact((storage) => accessOf({ storage, mount }, name, role));
+        const signal = AbortSignal.timeout(WARNINGS_TIMEOUT_MS);
+        return await databases.use(
+          { mount, name: role.dbName },
+          result.connection,
+          result.root,
+          async (database) => (await database.restartWarnings?.(signal)) ?? [],
+        );
+      } catch {
+        // A failed check gives no warnings, because the role was created successfully anyway.
+        return [];
+      }
+    },
+    beforeDelete: (c, name, role) => endPreviousPassword(parts, c, name, role),
+  });
 }
 
 function usernamesOf({ username, otherUsername }: StaticRole): readonly string[] {
   return [username, otherUsername].filter((one) => one !== '');
 }
 
-/** Settings that are left out keep their values. The password of a new role is changed before the request succeeds. */
-function putStaticRole(parts: StaticParts): Operation {
-  return defineOperation({
-    name: 'database.putStaticRole',
-    summary: 'Lets the vault change the password of an account, now and on a schedule',
-    pathTemplate: staticRoles.path,
-    capability: 'create-or-update',
-    engine: 'database',
-    exists: (storage, mount, { name }) => staticRoles.read({ storage, mount }, name) !== undefined,
-    request: {
-      ...request,
-      ...changeOf({ ...staticFields, ...afterField }),
-      skipImportRotation: {
-        type: 'bool',
-        about:
-          'Keep the password of a new role until the first scheduled change; then also give `password`',
-      },
-      ...currentPasswordField,
-    },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
-    run: {
-      kind: 'procedure',
-      async handle(c, asked) {
-        const name = staticRoles.spelled(asked.name);
-        const { mount } = c;
-        const own = { mount, name };
-        const { result: known } = await c.transact((storage) => ({
-          before: staticRoles.read({ storage, mount }, name),
-          isFollowing: parts.order.after(storage, own).length > 0,
-        }));
-        const { before } = known;
-        const role = checkCredential(
-          changedFields(staticFields, asked, beforeNewPlan(before, asked)),
-        );
-        const after = asked.after?.items;
-        check(role, before, after === undefined ? known.isFollowing : after.length > 0);
-        checkNames(role.rotationStatements);
-        await checkPlan(planOf(role));
-        checkCanary(role, invalidRequest);
-        const { result: reached } = await c.transact((storage) =>
-          reachOf({ storage, mount }, name, role),
-        );
-        await requireTwoPasswords(parts, { mount, role, ...reached });
-        if (before === undefined)
-          await c.transact(async (storage) => {
-            const to = { storage, mount };
-            requireOwn(to, name, role, reached.root.login.username);
-            const { databases } = parts;
-            await requireOnlyOne(databases, storage, c.namespace.uuid, role, reached.connection);
-          });
-        const isKept = asked.skipImportRotation || asked.password !== '';
-        const { result: at } = await c.transact(async (storage) => {
-          const to = { storage, mount };
-          requireFree(to, 'static role', name);
-          const reach = reachOf(to, name, role);
-          requireOwn(to, name, role, reach.root.login.username);
-          for (const username of usernamesOf(role))
-            owners.write(to, [role.dbName, username], { role: name });
-          staticRoles.write(to, name, role);
-          await putAfter(parts.order, requesterIn(c, storage), own, after);
-          const account = accounts.read(to, name) ?? firstAccount(role.username, asked.password);
-          const rotation = rotationOf(parts, {
-            namespace: c.namespace.uuid,
-            mount,
-            name,
-            role,
-            ...reach,
-          });
-          const dueAtMs = await rotation.plan(account.rotatedAtMs || c.nowMs);
-          const planned = { ...account, dueAtMs };
-          accounts.write(to, [name], planned, wakeOf(planned));
-          return { namespace: c.namespace.uuid, mount, name, role, ...reach };
-        });
-        if (before !== undefined || isKept) return {};
-        await rotateNew(c, parts.rotator, rotationOf(parts, at), name, (storage) => {
-          const from = { storage, mount };
-          storage.delete(mount.area(kinds.staticRole), [name]);
-          accounts.delete(from, name);
-          parts.order.forget(storage, own);
-          for (const username of usernamesOf(role)) owners.delete(from, role.dbName, username);
-        });
-        return { warnings: await restartWarnings(parts, at) };
-      },
-    },
-  });
-}
-
-/** Warns about a server that would lose the new password, because applications could not log in after a restart. */
-async function restartWarnings(
-  { databases }: StaticParts,
-  { mount, role, connection, root }: StaticAccount,
-): Promise<readonly string[]> {
-  const at = { mount, name: role.dbName };
-  return await databases
-    .use(
-      at,
-      connection,
-      root,
-      (one) => one.restartWarnings?.(AbortSignal.timeout(CHECK_MS)) ?? NONE,
-    )
-    // The role exists even if this check fails.
-    .catch(() => []);
-}
-
 /** @throws StrongroomError `request.invalid` */
-function check(role: StaticRole, before: StaticRole | undefined, isFollowing: boolean): void {
+function check(
+  settings: StaticRole,
+  before: StaticRole | undefined,
+  isScheduled: boolean,
+): StaticRole {
+  const role = checkCredential(settings);
   if (role.dbName === '') throw invalidRequest('database name is required');
   if (role.username === '')
     throw invalidRequest('username is a required field to create a static account');
@@ -210,16 +114,22 @@ function check(role: StaticRole, before: StaticRole | undefined, isFollowing: bo
     );
   if (role.otherUsername === role.username)
     throw invalidRequest('other_username names another account');
-  if (!isPlanned(role) && !isFollowing)
+  if (!isScheduled)
     throw invalidRequest(
       'one of rotation_schedule or rotation_period must be provided to create a static account',
     );
+  checkNames(role.rotationStatements);
+  return role;
 }
 
-/** Two roles for one account would lock each other's readers out. @throws StrongroomError `request.invalid` */
-function requireOwn(c: ReadsMount, name: string, role: StaticRole, root: string): void {
+/**
+ * Rejects an account that the vault itself or another static role uses, because each rotation would lock the other out.
+ * @throws StrongroomError `request.invalid`
+ */
+function requireUnclaimed(c: ReadsMount, name: string, role: StaticRole): void {
+  const { root } = accessOf(c, name, role);
   for (const username of usernamesOf(role)) {
-    if (username === root)
+    if (username === root.login.username)
       throw invalidRequest(
         `${JSON.stringify(username)} is the vault's own login there: rotate-root changes its password`,
       );
@@ -231,141 +141,32 @@ function requireOwn(c: ReadsMount, name: string, role: StaticRole, root: string)
   }
 }
 
-function staticLogin(parts: StaticParts): Operation {
-  return defineOperation({
-    name: 'database.staticLogin',
-    summary: 'Returns the login of a static role, and when its password changes',
-    pathTemplate: '{mount}/static-creds/{name}',
-    capability: 'read',
-    engine: 'database',
-    request,
-    response: {
-      revision,
-      username: { type: 'string', about: 'The account' },
-      password: { type: 'string', sensitive: true, about: 'Its password' },
-      ...changeTimeFields,
-    },
-    run: {
-      kind: 'read',
-      handle(c, { name }) {
-        const { role, account } = requireAccount(parts, c, name);
-        // During a change, the database may already have a password that readers don't get yet.
-        const isOnly = role.otherUsername === '' || account.login.password === '';
-        if (account.next !== undefined && isOnly) return NEEDS_WRITE;
-        return shownLogin({ role, account }, c.nowMs);
-      },
-      async procedure(c, { name }) {
-        const { mount, consumer, nowMs } = c;
-        await parts.rotator.settled(rotationId(mount, staticRoles.spelled(name)));
-        const read = () =>
-          c.transact((storage) => requireAccount(parts, { storage, mount, consumer, nowMs }, name));
-        const { result: found } = await read();
-        if (found.account.next === undefined) return shownLogin(found, c.nowMs);
-        await finish(parts, c, name);
-        const { result: after } = await read();
-        if (after.account.login.password === '' && after.account.next !== undefined)
-          throw serverUnreachable(
-            `Cannot return the password of ${JSON.stringify(name)}`,
-            'its first change has not ended yet',
-          );
-        return shownLogin(after, c.nowMs);
-      },
-    },
-  });
-}
-
-/** Completes an interrupted change. If the database does not answer, the previous password stays in use. */
-async function finish(parts: StaticParts, c: ProcedureContext, name: string): Promise<void> {
-  const { mount } = c;
-  const { result: at } = await c.transact((storage) => staticAt(c, { storage, mount }, name));
-  await parts.rotator.rotateWhenDue(asDuty(c, c.mount), withTrial(trialOf(parts, at)));
-}
-
-/** The account as this consumer sees it. @throws StrongroomError `request.invalid` */
-function requireAccount(
-  { order }: StaticParts,
-  c: Pick<ReadContext, 'storage' | 'mount' | 'consumer' | 'nowMs'>,
-  name: string,
-) {
-  const role = staticRoles.read(c, name);
-  const stored = accounts.read(c, name);
-  if (role === undefined || stored === undefined) throw invalidRequest('unknown role');
-  const own = { mount: c.mount, name: staticRoles.spelled(name) };
-  const account = { ...stored, dueAtMs: order.likelyAtMs(c.storage, own, stored, c.nowMs) };
-  return { role, account: accountFor(account, trials.read(c, name), role, c.consumer) };
-}
-
-function shownLogin(
-  { role, account }: { readonly role: StaticRole; readonly account: RotatingAccount },
-  nowMs: number,
-): Payload {
-  return { ...account.login, ...changeTimesOf(role, account, nowMs) };
-}
-
-function rotateRole(parts: StaticParts): Operation {
-  return defineOperation({
-    name: 'database.rotateRole',
-    summary: 'Changes the password of a static role now',
-    pathTemplate: '{mount}/rotate-role/{name}',
-    capability: 'update',
-    engine: 'database',
-    request: {
-      ...request,
-      endsFormer: {
-        type: 'bool',
-        about:
-          'The old password has leaked: end it now, even if it would normally keep working for a while',
-      },
-    },
-    response: { revision },
-    run: {
-      kind: 'procedure',
-      async handle(c, { name, endsFormer }) {
-        const { mount } = c;
-        const { result: at } = await c.transact((storage) => staticAt(c, { storage, mount }, name));
-        const trial = trialOf(parts, at);
-        await requireChangeable(c, parts.order, { mount, name }, trial, endsFormer, notYet);
-        const wanted = endsFormer ? { ...trial.account, graceMs: 0 } : withTrial(trial);
-        await parts.rotator.rotate(asDuty(c, c.mount), wanted);
-        // The first rotation switched to the other account. The second one replaces the leaked password.
-        if (endsFormer && at.role.otherUsername !== '')
-          await parts.rotator.rotate(asDuty(c, c.mount), wanted);
-        return {};
-      },
-    },
-  });
-}
-
-function notYet(why: string): StrongroomError {
-  return pluginError('database.rotation-under-way', why);
-}
-
-function takeBack(parts: StaticParts): Operation {
-  return defineOperation({
-    name: 'database.takeBackRole',
-    summary:
-      'Withdraws a new password that only some consumers have: everybody gets the old one again',
-    pathTemplate: '{mount}/rotate-role/{name}',
-    capability: 'delete',
-    engine: 'database',
-    request,
-    response: { revision },
-    run: {
-      kind: 'procedure',
-      async handle(c, { name }) {
-        const { mount } = c;
-        const { result: at } = await c.transact((storage) => staticAt(c, { storage, mount }, name));
-        await takePasswordBack(c, parts.rotator, trialOf(parts, at), notYet);
-        return {};
-      },
-    },
-  });
-}
-
-/** Everything that the role's password change needs. @throws StrongroomError `request.invalid` */
-function staticAt(c: ProcedureContext, from: ReadsMount, name: string): StaticAccount {
-  const role = staticRoles.read(from, name);
-  if (role === undefined) throw invalidRequest('no static role found for role name');
-  const { mount, namespace } = c;
-  return { namespace: namespace.uuid, mount, name, role, ...reachOf(from, name, role) };
+/**
+ * Rejects a canary unless the account can have two valid passwords at once, which a trial needs.
+ * @throws StrongroomError `request.invalid`
+ */
+async function requireTwoPasswords(
+  databases: Databases,
+  mount: MountRef,
+  role: StaticRole,
+  { connection, root }: RoleAccess,
+): Promise<void> {
+  if (!hasCanary(role) || role.otherUsername !== '') return;
+  const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
+  const hasStatements = role.rotationStatements.length > 0;
+  const supportsTwo =
+    !hasStatements &&
+    (await databases.use(
+      { mount, name: role.dbName },
+      connection,
+      root,
+      async (database) => (await database.keepsFormer?.(signal)) ?? false,
+    ));
+  if (supportsTwo) return;
+  const why = hasStatements
+    ? 'with rotation_statements nobody knows whether the former one stays'
+    : 'an account of this database has only one';
+  throw invalidRequest(
+    `canary needs two passwords that work at the same time, and ${why}: name a second account with the same rights in other_username`,
+  );
 }

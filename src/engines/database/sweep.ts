@@ -63,7 +63,7 @@ function swept(
   };
 }
 
-/** The vault's own logins, and the accounts of static roles. */
+/** Lists the accounts that need no lease: the vault's own logins, and the accounts of static roles. */
 async function ownedOtherwise(
   storage: StorageTransaction,
   { mount }: ProcedureContext,

@@ -16,13 +16,13 @@ const CHECK_MS = 10_000;
 
 /** The connections of this node to directories. Each mount has one directory. */
 export class Directories {
-  /** Allows connections without TLS or without a verified certificate. */
+  /** Whether connections without TLS or without a verified certificate are allowed. */
   readonly isLenient: boolean;
   readonly #random: Random;
   readonly #open: ServerConnections<Directory>;
   readonly #outside: Reach;
 
-  /** @param outside the addresses that tenants may use. */
+  /** @param outside the network addresses that tenants' configurations may lead to. */
   constructor(random: Random, isLenient: boolean, outside: Reach, clock: Clock = systemClock) {
     this.#random = random;
     this.#outside = outside;
@@ -30,13 +30,17 @@ export class Directories {
     this.#open = new ServerConnections(clock);
   }
 
-  /** @throws StrongroomError `account.server-unreachable`, and what `work` throws. */
+  /**
+   * Runs `work` with the directory of a mount.
+   * @throws StrongroomError `account.server-unreachable`, and what `work` throws.
+   */
   async use<T>(
     mount: Pick<MountRef, 'uuid'>,
     { config, root }: DirectoryAccess,
     work: (directory: Directory) => Promise<T>,
   ): Promise<T> {
-    // The setting may have changed, or differ on the node that has accepted the configuration.
+    // Insecure connections are checked again on use, because the node's setting may have changed, or differ from that
+    // of the node that accepted the configuration.
     if (isOpenToOthers(settingsOf(config, root.login)) && !this.isLenient)
       throw invalidRequest(
         'the directory is asked without TLS, or with insecure_tls: that takes the profile vault-compat',
@@ -56,14 +60,17 @@ export class Directories {
     await directory.check(AbortSignal.timeout(CHECK_MS));
   }
 
-  /** Tests a configuration. Returns the first of the given entries that exists in its directory. */
+  /**
+   * Connects with a configuration that is not stored yet, and returns the first of some entries that exists in its
+   * directory.
+   */
   async taken(config: ReachedConfig, login: Login, places: readonly string[]) {
     await using directory = this.#directory(config, login);
     return await directory.taken(places, AbortSignal.timeout(CHECK_MS));
   }
 
   /**
-   * The login that works now. After an interrupted change of the vault's own password, this may be the old or the new
+   * Finds out which of the vault's own passwords works. After an interrupted rotation, it may be the old or the new
    * one.
    */
   async #holding(config: ReachedConfig, { login, next }: RotatingAccount): Promise<Login> {

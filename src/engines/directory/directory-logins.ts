@@ -1,7 +1,7 @@
 import type { RotatingAccount } from '../../accounts/index.ts';
 import type { MountRef, StorageTransaction, StorageView } from '../../vault/index.ts';
 
-/** Mounts that log in to a directory with their own account. */
+/** Gives access to the logins of one type of mount that logs in to a directory with its own account. */
 export interface DirectoryLogins {
   readonly type: string;
   read(
@@ -9,7 +9,8 @@ export interface DirectoryLogins {
     mount: MountRef,
   ): { readonly url: string; readonly binddn: string; readonly bindpass: string } | undefined;
   /**
-   * Called for each step of a password change of that account. `next` may already be valid.
+   * Updates a mount's stored login at each step of a rotation of its account. The pending password `next` may already
+   * be valid.
    * @param former the login before the change.
    */
   follow(

@@ -19,16 +19,22 @@ export interface OwnedAccount {
   readonly dn: string;
 }
 
-/** Includes the account's key, because one entry may have several names. */
+/** The owner of each managed account. A record includes the account's key, because one entry may have several names. */
 const owners = new MountRecords<Owner & { readonly account: string }>(kinds.owner);
 
-/** Distinguished names are hashed, because they may be too long for the name of a record. */
+/**
+ * Returns the record paths under which an account's owner is stored. Distinguished names are hashed, because they may
+ * be too long for a record's name.
+ */
 function pathsOf({ username, dn }: OwnedAccount): readonly (readonly string[])[] {
   const place = createHash('sha256').update(placeKey(dn)).digest('hex');
   return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', place]])];
 }
 
-/** @throws StrongroomError `request.invalid` if the account has another owner, under any of its names. */
+/**
+ * Records a static role or a library as the owner of an account.
+ * @throws StrongroomError `request.invalid` if the account has another owner, under any of its names.
+ */
 export function claimAccount(
   c: WritesMount,
   account: OwnedAccount,
@@ -54,7 +60,10 @@ export function claimAccount(
   }
 }
 
-/** The next change of the account's password would lock the vault out. @throws StrongroomError `request.invalid` */
+/**
+ * Rejects a managed account as the vault's own login, because its next rotation would lock the vault out.
+ * @throws StrongroomError `request.invalid`
+ */
 export function requireUnmanaged(c: ReadsMount, binddn: string): void {
   for (const path of pathsOf({ username: binddn, dn: binddn })) {
     const known = owners.read(c, ...path);

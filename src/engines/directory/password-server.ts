@@ -2,14 +2,17 @@ import type { Login, LoginAnswer, PasswordServer } from '../../accounts/index.ts
 import { isSameSecret } from '../../vault/index.ts';
 
 interface Steps {
-  /** @returns how the server that accepted the password answered a login with it; undefined if it did not answer. */
+  /**
+   * Sets a password, and tests it on the same server.
+   * @returns how that server answered the login; undefined if it didn't answer.
+   */
   setPassword(login: Login, signal: AbortSignal): Promise<LoginAnswer | undefined>;
   tryLogin(login: Login, signal: AbortSignal): Promise<LoginAnswer>;
 }
 
 /**
- * Several servers may share one name and copy passwords to each other with a delay. So a new password is tested at the
- * server that has taken it, and `tryLogin` returns that answer once.
+ * Adapts a directory to `PasswordRotator`. Several servers may share one name and copy passwords to each other with a
+ * delay. So a new password is tested at the server that has accepted it, and `tryLogin` returns that result once.
  */
 export function passwordServer(steps: Steps): PasswordServer {
   let last: { readonly password: string; readonly answer: LoginAnswer } | undefined;

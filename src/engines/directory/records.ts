@@ -1,21 +1,21 @@
-import type { PasswordTrial, RotatingAccount } from '../../accounts/index.ts';
+import type { RotatingAccount } from '../../accounts/index.ts';
 import { MountRecords } from '../../vault/index.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the directory engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
   /** The configuration of the directory, a single record. */
   config: 1,
   /** The account with which the vault manages the others, a single record. */
   root: 2,
-  /** By name. */
+  /** Roles for temporary accounts, by name. */
   role: 3,
-  /** By name. */
+  /** Static roles, by name. */
   staticRole: 4,
   /** Libraries of accounts, by name. */
   set: 5,
   /** Accounts whose passwords the vault changes, by `accountKey`. */
   account: 6,
-  /** The owner of each such account, by "name" and its name, or by "dn" and its distinguished name. */
+  /** The owner of each managed account, by "name" and its name, or by "dn" and its distinguished name. */
   owner: 7,
   /** Accounts of libraries that are checked out, by name. */
   checkOut: 8,
@@ -32,8 +32,7 @@ export const kinds = {
 /** The lease of each temporary account, by the account's name. */
 export const made = new MountRecords<{
   readonly lease: string;
-  /** The account's first entry. Older releases did not store it. */
+  /** The distinguished name of the account's first LDIF entry. Older releases did not store it. */
   readonly dn?: string;
 }>(kinds.made);
 export const accounts = new MountRecords<RotatingAccount>(kinds.account);
-export const trials = new MountRecords<PasswordTrial>(kinds.trial);

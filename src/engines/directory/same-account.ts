@@ -51,13 +51,15 @@ export async function requireOnlyOne(
   }
 }
 
-/** Compares only the addresses. */
+/** Whether two configurations lead to the same directory, judged only by their addresses. */
 export function isSameServer(one: Pick<DirectoryConfig, 'url'>, other: typeof one): boolean {
   const servers = serversOf(one);
   return serversOf(other).some((server) => servers.includes(server));
 }
 
-/** The default ports with and without TLS belong to the same server. */
+/**
+ * Returns a configuration's servers for comparison. The default ports with and without TLS count as the same server.
+ */
 function serversOf(config: Pick<DirectoryConfig, 'url'>): readonly string[] {
   return urlsOf(config).map((one) => {
     const { hostname, port } = new URL(one);

@@ -6,7 +6,7 @@ import type { DirectoryLogins } from './directory-logins.ts';
 import { placeKey } from './names.ts';
 import { isSameServer } from './same-account.ts';
 
-/** The logins of this engine's mounts. */
+/** Gives access to the logins with which the directory engine's own mounts log in. */
 export const engineLogins: DirectoryLogins = {
   type: 'directory',
   read(storage, mount) {
@@ -18,7 +18,7 @@ export const engineLogins: DirectoryLogins = {
     const to = { storage, mount };
     const theirs = readRoot(to);
     if (theirs === undefined) return;
-    // The other mount may spell the name differently.
+    // The logins are compared under the other mount's spelling of the account's name, which may differ.
     const named = (login: RotatingAccount['login']) => ({
       ...login,
       username: theirs.login.username,
@@ -51,7 +51,8 @@ export async function sharingMounts(
       if (mount.path === at.mount.path || theirs === undefined) continue;
       if (!isSameSecret(theirs.bindpass, login.password) || !isSameServer(theirs, config)) continue;
       if (placeKey(theirs.binddn) === placeKey(login.username)) found.push({ mount, logins });
-      // A distinguished name and a login name may belong to the same account.
+      // A mount with the same password is ambiguous if one has a distinguished name and the other a login name, because
+      // both may be the same account.
       else if (theirs.binddn.includes('=') !== login.username.includes('='))
         throw invalidRequest(
           `Cannot change the password: ${mount.path} has the same one, and may be locked out. If it uses the same account, write the same binddn there as here; otherwise give it another password`,

@@ -12,14 +12,14 @@ import {
   type ReadsMount,
   revision,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField } from '../common-fields.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the GitHub engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
   config: 1,
-  /** By name. */
+  /** Roles, by name. */
   role: 2,
-  /** The tokens of leases, to revoke them. */
+  /** The GitHub token of each lease, which is needed to revoke it. */
   token: 3,
 } as const;
 
@@ -42,7 +42,7 @@ const fields = {
 } as const satisfies MessageSpec;
 
 export interface GithubConfig extends MessageOf<typeof fields> {
-  /** Written by a tenant's administrator, so it may not lead to the node's own machine. */
+  /** Whether a tenant's administrator wrote the configuration. It may then not lead to the node's own machine. */
   readonly isOutsideOnly: boolean;
 }
 

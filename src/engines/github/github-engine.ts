@@ -2,6 +2,7 @@ import { outsideReach } from '../../egress/index.ts';
 import { Networks, systemClock } from '../../lib/index.ts';
 import type { Plugin } from '../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
+import { recordKinds } from '../record-kinds.ts';
 import { configOperations, kinds } from './config.ts';
 import { roleOperations } from './roles.ts';
 import { type GithubParts, issueToken, tokenLease } from './tokens.ts';
@@ -16,11 +17,7 @@ export function githubEngine({
     kind: 'secrets',
     type: 'github',
     about: 'Short-lived tokens for repositories on GitHub.',
-    records: {
-      config: { number: kinds.config },
-      role: { number: kinds.role },
-      token: { number: kinds.token },
-    },
+    records: recordKinds(kinds),
     errors: { 'github.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { token: tokenLease(parts) },
     operations: [...configOperations(), ...roleOperations(), issueToken(parts)],

@@ -9,11 +9,10 @@ import {
   type Operation,
   storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, roleField } from '../common-fields.ts';
 import { kinds } from './config.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
-/** GitHub's limit for one token. */
+/** The most repositories that GitHub allows for one token. */
 const REPOSITORIES_MAX = 500;
 
 const fields = {

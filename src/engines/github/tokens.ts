@@ -9,32 +9,35 @@ import {
 import {
   defineOperation,
   giveLease,
-  type LeaseKind,
   leaseAnswer,
   MountRecords,
   type Operation,
   revision,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, roleField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { type GithubConfig, kinds, requireConfig } from './config.ts';
-import { roleField, roles } from './roles.ts';
+import { roles } from './roles.ts';
 
 export interface GithubParts {
   readonly clock: Clock;
-  /** The addresses that tenants may use. */
+  /** The network addresses that tenants' configurations may lead to. */
   readonly outside: Reach;
 }
 
 const LIMIT_MS = 20_000;
 /** GitHub ends tokens after an hour. */
 const LIFE_MS = 3_600_000;
-/** The longest time for which GitHub accepts what an App has signed is ten minutes. */
+/** The lifetime of the JWT with which the App logs in. GitHub accepts at most ten minutes. */
 const SIGNED_SECONDS = 540;
-/** The clocks of GitHub and of this machine may differ by as much. */
+/** The allowed difference between the clocks of GitHub and of this machine. */
 const DRIFT_SECONDS = 60;
 const KEY_LETTERS = 20;
 
-/** Tokens that GitHub has issued. If one was not stored, nobody has it, and it ends within an hour. */
+/**
+ * The tokens that GitHub has issued for leases. A token that could not be stored was never returned, and expires within
+ * an hour.
+ */
 const tokens = new MountRecords<{ readonly token: string }>(kinds.token);
 
 /** The data of a lease: where its token is stored. */
@@ -42,15 +45,15 @@ interface TokenLease {
   readonly key: string;
 }
 
-/** Revokes the token with the lease, before GitHub ends it. */
-export function tokenLease(parts: GithubParts): LeaseKind {
+/** The lease of a GitHub token. Revoking it revokes the token before GitHub would expire it. */
+export function tokenLease(parts: GithubParts): TypedLeaseKind<TokenLease> {
   return {
     server: () => 'github',
     needs: [kinds.config, kinds.token],
     async revoke(c, { data }) {
       const { mount } = c;
       const { stored, config } = await c.transact((storage) => ({
-        stored: tokens.read({ storage, mount }, (data as TokenLease).key),
+        stored: tokens.read({ storage, mount }, data.key),
         config: requireConfig({ storage, mount }),
       }));
       if (stored === undefined) return;
@@ -58,14 +61,13 @@ export function tokenLease(parts: GithubParts): LeaseKind {
         method: 'DELETE',
         url: `${addressOf(config)}/installation/token`,
         headers: { authorization: `Bearer ${stored.token}` },
-        // It has ended already.
+        // Status 401 means that the token has already expired.
         accepts: [401],
       } as const;
       const what = 'Cannot revoke the token';
       await apiOf(parts, config).ask(what, request, AbortSignal.timeout(LIMIT_MS));
     },
-    forgotten: (storage, mount, { data }) =>
-      tokens.delete({ storage, mount }, (data as TokenLease).key),
+    forgotten: (storage, mount, { data }) => tokens.delete({ storage, mount }, data.key),
   };
 }
 

@@ -9,12 +9,12 @@ import {
   type Operation,
   storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField } from '../common-fields.ts';
 import { kinds } from './config.ts';
 
 export const nameField = { type: 'string', max: 128, about: 'The name' } as const;
 const CLOUD = 'https://www.googleapis.com/auth/cloud-platform';
-/** Google's limit, for organisations that allow more than an hour. */
+/** The longest lifetime that Google allows for an access token, in organisations that allow more than an hour. */
 const TOKEN_MS_MAX = 43_200_000;
 
 const shared = {

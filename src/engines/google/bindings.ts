@@ -4,14 +4,13 @@ import { invalidRequest } from '../../lib/index.ts';
 /** Roles by the full names of the resources to which they apply. */
 export type Bindings = Readonly<Record<string, readonly string[]>>;
 
-/** Each takes two requests to Google while a caller waits. */
+/** The most resources in a roleset's bindings. Each takes two requests to Google while a caller waits. */
 const RESOURCES_MAX = 20;
 const ROLE = /^(?:(?:projects|organizations)\/[\w.:-]+\/)?roles\/[\w.]+$/;
 
 /**
- * Reads Vault's form: `resource "//pubsub.googleapis.com/projects/P/topics/T" { roles = ["roles/pubsub.publisher"] }`, also
- * as JSON or in base 64.
- *
+ * Parses a roleset's bindings in Vault's format: `resource "//pubsub.googleapis.com/projects/P/topics/T" { roles =
+ * ["roles/pubsub.publisher"] }`, also as JSON or in base 64.
  * @throws StrongroomError `request.invalid`
  */
 export function bindingsIn(text: string): Bindings {
@@ -48,7 +47,10 @@ function blockIn(text: string) {
   }
 }
 
-/** Short names are allowed for the two services that have most of the bindings. */
+/**
+ * Expands a resource's short name to its full name. Short names are allowed for the two services that have most of the
+ * bindings.
+ */
 function fullName(name: string): string {
   if (/^(?:projects|folders|organizations)\/[\w.:-]+$/.test(name))
     return `//cloudresourcemanager.googleapis.com/${name}`;

@@ -26,28 +26,29 @@ import {
   type ReadsMount,
   revision,
 } from '../../vault/index.ts';
-import { mountField, ownKeyDueMs, ownKeyFields } from '../own-key.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { ownKeyDueMs, ownKeyFields } from '../own-key.ts';
 
 import { SERVICES } from './services.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the Google engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
   config: 1,
   /** The key of the vault's own service account. */
   ownKey: 2,
-  /** By name. */
+  /** Impersonated accounts, by name. */
   impersonated: 3,
-  /** By name. */
+  /** Static accounts, by name. */
   staticAccount: 4,
   /** The keys of leases, by their fingerprint. */
   key: 5,
-  /** By name. */
+  /** Rolesets, by name. */
   roleset: 6,
   /** The lease of each service account that the vault has created, by its e-mail address. */
   account: 7,
 } as const;
 
-/** Google's own servers, by the names of `custom_endpoint`. */
+/** The names of Google's servers whose addresses `custom_endpoint` can replace. */
 const SERVERS = [...Object.keys(SERVICES), 'iamcredentials'];
 
 const shownFields = {
@@ -69,7 +70,7 @@ export type GoogleConfig = MessageOf<typeof shownFields>;
 
 const ONLY = 'config';
 const configs = new MountRecords<GoogleConfig>(kinds.config);
-/** Their secrets are the JSON files of service account keys. */
+/** The key of the vault's own service account. Its secret is the key's JSON file. */
 export const ownKeys = new MountRecords<RotatingKey>(kinds.ownKey);
 export const ownKeyAt = (c: ReadsMount) => ownKeys.read(c, ONLY);
 
@@ -84,7 +85,7 @@ const http = {
 
 export interface KnownGoogle {
   readonly config: GoogleConfig;
-  /** Undefined: the identity of the node. */
+  /** The vault's service account key; undefined if it uses the identity of the node. */
   readonly key: GoogleKey | undefined;
 }
 
@@ -121,7 +122,7 @@ export function configOperations(): readonly Operation[] {
           about: 'JSON file with the key of a service account; "": the one that the vault has',
         },
       },
-      response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+      response: { revision, warnings: warningsField },
       run: {
         kind: 'write',
         async handle(c, { credentials, ...asked }) {
@@ -161,7 +162,10 @@ export function issuedKeyIn(json: string): IssuedKey {
   return { id: keyId, secret: json };
 }
 
-/** @param isTenant has no rights on the node, so its settings lead to Google alone. */
+/**
+ * Validates the Google configuration.
+ * @param isTenant whether a tenant writes it, who may use neither the node's identity nor servers other than Google's.
+ */
 function check(config: GoogleConfig, key: IssuedKey | undefined, isTenant: boolean): void {
   const { useInstanceIdentity, customEndpoint, ttlMs, maxTtlMs } = config;
   if (useInstanceIdentity && (key !== undefined || isTenant))

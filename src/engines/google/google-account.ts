@@ -5,12 +5,12 @@ import { type Clock, hasCode, type Payload } from '../../lib/index.ts';
 import { issuedKeyIn, type KnownGoogle, serverOf } from './config.ts';
 
 const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];
-/** Google's quota for one service account. */
+/** The most keys that Google allows for one service account. */
 const KEYS_MAX = 10;
 
 export interface GoogleParts {
   readonly clock: Clock;
-  /** Can name the address of the metadata server. */
+  /** The environment variables, which can name the address of Google's metadata server. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
@@ -20,7 +20,7 @@ interface Asked {
   readonly accepts?: readonly number[];
 }
 
-/** The service accounts that the vault may manage. */
+/** A client for the Google service accounts that the vault may manage. */
 export class GoogleAccounts {
   readonly #parts: GoogleParts;
   readonly #known: KnownGoogle;
@@ -47,7 +47,7 @@ export class GoogleAccounts {
     });
   }
 
-  /** An access token of another service account. */
+  /** Gets an access token of another service account by impersonating it. */
   async tokenOf(
     email: string,
     scopes: readonly string[],
@@ -59,7 +59,7 @@ export class GoogleAccounts {
     return await impersonatedToken(url, await this.#own(), scopes, lifeSeconds);
   }
 
-  /** Succeeds if it was created by a request whose answer got lost. */
+  /** Creates a service account. Succeeds if an earlier attempt created it and its response was lost. */
   async create(email: string, displayName: string, signal: AbortSignal): Promise<void> {
     const [, accountId, project] = /^([^@]+)@([^.]+)\./.exec(email) ?? [];
     await this.#ask('POST', `/projects/${project}/serviceAccounts`, signal, {
@@ -68,12 +68,12 @@ export class GoogleAccounts {
     });
   }
 
-  /** Succeeds if there is no such account. */
+  /** Deletes a service account, and succeeds if it doesn't exist. */
   async delete(email: string, signal: AbortSignal): Promise<void> {
     await this.#ask('DELETE', `/${nameOf(email)}`, signal, { accepts: [404] });
   }
 
-  /** The accounts of a project, by their e-mail addresses. */
+  /** Lists the e-mail addresses of a project's service accounts. */
   async list(project: string, signal: AbortSignal): Promise<readonly string[]> {
     const found: string[] = [];
     for (let next = ''; ; ) {
@@ -90,7 +90,11 @@ export class GoogleAccounts {
     return await this.#ask('GET', `/${nameOf(email)}`, signal);
   }
 
-  /** @param certificate in PEM, around a public key whose private key Google never sees. @returns the id of the key */
+  /**
+   * Uploads a public key for a service account, so that Google never sees the private key.
+   * @param certificate in PEM, with the public key.
+   * @returns the id of the key
+   */
   async addKey(email: string, certificate: string, signal: AbortSignal): Promise<string> {
     const publicKeyData = Buffer.from(certificate).toString('base64');
     const options = { json: { publicKeyData }, isOnce: true };
@@ -98,7 +102,7 @@ export class GoogleAccounts {
     return idIn(name);
   }
 
-  /** Keys that people or programs have created, without those that Google uses itself. */
+  /** Lists the ids of a service account's user-managed keys, without those that Google uses itself. */
   async keyIds(email: string, signal: AbortSignal): Promise<readonly string[]> {
     const { keys = [] } = await this.#ask(
       'GET',
@@ -108,14 +112,14 @@ export class GoogleAccounts {
     return (keys as readonly Payload[]).map(({ name }) => idIn(name));
   }
 
-  /** The certificate of a key in PEM. */
+  /** Returns the certificate of a service account's key, in PEM. */
   async certificateOf(email: string, id: string, signal: AbortSignal): Promise<string> {
     const path = `/${nameOf(email)}/keys/${id}?publicKeyType=TYPE_X509_PEM_FILE`;
     const { publicKeyData } = await this.#ask('GET', path, signal, { accepts: [404] });
     return typeof publicKeyData === 'string' ? Buffer.from(publicKeyData, 'base64').toString() : '';
   }
 
-  /** Succeeds if there is no such key. */
+  /** Deletes a service account's key, and succeeds if it doesn't exist. */
   async removeKey(email: string, id: string, signal: AbortSignal): Promise<void> {
     await this.#ask('DELETE', `/${nameOf(email)}/keys/${id}`, signal, { accepts: [404] });
   }
@@ -131,7 +135,7 @@ export class GoogleAccounts {
     }
   }
 
-  /** The keys of the vault's own service account. Google creates them. */
+  /** Lets `KeyRotator` rotate the keys of the vault's own service account, which Google generates. */
   ownKeys(email: string): KeyServer {
     return {
       keysMax: KEYS_MAX,
@@ -161,7 +165,7 @@ export class GoogleAccounts {
     return (await this.ask('iam', method, `/v1${path}`, signal, options)).answer;
   }
 
-  /** Asks one of Google's services as the vault's own service account. */
+  /** Calls one of Google's services as the vault's own service account. */
   async ask(
     service: string,
     method: 'GET' | 'POST' | 'PUT' | 'DELETE',
@@ -181,13 +185,16 @@ export class GoogleAccounts {
   }
 }
 
-/** Without the project, Google answers 403 if there is no such account. */
+/**
+ * Returns a service account's resource name. It includes the project, because without it Google answers 403 for a
+ * missing account.
+ */
 function nameOf(email: string): string {
   const [, project = '-'] = /@([a-z\d-]+)\.iam\.gserviceaccount\.com$/.exec(email) ?? [];
   return `projects/${project}/serviceAccounts/${encodeURIComponent(email)}`;
 }
 
-/** The last part of "projects/P/serviceAccounts/E/keys/ID". */
+/** Extracts the key's id from "projects/P/serviceAccounts/E/keys/ID". */
 function idIn(name: unknown): string {
   const [, id] = /\/keys\/([\w-]+)$/.exec(String(name)) ?? [];
   if (id !== undefined) return id;

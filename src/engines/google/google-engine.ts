@@ -3,6 +3,7 @@ import { invalidRequest, systemClock } from '../../lib/index.ts';
 import type { Plugin } from '../../vault/index.ts';
 import type { CloudEngineOptions } from '../cloud-engine-options.ts';
 import { ownKey } from '../own-key.ts';
+import { recordKinds } from '../record-kinds.ts';
 import { accountOperations } from './accounts.ts';
 import { configOperations, type KnownGoogle, kinds, knownGoogle, ownKeys } from './config.ts';
 import { GoogleAccounts, type GoogleParts } from './google-account.ts';
@@ -20,19 +21,11 @@ export function googleEngine({
   const { records: ownKeyRecords, rotateRoot } = ownAccountKey(parts);
   return {
     kind: 'secrets',
-    // Not "gcp", because an auth method has that name and operations that begin with it.
+    // The type is not "gcp", because an auth method has that name and operations that begin with it.
     type: 'gcpcredentials',
     mountedAs: 'gcp',
     about: 'Short-lived credentials for Google Cloud.',
-    records: {
-      config: { number: kinds.config },
-      ownKey: ownKeyRecords,
-      impersonated: { number: kinds.impersonated },
-      staticAccount: { number: kinds.staticAccount },
-      key: { number: kinds.key },
-      roleset: { number: kinds.roleset },
-      account: { number: kinds.account },
-    },
+    records: recordKinds(kinds, { ownKey: ownKeyRecords }),
     errors: { 'gcpcredentials.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { token: tokenLease, key: keyLease(parts), account: accountLease(parts) },
     operations: [
@@ -47,12 +40,11 @@ export function googleEngine({
   };
 }
 
-/** Replaces the key of the vault's own service account, with that key. */
+/** Rotates the key of the vault's own service account, using that same key. */
 function ownAccountKey(parts: GoogleParts) {
   return ownKey<KnownGoogle>({
     engine: 'gcpcredentials',
     rotator: new KeyRotator(parts.clock),
-    number: kinds.ownKey,
     keys: ownKeys,
     known: knownGoogle,
     rotated(known) {

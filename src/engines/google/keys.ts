@@ -5,7 +5,6 @@ import { hex, invalidRequest, type Random } from '../../lib/index.ts';
 import {
   defineOperation,
   giveLease,
-  type LeaseKind,
   leaseAnswer,
   lifeTimes,
   MountRecords,
@@ -15,51 +14,55 @@ import {
   type StorageTransaction,
 } from '../../vault/index.ts';
 import { orderedName, signCertificate, toPem } from '../../x509/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { nameField, staticAccounts } from './accounts.ts';
 import { type KnownGoogle, kinds, knownGoogle } from './config.ts';
 import { GoogleAccounts, type GoogleParts } from './google-account.ts';
 
 const LIMIT_MS = 20_000;
 const SERIAL_BYTES = 16;
-/** The clocks of Google and of this machine may differ by as much. */
+/** The allowed difference between the clocks of Google and of this machine. */
 const DRIFT_MS = 60_000;
 const ALGORITHM = 'KEY_ALG_RSA_2048';
 const FILE = 'TYPE_GOOGLE_CREDENTIALS_FILE';
 
-/** The data of a lease. The fingerprint is known before Google knows the key. */
+/**
+ * The data that a lease stores about a service account key. The fingerprint is known before the key is uploaded to
+ * Google.
+ */
 interface KeyLease {
   readonly email: string;
   readonly fingerprint: string;
 }
 
-/** The ids that Google has assigned, by fingerprint. */
+/** The ids that Google has assigned to the keys of leases, by fingerprint. */
 const ids = new MountRecords<{ readonly id: string }>(kinds.key);
 
-/** Deletes the key with the lease. */
-export function keyLease(parts: GoogleParts): LeaseKind {
+/** The lease of a service account key. Revoking it deletes the key. */
+export function keyLease(parts: GoogleParts): TypedLeaseKind<KeyLease> {
   return {
     server: () => 'google',
     needs: [kinds.config, kinds.ownKey, kinds.key],
     async revoke(c, { data }) {
       const { mount } = c;
-      const { email, fingerprint } = data as KeyLease;
+      const { email, fingerprint } = data;
       const { known, stored } = await c.transact((storage) => ({
         known: knownGoogle({ storage, mount }),
         stored: ids.read({ storage, mount }, fingerprint),
       }));
       const accounts = new GoogleAccounts(parts, known);
       const signal = AbortSignal.timeout(LIMIT_MS);
-      const found =
-        stored === undefined ? await findKeys(accounts, data as KeyLease, signal) : [stored.id];
+      const found = stored === undefined ? await findKeys(accounts, data, signal) : [stored.id];
       for (const id of found) await accounts.removeKey(email, id, signal);
     },
-    forgotten: (storage, mount, { data }) =>
-      ids.delete({ storage, mount }, (data as KeyLease).fingerprint),
+    forgotten: (storage, mount, { data }) => ids.delete({ storage, mount }, data.fingerprint),
   };
 }
 
-/** Finds a key whose id was lost, because the answer or this node failed. */
+/**
+ * Finds a service account key by its fingerprint, for when its id was lost because the response or this node failed.
+ */
 async function findKeys(
   accounts: GoogleAccounts,
   { email, fingerprint }: KeyLease,
@@ -67,7 +70,7 @@ async function findKeys(
 ): Promise<readonly string[]> {
   const found: string[] = [];
   const all = await accounts.keyIds(email, signal).catch((error: unknown) => {
-    // With the service account, its keys are gone.
+    // A service account that no longer exists has no keys.
     if (isRefusal(error) && error.details['code'] === '404') return [];
     throw error;
   });
@@ -94,7 +97,10 @@ export function keyOperations(parts: GoogleParts): readonly Operation[] {
   );
 }
 
-/** Clients read keys or write to the same path, which takes another right. */
+/**
+ * The two operations that issue service account keys. Clients either read or write the same path, which takes different
+ * rights.
+ */
 export function issuingKeys(
   parts: GoogleParts,
   what: string,
@@ -149,7 +155,10 @@ export function issuingKeys(
   );
 }
 
-/** The vault creates the key pair and gives Google the public half, so that a lost answer leaves no usable key behind. */
+/**
+ * Issues a service account key. The vault generates the key pair and uploads only the public key, so that a lost
+ * response leaves no usable key behind.
+ */
 async function issueKey(
   parts: GoogleParts,
   c: ProcedureContext,
@@ -184,7 +193,7 @@ async function issueKey(
   });
 }
 
-/** A new key of a service account, which Google doesn't know yet. */
+/** Generates a key for a service account, without uploading it to Google yet. */
 export async function newKeyFile(
   parts: GoogleParts,
   random: Random,
@@ -196,7 +205,7 @@ export async function newKeyFile(
   const { privateKey, certificate } = await newKey(random, parts.clock.wallMs(), lastsMs);
   return {
     fingerprint: fingerprintOf(certificate),
-    /** Makes it valid. @returns the JSON file that programs read. */
+    /** Uploads the key to Google, which makes it valid. @returns the JSON file that programs read. */
     async add(signal: AbortSignal, noted?: (id: string) => Promise<unknown>): Promise<string> {
       const id = await accounts.addKey(email, certificate, signal);
       await noted?.(id);
@@ -222,7 +231,10 @@ export async function newKeyFile(
   };
 }
 
-/** Google refuses the key after the end of its certificate, whatever happens to the vault. */
+/**
+ * Generates a key with a self-signed certificate. Google refuses the key once that expires, even if the vault never
+ * revokes it.
+ */
 async function newKey(random: Random, nowMs: number, lastsMs: number) {
   const pkcs8 = await newKeyPair('rsa-2048');
   const key = softwareKey(pkcs8);

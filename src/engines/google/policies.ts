@@ -15,20 +15,26 @@ interface Policy {
   readonly etag?: string;
 }
 
-/** How often a policy is read again because somebody else has changed it meanwhile. */
+/** How often a change of an IAM policy is retried because somebody else has changed the policy meanwhile. */
 const TRIES_MAX = 10;
 const PAUSE_MS = 200;
-/** Aborted, and "precondition failed". */
+/** The HTTP statuses with which Google reports a concurrent change of an IAM policy. */
 const CHANGED = [409, 412];
-/** Versions below this one hide bindings with conditions, and a write would remove them. */
+/**
+ * The version of IAM policies that the vault requests. Older versions hide bindings with conditions, and a write would
+ * remove them.
+ */
 const VERSION = 3;
 
-/** @throws StrongroomError `request.invalid` for a resource whose service is not supported. */
+/**
+ * Checks that the vault can change a resource's IAM policy.
+ * @throws StrongroomError `request.invalid` for a resource whose service is not supported.
+ */
 export function checkResource(resource: string): void {
   placeOf(resource);
 }
 
-/** Gives roles to a member. Everybody else's bindings stay. */
+/** Grants roles on a resource to a member. The bindings of all other members stay. */
 export async function addMember(
   accounts: GoogleAccounts,
   resource: string,
@@ -56,7 +62,7 @@ export async function removeMember(
   email: string,
   at: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<void> {
-  // After an account was deleted, policies name it with its number.
+  // A deleted service account appears in policies with a prefix and its number, so that form matches too.
   const isIts = (member: string) =>
     member === `serviceAccount:${email}` || member.startsWith(`deleted:serviceAccount:${email}?`);
   await changePolicy(accounts, resource, at, (bindings) =>
@@ -90,7 +96,7 @@ async function changePolicy(
       { accepts: [404], ...(reading === 'POST' ? { json: options } : {}) },
     );
     if (found.status === 404) {
-      // Only what is taken away may be gone already.
+      // A missing resource is only tolerated when roles are being removed.
       if (change([]).length === 0) return;
       throw invalidRequest(`Google knows no resource ${resource}`);
     }
@@ -98,7 +104,7 @@ async function changePolicy(
     const changed = change(bindings);
     if (JSON.stringify(changed) === JSON.stringify(bindings)) return;
     const policy = { ...rest, bindings: changed, version: VERSION };
-    // Google refuses the write if the etag is not the present one.
+    // Google refuses the write if the policy's etag has changed since it was read.
     const { status } = await accounts.ask(
       service,
       isBucket ? 'PUT' : 'POST',

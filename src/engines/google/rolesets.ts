@@ -6,7 +6,6 @@ import {
   defineOperation,
   endOwnLease,
   holdLease,
-  type LeaseKind,
   leasesLeft,
   type MessageSpec,
   MountRecords,
@@ -16,7 +15,8 @@ import {
   revision,
   storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { nameField } from './accounts.ts';
 import { type Bindings, bindingsIn } from './bindings.ts';
 import { kinds, knownGoogle } from './config.ts';
@@ -26,14 +26,17 @@ import { addMember, checkResource, removeMember } from './policies.ts';
 import { issuingTokens } from './tokens.ts';
 
 const LIMIT_MS = 20_000;
-/** Statuses for an account that some of Google's servers don't know yet. */
+/** The HTTP statuses for a new service account that some of Google's servers don't know yet. */
 const UNKNOWN = ['400', '404'];
 const NAME_LETTERS = 16;
-/** The key ends with its account, and the vault can replace it at any time. */
+/**
+ * The lifetime of a roleset's own key. It can be long, because the key is deleted with its account, and the vault can
+ * replace it at any time.
+ */
 const KEY_MS = 10 * 365 * 86_400_000;
 const TYPES = ['access_token', 'service_account_key'];
 
-/** Names of service accounts that the vault creates begin with this. They have 30 characters at most. */
+/** The prefix of the service accounts that the vault creates. Their names have 30 characters at most. */
 export const PREFIX = 'strongroom-';
 
 const fields = {
@@ -65,13 +68,13 @@ interface Roleset {
   readonly tokenScopes: readonly string[];
   readonly bindings: string;
   readonly serviceAccountEmail: string;
-  /** The JSON file with the key for tokens; "": it issues keys. */
+  /** The JSON file with the key that the roleset issues access tokens with; "" if the roleset issues keys. */
   readonly file: string;
   /** The lease of the service account, which ends with the roleset. */
   readonly lease: string;
 }
 
-/** The data of that lease. */
+/** The data that a lease stores about a roleset's service account. */
 interface AccountLease {
   readonly email: string;
   readonly resources: readonly string[];
@@ -91,25 +94,27 @@ const rolesets = new NamedRecords<Roleset>({
 /** The leases of service accounts, also of those that are being created. */
 export const accountLeases = new MountRecords<{ readonly lease: string }>(kinds.account);
 
-/** Deletes a service account and its rights. */
-export function accountLease(parts: GoogleParts): LeaseKind {
+/** The lease of a roleset's service account. Revoking it deletes the account and its rights. */
+export function accountLease(parts: GoogleParts): TypedLeaseKind<AccountLease> {
   return {
     server: () => 'google',
     needs: [kinds.config, kinds.ownKey, kinds.account],
     async revoke({ mount, transact }, { data }) {
-      const { email, resources } = data as AccountLease;
+      const { email, resources } = data;
       const known = await transact((storage) => knownGoogle({ storage, mount }));
       await removeAccount(new GoogleAccounts(parts, known), email, resources, {
         clock: parts.clock,
         signal: AbortSignal.timeout(LIMIT_MS),
       });
     },
-    forgotten: (storage, mount, { data }) =>
-      accountLeases.delete({ storage, mount }, (data as AccountLease).email),
+    forgotten: (storage, mount, { data }) => accountLeases.delete({ storage, mount }, data.email),
   };
 }
 
-/** The account goes first, because nobody can use it from then on. */
+/**
+ * Deletes a service account, and then its bindings. The account goes first, so that nobody can use it even if the rest
+ * fails.
+ */
 export async function removeAccount(
   accounts: GoogleAccounts,
   email: string,
@@ -207,7 +212,7 @@ function rotation(
     capability: 'update',
     engine: 'gcpcredentials',
     request: { mount: mountField, name: nameField },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    response: { revision, warnings: warningsField },
     run: {
       kind: 'procedure',
       async handle(c, { name }) {
@@ -221,7 +226,10 @@ function rotation(
   });
 }
 
-/** The roleset uses the account in the same transaction in which it is complete. Its former account ends then. */
+/**
+ * Creates a new service account for a roleset. One transaction switches the roleset to it and ends the previous
+ * account.
+ */
 async function useNewAccount(
   parts: GoogleParts,
   c: ProcedureContext,
@@ -286,7 +294,8 @@ async function replaceKey(
     if (last.file !== former) throw invalidRequest('Somebody else has replaced the key meanwhile');
     rolesets.write({ storage, mount }, name, { ...last, file });
   });
-  // Also those that an interrupted change has left, because only the vault has keys of this account.
+  // All other keys of the account are deleted, including those from interrupted rotations, because only the vault has
+  // keys of this account.
   const { private_key_id: own } = JSON.parse(file) as { readonly private_key_id: string };
   const accounts = new GoogleAccounts(parts, known);
   for (const id of await accounts.keyIds(email, signal))

@@ -10,25 +10,29 @@ import {
   revision,
   type StorageTransaction,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField } from '../common-fields.ts';
 import { impersonated, nameField, scopesOf, staticAccounts } from './accounts.ts';
 import { knownGoogle } from './config.ts';
 import { GoogleAccounts, type GoogleParts } from './google-account.ts';
 
 const TOKEN_MS = 3_600_000;
 
-/** Google ends tokens itself, and nobody can end them earlier. */
+/** The lease of a Google access token. Revoking it does nothing, because Google can't end a token early. */
 export const tokenLease: LeaseKind = { revoke: () => Promise.resolve() };
 
 interface TokenAccount {
   readonly serviceAccountEmail: string;
   readonly tokenScopes: readonly string[];
   readonly ttlMs?: number;
-  /** The JSON file with its key, if the vault has one. Otherwise the vault's own account acts for it. */
+  /**
+   * The JSON file with the service account's key, if the vault has one. Otherwise the vault impersonates the account.
+   */
   readonly file?: string;
 }
 
-/** The vault needs no key of the service account for this. */
+/**
+ * The operations that issue access tokens by impersonation, for which the vault needs no key of the service account.
+ */
 export function tokenOperations(parts: GoogleParts): readonly Operation[] {
   const ofStatic = (storage: StorageTransaction, { mount }: ProcedureContext, name: string) => {
     const account = staticAccounts.require({ storage, mount }, name);
@@ -46,7 +50,10 @@ export function tokenOperations(parts: GoogleParts): readonly Operation[] {
   ];
 }
 
-/** Clients read tokens or write to the same path, which takes another right. */
+/**
+ * The two operations that issue Google access tokens. Clients either read or write the same path, which takes different
+ * rights.
+ */
 export function issuingTokens(
   parts: GoogleParts,
   what: string,

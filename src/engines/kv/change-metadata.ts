@@ -58,7 +58,7 @@ export function changeMetadata(
   return { warnings: isOverruled ? [CAS_OVERRULED] : [] };
 }
 
-/** The same text as in Vault. */
+/** The warning that a mount's `cas_required` overrules a secret's own setting, in Vault's words. */
 const CAS_OVERRULED =
   '"cas_required" set to false, but is mandated by backend config. This value will be ignored.';
 

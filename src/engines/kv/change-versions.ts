@@ -15,7 +15,10 @@ export function softDelete(
   );
 }
 
-/** Ignores paths and versions that don't exist, as Vault does. The response lists them. */
+/**
+ * Deletes, restores or destroys versions of a secret. Like Vault, it ignores paths and versions that don't exist. The
+ * response lists them.
+ */
 export function changeVersions(
   context: SecretContext,
   path: string,
@@ -37,7 +40,7 @@ export function changeVersions(
   return { passedOver: asked.filter((wanted) => !isThere(wanted)) };
 }
 
-/** A version that was deleted before it was imported has no data. */
+/** Whether a version's data is stored. A version that was deleted before it was imported has none. */
 function hasData(
   { storage, mount }: SecretContext,
   secret: Secret<WriteContext['storage']>,
@@ -46,7 +49,7 @@ function hasData(
   return storage.has(mount.area(kinds.data), secret.dataPath(version));
 }
 
-/** @returns the versions after the change. */
+/** Applies a change to the chosen versions of one secret, and returns its versions afterwards. */
 export function changeSecret(
   context: SecretContext,
   path: string,

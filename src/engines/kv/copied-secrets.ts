@@ -2,7 +2,7 @@ import { type Copied, NEEDS_WRITE } from '../../vault/index.ts';
 import { versionFor } from './rotation/version-for.ts';
 import { isDeleted, kinds, Secret, versionOf } from './secret.ts';
 
-/** Versioned secrets, for copies of them in other stores. */
+/** Lets versioned secrets be copied to other secret stores. */
 export const copiedSecrets: Copied = {
   kinds: [kinds.metadata, kinds.rotationState],
   policyPath: (mount, path) => `${mount.path}/data/${path}`,

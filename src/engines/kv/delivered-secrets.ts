@@ -3,7 +3,7 @@ import type { getRequest, getResponse } from './messages.ts';
 import { states } from './rotation/rotation-records.ts';
 import { Secret } from './secret.ts';
 
-/** Versions of secrets, so that people can see which program has which. */
+/** Tracks which program has received which version of a secret. */
 export const deliveredSecrets: Delivering<
   MessageOf<typeof getRequest>,
   AnswerOf<typeof getResponse>

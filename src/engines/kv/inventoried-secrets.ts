@@ -6,7 +6,7 @@ import { writerOf } from './writers.ts';
 
 /** The key of the custom metadata that names a secret's owner. It is not case-sensitive. */
 const OWNER = 'owner';
-/** The end of a version if its time is unknown. */
+/** The time that is reported for the end of a version if the real time is unknown. */
 const LONG_AGO_MS = 1000;
 
 /** Describes versioned secrets for the inventory. */

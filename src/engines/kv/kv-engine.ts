@@ -33,13 +33,16 @@ import { rotationOperations } from './rotation/rotation-operations.ts';
 import { kinds, MAX_VERSIONS } from './secret.ts';
 import { decodeSecret } from './secret-record.ts';
 
-/** An option of both KV engines, because a mount can change from one to the other. */
+/**
+ * The mount option that chooses the KV version. Both KV engines have it, because a mount can change from one to the
+ * other.
+ */
 export const typeOption = {
   about: 'Accepted because Terraform configurations often repeat the type',
   values: ['kv', 'kv-v1', 'kv-v2'],
 } as const;
 
-/** Parts that the node provides. */
+/** The dependencies that the node provides to the KV engine. */
 export interface KvOptions {
   readonly random?: Random;
   /** Hooks that may change a secret in the systems that use it. */
@@ -50,7 +53,7 @@ export interface KvOptions {
   readonly order?: RotationOrder;
 }
 
-/** Versioned secrets, which Vault calls KV version 2. */
+/** The engine for versioned secrets, which Vault calls KV version 2. */
 export function kvEngine(options: KvOptions = {}): Plugin {
   const {
     random = new SystemRandom(),

@@ -5,7 +5,7 @@ const LIST_PART = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]]|[^"[\]]+/y;
 
 /** A parsed JSON value: the fields of an object, or the text of anything else. */
 type Value = Fields | string;
-/** A map, because a field may have the name "__proto__". */
+/** The fields of a JSON object. They are in a Map, because a field may have the name "__proto__". */
 type Fields = Map<string, Value>;
 
 /**
@@ -81,7 +81,7 @@ class Reader {
     }
   }
 
-  /** The text of a whole list, because lists are replaced and not merged. */
+  /** Reads a JSON list as plain text, because a merge patch replaces lists and never merges them. */
   #list(): string {
     const begin = this.#at;
     let depth = 0;

@@ -6,6 +6,7 @@ import {
   pageFields,
   revision,
 } from '../../vault/index.ts';
+import { warningsField } from '../common-fields.ts';
 
 export const DATA_BYTES_MAX = 1024 * 1024;
 
@@ -120,7 +121,7 @@ export const changeResponse = message('KvChangeResponse', {
     about:
       "Requested versions that don't exist: all if there is no such secret; for undelete also destroyed ones",
   },
-  warnings: { type: { list: 'string' }, about: 'Warnings' },
+  warnings: warningsField,
 });
 
 const inForce = message('KvSettings', {

@@ -2,7 +2,7 @@ import { StrongroomError, utf8Bytes, utf8Text } from '../../lib/index.ts';
 
 export interface VersionRecord {
   readonly createdAtMs: number;
-  /** 0: not deleted. A time in the future: expires then. */
+  /** When the version was deleted; 0 if it wasn't. A time in the future is when it expires. */
   readonly deletedAtMs: number;
   readonly destroyed: boolean;
 }
@@ -11,8 +11,8 @@ export interface VersionRecord {
 export interface StoredVersion extends VersionRecord {
   readonly version: number;
   /**
-   * The number in the path of its data: its own, or that of an older version that it has replaced. This way, a put
-   * overwrites one record instead of adding one and deleting another.
+   * The storage number of the version's data: its own number, or that of an older version that it has replaced. This way,
+   * a put overwrites one record instead of adding one and deleting another.
    */
   readonly place: number;
 }
@@ -22,7 +22,7 @@ export interface SecretRecord {
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
   readonly currentVersion: number;
-  /** By number, oldest first. */
+  /** The secret's versions, oldest first. */
   readonly versions: readonly StoredVersion[];
   readonly maxVersions: number;
   readonly casRequired: boolean;
@@ -32,30 +32,39 @@ export interface SecretRecord {
   readonly customMetadata: Readonly<Record<string, string>>;
   /** The authors of the versions, encoded by `writers.ts`. */
   readonly writers?: string | undefined;
-  /** Readers may have to get another version than the newest, or wait. The secret's rotation decides it. */
+  /** Whether a rotation is in progress, which decides if readers get another version than the newest, or wait. */
   readonly isChanging: boolean;
-  /** The last change, for watchers. */
+  /** The kind of the secret's last change, which is reported to watchers. */
   readonly change: 'put' | 'delete' | 'undelete' | 'destroy' | 'metadata';
   readonly changedVersions: readonly number[];
 }
 
-/** In the first format, all data is stored under the number of its version. It is used whenever that is the case. */
+/**
+ * The formats of a secret's record. In `own`, each version's data is stored under that version's number. It is written
+ * whenever that is the case.
+ */
 const FORMATS = { own: 1, placed: 2 } as const;
-/** On disk: only add. */
+/** The kinds of changes. Their indexes are stored on disk, so only append to this list. */
 const CHANGES = ['put', 'delete', 'undelete', 'destroy', 'metadata'] as const;
-/** format (1) | change (1) | flags (1) | three counts (4) | two u32 | three float64. */
+/**
+ * The size of a secret record's header: format (1) | change (1) | flags (1) | three counts (4) | two u32 | three
+ * float64.
+ */
 const HEAD_BYTES = 3 + 3 * 4 + 2 * 4 + 3 * 8;
-/** number (4) | created (8) | deleted (8) | destroyed (1). */
+/** The size of one encoded version: number (4) | created (8) | deleted (8) | destroyed (1). */
 const VERSION_BYTES = 4 + 8 + 8 + 1;
 const PLACE_BYTES = 4;
 const CHANGED_BYTES = 4;
 const TEXT_HEAD_BYTES = 2;
 const CAS_REQUIRED = 1;
 const CHANGING = 2;
-/** The record ends with eight more bytes for this setting. Older releases ignore them. */
+/** The flag for a record that ends with eight more bytes for `offlineTtlMs`. Older releases ignore them. */
 const HAS_OFFLINE_TTL = 4;
 const OFFLINE_TTL_BYTES = 8;
-/** Before that setting are the writers, followed by their length. Older releases ignore them, too. */
+/**
+ * The flag for a record with the authors of its versions, followed by their length, before `offlineTtlMs`. Older
+ * releases ignore them.
+ */
 const HAS_WRITERS = 8;
 const WRITERS_TAIL_BYTES = 4;
 
@@ -69,7 +78,8 @@ export function encodeSecret(record: SecretRecord): Uint8Array {
   const hasPlaces = versions.some((one) => one.place !== one.version);
   const texts = Object.entries(record.customMetadata).flat().map(utf8Bytes);
   const textBytes = texts.reduce((sum, text) => sum + TEXT_HEAD_BYTES + text.length, 0);
-  // From Node's pool, because allocating a new array would take longer than filling it. Every byte is overwritten.
+  // The buffer comes uninitialized from Node's pool, because allocating a new array would take longer than filling it.
+  // Every byte is overwritten.
   const out = Buffer.allocUnsafe(
     HEAD_BYTES +
       versions.length * versionBytes(hasPlaces) +
@@ -122,7 +132,7 @@ export function encodeSecret(record: SecretRecord): Uint8Array {
 }
 
 /**
- * The format is trusted, because only this program can encrypt records.
+ * Decodes a secret's metadata. The format is trusted, because only this program can encrypt records.
  * @throws StrongroomError `barrier.tampered` if a newer release wrote the record.
  */
 export function decodeSecret(bytes: Uint8Array): SecretRecord {
@@ -196,7 +206,7 @@ function decodeVersions(
   return versions;
 }
 
-/** Alternating keys and values. Object.fromEntries is safe for keys such as `__proto__`. */
+/** Decodes a map of texts from alternating keys and values. Object.fromEntries is safe for keys such as `__proto__`. */
 function decodeTexts(
   bytes: Uint8Array,
   view: DataView,

@@ -16,7 +16,7 @@ import {
   type VersionRecord,
 } from './secret-record.ts';
 
-/** Kinds of this engine's records. On disk: never renumber. */
+/** The numbers of the KV engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
   config: 1,
   metadata: 2,
@@ -25,24 +25,26 @@ export const kinds = {
   /** Settings and state of a secret's rotation, at its path. */
   rotation: 5,
   rotationState: 6,
-  /** The rotations that follow one, at its path. */
+  /** The rotations that follow a secret's rotation, at the secret's path. */
   rotationFollowers: 7,
 } as const;
 
 const MAX_VERSIONS_DEFAULT = 10;
-/** The name of a mount option. */
+/** The name of the mount option for the number of versions to retain. */
 export const MAX_VERSIONS = 'max_versions';
-/** All versions are in one record, which is written again with each new one. */
+/** The most versions that a secret can retain. All are in one record, which is written again with each new version. */
 export const MAX_VERSIONS_MAX = 1000;
-/** 100 years. Some clients can't display later dates. */
+/** The longest `delete_version_after`: 100 years. Some clients can't display later dates. */
 export const DELETE_AFTER_MS_MAX = 100 * 365 * 86_400_000;
-/** One year. After a longer time without the vault, a copy should not be trusted. */
+/** The longest time for which a program may use a copy of a secret without the vault: one year. */
 export const OFFLINE_TTL_MS_MAX = 366 * 86_400_000;
 /** Maximum nesting depth of a secret's JSON. */
 const DEPTH_MAX = 100;
 const [QUOTE, BACKSLASH, OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRACKET] =
   utf8Bytes('"\\{}[]');
-/** Keeps a byte order mark, because JSON with one is invalid for other parsers. */
+/**
+ * This decoder doesn't strip a byte order mark, so that JSON with one is rejected, as other parsers would reject it.
+ */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const CUSTOM_ENTRIES_MAX = 64;
 const CUSTOM_KEY_BYTES_MAX = 128;
@@ -166,7 +168,7 @@ export function writeRecord(
   try {
     storage.put(mount.area(kinds.metadata), secret.metadataPath, bytes);
   } finally {
-    // Overwritten, because the memory comes from a shared pool. The record is already encrypted.
+    // The plaintext is overwritten once the record is encrypted, because its memory comes from a shared pool.
     bytes.fill(0);
   }
 }
@@ -225,7 +227,7 @@ export function checkData(data: Uint8Array): void {
   try {
     value = JSON.parse(strictUtf8.decode(data));
   } catch (error) {
-    // Without the parser's message, because it quotes the secret.
+    // The error leaves out the parser's message, because that quotes the secret.
     throw invalidData(error instanceof SyntaxError ? 'it is not JSON' : 'it is not UTF-8');
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {

@@ -18,11 +18,14 @@ import type { SecretRecord, StoredVersion } from './secret-record.ts';
 import { withWriter, writerOf } from './writers.ts';
 
 /**
- * Versions that one transaction may delete. It is limited to 4 MiB, and the path of each version can take 8 KiB if it
- * is long and encrypted.
+ * The most versions that one transaction deletes. A transaction is limited to 4 MiB, and the path of each version can
+ * take 8 KiB if it is long and encrypted.
  */
 export const DROPS_MAX = 256;
-/** Fewer for a put, whose transaction also contains the data. The next puts delete the rest. */
+/**
+ * The most old versions that a put deletes, because its transaction also contains the data. The next puts delete the
+ * rest.
+ */
 const PUT_DROPS_MAX = 64;
 
 /**
@@ -81,7 +84,7 @@ export function writeVersion(
   };
 }
 
-/** Writes version 1. If there is one already, an interrupted attempt has written it. */
+/** Writes version 1 of a secret, unless an interrupted attempt has already written it. */
 export function writeFirstVersion(
   context: Parameters<typeof writeVersion>[0],
   path: string,

@@ -19,7 +19,7 @@ export function withWriter(
   oldestVersion: number,
 ): string | undefined {
   const { version } = written;
-  // Each line is a writer, so a name has to stay on its own.
+  // Line breaks in a name are replaced, because the record has one line per writer.
   const name = written.name.replace(/[\r\n]+/g, ' ');
   const lines = linesOf(writers);
   const last = lines.at(-1)?.[1] ?? '';

@@ -7,7 +7,10 @@ import { ORIGIN, requireOpen, SECRET } from './plain-secret.ts';
 
 export const origins = new Origins(ORIGIN);
 
-/** Like `kv.import`, but needs only the right to write, because a value has no history that could be forged. */
+/**
+ * Imports a secret without versions. Unlike `kv.import`, it needs only the right to write, because there is no history
+ * that could be forged.
+ */
 export const importPlain = defineOperation({
   name: 'kv1.import',
   summary: 'Imports a secret from another vault',
@@ -47,7 +50,7 @@ export const importPlain = defineOperation({
   },
 });
 
-/** Stored with the secret, and never returned. */
+/** Hashes an imported value, to detect later changes. The hash is stored with the secret, and never returned. */
 function digestOf(value: Uint8Array): string {
   return createHash('sha256').update(value).digest('hex');
 }

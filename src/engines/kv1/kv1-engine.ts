@@ -27,7 +27,7 @@ import { CLOSING, requireOpen, SECRET } from './plain-secret.ts';
 const PATH = '{mount}/{path}';
 const engine = 'kv1';
 
-/** Secrets without versions: a write replaces the previous value. */
+/** The engine for secrets without versions (KV version 1), where a write replaces the previous value. */
 export function kv1Engine(): Plugin {
   return {
     kind: 'secrets',

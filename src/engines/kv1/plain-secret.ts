@@ -1,12 +1,15 @@
 import { StrongroomError } from '../../lib/index.ts';
 import { isGrowing, type MountRef, type StorageTransaction } from '../../vault/index.ts';
 
-/** Kinds of this engine's records. On disk: never renumber. */
+/** The numbers of this engine's kinds of records. They are stored on disk, so never change them. */
 export const SECRET = 1;
 export const CLOSING = 2;
 export const ORIGIN = 3;
 
-/** @throws StrongroomError `store.conflict` while the mount changes to secrets with versions. A retry succeeds soon. */
+/**
+ * Rejects writes while the mount is being upgraded to versioned secrets.
+ * @throws StrongroomError `store.conflict`. A retry succeeds soon.
+ */
 export function requireOpen(storage: StorageTransaction, at: MountRef): void {
   if (!isGrowing(storage, at, CLOSING)) return;
   throw new StrongroomError(

@@ -11,11 +11,11 @@ export interface Requester {
   readonly identity: ProcedureContext['caller']['identity'];
 }
 
-/** Requested names, before the role has allowed them. */
+/** The names that a request wants in a certificate, before the role has allowed them. */
 export interface WantedNames {
-  /** "" for none. */
+  /** The requested common name; "" for none. */
   readonly commonName: string;
-  /** Adds the common name to the alternative names, where most programs look for it. */
+  /** Whether the common name is added to the alternative names, where most programs look for it. */
   readonly isCommonNameAlt: boolean;
   readonly altNames: AltNames;
 }
@@ -80,17 +80,17 @@ function isCommonNameAllowed(role: Role, name: string, domains: Domains): boolea
   if (kinds.length > 0 && !kinds.includes(isEmail ? 'email' : 'hostname')) return false;
   const known = isEmail ? emailOf(name) : isIP(name) === 0 ? hostOf(name) : name;
   if (known !== undefined) return domains.allow(known);
-  // Free text is harmless, because no program accepts it as a host name.
+  // A common name with free text is harmless, because no program accepts it as a host name.
   return !role.enforceHostnames && !name.includes('*') && domains.allow(name.toLowerCase());
 }
 
 const LABEL = /^(?!-)[a-z0-9-]{1,63}(?<!-)$/;
-/** Allows one "*", and only in the leftmost label (RFC 6125 6.4.3). */
+/** Matches a label with one "*", which is only allowed as the leftmost label (RFC 6125 6.4.3). */
 const WILDCARD_LABEL = /^(?!-)[a-z0-9-]*\*[a-z0-9-]*(?<!-)$/;
 
 /** Normalizes a host name; undefined if it is invalid. */
 export function hostOf(name: string): string | undefined {
-  // Other alphabets may be mapped to any ASCII text, so the result is checked.
+  // The name is validated after its conversion to ASCII, because other alphabets may be mapped to any ASCII text.
   const ascii = /^[\x21-\x7e]*$/.test(name) ? name.toLowerCase() : domainToASCII(name);
   const [first = '', ...rest] = ascii.split('.');
   const isWhole = ascii !== '' && ascii.length <= 253;
@@ -121,7 +121,7 @@ class Domains {
     this.#asker = requester;
   }
 
-  /** @param name normalized */
+  /** Whether the role allows a host name or e-mail address, which must already be normalized. */
   allow(name: string): boolean {
     const role = this.#role;
     const host = name.slice(name.indexOf('@') + 1);
@@ -153,7 +153,7 @@ class Domains {
   }
 }
 
-/** A template without a value allows nothing. */
+/** Fills in the identity templates of a role's patterns. A template without a value allows nothing. */
 function filled(
   patterns: readonly string[],
   isTemplate: boolean,
@@ -168,7 +168,7 @@ function allowAddresses(role: Role, addresses: readonly string[]): readonly stri
   if (!role.allowIpSans) throw invalidRequest('The role allows no IP addresses');
   const networks = new Networks(role.allowedIpSansCidr);
   for (const address of addresses) {
-    // A zone index only has a meaning on one machine.
+    // An IPv6 address with a zone index is rejected, because the index only has a meaning on one machine.
     if (isIP(address) === 0 || address.includes('%'))
       throw invalidRequest(`${JSON.stringify(address)} is no IP address`);
     if (role.allowedIpSansCidr.length > 0 && !networks.has(address))
@@ -185,7 +185,8 @@ function allowUris(role: Role, uris: readonly string[], requester: Requester): r
     if (!isPlainUri(uri))
       throw invalidRequest(`${JSON.stringify(uri)} is no URI that says by itself where it leads`);
     const isAllowed = patterns.some(
-      // Otherwise a pattern for the host could match a user name in front of it.
+      // A URI with a user name needs a pattern with one, because otherwise a pattern for the host could match the user
+      // name.
       (pattern) => isLikeUri(pattern, uri) && (pattern.includes('@') || !hasUser(uri)),
     );
     if (!isAllowed) throw invalidRequest('The role does not allow this URI');
@@ -193,7 +194,7 @@ function allowUris(role: Role, uris: readonly string[], requester: Requester): r
   return uris;
 }
 
-/** Rejects relative parts, because programs may read "a/../b" as another path than the one that was allowed. */
+/** Whether a URI has no relative parts. Programs may read "a/../b" as another path than the one that was allowed. */
 function isPlainUri(uri: string): boolean {
   const isWritten = /^[a-z][a-z0-9+.-]*:[\x21-\x7e]+$/i.test(uri) && !/["<>\\^`{|}]/.test(uri);
   return isWritten && !/(?:^|[/:])(?:\.|%2e){1,2}(?:[/?#]|$)/i.test(uri);

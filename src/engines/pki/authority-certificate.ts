@@ -11,8 +11,8 @@ import { keyUsagesOf } from './usages.ts';
 export type RequestedAuthority = MessageOf<typeof authorityFields>;
 
 /**
- * The names as requested. No role limits them, because the right to create an authority includes the choice of its
- * name.
+ * Returns the requested names of a new authority. No role limits them, because the right to create an authority
+ * includes the choice of its name.
  */
 export function authorityNames(asked: RequestedAuthority): {
   readonly subject: Buffer;
@@ -21,7 +21,8 @@ export function authorityNames(asked: RequestedAuthority): {
   const { commonName, serialNumber, excludeCnFromSans } = asked;
   const names = [...(excludeCnFromSans ? [] : [commonName]), ...asked.altNames];
   const isEmail = (name: string) => name.includes('@');
-  // An authority's common name is usually a title and not a host name.
+  // The common name only becomes an alternative name if it looks like a host name, because an authority's is usually a
+  // title.
   const isHost = (name: string) => /^[\w*-]+(?:\.[\w-]+)*$/.test(name);
   const wrong = asked.altNames.find((name) => !isEmail(name) && !isHost(name));
   if (wrong !== undefined) throw refused(`${shown(wrong)} in alt_names is no host name`);

@@ -17,14 +17,14 @@ type AuthorityRequest = MessageOf<typeof newKeyFields & typeof formFields> & {
 /** The key for a new authority. */
 export interface AuthorityKey {
   readonly key: PrivateKey;
-  /** Stores a new key. @returns its id. */
+  /** Stores the key if it is new, and returns its id. */
   readonly store: (at: WriteIn) => Promise<string>;
   /** The response fields for the key. They are empty unless it is exported. */
   readonly told: { readonly privateKey?: string; readonly privateKeyType?: string };
 }
 
 /**
- * Creates a key, or finds the one that the request names. Nothing is stored yet.
+ * Creates the key of a new authority, or finds the one that the request names. Nothing is stored yet.
  * @throws StrongroomError `request.invalid`, `pki.key-not-found`
  */
 export async function authorityKey(

@@ -1,14 +1,14 @@
-import type { LeaseKind } from '../../vault/index.ts';
 import { readCertificate } from '../../x509/index.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { readRecord } from './mount-records.ts';
 import type { CertificateRecord } from './records.ts';
 import { revoke } from './revocations.ts';
 import { pathOfSerial } from './serial-number.ts';
 
-/** Revokes the certificate with its lease. There is nothing to revoke if it was never signed. */
-export const certificateLease: LeaseKind = {
+/** The lease of a certificate. Revoking it revokes the certificate, unless that was never signed. */
+export const certificateLease: TypedLeaseKind<{ readonly serial: string }> = {
   async revoke(c, { data }) {
-    const { serial } = data as { readonly serial: string };
+    const { serial } = data;
     await c.transact((storage) => {
       const at = { storage, mount: c.mount, nowMs: c.nowMs };
       const stored = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));

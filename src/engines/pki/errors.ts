@@ -4,7 +4,8 @@ import { type Plugin, pluginError } from '../../vault/index.ts';
 export const errors: NonNullable<Plugin['errors']> = {
   'pki.issuer-not-found': { grpc: 'NOT_FOUND', http: 400, retry: 'never' },
   'pki.key-not-found': { grpc: 'NOT_FOUND', http: 400, retry: 'never' },
-  // Clients of Vault recognize a missing issuer or key by this status when they read one.
+  // A missing issuer or key has its own error code, because Vault's clients recognize it by its status when they read
+  // one.
   'pki.unknown-issuer': { grpc: 'NOT_FOUND', http: 500, retry: 'never' },
   'pki.unknown-key': { grpc: 'NOT_FOUND', http: 500, retry: 'never' },
   'pki.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },

@@ -22,7 +22,7 @@ export interface Bundle {
 
 const CERTIFICATES = ['CERTIFICATE', 'X509 CERTIFICATE'];
 const isCertificate = ({ label }: PemBlock) => CERTIFICATES.includes(label);
-/** Blocks that other programs add to such files. */
+/** The labels of PEM blocks that other programs add to a bundle, and that an import ignores. */
 const IGNORED = ['CRL', 'X509 CRL', 'EC PARAMS', 'EC PARAMETERS'];
 
 /** @throws StrongroomError `request.invalid` */
@@ -45,7 +45,7 @@ export function readBundle(text: string, random: Random, mayHaveKeys: boolean): 
   };
 }
 
-/** The only private key in a text. @throws StrongroomError `request.invalid` */
+/** Parses the only private key in a PEM text. @throws StrongroomError `request.invalid` */
 export function importKey(text: string, id: string, name: string): NewKey {
   const blocks = pemBlocks(text).filter(({ label }) => !IGNORED.includes(label));
   const [first] = blocks;
@@ -54,7 +54,7 @@ export function importKey(text: string, id: string, name: string): NewKey {
   return keyIn(first, id, name);
 }
 
-/** The first certificate in a text. Other blocks are ignored. @throws StrongroomError `request.invalid` */
+/** Parses the first certificate in a PEM text, and ignores other blocks. @throws StrongroomError `request.invalid` */
 export function firstCertificate(text: string): ReadCertificate {
   const block = pemBlocks(text).find(isCertificate);
   if (block === undefined) throw refused('There is no certificate in PEM in this text');
@@ -74,7 +74,7 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
   try {
     key = createPrivateKey(toPem(der, label));
   } catch {
-    // Without the cause, because parsers quote the input, which may contain a key.
+    // The error has no cause, because parsers quote their input, which may contain a key.
     throw refused('Cannot read the private key: it is not in PEM, or is encrypted');
   }
   const type = keyPairTypeOf(key);
@@ -85,7 +85,10 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
   return { id, name, type, pkcs8: key.export({ type: 'pkcs8', format: 'der' }) };
 }
 
-/** Stores what the mount does not have yet. Keys come first, so that the issuers can be linked to them. */
+/**
+ * Stores the keys and issuers of a bundle that the mount doesn't have yet. Keys come first, so that the issuers can be
+ * linked to them.
+ */
 export async function storeBundle(
   at: WriteIn & { readonly nowMs: number },
   { issuers, keys }: Bundle,

@@ -22,11 +22,11 @@ export interface IssuingContext extends Pick<ProcedureContext, 'transact' | 'now
 }
 
 export interface IssuedCertificate {
-  /** In hex. */
+  /** The certificate's serial number, in hex. */
   readonly serial: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
-  /** In DER. */
+  /** The certificate, in DER. */
   readonly certificate: Uint8Array;
   /** Certificates of the issuer and those above it, in DER, nearest first. */
   readonly chain: readonly Uint8Array[];

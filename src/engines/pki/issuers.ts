@@ -27,7 +27,7 @@ import {
 } from './records.ts';
 import { refIn, requireFreeName } from './references.ts';
 
-/** An authority of the mount. */
+/** A certificate authority of the mount. */
 export interface Issuer {
   readonly id: string;
   readonly record: IssuerRecord;
@@ -59,7 +59,7 @@ function certificateIn({ certificate: text }: IssuerRecord): ReadCertificate {
 export const issuersConfig = (at: ReadIn): IssuersConfig =>
   readRecord<IssuersConfig>(at, 'config', ['issuers']) ?? { defaultId: '', followsLatest: false };
 
-/** @param ref its id or name, or "default". @throws StrongroomError `pki.issuer-not-found` */
+/** Reads an issuer. @param ref its id or name, or "default". @throws StrongroomError `pki.issuer-not-found` */
 export function requireIssuer(
   at: ReadIn,
   ref: string,
@@ -67,7 +67,7 @@ export function requireIssuer(
 ): Issuer {
   const found = findIssuer(at, ref);
   if (found === undefined)
-    // Clients of Vault recognize a missing issuer by this text.
+    // The message has Vault's wording, because its clients recognize a missing issuer by it.
     throw failure(code, `unable to find PKI issuer for reference: ${ref || 'default'}`);
   return found;
 }
@@ -77,7 +77,10 @@ export function findIssuer(at: ReadIn, ref: string): Issuer | undefined {
   return id === undefined ? undefined : readIssuer(at, id);
 }
 
-/** An issuer that may be used for this purpose. @throws StrongroomError `pki.issuer-not-found`, `request.invalid` */
+/**
+ * Reads an issuer that has its private key here, and may be used for a purpose.
+ * @throws StrongroomError `pki.issuer-not-found`, `request.invalid`
+ */
 export function requireSigning(at: ReadIn, ref: string, usage: IssuerUsage): SigningIssuer {
   const issuer = requireIssuer(at, ref);
   const { usages, keyId } = issuer.record;
@@ -138,7 +141,9 @@ export async function putIssuer(
   return { id, isNew: true };
 }
 
-/** Issuers with the same name and key share a revocation list. */
+/**
+ * Derives the id of an issuer's revocation list from its name and key, because issuers that share both share a list.
+ */
 export function crlIdOf({ subject, publicKey }: ReadCertificate): string {
   return hex(sha256(subject, publicKey)).slice(0, 32);
 }
@@ -172,7 +177,10 @@ export async function linkChains(at: WriteIn): Promise<void> {
   }
 }
 
-/** Nearest first. An authority with several cross-signed certificates has them all in its chain. */
+/**
+ * Returns the ids of the issuers above one, nearest first. An authority with several cross-signed certificates has them
+ * all in its chain.
+ */
 function chainAbove(issuer: Issuer, issuers: readonly Issuer[]): readonly string[] {
   const chain = [issuer];
   for (const one of chain) {
@@ -183,7 +191,10 @@ function chainAbove(issuer: Issuer, issuers: readonly Issuer[]): readonly string
   return chain.map(({ id }) => id);
 }
 
-/** Accepts SHA-1, because older authorities were signed with it. An unsupported signature counts as someone else's. */
+/**
+ * Whether an issuer has signed a certificate. SHA-1 is accepted, because older authorities were signed with it. An
+ * unsupported signature counts as somebody else's.
+ */
 export function hasSigned(
   above: Pick<Issuer, 'certificate'>,
   below: Pick<Issuer, 'certificate'>,
@@ -198,7 +209,7 @@ export function hasSigned(
   }
 }
 
-/** How an issuer signs its revocation lists and OCSP responses. */
+/** Parses the name of the algorithm with which an issuer signs its revocation lists and OCSP responses. */
 export function signatureNamed(name: string): SignatureChoice {
   return {
     bits: Number(/SHA(?:-)?(256|384|512)/.exec(name)?.[1] ?? 0),

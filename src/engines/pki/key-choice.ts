@@ -13,7 +13,10 @@ const types: Readonly<Record<string, { readonly usual: number; readonly prefix: 
   ec: { usual: 256, prefix: 'ecdsa-p' },
 };
 
-/** @throws StrongroomError `request.invalid` for an unsupported type or length. */
+/**
+ * Converts a request's key type and length to a type of key pair.
+ * @throws StrongroomError `request.invalid` for an unsupported type or length.
+ */
 export function keyPairTypeFor({ keyType, keyBits }: KeyChoice): KeyPairType {
   if (keyType === 'ed25519') return 'ed25519';
   const kind = types[keyType];
@@ -41,7 +44,10 @@ const bitsOfCurve: Readonly<Record<string, number>> = {
   secp521r1: 521,
 };
 
-/** @throws StrongroomError `request.invalid` if the role does not allow the public key. */
+/**
+ * Checks a public key against the key type and length of a role.
+ * @throws StrongroomError `request.invalid` if the role does not allow the public key.
+ */
 export function requireFitting({ keyType, keyBits }: KeyChoice, key: KeyObject): void {
   const { asymmetricKeyType, asymmetricKeyDetails } = key;
   const kind = asymmetricKeyType === 'rsa-pss' ? 'rsa' : asymmetricKeyType;

@@ -4,7 +4,7 @@ import { explicit, sequence, toPem } from '../../x509/index.ts';
 import { refused } from './errors.ts';
 import { choiceOf } from './key-choice.ts';
 
-/** The output format that a request asks for. */
+/** The format in which a request wants certificates and keys. */
 export interface AnswerForm {
   readonly format: string;
   readonly privateKeyFormat: string;
@@ -40,8 +40,8 @@ export function privateKeyText(
 }
 
 /**
- * The older format: PKCS#1 for RSA (RFC 8017 A.1.2). For EC, it also contains the curve, which PKCS#8 has outside of
- * the key (RFC 5915 3).
+ * Converts a private key from PKCS#8 to the older format of its type: PKCS#1 for RSA (RFC 8017 A.1.2). For EC, that
+ * format also contains the curve, which PKCS#8 has outside of the key (RFC 5915 3).
  */
 function ownForm(pkcs8: Uint8Array, keyType: string): Uint8Array {
   const [, algorithm, secret] = derInside(pkcs8);
@@ -57,7 +57,7 @@ function ownForm(pkcs8: Uint8Array, keyType: string): Uint8Array {
   );
 }
 
-/** A bundle begins with the private key, if the response includes it. */
+/** Puts the private key at the beginning of a PEM bundle, if the response includes the key. */
 export function withKey(
   text: string,
   { format }: AnswerForm,

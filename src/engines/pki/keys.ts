@@ -21,8 +21,8 @@ export interface StoredKey {
 }
 
 /**
- * Cached with the barrier's keys and dropped with them when the node is sealed, because parsing a private key takes as
- * long as signing with it.
+ * Parses a stored private key, which takes as long as signing with it. The result is cached with the barrier's keys,
+ * and dropped with them when the node is sealed.
  */
 function openKey(bytes: Uint8Array) {
   const record = decodeRecord<KeyRecord>(bytes);
@@ -35,7 +35,7 @@ export function readKey(at: ReadIn, id: string): StoredKey | undefined {
   return found && { id, record: found.record, key: found.key ?? keyInHsm(at, found.record) };
 }
 
-/** If the HSM's key is unavailable, only its use fails, so that its name and issuers can still be read. */
+/** Opens a key in an HSM. If it is unavailable, only its use fails, so that its name and issuers can still be read. */
 function keyInHsm({ storage, mount }: ReadIn, { type, managed }: KeyRecord): PrivateKey {
   try {
     const found = mount.managedKey?.(storage, managed?.id ?? '');
@@ -66,7 +66,7 @@ export interface NewKey {
   readonly id: string;
   readonly name: string;
   readonly type: KeyPairType;
-  /** PKCS#8, in DER. */
+  /** The private key as PKCS#8, in DER. */
   readonly pkcs8: Uint8Array;
 }
 

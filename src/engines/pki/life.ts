@@ -3,11 +3,11 @@ import { refused } from './errors.ts';
 import type { Issuer } from './issuers.ts';
 import type { Role } from './role-fields.ts';
 
-/** The validity that a request asks for. */
+/** The period of validity that a request wants for a certificate. */
 export interface RequestedLife {
-  /** 0 for the default of the role. */
+  /** The requested lifetime; 0 for the default of the role. */
   readonly ttlMs: number;
-  /** In RFC 3339 format; "" for the default of the role. */
+  /** The requested start and end in RFC 3339 format; "" for the default of the role. */
   readonly notBefore: string;
   readonly notAfter: string;
   /** Whether `notAfter` may exceed the role's `max_ttl`, as in Vault (profile `vault-compat`). */
@@ -34,7 +34,7 @@ type Rules = Pick<
 >;
 
 /**
- * Start and end of a certificate, in whole seconds because certificates store no fractions.
+ * Computes the start and end of a certificate, in whole seconds because certificates store no fractions.
  * @param issuer absent for a self-signed certificate.
  * @throws StrongroomError `request.invalid` if the role or the issuer does not allow them.
  */
@@ -119,7 +119,10 @@ function requireWithinBound(bound: string, endMs: number, ttlEndMs: number): voi
     );
 }
 
-/** Shortens a default validity to that of the issuer. An explicit one may be rejected instead. */
+/**
+ * Shortens a certificate's default validity to that of its issuer. A validity that was requested explicitly may be
+ * rejected instead.
+ */
 function withinIssuer(
   endMs: number,
   isUsual: boolean,

@@ -41,7 +41,10 @@ export async function endingSerials(
   return await paged(at, kind, page, inStoredOrder(at, kind));
 }
 
-/** The same for the leader's background jobs, whose transactions would otherwise read a whole hour. */
+/**
+ * Lists some serial numbers for a background job, in stored order, so that its transaction doesn't read a whole hour of
+ * certificates.
+ */
 export async function someSerials(
   at: ListIn,
   kind: Kind,
@@ -67,7 +70,10 @@ function inStoredOrder({ storage, mount }: ListIn, kind: Kind): InFolder {
     storage.list(area, [folder], { ...afterName(after), limit, anyOrder: true });
 }
 
-/** Folders per page. The number is low, because each one costs a read even if the result is already full. */
+/**
+ * How many folders of serial numbers are read per page. The number is low, because each one costs a read even if the
+ * result is already full.
+ */
 const STORED_FOLDERS = 16;
 
 async function storedSerials(
@@ -111,7 +117,8 @@ async function paged(
     return found.more;
   };
   const [first] = pathOfSerial(after);
-  // A complete serial number continues within its folder. The name of a folder begins with that folder.
+  // After a complete serial number, the listing continues within its folder. After the name of a folder, it begins with
+  // that folder.
   const from = after === first ? '' : after;
   if (after !== '' && (await add(first, from))) return { names, more: true };
   const next = after === '' ? '' : await followingHours(first, names, { limit, end }, inFolder);

@@ -2,12 +2,15 @@ import { hex, sha256 } from '../../lib/index.ts';
 import { refused } from './errors.ts';
 import { type ReadIn, readRecord, type WriteIn, writeRecord } from './mount-records.ts';
 
-/** It never expires, because the certificate of a manufacturer may be valid for ever. */
+/** The record of a lost device. It never expires, because a manufacturer's certificate may be valid forever. */
 interface LostDevice {
   readonly lostAtMs: number;
 }
 
-/** Names can be longer than a path, and can contain any letter. */
+/**
+ * The record of a lost device is stored under a hash of its name, because names can be longer than a path and contain
+ * any character.
+ */
 const pathOf = (name: string) => [hex(sha256(name))];
 
 export function markLost(at: WriteIn, name: string, nowMs: number): void {
@@ -15,8 +18,8 @@ export function markLost(at: WriteIn, name: string, nowMs: number): void {
 }
 
 /**
- * A lost device still has what it enrolled with, so only credentials that were issued after the loss count for its name.
- *
+ * Rejects the name of a lost device, unless the credential was issued after the loss, because the device still has what
+ * it enrolled with.
  * @param issuedAtMs when the vault issued the credential to this device; 0 for all other credentials.
  * @throws StrongroomError `request.invalid`
  */

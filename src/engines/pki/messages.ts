@@ -13,7 +13,7 @@ export const issuerRef = {
   otherNames: otherNamesOf('issuer'),
 } as const;
 
-/** Vault's API has seconds since 1970 here, not a date. */
+/** Converts a time to seconds since 1970, which Vault's API has in these fields instead of a date. */
 const unixSeconds = (field: string) => (_: never, answer: Readonly<Record<string, unknown>>) =>
   Math.floor(Number(answer[field]) / 1000);
 
@@ -45,8 +45,8 @@ export const leafFields = {
 } as const satisfies MessageSpec;
 
 /**
- * Sensitive, because OpenSSL writes a new private key into the same file. A key that is sent by mistake must not appear
- * in the audit log.
+ * Declares a request field with PEM. It is sensitive, because OpenSSL writes a new private key into the same file, and
+ * a key that is sent by mistake must not appear in the audit log.
  */
 export const sentPem = (about: string, max = 64 * 1024) =>
   ({ ...text(about, max), sensitive: true }) as const;
@@ -60,7 +60,10 @@ const endsAtMs = {
 } as const;
 
 const certificate = text('The certificate, or the bundle');
-/** Sensitive, because a bundle also contains the private key. */
+/**
+ * The response field for a certificate that may be a bundle. It is sensitive, because a bundle also contains the
+ * private key.
+ */
 export const certificateWithKey = { ...certificate, sensitive: true } as const;
 const issuingCa = text('The certificate of its issuer');
 const caChain = texts('The certificate and those above it');
@@ -102,7 +105,7 @@ export const leafAnswer = {
   warnings,
 } as const satisfies MessageSpec;
 
-/** null, "" and negative numbers mean no limit. */
+/** Converts `max_path_length` from an HTTP request, where null, "" and negative numbers mean no limit. */
 function pathLengthSent(sent: unknown): unknown {
   const isNone = sent === null || sent === '' || Number(sent) < 0;
   return isNone ? undefined : Number(sent);

@@ -45,7 +45,7 @@ export function deleteRecord(
   storage.delete(mount.area(kinds[kind]), path);
 }
 
-/** All names in a folder. Only for small folders. */
+/** Lists all names in a folder of records. Use it only for small folders. */
 export async function namesIn(
   { storage, mount }: ListIn,
   kind: Kind,

@@ -26,7 +26,8 @@ export function requireWithinConstraints(
   chain: readonly Uint8Array[],
   extensions: readonly Uint8Array[],
 ): void {
-  // Few authorities have constraints, and parsing the chain each time would take longer than signing.
+  // The chain is first searched for the extension's bytes, because few authorities have name constraints, and parsing
+  // the chain each time would take longer than signing.
   if (!chain.some((der) => asBuffer(der).includes(CONSTRAINTS))) return;
   const [issuer, ...above] = chain.map(readCertificate);
   const names = namesIn(extensions);
@@ -39,8 +40,8 @@ export function requireWithinConstraints(
 }
 
 /**
- * @returns a name that is forbidden on every path to a root. With cross-signed authorities, clients accept any path
- * that permits the names.
+ * Returns a name that is forbidden on every path to a root. With cross-signed authorities, clients accept any path that
+ * permits the names.
  */
 function forbiddenBy(
   issuer: ReadCertificate,

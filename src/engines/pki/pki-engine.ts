@@ -58,7 +58,7 @@ export interface PkiOptions extends AcmeOptions {
 }
 
 /**
- * Certificate authorities as a service.
+ * The PKI engine, which runs certificate authorities.
  * @param managedKeys keys in HSMs that authorities may sign with.
  */
 export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): Plugin {

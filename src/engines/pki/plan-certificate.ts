@@ -18,13 +18,13 @@ import { keyUsagesOf, purposesOf } from './usages.ts';
 
 /** A certificate request. The requester has already proven that they have the private key. */
 export interface RequestedCertificate {
-  /** SubjectPublicKeyInfo, in DER. */
+  /** The subject's public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
   readonly names: WantedNames;
   /** Id or name of the issuer; by default that of the role. */
   readonly issuerRef?: string;
   readonly life?: RequestedLife;
-  /** More fields of the subject. */
+  /** The serial number in the subject's name, which is not that of the certificate. */
   readonly serialNumber?: string;
   readonly userIds?: readonly string[];
 }
@@ -38,11 +38,11 @@ export interface PlannedCertificate {
   readonly isStored: boolean;
   readonly role: string;
   readonly life: Life;
-  /** SubjectPublicKeyInfo, in DER. */
+  /** The subject's public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
-  /** Name, in DER. */
+  /** The subject's name, in DER. */
   readonly subject: Uint8Array;
-  /** Extensions, in DER. */
+  /** The certificate's extensions, each in DER. */
   readonly extensions: readonly Uint8Array[];
 }
 
@@ -124,7 +124,7 @@ export function ofIssuer(at: ReadIn, issuer: Issuer, publicKey: Uint8Array): rea
   ];
 }
 
-/** Read from the issuer's certificate, because other programs may compute key ids differently. */
+/** Reads the issuer's key id from its certificate, because other programs may compute key ids differently. */
 export const issuerKeyId = ({ certificate }: Pick<Issuer, 'certificate'>): Uint8Array =>
   subjectKeyIdIn(certificate.extensions) ?? keyIdOf(certificate.publicKey);
 

@@ -1,7 +1,10 @@
 import type { KeyPairType } from '../../key-pairs/index.ts';
 import type { AuthorityUrls } from '../../x509/index.ts';
 
-/** Kinds of this engine's records. On disk: never renumber. 32 to 63 are for extensions such as ACME. */
+/**
+ * The numbers of the PKI engine's kinds of records. They are stored on disk, so never change them. 32 to 63 are for
+ * extensions such as ACME.
+ */
 export const kinds = {
   /** Settings of the mount, by name. */
   config: 1,
@@ -9,11 +12,11 @@ export const kinds = {
   issuer: 3,
   role: 4,
   /**
-   * By the first digits of the serial number, which contain the hour in which the certificate ends, then by the whole
-   * number.
+   * Certificates, by the first digits of the serial number, which contain the hour in which the certificate ends, then
+   * by the whole number.
    */
   certificate: 5,
-  /** Revoked certificates, by the same path. */
+  /** Revocations, by the same path as their certificates. */
   revocation: 6,
   /** The state, entries and pending changes of revocation lists: see `crl/`. */
   crl: 7,
@@ -35,7 +38,7 @@ export const kinds = {
   acmeBinding: 37,
   /** The keys with which devices encrypt their SCEP messages, by issuer. */
   scepAuthority: 38,
-  /** Answered SCEP requests. */
+  /** The responses to SCEP requests, so that a repeated request gets the same certificate. */
   scepAnswer: 39,
   /** Names of devices that were cut off, by their hash. */
   lostDevice: 40,
@@ -45,7 +48,7 @@ export const kinds = {
 export interface KeyRecord {
   readonly name: string;
   readonly type: KeyPairType;
-  /** PKCS#8 in base64; absent if the key is in an HSM. */
+  /** The private key as PKCS#8 in base64; absent if it is in an HSM. */
   readonly secret?: string;
   readonly managed?: {
     readonly id: string;
@@ -65,26 +68,32 @@ export type IssuerUsage = (typeof issuerUsages)[number];
 /** An authority's certificate and its settings. */
 export interface IssuerRecord {
   readonly name: string;
-  /** DER in base64. */
+  /** The issuer's certificate, as DER in base64. */
   readonly certificate: string;
-  /** The private key. Absent if the mount does not have it; the issuer can then be read, but can't sign. */
+  /**
+   * The id of the issuer's private key. Absent if the mount doesn't have it; the issuer can then be read, but can't
+   * sign.
+   */
   readonly keyId?: string;
-  /** The revocation list. Issuers with the same name and key share one, because clients can't distinguish them. */
+  /**
+   * The id of the issuer's revocation list. Issuers with the same name and key share one, because clients can't
+   * distinguish them.
+   */
   readonly crlId: string;
   readonly usages: readonly IssuerUsage[];
-  /** Decides about a certificate that would outlive the issuer. */
+  /** What happens to a certificate that would outlive the issuer: it is rejected, shortened or permitted. */
   readonly leafNotAfter: 'err' | 'truncate' | 'permit';
   /** Ids of the issuers in its certificate chain, beginning with itself. */
   readonly chain: readonly string[];
-  /** A chain that an administrator has set; empty: the matching one. */
+  /** The ids of a chain that an administrator has set; empty: the chain is built automatically. */
   readonly manualChain: readonly string[];
-  /** A signature algorithm by its name in Go; "" for one that suits the key. */
+  /** The algorithm that signs the issuer's revocation lists, by its name in Go; "" for one that suits the key. */
   readonly crlSignature: string;
   readonly urls?: AuthorityUrls & { readonly isTemplate: boolean };
   readonly revokedAtMs?: number;
 }
 
-/** The default issuer; "" for none. */
+/** The setting that names the mount's default issuer; "" for none. */
 export interface IssuersConfig {
   readonly defaultId: string;
   readonly followsLatest: boolean;
@@ -96,9 +105,9 @@ export interface KeysConfig {
 
 /** A certificate that was issued here, or that is stored because it was revoked. */
 export interface CertificateRecord {
-  /** DER in base64. */
+  /** The certificate, as DER in base64. */
   readonly certificate: string;
-  /** The revocation list that would contain it. */
+  /** The id of the revocation list that the certificate goes on if it is revoked. */
   readonly crlId: string;
   /** Display name of the requester. */
   readonly holder?: string;
@@ -112,7 +121,7 @@ export interface RevocationRecord {
   readonly revokedAtMs: number;
   readonly crlId: string;
   readonly notAfterMs: number;
-  /** The code for revocation lists (RFC 5280 5.3.1); absent if none was stated. */
+  /** The reason code for revocation lists (RFC 5280 5.3.1); absent if none was stated. */
   readonly reason?: number;
 }
 

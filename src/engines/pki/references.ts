@@ -40,7 +40,10 @@ export function refIn(at: ReadIn, kind: Named, ref: string): string | undefined 
     : undefined;
 }
 
-/** Reserves a name, which has to be unique. @throws StrongroomError `request.invalid` */
+/**
+ * Reserves the name of an issuer or key, which has to be unique in the mount.
+ * @throws StrongroomError `request.invalid`
+ */
 export function requireFreeName(at: WriteIn, kind: Named, name: string, id: string): void {
   if (name === '') return;
   if (name === 'default')

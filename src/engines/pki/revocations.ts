@@ -28,7 +28,7 @@ export function revoke(
   const record: RevocationRecord = { revokedAtMs: at.nowMs, crlId, notAfterMs, ...reason };
   writeRecord(at, 'revocation', pathOfSerial(serial), record);
   writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs: at.nowMs, ...reason });
-  // With `autoRebuild`, lists are made on a schedule instead.
+  // A revocation only triggers a new list without `autoRebuild`. With it, lists are built on a schedule.
   if (!crlConfig(at).autoRebuild) askForCrl(at, crlId, at.nowMs, serial);
   return record;
 }

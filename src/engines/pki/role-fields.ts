@@ -4,7 +4,10 @@ const flag = (about: string) => ({ type: 'bool', about }) as const;
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 const text = (about: string) => ({ type: 'string', max: 512, about }) as const;
 
-/** A policy is an object id, or JSON with an id and texts for its readers. */
+/**
+ * Converts certificate policies from an HTTP request. Each is an object id, or JSON with an id and texts for its
+ * readers.
+ */
 function policiesSent(sent: unknown): { readonly items: readonly unknown[] } {
   const list = typeof sent === 'string' && sent.trim().startsWith('[') ? parsed(sent) : sent;
   if (typeof list === 'string') return { items: list.split(',').map((one) => one.trim()) };

@@ -2,15 +2,15 @@ import { hex, type Random } from '../../lib/index.ts';
 
 const HOUR_MS = 3_600_000;
 const EPOCH_MS = Date.UTC(2020);
-/** Almost 500 years. */
+/** The latest hour that a serial number can encode, almost 500 years after 2020. */
 const HOURS_MAX = 0x3f_ffff;
 const RANDOM_BYTES = 17;
 const FOLDER_DIGITS = 6;
 
 /**
- * 20 bytes, of which 17 are random, so that numbers are unique and can't be guessed (RFC 5280 4.1.2.2). The others
- * contain the hour in which the certificate ends. This groups certificates by their end in the store, so that expired
- * ones are found without reading the others.
+ * Generates a serial number of 20 bytes, of which 17 are random, so that numbers are unique and can't be guessed (RFC
+ * 5280 4.1.2.2). The others contain the hour in which the certificate ends. This groups certificates by their end in
+ * the store, so that expired ones are found without reading the others.
  */
 export function newSerial(random: Random, notAfterMs: number): string {
   return `${folderOfHour(notAfterMs)}${hex(random.bytes(RANDOM_BYTES))}`;
@@ -19,11 +19,11 @@ export function newSerial(random: Random, notAfterMs: number): string {
 /** The folder for certificates that end in the same hour as `ms`. Folders sort by time. */
 export function folderOfHour(ms: number): string {
   const hour = Math.min(Math.max(0, Math.floor((ms - EPOCH_MS) / HOUR_MS)), HOURS_MAX);
-  // The highest bit is the sign. The next one is set, so that the number always has its full length.
+  // The second highest bit is set, so that the serial number always has its full length. The highest bit is the sign.
   return (0x40_0000 + hour).toString(16);
 }
 
-/** The end of the folder's hour. */
+/** Returns the end of the hour in which a folder's certificates expire. */
 export const endOfFolder = (folder: string): number =>
   EPOCH_MS + (Number.parseInt(folder, 16) - 0x40_0000 + 1) * HOUR_MS;
 
@@ -33,7 +33,7 @@ export const pathOfSerial = (serial: string): readonly [folder: string, serial: 
   serial,
 ];
 
-/** Formats "12ab" as "12:ab", as in Vault's API. */
+/** Formats a serial number such as "12ab" as "12:ab", as in Vault's API. */
 export const shownSerial = (serial: string): string => serial.replace(/..(?=.)/g, '$&:');
 
 /** Parses a serial number in any common format; undefined if it is invalid. */

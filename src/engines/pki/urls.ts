@@ -50,7 +50,7 @@ function filledUrls(urls: AuthorityUrls, issuerId: string, cluster: ClusterConfi
 
 const addresses = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
-/** The addresses of an issuer that its certificates can contain. */
+/** The API fields for the addresses of an issuer that its certificates can contain. */
 export const urlFields = {
   issuingCertificates: addresses('Addresses of its certificate'),
   crlDistributionPoints: addresses('Addresses of its revocation list'),
@@ -58,7 +58,7 @@ export const urlFields = {
   ocspServers: addresses('Addresses of its OCSP responder'),
 } as const satisfies MessageSpec;
 
-/** @returns undefined when nothing is set. @throws StrongroomError `request.invalid` */
+/** Validates the addresses of an issuer; returns undefined if none is set. @throws StrongroomError `request.invalid` */
 export function requireUrls(given: UrlsConfig): UrlsConfig | undefined {
   for (const field of Object.keys(urlFields) as (keyof typeof urlFields)[]) {
     const wrong = given[field].find((url) => !isAddress(url, given.isTemplate));
@@ -77,7 +77,10 @@ export function requireUrls(given: UrlsConfig): UrlsConfig | undefined {
   return isSet ? { ...urls, isTemplate: given.isTemplate } : undefined;
 }
 
-/** Checking the certificate of an https server could need the same address again (RFC 5280 8). */
+/**
+ * Warns about https addresses in certificates, because checking that server's certificate could need the same address
+ * again (RFC 5280 8).
+ */
 export function httpsWarnings(urls: AuthorityUrls): readonly string[] {
   const { ocspServers, crlDistributionPoints, deltaCrlDistributionPoints } = urls;
   const all = [...ocspServers, ...crlDistributionPoints, ...deltaCrlDistributionPoints];

@@ -35,7 +35,7 @@ export function purposesOf(role: Purposes): readonly string[] {
   ];
 }
 
-/** Names that are not known, such as misspelt ones. */
+/** Returns the key usages in a role that are not known, such as misspelt ones. */
 export const unknownUsages = (role: Pick<Role, 'keyUsage' | 'extKeyUsage'>): readonly string[] => [
   ...role.keyUsage.filter((name) => !usageNames.has(folded(name))),
   ...role.extKeyUsage.filter((name) => !purposes.has(folded(name))),

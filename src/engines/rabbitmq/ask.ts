@@ -9,14 +9,18 @@ interface Question {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
-  /** In PEM; "" for the system's CAs. */
+  /** The CA certificate of the broker in PEM; "" for the system's CAs. */
   readonly ca: string;
-  /** The addresses that it may connect to; undefined: all. */
+  /** The network addresses that the request may connect to; undefined: all. */
   readonly reach: Reach | undefined;
   readonly signal: AbortSignal;
 }
 
-/** Sends one request. Redirects are not followed, so that only the configured address gets the login. @throws Error */
+/**
+ * Sends one request to the broker's management API. Redirects are not followed, so that only the configured address
+ * gets the login.
+ * @throws Error
+ */
 export async function ask(
   url: URL,
   { method, headers, body, ca, reach, signal }: Question,
@@ -29,7 +33,7 @@ export async function ask(
     signal,
     agent,
     headers: { ...headers, ...length },
-    // A proxy resolves names itself.
+    // Names are only resolved and checked here without a proxy, because a proxy resolves them itself.
     ...(reach === undefined || agent !== false ? {} : { lookup: reach.lookup }),
   };
   return await new Promise((resolve, reject) => {

@@ -12,13 +12,16 @@ export class Brokers {
   readonly #open = new ServerConnections<Management>();
   readonly #outside: Reach;
 
-  /** @param outside the addresses that tenants may use. */
+  /** @param outside the network addresses that tenants' brokers may have. */
   constructor(random: Random, outside: Reach) {
     this.#random = random;
     this.#outside = outside;
   }
 
-  /** @throws StrongroomError `account.server-unreachable`, and what `work` throws. */
+  /**
+   * Runs `work` with the management API of a broker.
+   * @throws StrongroomError `account.server-unreachable`, and what `work` throws.
+   */
   async use<T>(
     mount: Pick<MountRef, 'uuid'>,
     { broker, root }: KnownBroker,

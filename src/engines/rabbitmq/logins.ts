@@ -3,19 +3,19 @@ import type { Random } from '../../lib/index.ts';
 import {
   defineOperation,
   giveLease,
-  type LeaseKind,
   newPassword,
   type Operation,
   type ProcedureContext,
 } from '../../vault/index.ts';
+import { mountField, roleField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import type { Brokers } from './brokers.ts';
-import { mountField, roleField } from './fields.ts';
 import { USUAL_PASSWORD, userNames } from './names-and-passwords.ts';
 import { deletePreviousBroker, kinds, knownBroker, loginLeases, TIMES, times } from './records.ts';
 import { rightsOf } from './roles.ts';
 import { notConfigured } from './root-login.ts';
 
-/** A broker that takes longer for one login counts as unreachable. */
+/** The timeout for creating or removing one login. A slower broker counts as unreachable. */
 const LIMIT_MS = 20_000;
 
 /** The data that a lease stores about its login. */
@@ -25,21 +25,21 @@ interface LoginLease {
 }
 
 /**
- * Logins that are removed with their leases. The broker has no expiry dates, so a renewal does not change anything
- * there.
+ * The lease of a RabbitMQ login. Revoking it removes the login. The broker has no expiry dates, so a renewal changes
+ * nothing there.
  */
-export function loginLease(brokers: Brokers): LeaseKind {
+export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
   return {
-    server: (data) => (data as LoginLease).brokerId,
+    server: (data) => data.brokerId,
     needs: [kinds.broker, kinds.root, kinds.login],
     async revoke(c, { data }) {
-      const { brokerId, username } = data as LoginLease;
+      const { brokerId, username } = data;
       const { mount } = c;
       const { current, former } = await c.transact((storage) => ({
         current: knownBroker({ storage, mount }),
         former: knownBroker({ storage, mount }, brokerId),
       }));
-      // The login may be at either one, because a new address may lead to the same broker.
+      // The login is removed at the current or the previous broker, because a new address may lead to the same broker.
       for (const known of [current, former]) {
         if (known === undefined) continue;
         const signal = AbortSignal.timeout(LIMIT_MS);
@@ -47,7 +47,7 @@ export function loginLease(brokers: Brokers): LeaseKind {
       }
     },
     async forgotten(storage, mount, { data }) {
-      const { brokerId, username } = data as LoginLease;
+      const { brokerId, username } = data;
       loginLeases.delete({ storage, mount }, brokerId, username);
       await deletePreviousBroker({ storage, mount }, brokerId);
     },
@@ -70,7 +70,8 @@ export function issueLogin(brokers: Brokers, random: Random): Operation {
           displayName: c.caller.record.displayName,
           roleName: name,
         });
-        // Default names are unique. Any other may belong to an existing login, which the vault must not remove.
+        // Default names are unique. A name from a custom template may belong to an existing login, which the vault must
+        // not remove.
         const isOwnName = broker.usernameTemplate !== '';
         const signal = AbortSignal.timeout(LIMIT_MS);
         if (isOwnName && (await brokers.use(mount, known, (one) => one.hasUser(username, signal))))

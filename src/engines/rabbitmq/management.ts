@@ -17,9 +17,9 @@ import { ask } from './ask.ts';
 import type { Permissions, TopicPermissions } from './permissions.ts';
 import type { Broker } from './records.ts';
 
-/** The rights of a login. */
+/** The rights of a RabbitMQ login. */
 export interface UserRights {
-  /** Separated by commas. */
+  /** The login's tags, such as "administrator", separated by commas. */
   readonly tags: string;
   readonly vhosts: Readonly<Record<string, Permissions>>;
   readonly vhostTopics: Readonly<Record<string, Readonly<Record<string, TopicPermissions>>>>;
@@ -27,20 +27,20 @@ export interface UserRights {
 
 interface Answer {
   readonly status: number;
-  /** Undefined if the response is not from the broker, but for example from a proxy. */
+  /** The response's JSON; undefined if the response is not from the broker, but for example from a proxy. */
   readonly json: Readonly<Record<string, unknown>> | undefined;
 }
 
 const SALT_BYTES = 4;
 const UNDO_MS = 10_000;
-/** Reasons for a wrong password. Newer releases send the second one. */
+/** The reasons with which the broker reports a wrong password. Newer releases send the second one. */
 const WRONG_PASSWORD = ['Login failed', 'Not_Authorized'] as const;
-/** Reasons that the broker only sends after a correct password. */
+/** The reasons for refusing a login that the broker only sends after a correct password. */
 const CLOSED_TO_LOGIN: readonly unknown[] = [
   'Not management user',
   'User can only log in via localhost',
 ];
-/** By the `reason` in the broker's response. */
+/** Advice to add to errors, by the `reason` in the broker's response. */
 const HINTS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     WRONG_PASSWORD.map((reason) => [reason, 'the password of the connection does not hold']),
@@ -61,7 +61,7 @@ export class Management implements PasswordServer, AsyncDisposable {
   readonly #random: Random;
   readonly #reach: Reach | undefined;
 
-  /** @param reach the addresses that it may connect to; undefined: all. */
+  /** @param reach the network addresses that the client may connect to; undefined: all. */
   constructor(broker: Pick<Broker, 'uri' | 'tlsCa'>, login: Login, random: Random, reach?: Reach) {
     this.#reach = reach;
     this.#broker = broker;
@@ -69,7 +69,10 @@ export class Management implements PasswordServer, AsyncDisposable {
     this.#random = random;
   }
 
-  /** @throws StrongroomError if the login may not manage others. */
+  /**
+   * Tests that the broker answers, and that the vault's login may manage others.
+   * @throws StrongroomError if the login may not manage others.
+   */
   async check(signal: AbortSignal): Promise<void> {
     const what = 'Cannot log in at RabbitMQ';
     const { json } = await this.#done(what, 'GET', '/api/whoami', signal);
@@ -85,7 +88,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     return true;
   }
 
-  /** Leaves nothing behind if it fails. */
+  /** Creates a login with its permissions, and leaves nothing behind if that fails. */
   async makeUser(
     { username, password }: Login,
     { tags, vhosts, vhostTopics }: UserRights,
@@ -110,7 +113,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     }
   }
 
-  /** The broker also closes the login's connections. @returns false if the login does not exist. */
+  /** Deletes a login, whereupon the broker closes its connections. @returns false if the login does not exist. */
   async dropUser(username: string, signal: AbortSignal): Promise<boolean> {
     const what = 'Cannot remove the login at RabbitMQ';
     const answer = await this.#ask(what, 'DELETE', userPath(username), signal);
@@ -119,7 +122,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     return true;
   }
 
-  /** The tags have to be sent, too, because an administrator would otherwise lose that role. */
+  /** Changes a login's password. Its tags are sent along, because an administrator would otherwise lose that role. */
   async setPassword({ username, password }: Login, signal: AbortSignal): Promise<void> {
     const what = 'Cannot change the password at RabbitMQ';
     const { json } = await this.#done(what, 'GET', userPath(username), signal);
@@ -143,7 +146,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     return Promise.resolve();
   }
 
-  /** The hash that the broker stores. The password itself is not sent. */
+  /** Hashes a password as the broker stores it, so that the password itself is never sent. */
   #hashed(password: string): object {
     const salt = this.#random.bytes(SALT_BYTES);
     const hash = createHash('sha256').update(salt).update(password).digest();
@@ -153,7 +156,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     };
   }
 
-  /** @throws StrongroomError if the request fails. */
+  /** Sends a request that has to succeed. @throws StrongroomError if the request fails. */
   async #done(
     what: string,
     method: 'GET' | 'PUT',
@@ -195,14 +198,20 @@ export class Management implements PasswordServer, AsyncDisposable {
   }
 }
 
-/** @throws StrongroomError `request.invalid` for names that would change the path of the URL. */
+/**
+ * Returns the API path of a login.
+ * @throws StrongroomError `request.invalid` for names that would change the path of the URL.
+ */
 function userPath(username: string): string {
   if (username === '.' || username === '..')
     throw invalidRequest(`Cannot use the name "${username}"`);
   return `/api/users/${encodeURIComponent(username)}`;
 }
 
-/** Only accepts an error of the broker itself, because a proxy may also return 404. */
+/**
+ * Whether a response says that the object doesn't exist. Only an error of the broker itself counts, because a proxy may
+ * also return 404.
+ */
 function isAbsent({ status, json }: Answer): boolean {
   return status === 404 && json?.['error'] !== undefined && json['reason'] !== undefined;
 }
@@ -211,12 +220,12 @@ function throwUnlessDone(what: string, { status, json }: Answer): void {
   if (status >= 200 && status < 300) return;
   const isOwn = json?.['error'] !== undefined;
   if (status >= 500 || !isOwn) throw serverUnreachable(what, `what answers there says ${status}`);
-  // Some reasons are lists that also contain details.
+  // The broker's reason may be a list, with details after the first item.
   const [reason] = [json['reason']].flat();
   throw serverRefused(what, String(status), typeof reason === 'string' ? HINTS[reason] : undefined);
 }
 
-/** Releases before 3.9 return a text with commas instead of a list. */
+/** Reads a login's tags. RabbitMQ before 3.9 returns a text with commas instead of a list. */
 function tagsIn(json: Answer['json']): string {
   const tags = json?.['tags'];
   if (Array.isArray(tags)) return tags.join(',');

@@ -2,7 +2,7 @@ import { AccountNames } from '../../accounts/index.ts';
 import type { Random } from '../../lib/index.ts';
 
 const TEMPLATE = '{{ printf "%s-%s" (.DisplayName) (uuid) }}';
-/** The limit of the protocol (AMQP 0-9-1). */
+/** The maximum length of a user name in the protocol (AMQP 0-9-1). */
 const NAME_BYTES_MAX = 255;
 
 /** The default password policy. */
@@ -11,7 +11,11 @@ length = 36
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789" min-chars = 1 }
 `;
 
-/** @param template "" for the default. @throws StrongroomError `request.invalid` */
+/**
+ * Creates the generator of RabbitMQ user names.
+ * @param template "" for the default.
+ * @throws StrongroomError `request.invalid`
+ */
 export function userNames(template: string, random: Random, nowMs: number): AccountNames {
   return new AccountNames(template || TEMPLATE, random, NAME_BYTES_MAX, () => nowMs);
 }

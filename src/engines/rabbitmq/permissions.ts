@@ -1,6 +1,6 @@
 import { invalidRequest } from '../../lib/index.ts';
 
-/** Regular expressions for names; "" matches none. */
+/** A login's permissions in a vhost, as regular expressions for names of resources; "" matches none. */
 export interface Permissions {
   readonly configure: string;
   readonly write: string;
@@ -47,7 +47,7 @@ function mapped<T>(field: Field, value: unknown, each: (one: unknown) => T): Rec
   const entries = Object.entries(value);
   if (entries.length > VHOSTS_MAX)
     throw invalidRequest(`${field} has more than ${VHOSTS_MAX} entries`);
-  // These names would change the path of a URL.
+  // "." and ".." are rejected as names, because they would change the path of a URL.
   if (entries.some(([name]) => name === '.' || name === '..')) throw wrong(field);
   return Object.fromEntries(entries.map(([name, one]) => [name, each(one)]));
 }

@@ -18,8 +18,8 @@ import {
   revision,
   warningsOfPolicy,
 } from '../../vault/index.ts';
+import { mountField, warningsField } from '../common-fields.ts';
 import type { Brokers } from './brokers.ts';
-import { mountField } from './fields.ts';
 import { userNames } from './names-and-passwords.ts';
 import {
   type Broker,
@@ -34,7 +34,7 @@ import {
 const ID_LETTERS = 16;
 export const CONNECTION_PATH = '{mount}/config/connection';
 
-/** The fields of a connection that can be read. */
+/** The fields of a broker's connection that callers can read back. */
 export const connectionFields = {
   connectionUri: {
     type: 'string',
@@ -65,7 +65,7 @@ const request = {
   verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
 } as const satisfies MessageSpec;
 
-/** Replaces all settings. */
+/** Configures the connection to the broker. A write replaces all settings. */
 export function putConnection(known: Brokers): Operation {
   return defineOperation({
     name: 'rabbitmq.putConnection',
@@ -75,7 +75,7 @@ export function putConnection(known: Brokers): Operation {
     addsData: true,
     engine: 'rabbitmq',
     request,
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    response: { revision, warnings: warningsField },
     run: { kind: 'procedure', handle: (c, asked) => put(known, c, asked) },
   });
 }
@@ -84,13 +84,13 @@ async function put(connected: Brokers, c: ProcedureContext, asked: MessageOf<typ
   const { mount } = c;
   const uri = addressIn(asked.connectionUri);
   if (asked.username === '') throw invalidRequest('missing username');
-  // Basic authentication separates name and password by a colon (RFC 7617).
+  // A user name can't contain a colon, because basic authentication uses it to separate name and password (RFC 7617).
   if (asked.username.includes(':'))
     throw invalidRequest('username has a ":", which cannot log in by HTTP');
   userNames(asked.usernameTemplate, c.random, c.nowMs);
   const { result: before } = await c.transact((storage) => knownBroker({ storage, mount }));
   const isSame = before?.broker.uri === uri;
-  // Only the vault may know the current password, so it can be left out.
+  // The password can be left out for the same broker and user, because only the vault may know the current one.
   const known = isSame && before.root.login.username === asked.username ? before.root.login : asked;
   const wanted = { username: asked.username, password: asked.password || known.password };
   if (wanted.password === '') throw invalidRequest('missing password');
@@ -137,7 +137,10 @@ async function retire(
   await deletePreviousBroker(at, broker.id);
 }
 
-/** @throws StrongroomError `request.invalid` without the address, which may contain a password. */
+/**
+ * Validates the address of the broker's management API.
+ * @throws StrongroomError `request.invalid` without the address, which may contain a password.
+ */
 function addressIn(text: string): string {
   if (text.trim() === '') throw invalidRequest('missing connection_uri');
   const url = URL.canParse(text.trim()) ? new URL(text.trim()) : undefined;

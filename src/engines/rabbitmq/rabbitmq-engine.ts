@@ -1,4 +1,3 @@
-import { PasswordRotator } from '../../accounts/index.ts';
 import { outsideReach } from '../../egress/index.ts';
 import { invalidRequest, Networks, SystemRandom } from '../../lib/index.ts';
 import {
@@ -8,14 +7,15 @@ import {
   type Plugin,
   revision,
 } from '../../vault/index.ts';
+import { lifetimeFields, mountField, warningsField } from '../common-fields.ts';
 import type { PasswordEngineOptions } from '../password-engine-options.ts';
+import { recordKinds } from '../record-kinds.ts';
 import { Brokers } from './brokers.ts';
-import { mountField } from './fields.ts';
 import { issueLogin, loginLease } from './logins.ts';
 import { CONNECTION_PATH, connectionFields, putConnection } from './put-connection.ts';
 import { kinds, knownBroker, TIMES, times } from './records.ts';
 import { roleOperations } from './roles.ts';
-import { rootRecords, rotateRoot } from './root-login.ts';
+import { brokerRootRotation } from './root-login.ts';
 
 /** Issues RabbitMQ logins that expire. */
 export function rabbitmqEngine({
@@ -23,24 +23,18 @@ export function rabbitmqEngine({
   allowAddresses = new Networks([]),
 }: Pick<PasswordEngineOptions, 'random' | 'allowAddresses'> = {}): Plugin {
   const brokers = new Brokers(random, outsideReach(allowAddresses));
-  const parts = { brokers, rotator: new PasswordRotator(), random };
+  const root = brokerRootRotation(brokers, random);
   return {
     kind: 'secrets',
     type: 'rabbitmq',
     about: 'Short-lived logins for RabbitMQ.',
-    records: {
-      broker: { number: kinds.broker },
-      root: rootRecords(parts),
-      role: { number: kinds.role },
-      login: { number: kinds.login },
-      times: { number: kinds.times },
-    },
+    records: recordKinds(kinds, { root: root.job }),
     errors: { 'rabbitmq.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { login: loginLease(brokers) },
     operations: [
       putConnection(brokers),
       getConnection(),
-      rotateRoot(parts),
+      root.operation,
       ...timesOperations(),
       ...roleOperations(),
       issueLogin(brokers, random),
@@ -89,21 +83,17 @@ function getConnection(): Operation {
   });
 }
 
-/** The lifetime of all logins of the mount. */
+/** The operations that set and show the lifetime of all logins of the mount. */
 function timesOperations(): readonly Operation[] {
   const face = { pathTemplate: '{mount}/config/lease', engine: 'rabbitmq' } as const;
-  const fields = {
-    ttlMs: { type: 'uint64', about: 'Lifetime without renewal; 0: as set for the mount' },
-    maxTtlMs: { type: 'uint64', about: 'Maximum lifetime; 0: as set for the mount' },
-  } as const;
   return [
     defineOperation({
       ...face,
       name: 'rabbitmq.putTimes',
       summary: 'Sets the lifetime of logins',
       capability: 'update',
-      request: { mount: mountField, ...fields },
-      response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+      request: { mount: mountField, ...lifetimeFields },
+      response: { revision, warnings: warningsField },
       run: {
         kind: 'write',
         handle(c, { ttlMs, maxTtlMs }) {
@@ -119,7 +109,7 @@ function timesOperations(): readonly Operation[] {
       summary: 'Shows the lifetime of logins',
       capability: 'read',
       request: { mount: mountField },
-      response: { revision, ...fields },
+      response: { revision, ...lifetimeFields },
       run: { kind: 'read', handle: (c) => times.read(c, TIMES) ?? {} },
     }),
   ];

@@ -1,36 +1,36 @@
 import type { RotatingAccount, RotationPlan } from '../../accounts/index.ts';
 import { MountRecords, type ReadsMount, type WritesMount } from '../../vault/index.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the RabbitMQ engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
   /** The current broker, and by id the previous ones that still have logins. */
   broker: 1,
   /** The login with which the vault manages others, by the broker's id. */
   root: 2,
-  /** By name. */
+  /** Roles, by name. */
   role: 3,
   /** The lease of each login, by the broker's id and the login's name. */
   login: 4,
-  /** The lifetime of logins. */
+  /** The configured lifetime of logins. */
   times: 5,
 } as const;
 
 /** A RabbitMQ server or cluster. */
 export interface Broker {
-  /** Changes with the address. Leases refer to it. */
+  /** The broker's id, which leases refer to. It changes when the address does. */
   readonly id: string;
-  /** Changes with every write. */
+  /** A random text that changes with every write, so that open connections are replaced. */
   readonly version: string;
   /** The URL of the management API. */
   readonly uri: string;
-  /** In PEM; "" for the system's CAs. */
+  /** The CA certificate of the broker in PEM; "" for the system's CAs. */
   readonly tlsCa: string;
   readonly verifyConnection: boolean;
   readonly usernameTemplate: string;
   readonly passwordPolicy: string;
-  /** Password changes of the vault's own login. */
+  /** The schedule for rotating the password of the vault's own login. */
   readonly rotation: Required<RotationPlan>;
-  /** Written by a tenant's administrator, so it may not lead to the node's own machine. */
+  /** Whether a tenant's administrator wrote the connection. It may then not lead to the node's own machine. */
   readonly isOutsideOnly?: boolean;
 }
 
@@ -44,7 +44,7 @@ export const times = new MountRecords<{ readonly ttlMs: number; readonly maxTtlM
   kinds.times,
 );
 
-/** The key of the only record of this kind. */
+/** The key of the mount's only record with the lifetime of logins. */
 export const TIMES = 'times';
 
 /** A broker and the vault's login there. */
@@ -53,7 +53,7 @@ export interface KnownBroker {
   readonly root: RotatingAccount;
 }
 
-/** @param id of a previous broker; default: the current one. */
+/** Reads a broker with the vault's login there. @param id of a previous broker; default: the current one. */
 export function knownBroker(c: ReadsMount, id = CURRENT): KnownBroker | undefined {
   const broker = brokers.read(c, id);
   const root = broker && roots.read(c, broker.id);

@@ -7,7 +7,7 @@ import {
   type ReadsMount,
   storeOf,
 } from '../../vault/index.ts';
-import { mountField, roleField } from './fields.ts';
+import { mountField, recordNames, roleField } from '../common-fields.ts';
 import type { UserRights } from './management.ts';
 import { permissionsIn, topicPermissionsIn } from './permissions.ts';
 import { kinds } from './records.ts';
@@ -35,28 +35,18 @@ interface Role {
   readonly vhostTopics: string;
 }
 
-const NAME = /^[\w.@-]{1,128}$/;
-
 const roles = new NamedRecords<Role>({
   type: 'rabbitmq',
   what: 'Role',
   isCreatedByEither: true,
   path: '{mount}/roles/{name}',
   request: { mount: mountField, name: roleField },
-  names: {
-    isName: (given) => NAME.test(given) && given !== '.' && given !== '..',
-    check(given) {
-      if (NAME.test(given) && given !== '.' && given !== '..') return given;
-      throw invalidRequest(
-        'Cannot take the name: it has 1 to 128 letters, digits, "_", ".", "@" or "-"',
-      );
-    },
-  },
+  names: recordNames,
   store: storeOf(kinds.role),
   shownFields: fields,
 });
 
-/** A write replaces the whole role. */
+/** The operations for RabbitMQ roles. A write replaces the whole role. */
 export function roleOperations(): readonly Operation[] {
   return [
     roles.put({

@@ -1,7 +1,7 @@
 import { ofPod } from '../../egress/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import { defineOperation, type Operation, revision } from '../../vault/index.ts';
-import { mountField } from './names.ts';
+import { mountField } from '../common-fields.ts';
 
 const HOST = 'KUBERNETES_SERVICE_HOST';
 const FILES = ['token', 'ca.crt'] as const;
@@ -30,12 +30,15 @@ export function checkEnvironment(): Operation {
   });
 }
 
-/** @param folder the files of the pod's service account; default: where Kubernetes mounts them. */
+/**
+ * Returns why the node can't use its pod's service account, if it can't.
+ * @param folder the files of that service account; default: where Kubernetes mounts them.
+ */
 export async function faultOfPod(
   env: Readonly<Record<string, string | undefined>>,
   folder?: string,
 ): Promise<string | undefined> {
-  // Clients of Vault look for this text.
+  // The message has Vault's wording, because its clients look for it.
   if (!env[HOST]) return `Missing environment variables: ${HOST}`;
   const found = await Promise.all(FILES.map((file) => ofPod(file, folder)));
   const missing = FILES.filter((_, at) => !found[at]);

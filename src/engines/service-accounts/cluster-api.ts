@@ -34,6 +34,7 @@ export class ClusterApi {
   }
 
   /**
+   * Creates a client for a configured cluster.
    * @param outside the addresses that a tenant's cluster may have.
    * @throws StrongroomError `request.invalid` if no address is configured and the vault does not run in a pod.
    */
@@ -68,7 +69,7 @@ export class ClusterApi {
     return answer;
   }
 
-  /** Also false if the vault may not read the object. */
+  /** Whether an object exists in the cluster. Also false if the vault may not read it. */
   async has(what: string, path: string, signal: AbortSignal): Promise<boolean> {
     return (await this.#ask(what, 'GET', path, signal)).status === 200;
   }
@@ -79,7 +80,7 @@ export class ClusterApi {
     return answer;
   }
 
-  /** Succeeds if the object does not exist. */
+  /** Deletes an object in the cluster, and succeeds if it doesn't exist. */
   async remove(what: string, path: string, signal: AbortSignal): Promise<void> {
     const { status } = await this.#ask(what, 'DELETE', path, signal);
     if (!DELETED.includes(status)) throw serverRefused(what, String(status), HINTS[status]);
@@ -109,7 +110,7 @@ export class ClusterApi {
         throw serverUnreachable(what, whyNoAnswer(error));
       },
     );
-    // The server is starting or overloaded.
+    // These statuses count as unreachable, because the API server is starting or overloaded.
     if (found.status >= 500 || found.status === 429)
       throw serverUnreachable(what, `the API server answers ${found.status}`);
     return { status: found.status, answer: objectOf(found.bytes) };

@@ -9,7 +9,7 @@ export interface MadeObjects {
   readonly cluster?: string;
   readonly namespace: string;
   readonly name: string;
-  /** In the order in which they are created. They are deleted in reverse. */
+  /** The kinds of the objects, in the order in which they are created. They are deleted in reverse. */
   readonly kinds: readonly ObjectKind[];
 }
 
@@ -28,7 +28,7 @@ const PLURALS: Readonly<Record<ObjectKind, string>> = {
   ServiceAccount: 'serviceaccounts',
 };
 
-/** The API path of a kind. Each object is below it, by name. */
+/** Returns the Kubernetes API path for a kind of object. Each object is below it, by name. */
 export function folderOf(kind: ObjectKind, namespace: string): string {
   const plural = PLURALS[kind];
   if (kind.startsWith('Cluster')) return `/apis/${RBAC}/v1/${plural}`;

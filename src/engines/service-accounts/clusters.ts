@@ -11,15 +11,15 @@ import type { fields } from './config-fields.ts';
 import { kinds } from './records.ts';
 
 export type ClusterConfig = MessageOf<typeof fields> & {
-  /** Written by a tenant's administrator, so it must not lead to the node's own machine. */
+  /** Whether a tenant's administrator wrote the configuration. It may then not lead to the node's own machine. */
   readonly isOutsideOnly?: boolean;
 };
 
-/** By id, except for the current one, which has this name. */
+/** The configurations of clusters: the current one under a fixed name, and previous ones by id. */
 const clusters = new MountRecords<ClusterConfig>(kinds.config);
 const CURRENT = 'config';
 const allMade = new MountRecords(kinds.made);
-/** In a pod, the defaults are enough. */
+/** The configuration of a mount that has none stored. In a pod, these defaults are enough. */
 const NOTHING_SET: ClusterConfig = {
   kubernetesHost: '',
   kubernetesCaCert: '',
@@ -34,12 +34,12 @@ export function idOf({ kubernetesHost }: ClusterConfig): string {
   return createHash('sha256').update(kubernetesHost).digest('hex').slice(0, 32);
 }
 
-/** Undefined without a configuration. */
+/** Reads the configuration of the current cluster; undefined if there is none. */
 export function configOf(c: ReadsMount): ClusterConfig | undefined {
   return clusters.read(c, CURRENT);
 }
 
-/** @param id the cluster of a lease; undefined: the current one. */
+/** Reads the configuration of a cluster. @param id the cluster of a lease; undefined: the current one. */
 export function clusterOf(c: ReadsMount, id?: string): ClusterConfig {
   const current = configOf(c) ?? NOTHING_SET;
   if (id === undefined || idOf(current) === id) return current;
@@ -47,7 +47,7 @@ export function clusterOf(c: ReadsMount, id?: string): ClusterConfig {
 }
 
 /**
- * Keeps the previous configuration while its cluster has objects to delete.
+ * Replaces the configuration of the cluster. The previous one is retained while its cluster has objects to delete.
  * @param config undefined: deletes it.
  */
 export async function replaceConfig(
@@ -61,13 +61,16 @@ export async function replaceConfig(
   if (idOf(config ?? NOTHING_SET) !== id && (await isAnyIn(c, id))) clusters.write(c, [id], before);
 }
 
-/** @throws StrongroomError `request.invalid` if another lease has objects with this name. */
+/**
+ * Records the objects that a lease is about to create.
+ * @throws StrongroomError `request.invalid` if another lease has objects with this name.
+ */
 export function noteMade(c: WritesMount, made: MadeObjects): void {
   if (allMade.read(c, ...pathOf(made)) !== undefined) throw taken(made.name);
   allMade.write(c, pathOf(made), {});
 }
 
-/** Also deletes the configuration of a previous cluster after its last object. */
+/** Deletes the record of a lease's objects, and the configuration of a previous cluster after its last object. */
 export async function forgetMade(c: WritesMount, made: MadeObjects): Promise<void> {
   allMade.delete(c, ...pathOf(made));
   const { cluster } = made;

@@ -2,7 +2,7 @@ import type { MessageSpec } from '../../vault/index.ts';
 
 const text = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
 
-/** The fields of a configuration that can be read. */
+/** The fields of a cluster's configuration that callers can read back. */
 export const shown = {
   kubernetesHost: text(
     'Address of the API server; "": that of the cluster in which the vault runs',

@@ -1,4 +1,3 @@
-import type { Payload } from '../../lib/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
@@ -7,9 +6,9 @@ import {
   type Operation,
   revision,
 } from '../../vault/index.ts';
+import { mountField } from '../common-fields.ts';
 import { type ClusterConfig, configOf, replaceConfig } from './clusters.ts';
 import { fields, shown } from './config-fields.ts';
-import { mountField } from './names.ts';
 
 const pathTemplate = '{mount}/config';
 
@@ -27,8 +26,7 @@ export function configOperations(): readonly Operation[] {
       run: {
         kind: 'write',
         async handle(c, asked) {
-          const { mount: _, ...given } = asked;
-          const config = changedFields(fields, given as Payload, configOf(c));
+          const config = changedFields(fields, asked, configOf(c));
           check(config);
           await replaceConfig(c, { ...config, isOutsideOnly: c.caller.namespace.path !== '' });
           return {};

@@ -10,7 +10,8 @@ import {
   NamedRecords,
   type Operation,
 } from '../../vault/index.ts';
-import { mountField, roleField, roleNames } from './names.ts';
+import { mountField, recordNames } from '../common-fields.ts';
+import { roleField } from './names.ts';
 import { kinds } from './records.ts';
 import { objectIn, readSelector } from './selector.ts';
 
@@ -47,17 +48,17 @@ export const roles = new NamedRecords<Role>({
   what: 'Role',
   path: '{mount}/roles/{name}',
   request: { mount: mountField, name: roleField },
-  names: roleNames,
+  names: recordNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
   shownFields: { ...fields, name: text('Its name') },
 });
 
-/** Settings that are left out keep their values. */
+/** The operations for Kubernetes roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(random: Random): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates a role for tokens, or changes it',
-      requestFields: changeOf(fields) as MessageSpec,
+      requestFields: changeOf(fields),
       async changed(c, asked, before) {
         const role = changedFields(fields, asked, before);
         const type = kindOfRole(role.kubernetesRoleType || 'Role', 'kubernetes_role_type');
@@ -82,7 +83,7 @@ export function roleOperations(random: Random): readonly Operation[] {
   ];
 }
 
-/** Names of objects have to be valid host names. */
+/** The default template for the names of Kubernetes objects, which have to be valid host names. */
 const USUAL_NAME =
   '{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (unix_time) (random 24) | truncate 62 | lowercase }}';
 
@@ -91,7 +92,10 @@ export function namesOf({ nameTemplate }: Role, random: Random, nowMs: number): 
   return new AccountNames(nameTemplate || USUAL_NAME, random, 63, () => nowMs);
 }
 
-/** The rules for a generated role. @throws StrongroomError `request.invalid` */
+/**
+ * Parses the rules for the Kubernetes role that is generated for each lease.
+ * @throws StrongroomError `request.invalid`
+ */
 export async function rulesOf({ generatedRoleRules }: Role): Promise<readonly Payload[]> {
   const what = "failed to parse 'generated_role_rules'";
   const { rules } = await objectIn(generatedRoleRules, what);

@@ -16,7 +16,7 @@ interface Expression {
 const OPERATORS = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
 const WHAT = "failed to parse 'allowed_kubernetes_namespace_selector'";
 
-/** @throws StrongroomError `request.invalid` for an invalid selector. */
+/** Parses a label selector in JSON or YAML. @throws StrongroomError `request.invalid` for an invalid selector. */
 export async function readSelector(text: string): Promise<LabelSelector> {
   const { matchLabels = {}, matchExpressions = [], ...others } = await objectIn(text, WHAT);
   const labels = Object.entries(matchLabels as object);
@@ -25,7 +25,7 @@ export async function readSelector(text: string): Promise<LabelSelector> {
     labels.every(([, value]) => typeof value === 'string') &&
     Array.isArray(matchExpressions) &&
     matchExpressions.every(isExpression) &&
-    // An empty selector would allow all namespaces, which is probably a mistake.
+    // An empty selector is rejected, because it would allow all namespaces, which is probably a mistake.
     labels.length + matchExpressions.length > 0;
   if (!isWhole) throw invalidRequest(`${WHAT}: it has matchLabels, matchExpressions or both`);
   return {
@@ -75,7 +75,7 @@ export async function objectIn(text: string, what: string): Promise<Payload> {
     if (typeof found === 'object' && found !== null && !Array.isArray(found))
       return found as Payload;
   } catch {
-    // Without the parser's message, which quotes the input.
+    // The error below leaves out the parser's message, which quotes the input.
   }
   throw invalidRequest(`${what}: it is no object in JSON or YAML`);
 }

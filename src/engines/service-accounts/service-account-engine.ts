@@ -1,6 +1,7 @@
 import { outsideReach } from '../../egress/index.ts';
 import { Networks, SystemRandom } from '../../lib/index.ts';
 import type { Plugin } from '../../vault/index.ts';
+import { recordKinds } from '../record-kinds.ts';
 import { checkEnvironment } from './check.ts';
 import { configOperations } from './config.ts';
 import { kinds } from './records.ts';
@@ -13,15 +14,11 @@ export function serviceAccountEngine(allowAddresses = new Networks([])): Plugin 
   const outside = outsideReach(allowAddresses);
   return {
     kind: 'secrets',
-    // Not "kubernetes", because an auth method has that name and operations that begin with it.
+    // The type is not "kubernetes", because an auth method has that name and operations that begin with it.
     type: 'serviceaccount',
     mountedAs: 'kubernetes',
     about: 'Short-lived tokens for Kubernetes clusters.',
-    records: {
-      config: { number: kinds.config },
-      role: { number: kinds.role },
-      made: { number: kinds.made },
-    },
+    records: recordKinds(kinds),
     errors: { 'serviceaccount.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { token: tokenLease(outside) },
     operations: [

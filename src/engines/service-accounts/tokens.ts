@@ -3,31 +3,35 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   defineOperation,
   giveLease,
-  type LeaseKind,
   leaseAnswer,
   lifeTimes,
   type Operation,
   type ProcedureContext,
   revision,
 } from '../../vault/index.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { ClusterApi } from './cluster-api.ts';
 import { folderOf, type MadeObjects, type ObjectKind, objectOf } from './cluster-objects.ts';
 import { clusterOf, forgetMade, idOf, noteMade, taken } from './clusters.ts';
-import { mountField, roleField } from './names.ts';
+import { roleField } from './names.ts';
 import { kinds as recordKinds } from './records.ts';
 import { namesOf, type Role, roles, rulesOf } from './roles.ts';
 import { isSelected, readSelector } from './selector.ts';
 
 const LIMIT_MS = 20_000;
-/** The shortest lifetime that Kubernetes allows. */
+/** The shortest lifetime that Kubernetes allows for a token. */
 const TOKEN_MIN_MS = 600_000;
 
-/** Deletes the service account with the lease, which also invalidates the token. */
-export const tokenLease = (outside: Reach): LeaseKind => ({
-  server: (data) => (data as MadeObjects).cluster ?? 'cluster',
+/**
+ * The lease of a Kubernetes token. Revoking it deletes the service account that was created for it, which invalidates
+ * the token.
+ */
+export const tokenLease = (outside: Reach): TypedLeaseKind<MadeObjects> => ({
+  server: (data) => data.cluster ?? 'cluster',
   needs: [recordKinds.config, recordKinds.made],
   async revoke(c, { data }) {
-    const { cluster, namespace, name, kinds } = data as MadeObjects;
+    const { cluster, namespace, name, kinds } = data;
     if (kinds.length === 0) return;
     const { mount } = c;
     const api = await ClusterApi.of(
@@ -39,8 +43,7 @@ export const tokenLease = (outside: Reach): LeaseKind => ({
       await api.remove(`Cannot remove the ${kind}`, path, AbortSignal.timeout(LIMIT_MS));
     }
   },
-  async forgotten(storage, mount, { data }) {
-    const made = data as MadeObjects;
+  async forgotten(storage, mount, { data: made }) {
     if (made.kinds.length > 0) await forgetMade({ storage, mount }, made);
   },
 });
@@ -68,7 +71,7 @@ export function makeToken(random: Random, outside: Reach): Operation {
       serviceAccountNamespace: { type: 'string', about: "The account's Kubernetes namespace" },
       serviceAccountName: { type: 'string', about: 'Its name' },
       serviceAccountToken: { type: 'string', sensitive: true, about: 'The token' },
-      warnings: { type: { list: 'string' }, about: 'Warnings' },
+      warnings: warningsField,
     },
     run: {
       kind: 'procedure',
@@ -133,7 +136,8 @@ export function makeToken(random: Random, outside: Reach): Operation {
 }
 
 /**
- * Default names are unique. Any other may belong to an existing object, which would be deleted with the lease.
+ * Rejects a name from a custom template if an object of that name exists, because it would be deleted with the lease.
+ * Default names are unique.
  * @throws StrongroomError `request.invalid`
  */
 async function requireNew(api: ClusterApi, role: Role, made: MadeObjects): Promise<void> {
@@ -153,7 +157,7 @@ function kindsFor(role: Role, isInCluster: boolean): readonly ObjectKind[] {
   return [...own, 'ServiceAccount', binding];
 }
 
-/** The default if a role allows a single namespace. */
+/** Returns the namespace for a request that names none, if the role allows only one. */
 function onlyNamespace({ allowedKubernetesNamespaces: all, ...role }: Role): string | undefined {
   const [only] = all;
   const isOne = all.length === 1 && only !== '*' && role.allowedKubernetesNamespaceSelector === '';

@@ -13,7 +13,7 @@ import type { SshKeyKind, SshPublicKey } from './openssh/public-key.ts';
 import { principalsFor } from './principals.ts';
 import { lengthsIn, type Role } from './role-fields.ts';
 
-/** Fields that a request may set. */
+/** The fields of an SSH certificate that a request may set. */
 export const wishes = {
   ttlMs: { type: 'uint64', about: 'Lifetime of the certificate; 0: as set for the role' },
   validPrincipals: {
@@ -46,7 +46,7 @@ export function certificateFor(
     nonce: c.random.bytes(32),
     serial: c.random.bytes(8),
     principals: principalsFor(kind, role, asked.validPrincipals, c.caller.identity),
-    // SSH has no dates before 1970, so 0 means no start date.
+    // The start is at least 0, which means no start date, because SSH has no dates before 1970.
     validAfterMs: Math.max(0, c.nowMs - (role.notBeforeDurationMs ?? 0)),
     validBeforeMs: c.nowMs + ttlFor(c, role, asked.ttlMs),
     criticalOptions: criticalOptionsFor(role, asked.criticalOptions),
@@ -78,7 +78,8 @@ function keyIdFor(
 ): (key: SshPublicKey) => string {
   if (asked !== '') {
     if (!role.allowUserKeyIds) throw invalidRequest('The role chooses the key_id itself');
-    // `sshd` writes the id into its log, where a line break would begin a forged line.
+    // Control characters in the key id are rejected, because `sshd` writes the id into its log, where a line break
+    // would begin a forged line.
     if (/\p{Cc}/u.test(asked)) throw invalidRequest('key_id has control characters');
     return () => asked;
   }
@@ -100,7 +101,10 @@ function keyIdFor(
 
 type Options = Readonly<Record<string, string>>;
 
-/** Defaults of the role, such as a forced command, apply unless the request sets the same option and may do so. */
+/**
+ * Merges the critical options of role and request. The role's defaults, such as a forced command, apply unless the
+ * request sets the same option and may do so.
+ */
 function criticalOptionsFor(role: Role, asked: Options): Options {
   const { defaultCriticalOptions: usual } = role;
   const allowed = partsOf(role.allowedCriticalOptions);
@@ -143,7 +147,10 @@ const aliases = {
   ed25519: ['ed25519'],
 } as const;
 
-/** @throws StrongroomError `request.invalid` for a kind or length of key that the role does not sign. */
+/**
+ * Checks a public key against the kinds and lengths that a role signs.
+ * @throws StrongroomError `request.invalid` for a kind or length of key that the role does not sign.
+ */
 export function requireKeyAllowed(role: Role, key: SshKeyKind): void {
   const lengths = role.allowedUserKeyLengths;
   if (Object.keys(lengths).length === 0) return;

@@ -11,6 +11,7 @@ import {
   type ProcedureContext,
   revision,
 } from '../../vault/index.ts';
+import { mountField as mount } from '../common-fields.ts';
 import {
   addIssuer,
   deleteAllIssuers,
@@ -25,7 +26,6 @@ import {
   setDefault,
 } from './issuers.ts';
 import { keyTypeOf, newKeyFields } from './key-choice.ts';
-import { mountField as mount } from './names.ts';
 import { readPrivateKey } from './openssh/private-key.ts';
 import { lineOf, publicKeyOf, readPublicKey } from './openssh/public-key.ts';
 
@@ -73,7 +73,7 @@ export function issuerOperations(managed: ManagedKeys): readonly Operation[] {
   return [...authorityOperations(managed), ...eachIssuer(), ...defaultIssuer(), ...publicKeys()];
 }
 
-/** The default issuer. Most mounts have no other. */
+/** The operations for the default SSH issuer, which is the only one in most mounts. */
 function authorityOperations(managed: ManagedKeys): readonly Operation[] {
   const shared = { pathTemplate: '{mount}/config/ca', engine } as const;
   return [
@@ -181,7 +181,8 @@ async function submittedKey(
   const own = lineOf(publicKeyOf(softwareKey(pkcs8).publicKey));
   if (publicKey !== '' && lineOf(readPublicKey(publicKey)) !== own)
     throw invalidRequest('public_key is not that of private_key');
-  // The key is served in a file of trusted keys, where a second line would be another trusted key.
+  // Control characters are rejected, because the key is served in a file of trusted keys, where a second line would be
+  // another trusted key.
   if (/\p{Cc}/u.test(publicKey.trim()))
     throw invalidRequest('public_key has to be a single line: type, key and comment');
   return pkcs8;
@@ -306,7 +307,10 @@ function defaultIssuer(): readonly Operation[] {
   ];
 }
 
-/** Anonymous, because a host needs these keys during setup, before it has a token. */
+/**
+ * The operations that return the issuers' public keys. They need no token, because a host reads them during setup,
+ * before it has one.
+ */
 function publicKeys(): readonly Operation[] {
   const shared = {
     engine,

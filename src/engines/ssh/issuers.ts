@@ -16,14 +16,14 @@ import { Config, kinds } from './records.ts';
 
 const ISSUERS_MAX = 100;
 
-/** An authority's key. */
+/** The key of an SSH certificate authority. */
 export interface Issuer {
   readonly id: string;
-  /** "" for none. */
+  /** The issuer's name; "" for none. */
   readonly name: string;
   /** A line for `known_hosts` and `TrustedUserCAKeys`, with the comment that was sent. */
   readonly publicKey: string;
-  /** PKCS#8, in base64; absent where it is in an HSM. */
+  /** The private key as PKCS#8 in base64; absent if it is in an HSM. */
   readonly privateKey?: string;
   /** The id of the key in the HSM. */
   readonly managedKey?: string;
@@ -43,7 +43,7 @@ export function issuerList(c: ReadsMount): IssuerList {
   return list.read(c) ?? NONE;
 }
 
-/** @param ref an id, a name, or "default". @throws StrongroomError `request.invalid` */
+/** Reads an SSH issuer. @param ref an id, a name, or "default". @throws StrongroomError `request.invalid` */
 export function requireIssuer(c: ReadsMount, ref: string): Issuer {
   const id = issuerIdOf(c, ref);
   const bytes = id === undefined ? undefined : c.storage.get(c.mount.area(kinds.issuer), [id]);
@@ -72,7 +72,7 @@ export const otherNamesOfIssuer: NonNullable<FieldSpec['otherNames']> = (storage
   return all.filter((one) => one !== '' && one !== ref);
 };
 
-/** @throws StrongroomError `hsm.*` */
+/** Opens an issuer's private key, which may be in an HSM. @throws StrongroomError `hsm.*` */
 export function signerOf(
   { storage, mount }: ReadsMount & { readonly mount: MountRef },
   { privateKey, managedKey = '' }: Issuer,
@@ -84,6 +84,7 @@ export function signerOf(
 }
 
 /**
+ * Builds the record of a new SSH issuer.
  * @param key PKCS#8 in DER, or a key in an HSM
  * @param line the public key exactly as it was sent, because Terraform replaces the issuer if anything differs.
  */
@@ -126,7 +127,7 @@ export function addIssuer(c: WritesMount, issuer: Issuer, isDefault: boolean): I
   return issuer;
 }
 
-/** The type and key of a line, without its comment. */
+/** Returns the type and key of a public key's line, without its comment. */
 const keyOf = (line: string): string => line.trim().split(/\s+/, 2).join(' ');
 
 export function renameIssuer(c: WritesMount, issuer: Issuer, name: string): Issuer {
@@ -159,7 +160,7 @@ export function deleteAllIssuers(c: WritesMount): void {
   list.delete(c);
 }
 
-/** A name that looks like an id could be mistaken for another issuer. */
+/** Rejects an issuer name that is taken, or that looks like an id and could be mistaken for another issuer. */
 function requireFreeName(c: ReadsMount, name: string): void {
   if (name === '') return;
   if (name.toLowerCase() === 'default')

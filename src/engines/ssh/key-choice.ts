@@ -21,7 +21,11 @@ const names = new Map<string, { readonly kind: string; readonly bits?: number }>
   ['ssh-ed25519', { kind: 'ed25519' }],
 ]);
 
-/** @param usual the type if the request names none. @throws StrongroomError `request.invalid` */
+/**
+ * Converts a request's key type and length to a type of key pair.
+ * @param usual the type if the request names none.
+ * @throws StrongroomError `request.invalid`
+ */
 export function keyTypeOf(
   { keyType, keyBits }: MessageOf<typeof newKeyFields>,
   usual: KeyPairType,

@@ -6,19 +6,20 @@ import {
   defineOperation,
   encodeRecord,
   giveLease,
-  type LeaseKind,
   leaseAnswer,
   type MessageSpec,
   type Operation,
   type ReadsMount,
   revision,
 } from '../../vault/index.ts';
-import { mountField as mount, partsOf, roleField as role } from './names.ts';
+import { mountField as mount, roleField as role } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
+import { partsOf } from './names.ts';
 import { kinds, roles } from './records.ts';
 import type { Role } from './role-fields.ts';
 import { zeroAddressRoles } from './zero-addresses.ts';
 
-/** A host sends this to test whether its agent reaches the vault. */
+/** The test message with which a host checks that its agent reaches the vault, and the response to it. */
 const ECHO = { question: 'verify-echo-request', answer: 'verify-echo-response' } as const;
 
 /** The host, user and role that a one-time password is valid for. */
@@ -29,13 +30,13 @@ interface Password {
   readonly endsAtMs: number;
 }
 
-/** A plain hash is safe, because the passwords are random. */
+/** Hashes a one-time password for storage. A plain hash is safe, because the passwords are random. */
 const hashOf = (password: string) => hex(sha256(password));
 
-/** Revoking the lease deletes the password, unless it was used or has expired. */
-export const passwordLease: LeaseKind = {
+/** The lease of a one-time password. Revoking it deletes the password, unless that was used or has expired. */
+export const passwordLease: TypedLeaseKind<{ readonly hash: string }> = {
   async revoke({ transact, mount: at }, { data }) {
-    const { hash } = data as { readonly hash: string };
+    const { hash } = data;
     await transact((storage) => storage.delete(at.area(kinds.password), [hash]));
   },
 };
@@ -139,7 +140,10 @@ function isHostOf({ cidrList, excludeCidrList }: Role, address: string): boolean
   return isIn(cidrList) && !isIn(excludeCidrList);
 }
 
-/** Anonymous, because hosts have no token. Knowing the password is proof enough. */
+/**
+ * The operation with which a host verifies a one-time password. It needs no token, because knowing the password is
+ * proof enough.
+ */
 function verify(): Operation {
   return defineOperation({
     name: 'ssh.verifyPassword',

@@ -6,7 +6,7 @@ import type { Role } from './role-fields.ts';
 type Identity = ReadContext['caller']['identity'];
 export type CertificateKind = 'user' | 'host';
 
-/** OpenSSH rejects a certificate with more (`SSHKEY_CERT_MAX_PRINCIPALS`). */
+/** The most principals that OpenSSH accepts in a certificate (`SSHKEY_CERT_MAX_PRINCIPALS`). */
 const PRINCIPALS_MAX = 256;
 
 /**
@@ -61,7 +61,9 @@ function isHostIn(name: string, domain: string, role: Role): boolean {
   );
 }
 
-/** A template without a value allows nobody. */
+/**
+ * Splits a role's list of principals, and fills in its identity templates. A template without a value allows nobody.
+ */
 function filledParts(text: string, role: Role, identity: Identity): readonly string[] {
   const mayList = role.allowCommasInIdentityTemplates;
   return partsOf(text).flatMap((part) => {
@@ -71,7 +73,9 @@ function filledParts(text: string, role: Role, identity: Identity): readonly str
   });
 }
 
-/** Hosts treat a name with "*" or "?" as a pattern, and a comma begins the next name. */
+/**
+ * Whether a template's value is a plain name. Hosts treat "*" and "?" as patterns, and a comma begins the next name.
+ */
 function isOneName(value: string, mayList: boolean): boolean {
   return value !== '' && !/[*?{}\p{Cc}]/u.test(value) && (mayList || !value.includes(','));
 }

@@ -6,12 +6,12 @@ import {
   type ReadsMount,
   type WritesMount,
 } from '../../vault/index.ts';
-import { mountField, roleField, roleNames } from './names.ts';
+import { mountField, recordNames, roleField } from '../common-fields.ts';
 import { listedRole, type Role, shownRole } from './role-fields.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the SSH engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
-  /** By name. */
+  /** Roles, by name. */
   role: 1,
   /** Signing keys, by id. */
   issuer: 2,
@@ -27,13 +27,13 @@ export const roles = new NamedRecords<Role>({
   isCreatedByEither: true,
   path: '{mount}/roles/{role}',
   request: { mount: mountField, role: roleField },
-  names: roleNames,
+  names: recordNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
   shownFields: shownRole,
   listed: listedRole,
 });
 
-/** A setting of the mount. */
+/** One stored setting of an SSH mount. */
 export class Config<Kept extends object> {
   readonly #path: readonly string[];
 

@@ -1,17 +1,17 @@
-import type { Payload } from '../../lib/index.ts';
 import { type FieldSpec, type MessageOf, type MessageSpec, message } from '../../vault/index.ts';
 
-/** Over HTTP, a role returns only the fields of its key type. */
+/** Over HTTP, a role returns a field only if it belongs to the role's key type. */
+function onlyFor(keyType: string, field: FieldSpec): FieldSpec {
+  return {
+    ...field,
+    toHttp: (value, role: { readonly keyType?: string }) =>
+      role.keyType === keyType ? (field.toHttp?.(value, role) ?? value) : undefined,
+  };
+}
+
 function only(keyType: string, fields: MessageSpec): MessageSpec {
-  const toHttp = (shown: unknown, answer: Payload) =>
-    answer['keyType'] === keyType ? shown : undefined;
   return Object.fromEntries(
-    Object.entries(fields).map(([name, field]): [string, FieldSpec] => {
-      const own = field.toHttp as ((shown: unknown, answer: Payload) => unknown) | undefined;
-      const tell = (shown: unknown, answer: Payload) =>
-        toHttp(own?.(shown, answer) ?? shown, answer);
-      return [name, { ...field, toHttp: tell }];
-    }),
+    Object.entries(fields).map(([name, field]) => [name, onlyFor(keyType, field)]),
   );
 }
 
@@ -95,10 +95,10 @@ export const shownRole: MessageSpec = {
 export const listedRole = message('SshListedRole', {
   name: { type: 'string', httpName: [], about: 'Its name' },
   keyType: shared.keyType,
-  issuerRef: shownRole['issuerRef'] as FieldSpec,
+  issuerRef: onlyFor('ca', ofCertificates.issuerRef),
 });
 
-/** HTTP clients send each length as a number or as a list of numbers. */
+/** Converts `allowed_user_key_lengths` from an HTTP request, where each length is a number or a list of numbers. */
 function lengthsSent(sent: unknown): unknown {
   const given = typeof sent === 'string' && sent.trim().startsWith('{') ? parsed(sent) : sent;
   if (typeof given !== 'object' || given === null || Array.isArray(given)) return given ?? {};

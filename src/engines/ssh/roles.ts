@@ -1,11 +1,5 @@
 import { invalidRequest, isNetwork, type StrongroomError } from '../../lib/index.ts';
-import {
-  changedFields,
-  leasesLeft,
-  type MessageOf,
-  type MessageSpec,
-  type Operation,
-} from '../../vault/index.ts';
+import { changedFields, leasesLeft, type MessageOf, type Operation } from '../../vault/index.ts';
 import { partsOf } from './names.ts';
 import { roles } from './records.ts';
 import { lengthsIn, type Role, roleFields } from './role-fields.ts';
@@ -15,8 +9,8 @@ export function roleOperations(): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates or replaces a role; omitted fields get their defaults',
-      requestFields: roleFields as MessageSpec,
-      changed: (_, asked) => newRole(asked as MessageOf<typeof roleFields>),
+      requestFields: roleFields,
+      changed: (_, asked) => newRole(asked),
     }),
     ...roles.others({
       dropped: dropZeroAddress,

@@ -9,10 +9,10 @@ import {
   type ReadContext,
   revision,
 } from '../../vault/index.ts';
+import { mountField as mount, roleField as role, warningsField } from '../common-fields.ts';
 import { certificateFor, requireKeyAllowed, wishes } from './certificate-request.ts';
 import { requireIssuer, signerOf } from './issuers.ts';
 import { keyTypeOf, newKeyFields, sshKindOf } from './key-choice.ts';
-import { mountField as mount, roleField as role } from './names.ts';
 import { type RsaAlgorithm, signedCertificate } from './openssh/certificate.ts';
 import { privateKeyText } from './openssh/private-key.ts';
 import {
@@ -31,10 +31,10 @@ const shown = {
   issuerId: { type: 'string', about: 'The issuer that signed it' },
   principals: { type: { list: 'string' }, httpName: [], about: 'Its users or hosts' },
   endsAtMs: { type: 'uint64', httpName: [], about: 'When it ends' },
-  warnings: { type: { list: 'string' }, about: 'Warnings' },
+  warnings: warningsField,
 } as const satisfies MessageSpec;
 
-/** Certificates are not stored, so any node can sign. */
+/** The operations that sign SSH keys. Certificates are not stored, so any node can sign. */
 export function signOperations(managed: ManagedKeys): readonly Operation[] {
   return [
     defineOperation({

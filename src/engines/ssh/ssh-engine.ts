@@ -1,4 +1,5 @@
 import type { ManagedKeys, Plugin } from '../../vault/index.ts';
+import { recordKinds } from '../record-kinds.ts';
 import { issuerOperations } from './issuer-operations.ts';
 import { passwordLease, passwordOperations } from './passwords.ts';
 import { kinds } from './records.ts';
@@ -15,12 +16,7 @@ export function sshEngine(managed: ManagedKeys): Plugin {
     kind: 'secrets',
     type: 'ssh',
     about: 'Certificates and one-time passwords for OpenSSH.',
-    records: {
-      role: { number: kinds.role },
-      issuer: { number: kinds.issuer },
-      config: { number: kinds.config },
-      password: { number: kinds.password, survives: () => true },
-    },
+    records: recordKinds(kinds, { password: { survives: () => true } }),
     errors: { 'ssh.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' } },
     leases: { password: passwordLease },
     operations: [

@@ -7,7 +7,7 @@ import {
   revision,
   type WritesMount,
 } from '../../vault/index.ts';
-import { mountField } from './names.ts';
+import { mountField } from '../common-fields.ts';
 import { Config, roles } from './records.ts';
 
 const setting = new Config<{ readonly roles: readonly string[] }>('zero-addresses');
@@ -17,7 +17,10 @@ export function zeroAddressRoles(c: ReadsMount): readonly string[] {
   return setting.read(c)?.roles ?? [];
 }
 
-/** Called for a deleted role, because a new role of the same name must be limited to its own networks. */
+/**
+ * Removes a deleted role from the zero-address roles, because a new role of the same name must be limited to its own
+ * networks.
+ */
 export function dropZeroAddress(c: WritesMount, name: string): void {
   const names = zeroAddressRoles(c);
   if (names.includes(name)) setting.write(c, { roles: names.filter((one) => one !== name) });

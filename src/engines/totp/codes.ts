@@ -2,7 +2,7 @@ import { codeOfStep, invalidRequest, StrongroomError, stepOfCode } from '../../l
 import { defineOperation, type Operation, revision } from '../../vault/index.ts';
 import { keys, mount, name, type StoredKey } from './records.ts';
 
-/** Wrong codes allowed in one period. The limit is low because a code has only six digits. */
+/** The most wrong codes that are allowed in one period. The limit is low because a code has only six digits. */
 const WRONG_MAX = 10;
 const CODE = '{mount}/code/{name}';
 

@@ -32,7 +32,7 @@ export function urlOfKey({ issuer, accountName, key, form }: DescribedKey): stri
   return `otpauth://totp/${label}?${query.toString().replaceAll('+', '%20')}`;
 }
 
-/** The parts of such a URL, with their values unchecked; undefined for any other text. */
+/** Splits an otpauth:// URL into its parts, without checking their values; undefined for any other text. */
 export function partsOfUrl(text: string): Readonly<Record<string, string>> | undefined {
   try {
     const { protocol, host, pathname, searchParams } = new URL(text);

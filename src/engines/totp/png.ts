@@ -2,7 +2,7 @@ import { crc32, deflateSync } from 'node:zlib';
 import type { QrCode } from '../../qr-code/index.ts';
 
 const SIGNATURE = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a);
-/** The light border that cameras need, in cells. */
+/** The width of the light border around a QR code, in cells. Cameras need it. */
 const MARGIN = 4;
 
 /** Draws a code as a square black and white picture (PNG, RFC 2083). @param pixels the shortest length of a side */
@@ -28,7 +28,7 @@ export function pngOf(code: QrCode, pixels: number): Uint8Array {
   const header = Buffer.alloc(13);
   header.writeUInt32BE(size, 0);
   header.writeUInt32BE(size, 4);
-  // Greyscale with one bit per pixel.
+  // The image is greyscale with one bit per pixel.
   header[8] = 1;
   return Buffer.concat([
     SIGNATURE,

@@ -1,12 +1,13 @@
-import { type CodeForm, invalidRequest } from '../../lib/index.ts';
-import { eachAlone, type MessageSpec, NamedRecords, type NameForm } from '../../vault/index.ts';
+import { type CodeForm } from '../../lib/index.ts';
+import { eachAlone, type MessageSpec, NamedRecords } from '../../vault/index.ts';
+import { recordNames } from '../common-fields.ts';
 
-/** On disk: never renumber. */
+/** The number of the TOTP engine's only kind of record. It is stored on disk, so never change it. */
 export const KEY = 1;
 
-/** A key and the state of its codes. */
+/** A TOTP key, with the state of its used and wrong codes. */
 export interface StoredKey {
-  /** In base64. */
+  /** The shared secret, in base64. */
   readonly key: string;
   readonly issuer: string;
   readonly accountName: string;
@@ -14,7 +15,7 @@ export interface StoredKey {
   readonly skew: number;
   /** End of the time step of the last accepted code. Codes of this step and of earlier ones are rejected. */
   readonly usedUntilMs: number;
-  /** Wrong codes since `wrongSinceMs`. */
+  /** The number of wrong codes since `wrongSinceMs`. */
   readonly wrong: number;
   readonly wrongSinceMs: number;
 }
@@ -31,22 +32,12 @@ export const form = {
   digits: { type: 'uint32', about: 'Digits of a code: 6 or 8' },
 } as const satisfies MessageSpec;
 
-const names: NameForm = {
-  isName: (given) => /^[\w.@-]{1,128}$/.test(given) && given !== '.' && given !== '..',
-  check(given) {
-    if (names.isName(given)) return given;
-    throw invalidRequest(
-      'Cannot take the name: it has 1 to 128 letters, digits, "_", ".", "@" or "-"',
-    );
-  },
-};
-
 export const keys = new NamedRecords<StoredKey>({
   type: 'totp',
   what: 'Key',
   path: '{mount}/keys/{name}',
   request: { mount, name },
-  names,
+  names: recordNames,
   store: eachAlone(({ mount: at }) => at.area(KEY)),
   shownFields: { ...described, ...form },
 });

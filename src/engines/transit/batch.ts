@@ -47,7 +47,9 @@ export const partialFailure = {
   },
 } as const satisfies MessageSpec;
 
-/** Clients only check the results for errors if the status is one. */
+/**
+ * Returns an error status for a batch with failed items, because clients only check the results for errors after one.
+ */
 export function statusOfBatch(
   answer: Payload,
   { partialFailureResponseCode: wanted }: Payload,
@@ -85,9 +87,9 @@ interface Failed {
 }
 
 interface Pace {
-  /** Items after which other work gets a turn on the event loop. */
+  /** How many items of a batch run before other work gets a turn on the event loop. */
   readonly atOnce: number;
-  /** Items that run at the same time, which only helps if other threads do the work. */
+  /** How many items of a batch run at the same time. More than one only helps if other threads do the work. */
   readonly together?: number;
   readonly signal: Cancellation;
 }
@@ -112,7 +114,8 @@ export async function resultsOfItems<Each extends Item, Result extends object>(
     if (together > 1)
       results.push(...(await Promise.all(some.map(async (one) => await resultOf(one, run)))));
     else if (first !== undefined) {
-      // Most results are available at once, and a promise for each would cost as much as a small message.
+      // A result is only awaited if it is a promise, because most are available at once, and a promise for each would
+      // cost as much as encrypting a small message.
       const made = resultOf(first, run);
       results.push(made instanceof Promise ? await made : made);
     }

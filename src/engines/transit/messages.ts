@@ -33,7 +33,10 @@ export const associatedData = {
   max: DATA_BYTES_MAX,
   about: 'Data that is authenticated with the message, but not encrypted',
 } as const;
-/** Optional, because an empty message can be encrypted, too. */
+/**
+ * The request field with the plaintext. It is optional, so that an empty message differs from a missing one and can be
+ * encrypted.
+ */
 export const plaintext = {
   type: 'bytes',
   optional: true,

@@ -54,14 +54,14 @@ export function transitEngine(managed: ManagedKeys, random: Random = new SystemR
       'transit.not-found': { grpc: 'NOT_FOUND', http: 404, retry: 'never' },
       'transit.unknown-key': { grpc: 'NOT_FOUND', http: 400, retry: 'never' },
       'transit.refused': { grpc: 'FAILED_PRECONDITION', http: 400, retry: 'never' },
-      // Vault returns the status of an internal error for these two, and its clients expect it.
+      // These two errors have the HTTP status of an internal error, because Vault returns it and its clients expect it.
       'transit.exists': { grpc: 'ALREADY_EXISTS', http: 500, retry: 'never' },
       'transit.no-backup': { grpc: 'FAILED_PRECONDITION', http: 500, retry: 'never' },
     },
     records: {
       key: {
         number: KEY,
-        /** The latest version has reached its maximum age. */
+        /** Rotates a key automatically when its latest version has reached its maximum age. */
         async ended({ mount, nowMs, settle }, [name = '']) {
           await settle(async (storage) => {
             const c = { storage, mount, nowMs, random };

@@ -2,10 +2,10 @@ import { isRefusal } from '../../../accounts/index.ts';
 import { hasNumber } from './failures.ts';
 import type { MysqlConnections } from './mysql-connections.ts';
 
-/** Error numbers for an account that doesn't exist. */
+/** MySQL's error numbers for an account that doesn't exist. */
 const ABSENT = [1396, 1269, 1141, 1133];
 
-/** The account's name in a statement. The default host matches every address. */
+/** Quotes an account's name and host for a MySQL statement. The default host matches every address. */
 export function accountOf(username: string, host = '%'): string {
   return `${quoted(username)}@${quoted(host)}`;
 }

@@ -1,16 +1,16 @@
 import type { Login } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 
-/** Where a MySQL or MariaDB is: on the network, or a socket of the node's own machine. */
+/** The location of a MySQL or MariaDB server: a network address, or a socket on the node's own machine. */
 export type MysqlHost =
   | { readonly host: string; readonly port: number }
   | { readonly socketPath: string };
 
 /** The parsed `connection_url`. */
 export interface MysqlAddress {
-  /** In the order in which they are tried. */
+  /** The servers, in the order in which they are tried. */
   readonly hosts: readonly MysqlHost[];
-  /** "" for none. */
+  /** The name of the default database; "" for none. */
   readonly database: string;
   readonly tls: TlsMode;
   /** Variables of each session, with their values in SQL. */
@@ -24,7 +24,10 @@ export type TlsMode = 'false' | 'true' | 'skip-verify' | 'preferred';
 
 const PORT = 3306;
 const TLS_MODES: readonly string[] = ['false', 'true', 'skip-verify', 'preferred'];
-/** Options of Go's driver. The vault has its own settings for those that matter here. */
+/**
+ * Options of Go's MySQL driver that are accepted and ignored. The vault has its own settings for those that matter
+ * here.
+ */
 const IGNORED = new Set(
   `allowAllFiles allowCleartextPasswords allowFallbackToPlaintext allowNativePasswords allowOldPasswords charset
   checkConnLiveness clientFoundRows collation columnsWithAlias compress connectionAttributes interpolateParams loc
@@ -67,7 +70,10 @@ export function withoutPassword(text: string): string {
   return `${before.slice(0, colon)}:*****${text.trim().slice(end)}`;
 }
 
-/** The last "/" begins the name of the database, because the password may contain others. */
+/**
+ * Splits a MySQL address into its parts. The last "/" begins the name of the database, because the password may contain
+ * others.
+ */
 function partsOf(text: string) {
   const slash = text.lastIndexOf('/');
   if (slash < 0 || /^\w+:\/\//.test(text)) return refuse();

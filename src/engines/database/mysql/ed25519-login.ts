@@ -29,7 +29,7 @@ function sha512(...parts: readonly Uint8Array[]): Buffer {
   return hash.digest();
 }
 
-/** Numbers are little-endian here. */
+/** Reads bytes as a little-endian number, as Ed25519 does. */
 function toNumber(bytes: Uint8Array): bigint {
   return BigInt(`0x${Buffer.from(bytes).reverse().toString('hex')}`);
 }

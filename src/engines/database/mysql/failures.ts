@@ -1,9 +1,9 @@
 import { isRefusal, serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
-/** Temporary errors of a server that is starting, stopping or overloaded. */
+/** MySQL's error numbers for a server that is starting, stopping or overloaded. */
 const PASSING: ReadonlySet<number> = new Set([1040, 1053, 1129, 1203, 1205, 1927, 3032, 3169]);
-/** The server's number for a client that lacks an authentication method. */
+/** MySQL's error number for a client that lacks an authentication method. */
 const UNKNOWN_METHOD = 1251;
 const HINTS: Readonly<Record<number, string>> = {
   1044: 'the login of the connection has no right to that database',
@@ -29,7 +29,7 @@ const HINTS: Readonly<Record<number, string>> = {
 /** Error numbers of a read-only server, such as a replica. */
 export const READ_ONLY: readonly number[] = [1290, 1792, 1836];
 
-/** Error numbers of releases that don't support a statement. */
+/** MySQL's error numbers for a statement that the server's release doesn't support. */
 export const NOT_UNDERSTOOD: readonly number[] = [1064, 1105, 1149, 1235];
 
 /** Whether the server refused with one of these error numbers. */
@@ -47,8 +47,8 @@ export function failureOf(what: string, error: unknown): StrongroomError {
       readonly message?: unknown;
     };
     if (code === 'HANDSHAKE_SSL_ERROR') {
-      // This code hides the cause, so the driver's text decides. A text about certificates never contains a
-      // statement.
+      // The driver's code for TLS errors hides the cause, so its message decides. A message about certificates never
+      // contains a statement.
       const isOther = /altname/i.test(String(message));
       const fault = isOther ? 'has another name' : 'is signed by nobody known, or not valid now';
       return serverUnreachable(what, `its certificate ${fault} (${code})`);
@@ -66,7 +66,8 @@ export function numberOf(error: unknown): number | undefined {
     readonly errno?: unknown;
     readonly sqlState?: unknown;
   };
-  // The driver detects this before the server does.
+  // The driver detects an unknown authentication method before the server does, so its error is mapped to the server's
+  // number.
   if (code === 'AUTH_SWITCH_PLUGIN_ERROR') return UNKNOWN_METHOD;
   return typeof errno === 'number' && errno > 0 && sqlState !== undefined ? errno : undefined;
 }

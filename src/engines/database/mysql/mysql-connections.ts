@@ -10,16 +10,13 @@ import { signChallenge } from './ed25519-login.ts';
 import { failureOf, hasNumber, numberOf, READ_ONLY } from './failures.ts';
 
 const CONNECT_MS = 5_000;
-/**
- * A change of rights waits for locks on the tables of rights, such as those of a backup. The server gives up after this
- * time.
- */
+/** How long the server lets a statement wait for locks on the grant tables, such as those that a backup holds. */
 const LOCK_SECONDS = 15;
 const OPEN_MAX = 4;
 const IDLE_MS = 60_000;
 const STILL_THERE_MS = 2_000;
 
-/** Connections that were used before. */
+/** The pooled connections that were used before, and so have to be tested before their next use. */
 const used = new WeakSet<object>();
 
 export type Row = Readonly<Record<string, unknown>>;
@@ -29,7 +26,7 @@ export class MysqlConnections implements AsyncDisposable {
   readonly #settings: DatabaseSettings;
   readonly #address: MysqlAddress;
   readonly #semaphore: Semaphore;
-  /** The address in use comes first. A new password is tested there, because replicas may get it later. */
+  /** The servers, with the one in use first. A new password is tested there, because replicas may get it later. */
   #hosts: readonly MysqlHost[];
   #pool: Promise<Pool> | undefined;
 
@@ -111,7 +108,7 @@ export class MysqlConnections implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const pool = await this.#pool?.catch(() => undefined);
-    // Callers only need the pool to be closed.
+    // Errors in closing the pool are ignored, because nothing uses it afterwards.
     await pool?.end().catch(() => {});
   }
 
@@ -119,7 +116,10 @@ export class MysqlConnections implements AsyncDisposable {
     return `${what} at database ${JSON.stringify(this.#settings.name)}`;
   }
 
-  /** @throws StrongroomError `request.overloaded` if no connection is free in time. */
+  /**
+   * Runs work with a connection from the pool.
+   * @throws StrongroomError `request.overloaded` if no connection is free in time.
+   */
   #using<T>(
     what: string,
     signal: AbortSignal,
@@ -149,7 +149,7 @@ export class MysqlConnections implements AsyncDisposable {
       // A connection stays usable after a refusal.
       if (failure.code === 'account.refused') connection?.release();
       else connection?.destroy();
-      // After a failover, another server is the primary.
+      // A read-only error means that another server became the primary, so the pool is closed.
       if (hasNumber(failure, READ_ONLY)) this.#close(pool);
       throw failure;
     } finally {
@@ -157,7 +157,10 @@ export class MysqlConnections implements AsyncDisposable {
     }
   }
 
-  /** The server or a firewall may have closed an idle connection, so each is tested before it is used again. */
+  /**
+   * Takes a connection from the pool. A used one is tested first, because the server or a firewall may have closed it
+   * while it was idle.
+   */
   async #ready(pool: Pool, signal: AbortSignal): Promise<PoolConnection> {
     for (;;) {
       signal.throwIfAborted();
@@ -174,7 +177,7 @@ export class MysqlConnections implements AsyncDisposable {
     }
   }
 
-  /** Backslashes always escape, regardless of the server's settings. */
+  /** The statement that begins each session. It makes backslashes escape, regardless of the server's settings. */
   #prelude(): string {
     const variables = Object.entries(this.#address.session).map(
       ([name, value]) => `${name}=${value}`,
@@ -190,14 +193,14 @@ export class MysqlConnections implements AsyncDisposable {
     if (this.#pool !== undefined) return this.#pool;
     const opened = this.#open();
     this.#pool = opened;
-    // The next request tries again.
+    // A pool that could not be opened is forgotten, so that the next request tries again.
     opened.catch(() => {
       this.#pool = undefined;
     });
     return opened;
   }
 
-  /** The next query looks for a server again. */
+  /** Closes the pool, so that the next query looks for a writable server again. */
   #close(pool: Promise<Pool>): void {
     if (this.#pool !== pool) return;
     this.#pool = undefined;
@@ -228,7 +231,10 @@ export class MysqlConnections implements AsyncDisposable {
     return pool;
   }
 
-  /** Uses the first server that works. If one rejects the login, the others would, too. */
+  /**
+   * Tries the servers in order, and uses the first that works. It stops if one rejects the login, because the others
+   * would too.
+   */
   async #first<T>(ask: (host: MysqlHost) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const host of this.#hosts) {
@@ -317,12 +323,15 @@ export class MysqlConnections implements AsyncDisposable {
   }
 }
 
-/** Compatible servers may not support the query. @throws the error that a read-only server sends for a write. */
+/**
+ * Checks that a server accepts writes. MySQL-compatible servers that don't support the query pass.
+ * @throws the error that a read-only server sends for a write.
+ */
 async function requireWritable(options: ConnectionOptions): Promise<void> {
   const { default: driver } = await import('mysql2/promise');
   const connection = await driver.createConnection(options);
   try {
-    // Replicas of Amazon Aurora may only set the second one.
+    // Both variables are read, because replicas of Amazon Aurora may only set `innodb_read_only`.
     const text = 'SELECT @@GLOBAL.read_only AS own, @@GLOBAL.innodb_read_only AS storage';
     const [rows] = await connection.query(text).catch(() => [[]]);
     const [found = {}] = rows as Row[];

@@ -26,10 +26,13 @@ const RULES = {
 const TIME = '2006-01-02 15:04:05-0700';
 const UNDO_MS = 10_000;
 const METHODS_TO_KEEP = ['ed25519', 'parsec'] as const;
-/** No account matches, so this changes nothing. The address is reserved for documentation (RFC 5737 3). */
+/**
+ * A statement that tests whether the server supports two passwords per account. It changes nothing, because no account
+ * has this address, which is reserved for documentation (RFC 5737 3).
+ */
 const TRY_TWO_PASSWORDS = `ALTER USER IF EXISTS 'strongroom-tries'@'192.0.2.0' DISCARD OLD PASSWORD`;
 
-/** MySQL, MariaDB and compatible services. */
+/** The database kind for MySQL, MariaDB and compatible services. */
 export const mysql: DatabaseKind = {
   plugins: ['mysql-database-plugin', 'mysql-aurora-database-plugin', 'mysql-rds-database-plugin'],
   takes: [
@@ -80,7 +83,7 @@ export const mysql: DatabaseKind = {
   open: (settings) => Promise.resolve(new MysqlDatabase(settings)),
 };
 
-/** MySQL before 5.7, where names are shorter. */
+/** The database kind for MySQL before 5.7, where user names are shorter. */
 export const legacyMysql: DatabaseKind = {
   ...mysql,
   plugins: ['mysql-legacy-database-plugin'],
@@ -92,7 +95,7 @@ export const legacyMysql: DatabaseKind = {
 
 class MysqlDatabase implements Database {
   readonly #connections: MysqlConnections;
-  /** The vault's own login. */
+  /** The user name of the vault's own login. */
   readonly #own: string;
   #keepsTwo: boolean | undefined;
 
@@ -102,7 +105,7 @@ class MysqlDatabase implements Database {
   }
 
   async check(signal: AbortSignal): Promise<readonly string[]> {
-    // Returns a row if the account has the right itself, or may see others that have it.
+    // This query returns a row if the vault's account has the privilege itself, or may see other accounts that have it.
     const text =
       "SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'CREATE USER' LIMIT 1";
     const rows = await this.#connections.query('Cannot log in', text, signal);
@@ -121,7 +124,7 @@ class MysqlDatabase implements Database {
     try {
       await this.#connections.run('Cannot make the login', making, signal);
     } catch (error) {
-      // Each statement commits by itself, so those before the error have to be undone.
+      // MySQL commits each statement by itself, so the statements before the error have to be undone.
       if (!isAbsent(error)) await this.#undo(login.username, undoing).catch(() => {});
       throw error;
     }
@@ -132,7 +135,7 @@ class MysqlDatabase implements Database {
     statements: readonly string[],
     signal: AbortSignal,
   ): Promise<void> {
-    // Without statements, a login has no expiry date to extend.
+    // A MySQL login has no expiry date, so a renewal only runs the role's own statements.
     if (statements.length > 0)
       await this.#connections.run('Cannot renew the login', filled(statements, login), signal);
   }
@@ -176,7 +179,7 @@ class MysqlDatabase implements Database {
     const what = 'Cannot end the former password';
     await this.#run(what, `ALTER USER ${account} DISCARD OLD PASSWORD`, signal).catch(
       (error: unknown) => {
-        // The account was deleted together with its passwords.
+        // A missing account is no error, because its passwords were deleted with it.
         if (!isAbsent(error)) throw error;
       },
     );
@@ -211,7 +214,10 @@ class MysqlDatabase implements Database {
     await this.#connections.run(what, [statement], signal);
   }
 
-  /** Each statement commits by itself, so the first may have changed the password when the next one fails. */
+  /**
+   * Runs the statements of a password change one by one. Each commits by itself, so the password may have changed when
+   * a later one fails.
+   */
   async #runEach(what: string, statements: readonly string[], signal: AbortSignal): Promise<void> {
     let done = 0;
     try {
@@ -227,7 +233,10 @@ class MysqlDatabase implements Database {
     await this.dropLogin(username, [], signal);
   }
 
-  /** The vault's own login may be one of several accounts with this name. Only the one in use is changed. */
+  /**
+   * Returns the host of the account whose password is changed. If several accounts have the name of the vault's own
+   * login, only the one in use is changed.
+   */
   async #hostToChange({ username }: Login, signal: AbortSignal): Promise<string> {
     if (username !== this.#own) return '%';
     const text = 'SELECT CURRENT_USER() AS account';
@@ -236,7 +245,9 @@ class MysqlDatabase implements Database {
     return account.slice(account.lastIndexOf('@') + 1);
   }
 
-  /** MariaDB's authentication method of an account, if a plain change of the password would reset it to the default. */
+  /**
+   * Returns the authentication method of a MariaDB account, if a plain password change would reset it to the default.
+   */
   async #methodOf(
     username: string,
     host: string,
@@ -270,7 +281,8 @@ class MysqlDatabase implements Database {
   }
 
   /**
-   * Compatible servers may report a version of MySQL without supporting all of its features, so the feature is tested.
+   * Whether the server supports two passwords per account. The feature is tested, because compatible servers may report
+   * a MySQL version without having all of its features.
    */
   async #keepsTwoPasswords(signal: AbortSignal): Promise<boolean> {
     if (this.#keepsTwo === undefined) {

@@ -31,8 +31,8 @@ export async function removeLogin(
     const drops = accounts.map((account) => `DROP USER IF EXISTS ${account}`);
     return await connections.run(REMOVE, drops, signal);
   }
-  // The statements may have more rights than the connection's own account, for example through a procedure of an
-  // administrator.
+  // A refusal to lock the login is not final, because the role's statements may have more rights than the vault's
+  // account, for example through an administrator's procedure.
   const refusal = await refusalOf(shutOut(connections, login, signal));
   await connections.run(REMOVE, statements, signal).catch((error: unknown) => {
     // An account that may not read `mysql.user` learns only here that the login is gone.
@@ -73,22 +73,25 @@ async function lock(
   try {
     await connections.run(REMOVE, statements, signal);
   } catch (error) {
-    // Old releases can't lock accounts.
+    // A syntax error is ignored, because old MySQL releases can't lock accounts.
     if (!hasNumber(error, NOT_UNDERSTOOD)) throw error;
   }
 }
 
-/** Without the right `PROCESS`, the list has only the sessions of the connection's own account. */
+/**
+ * Whether the vault's account has the privilege `PROCESS`. Without it, the process list shows only that account's own
+ * sessions.
+ */
 async function seesAllSessions(
   connections: MysqlConnections,
   signal: AbortSignal,
 ): Promise<boolean> {
-  // This table needs the same right, which may also come from a role.
+  // Reading this table needs `PROCESS` too, so the query also detects the privilege if it comes from a role.
   const text = 'SELECT 1 FROM information_schema.INNODB_CMP LIMIT 1';
   return (await refusalOf(connections.query(END, text, signal))) === undefined;
 }
 
-/** @throws StrongroomError when the server refuses to end one. */
+/** Ends the open sessions of a login. @throws StrongroomError if the server refuses to end one. */
 async function killSessions(
   connections: MysqlConnections,
   username: string,
@@ -111,20 +114,23 @@ async function killSession(
     await connections.run(END, [`KILL ${id}`], signal);
   } catch (error) {
     if (!hasNumber(error, NOT_ALLOWED)) throw error;
-    // Amazon RDS and Aurora grant nobody that right, but have a procedure for it.
+    // Amazon RDS and Aurora let nobody run KILL on other accounts' sessions, but have a procedure for it.
     const refusal = await refusalOf(connections.run(END, [`CALL mysql.rds_kill(${id})`], signal));
     if (refusal !== undefined) throw hasNumber(refusal, NO_SUCH_SESSION) ? refusal : error;
   }
 }
 
-/** Every account may end its own sessions. So the login gets a new password, and the vault logs in with it. */
+/**
+ * Ends a login's sessions without special privileges: the vault sets a new password and logs in with it, because every
+ * account may end its own sessions.
+ */
 async function killSessionsAsLogin(
   connections: MysqlConnections,
   { username, accounts }: LoginAccounts,
   signal: AbortSignal,
 ): Promise<void> {
   const bytes = new SystemRandom().bytes(PASSWORD_BYTES);
-  // Password rules may require each kind of character.
+  // The temporary password has each kind of character, because the server's password rules may require that.
   const password = `${Buffer.from(bytes).toString('base64url')}-aA1`;
   const change = `IDENTIFIED BY ${quoted(password)} ACCOUNT UNLOCK`;
   const open = accounts.map((account) => `ALTER USER IF EXISTS ${account} ${change}`);

@@ -3,11 +3,11 @@ import { invalidRequest } from '../../../lib/index.ts';
 
 /** The parsed `connection_url`. */
 export interface PostgresAddress {
-  /** In the order in which they are tried. */
+  /** The servers, in the order in which they are tried. */
   readonly hosts: readonly { readonly host: string; readonly port: number }[];
   readonly database: string;
   readonly sslmode: string;
-  /** Settings of each session, by name. */
+  /** The PostgreSQL settings that each session gets, by name. */
   readonly session: Readonly<Record<string, string>>;
   /** More settings in the format of the server's command line; "" for none. */
   readonly options: string;
@@ -21,11 +21,14 @@ export interface PostgresAddress {
 const PORT = 5432;
 const CHANNEL_BINDINGS = ['disable', 'prefer', 'require'];
 const SSLMODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
-/** Any node can become the leader, so certificates belong in the configuration and not in a node's files. */
+/**
+ * The address parameters that name certificate files. They are rejected, because any node can become the leader, so
+ * certificates belong in the configuration.
+ */
 const FILES = ['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'passfile', 'service'];
 /**
- * Settings of libpq and pgx that the server doesn't know. The vault has its own limits, and always looks for a server
- * that accepts writes.
+ * Address parameters of libpq and pgx that are accepted and ignored. The vault has its own limits, and always looks for
+ * a server that accepts writes.
  */
 const IGNORED: ReadonlySet<string> = new Set(
   `client_encoding connect_timeout default_query_exec_mode description_cache_capacity fallback_application_name gssdelegation
@@ -35,7 +38,10 @@ const IGNORED: ReadonlySet<string> = new Set(
   tcp_user_timeout`.split(/\s+/),
 );
 
-/** @throws StrongroomError `request.invalid` without the address, which may contain a password. */
+/**
+ * Parses a PostgreSQL connection address.
+ * @throws StrongroomError `request.invalid` without the address, which may contain a password.
+ */
 export function readAddress(text: string, isEscaped = true): PostgresAddress {
   if (text.trim() === '') throw invalidRequest('connection_url is missing');
   const given = /^postgres(?:ql)?:\/\//.test(text.trim())
@@ -98,7 +104,7 @@ export function withoutPassword(text: string): string {
   return `${scheme}${login === undefined ? '' : `${login}@`}${place}`;
 }
 
-/** The login ends at the last "@", because the password may contain others. */
+/** Splits a PostgreSQL URI. The login ends at the last "@", because the password may contain others. */
 const URI = /^(postgres(?:ql)?:\/\/)(?:(.*)@)?([^/?@]*(?:\/[^?]*)?(?:\?.*)?)$/s;
 
 function isOwn(value: string | undefined, name: string): value is string {

@@ -1,11 +1,11 @@
 import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
-/** Temporary errors of a server that is starting, stopping or overloaded. */
+/** The SQLSTATE classes of a server that is starting, stopping or overloaded. */
 const PASSING = /^(?:08|57P|53)/;
-/** No SQLSTATE begins with E, unlike EPIPE and EPERM of the operating system. */
+/** Matches a PostgreSQL error code (SQLSTATE). None begins with E, unlike the operating system's EPIPE and EPERM. */
 const SQLSTATE = /^[0-9A-DF-Z][0-9A-Z]{4}$/;
-/** The code of a read-only server, such as a standby. */
+/** The SQLSTATE with which a read-only server, such as a standby, rejects a write. */
 export const READ_ONLY = '25006';
 const HINTS: Readonly<Record<string, string>> = {
   '28P01': 'the password of the connection does not hold',
@@ -32,6 +32,6 @@ export function failureOf(what: string, error: unknown): StrongroomError {
 export function codeOf(error: unknown): string | undefined {
   const { code, errors } = (error ?? {}) as { readonly code?: unknown; readonly errors?: unknown };
   if (typeof code === 'string') return code;
-  // If a name has several addresses, there is one error for each.
+  // If a host name has several addresses, Node reports one error for each, and the first one is used.
   return Array.isArray(errors) ? codeOf(errors[0]) : undefined;
 }

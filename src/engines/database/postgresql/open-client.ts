@@ -18,7 +18,7 @@ export class ClientOpener {
   readonly address: PostgresAddress;
   readonly #details: DatabaseSettings['details'];
   readonly #reach: DatabaseSettings['reach'];
-  /** PgBouncer rejects connections with this setting. */
+  /** Whether `statement_timeout` may be sent when connecting. PgBouncer rejects connections with it. */
   #takesTimeout = true;
 
   constructor({ details, reach }: DatabaseSettings) {
@@ -27,7 +27,11 @@ export class ClientOpener {
     this.address = readAddress(details.connectionUrl, !details.disableEscaping);
   }
 
-  /** @returns the client, and the options with which a pool can open more. @throws the driver's error. */
+  /**
+   * Connects to one server.
+   * @returns the client, and the options with which a pool can open more.
+   * @throws the driver's error.
+   */
   async open(host: Target, login: Login, database?: string) {
     const { sslmode } = this.address;
     this.#reach?.require(host.host);
@@ -35,7 +39,7 @@ export class ClientOpener {
     try {
       return await this.#openBy(host, login, this.#tls(), database);
     } catch (error) {
-      // The driver has no code for a server without TLS.
+      // The driver has no error code for a server without TLS, so its message is matched.
       if (codeOf(error) !== undefined || !/does not support SSL/.test(String(error))) throw error;
       if (sslmode !== 'prefer' && sslmode !== 'allow')
         throw Object.assign(new Error('It speaks no TLS'), { code: 'NO_SSL_SUPPORT' });
@@ -65,7 +69,7 @@ export class ClientOpener {
     }
   }
 
-  /** The driver's client, or one that requires channel binding. */
+  /** Loads the driver's client class, or a subclass that requires channel binding. */
   async #driver(): Promise<typeof pg.Client> {
     const { default: driver } = await import('pg');
     if (!this.address.isBoundToTls) return driver.Client;
@@ -91,7 +95,7 @@ export class ClientOpener {
       host,
       port,
       user: username,
-      // Without a password, the driver would look for one in files of this machine.
+      // The password is passed as a function, because for an empty one the driver would look in files of this machine.
       password: () => password,
       database,
       ssl,
@@ -104,7 +108,9 @@ export class ClientOpener {
     };
   }
 
-  /** The driver has no option for resolving names, but accepts a socket. */
+  /**
+   * Provides a socket that only connects to allowed addresses, because the driver has no option for resolving names.
+   */
   #socketOptions(): Pick<pg.ClientConfig, 'stream'> {
     if (this.#reach === undefined) return {};
     const { lookup } = this.#reach;

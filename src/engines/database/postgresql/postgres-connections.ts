@@ -14,7 +14,7 @@ const STILL_THERE_MS = 2_000;
 const JUST_NOW_MS = 20;
 
 type Rows = readonly Readonly<Record<string, unknown>>[];
-/** @param text one or more statements, which run in one transaction. Returns the rows of the last one. */
+/** Runs one or more SQL statements in one transaction, and returns the rows of the last one. */
 export type Query = (text: string, values?: readonly unknown[]) => Promise<Rows>;
 
 /** Connections to one PostgreSQL server or cluster. Uses the first address that accepts writes. */
@@ -23,11 +23,14 @@ export class PostgresConnections implements AsyncDisposable {
   readonly busy: () => StrongroomError;
   readonly #settings: DatabaseSettings;
   readonly #opener: ClientOpener;
-  /** In quotes, for messages. */
+  /** The connection's name in quotes, for error messages. */
   readonly #name: string;
-  /** Limits concurrency here, because the driver's queue has the same timeout as a connection attempt. */
+  /**
+   * Limits the number of concurrent queries. The driver's own queue is not used, because it has the same timeout as a
+   * connection attempt.
+   */
   readonly #semaphore: Semaphore;
-  /** The address in use comes first. A new password is tested there, because replicas may get it later. */
+  /** The servers, with the one in use first. A new password is tested there, because replicas may get it later. */
   #hosts: readonly Target[];
   #pool: Promise<pg.Pool> | undefined;
 
@@ -76,7 +79,7 @@ export class PostgresConnections implements AsyncDisposable {
         } catch (error) {
           const why = failure(error);
           isSpoilt = why.code !== 'account.refused';
-          // After a failover, another server is the primary.
+          // A read-only error means that another server became the primary, so the pool is closed.
           if (why.details['code'] === READ_ONLY) this.#close(pool);
           throw why;
         }
@@ -123,7 +126,7 @@ export class PostgresConnections implements AsyncDisposable {
     await pool?.end();
   }
 
-  /** The next query looks for a server again. */
+  /** Closes the pool, so that the next query looks for a writable server again. */
   #close(pool: Promise<pg.Pool>): void {
     if (this.#pool !== pool) return;
     this.#pool = undefined;
@@ -134,7 +137,7 @@ export class PostgresConnections implements AsyncDisposable {
     if (this.#pool !== undefined) return this.#pool;
     const opened = this.#open();
     this.#pool = opened;
-    // The next request tries again.
+    // A pool that could not be opened is forgotten, so that the next request tries again.
     opened.catch(() => {
       this.#pool = undefined;
     });
@@ -167,14 +170,17 @@ export class PostgresConnections implements AsyncDisposable {
       // An idle pool must not keep the process running.
       allowExitOnIdle: true,
     });
-    // An idle connection that the server closes is replaced when it is needed.
+    // Errors of idle connections are ignored, because the pool replaces such a connection when it is needed.
     pool.on('error', () => {});
     // Every client gets an error listener, because an unhandled 'error' event would crash the node.
     pool.on('connect', (client) => client.on('error', () => {}));
     return pool;
   }
 
-  /** Uses the first server that works. If one rejects the login, the others would, too. */
+  /**
+   * Tries the servers in order, and uses the first that works. It stops if one rejects the login, because the others
+   * would too.
+   */
   async #first<T>(ask: (host: Target) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const host of this.#hosts) {
@@ -189,7 +195,10 @@ export class PostgresConnections implements AsyncDisposable {
   }
 }
 
-/** Compatible servers may not support the query. @throws the error that a read-only server sends for a write. */
+/**
+ * Checks that a server accepts writes. PostgreSQL-compatible servers that don't support the query pass.
+ * @throws the error that a read-only server sends for a write.
+ */
 async function requireWritable(client: pg.Client): Promise<void> {
   const { rows } = await client
     .query<Record<string, unknown>>('SHOW transaction_read_only')
@@ -201,7 +210,9 @@ async function requireWritable(client: pg.Client): Promise<void> {
 /** The time of the last answer on each connection. */
 const answeredAt = new WeakMap<pg.PoolClient, number>();
 
-/** The server or a firewall may have closed an idle connection, so each is tested before it is used again. */
+/**
+ * Takes a connection from the pool. An idle one is tested first, because the server or a firewall may have closed it.
+ */
 async function readyClient(pool: pg.Pool, signal: AbortSignal): Promise<pg.PoolClient> {
   for (;;) {
     signal.throwIfAborted();

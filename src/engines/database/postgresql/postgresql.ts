@@ -22,12 +22,14 @@ const RULES = {
   hasHashes: false,
   runsComments: false,
 } as const;
-/** Separates statements. The line break ends a comment at the end of one. */
+/**
+ * The separator between SQL statements. It begins with a line break, which ends a comment at the end of a statement.
+ */
 const NEXT = '\n;\n';
 const TIME = '2006-01-02 15:04:05-0700';
-/** For a batch of logins. The server cancels each statement earlier. */
+/** The timeout for creating or removing a batch of logins. The server cancels each single statement earlier. */
 const TOGETHER_MS = 30_000;
-/** Unlike SET or COMMIT, these statements don't affect others in the same transaction. */
+/** Matches statements that can share a transaction with those of other logins, unlike SET or COMMIT. */
 const HARMLESS = /^(?:CREATE|ALTER|GRANT|REVOKE)\s/i;
 const MAKE = 'Cannot make the login';
 /** At most this many batches create logins at the same time, and as many remove them. */
@@ -153,7 +155,8 @@ class PostgresDatabase implements Database {
     try {
       await this.#connections.query('Cannot change the password', text, signal);
     } catch (error) {
-      // The statements run in one transaction, unless they contain a COMMIT.
+      // After an error the password is unchanged, because the statements run in one transaction, unless they contain a
+      // COMMIT.
       throw /\bCOMMIT\b/i.test(text) ? afterChange(error) : error;
     }
   }
@@ -161,7 +164,8 @@ class PostgresDatabase implements Database {
   async tryLogin(login: { readonly username: string; readonly password: string }) {
     const code = await this.#connections.tryLogin(login);
     if (code === '28P01') return 'refused' as const;
-    // The server checks the password before it checks the database and rights.
+    // An error about the database or about rights means that the password was right, because the server checks that
+    // first.
     return code === undefined || !code.startsWith('28') ? 'accepted' : 'undecided';
   }
 
@@ -185,7 +189,7 @@ class PostgresDatabase implements Database {
     await this.#connections[Symbol.asyncDispose]();
   }
 
-  /** Compatible servers may not support the query. */
+  /** Runs a query that PostgreSQL-compatible servers may not support, and returns no rows if the server refuses it. */
   async #askIfKnown(text: string, signal: AbortSignal) {
     try {
       return await this.#connections.query('Cannot log in', text, signal);
@@ -195,7 +199,7 @@ class PostgresDatabase implements Database {
     }
   }
 
-  /** How to send the password of a role. The server's administrator can set the number of iterations of its hash. */
+  /** Finds out whether the server takes passwords as plain text or as hashes, and with how many iterations. */
   async #passwordForm(): Promise<TakenPasswords> {
     if (this.#passwordAuthentication === 'password') return { form: 'plain' };
     this.#taken ??= await takenPasswords(async (text) => {

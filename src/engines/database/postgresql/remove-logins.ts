@@ -1,19 +1,19 @@
 import { isRefusal, refusalOf } from '../../../accounts/index.ts';
 import type { PostgresConnections, Query } from './postgres-connections.ts';
 
-/** A lock for all grants, because PostgreSQL rejects concurrent ones on the same table. */
+/** Takes an advisory lock before any grant, because PostgreSQL rejects concurrent grants on the same table. */
 export const GRANT_LOCK = 'SELECT pg_advisory_xact_lock(5784226541)';
 const WHAT = 'Cannot remove the login';
 
 interface FoundLogin {
   readonly name: string;
-  /** The server's id of the role. */
+  /** The object id of the login's role in PostgreSQL. */
   readonly id: number;
-  /** The databases in which it owns something or has rights. */
+  /** The databases in which the login owns something or has rights. */
   readonly databases: readonly string[];
-  /** The database of this connection. */
+  /** The name of the database that the vault is connected to. */
   readonly here: string;
-  /** The connection's account has the rights of the login, so it may end its sessions. */
+  /** Whether the vault's account is a member of the login's role, so that it may end the login's sessions. */
   readonly isOurs: boolean;
 }
 
@@ -62,8 +62,9 @@ export async function removeLoginBy(
       await query(text);
       return;
     }
-    // The statements may have more rights than the connection's own account, for example through a function of an
-    // administrator. If they don't remove the login, it stays, because its sessions could not be found without it.
+    // A refusal to lock the login out is not final, because the role's statements may have more rights than the vault's
+    // account, for example through an administrator's function. If they don't remove the login, it stays, because its
+    // sessions could not be found without it.
     try {
       await query('BEGIN');
       await query(text);
@@ -76,7 +77,9 @@ export async function removeLoginBy(
   });
 }
 
-/** Waits for the lock, so that logins that are just being created are found, too. */
+/**
+ * Looks up logins by name. It waits for the lock on grants, so that logins that are just being created are found too.
+ */
 async function find(query: Query, names: readonly string[]): Promise<readonly FoundLogin[]> {
   const rows =
     await query(`${GRANT_LOCK}; SELECT r.rolname::text AS name, r.oid AS id, current_database()::text AS here,
@@ -115,7 +118,7 @@ async function stepByStep(
 ): Promise<void> {
   const { name, here } = login;
   await shutOut(query, login);
-  // The login may have created something until its sessions ended.
+  // The login is looked up again, because it may have created objects until its sessions ended.
   const [found] = await find(query, [name]);
   if (found === undefined) return;
   for (const database of found.databases) {
@@ -132,26 +135,32 @@ async function stepByStep(
  */
 async function shutOut(query: Query, login: FoundLogin): Promise<void> {
   const refusal = await refusalOf(query(`ALTER ROLE ${quotedName(login.name)} NOLOGIN`));
-  // An account with other rights to end sessions doesn't need the membership.
+  // A refused membership is ignored, because the vault's account may have another right to end sessions.
   if (!login.isOurs) await refusalOf(query(grant([login.name])));
   await query(endSessions([login]));
   if (refusal !== undefined) throw refusal;
 }
 
-/** Whether somebody can still log in or has a session. */
+/** Whether a login can still log in or has an open session. */
 async function isStillIn(query: Query, { id }: FoundLogin): Promise<boolean> {
   const rows = await query(`SELECT 1 FROM pg_roles WHERE oid = ${id} AND rolcanlogin
     UNION ALL SELECT 1 FROM pg_stat_get_activity(NULL) WHERE usesysid = ${id}`);
   return rows.length > 0;
 }
 
-/** Unlike the view `pg_stat_activity`, this function doesn't read all roles to add their names. */
+/**
+ * Returns the SQL that ends the sessions of logins. It avoids the view `pg_stat_activity`, which reads all roles to add
+ * their names.
+ */
 function endSessions(logins: readonly FoundLogin[]): string {
   const ids = logins.map(({ id }) => id).join(', ');
   return `SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(NULL) WHERE usesysid IN (${ids})`;
 }
 
-/** Only a member of a role may end its sessions and take over what it owns. */
+/**
+ * Returns the SQL that makes the vault's account a member of roles, because only a member may end their sessions and
+ * take over what they own.
+ */
 function grant(names: readonly string[]): string {
   return `GRANT ${names.map(quotedName).join(', ')} TO CURRENT_USER`;
 }

@@ -2,7 +2,7 @@ import { createHash, createHmac, pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
 import type { Random } from '../../../lib/index.ts';
 
-/** The fewest iterations that Java clients accept (RFC 7677 4). */
+/** The default number of SCRAM iterations, which is the fewest that Java clients accept (RFC 7677 4). */
 export const USUAL_ITERATIONS = 4096;
 const derive = promisify(pbkdf2);
 

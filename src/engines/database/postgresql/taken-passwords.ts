@@ -7,12 +7,13 @@ export type TakenPasswords =
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** The first release with SCRAM. Greenplum 6 is older, and would store a hash as if it were the password. */
+/** The first PostgreSQL release with SCRAM. Greenplum 6 is older, and would store a hash as if it were the password. */
 const SCRAM_SINCE = 100_000;
 
 /**
- * A hash is preferred, because the password then appears in no statement and no log of the server.
- * @param ask returns no row if the server doesn't support a query.
+ * Finds out whether a server accepts hashed passwords. A hash is preferred, because the password then appears in no
+ * statement and no log of the server.
+ * @param query returns no row if the server doesn't support the SQL.
  */
 export async function takenPasswords(
   ask: (text: string) => Promise<Row | undefined>,
@@ -26,7 +27,7 @@ export async function takenPasswords(
   const more = await ask(`SELECT current_setting('scram_iterations', true) AS iterations,
     current_setting('credcheck.password_min_length', true) AS checks,
     current_setting('credcheck.encrypted_password_allowed', true) AS allowed`);
-  // The extension credcheck checks new passwords, and rejects hashes.
+  // Passwords are sent as plain text if the extension credcheck is active, because it rejects hashes.
   if ((more?.['checks'] ?? '') !== '' && more?.['allowed'] !== 'on') return { form: 'plain' };
   return { form: 'verifier', iterations: Number(more?.['iterations'] ?? USUAL_ITERATIONS) };
 }

@@ -1,9 +1,12 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { statementsIn } from '../statement-fields.ts';
 
-/** Reads all keys. This is Vault's default for a role without rules. */
+/** The default ACL rules, which allow reading all keys. Vault uses the same for a role without rules. */
 const USUAL = ['~*', '+@read'];
-/** Only the vault sets passwords and switches logins on or off. `nopass` would admit anybody. */
+/**
+ * ACL rules that a role may not contain, because only the vault sets passwords and switches logins on or off. `nopass`
+ * would admit anybody.
+ */
 const ABOUT_LOGINS = /^(?:off|nopass|reset|resetpass)$|^[<>#!]/i;
 
 /**
@@ -26,7 +29,7 @@ export function aclRules(creation: readonly string[], username: string): readonl
         throw invalidRequest(
           `Cannot use a rule: {{${name.trim().slice(0, 64)}}} is unknown; there is {{name}}`,
         );
-      // These characters are wildcards in a pattern.
+      // Escapes the characters of the user name that are wildcards in a key pattern.
       return username.replace(/[*?[\]\\]/g, '\\$&');
     });
   });

@@ -1,7 +1,7 @@
 import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
-/** Temporary errors of a server that is starting, or whose cluster is in trouble. */
+/** Redis' error codes for a server that is starting, or whose cluster is in trouble. */
 const PASSING = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|ERR max number of clients)/;
 const HINTS: Readonly<Record<string, string>> = {
   WRONGPASS: 'the password of the connection does not hold',
@@ -28,7 +28,7 @@ export function failureOf(
   return serverRefused(what, code, hint);
 }
 
-/** The first word of the server's error; undefined if it sent none. */
+/** Returns Redis' error code, the first word of its error; undefined if the server sent none. */
 export function codeOf(error: unknown): string | undefined {
   return error instanceof Error ? /^([A-Z]{3,}) /.exec(error.message)?.[1] : undefined;
 }

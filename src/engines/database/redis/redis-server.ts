@@ -9,10 +9,10 @@ const CONNECT_MS = 5_000;
 
 type Client = Pick<RedisClientType, 'sendCommand' | 'isReady' | 'destroy'>;
 
-/** The replies that the commands here can have. */
+/** The kinds of replies that the vault's Redis commands can get. */
 export type Reply = string | number | null | readonly Reply[];
 
-/** One server, with one open connection. */
+/** A client for one Redis server, with one open connection. */
 export class RedisServer implements Disposable {
   readonly name: string;
   readonly #node: RedisNode;
@@ -38,6 +38,7 @@ export class RedisServer implements Disposable {
   }
 
   /**
+   * Sends a command to Redis.
    * @param words parts of the command that are safe to show, see `failureOf`.
    * @throws StrongroomError
    */
@@ -62,7 +63,7 @@ export class RedisServer implements Disposable {
     }
   }
 
-  /** Logs in once. @throws the driver's error. */
+  /** Opens a new connection to test a login. @throws the driver's error. */
   async enter(login: Login): Promise<void> {
     const client = await this.#connect(login);
     client.destroy();
@@ -88,7 +89,7 @@ export class RedisServer implements Disposable {
     const { host, port } = this.#node;
     this.#reach?.require(host);
     const { caCert, tlsCa, insecureTls } = this.#details;
-    // Other databases call this setting `tls_ca`.
+    // `tls_ca` is accepted as well as `ca_cert`, because other databases use that name.
     const ca = caCert || tlsCa;
     const tls = {
       tls: true,
@@ -98,7 +99,7 @@ export class RedisServer implements Disposable {
     const client = driver.createClient({
       username: username || 'default',
       password,
-      // Logging in with the newer protocol needs more rights.
+      // The older protocol RESP2 is used, because logging in with RESP3 needs more rights.
       RESP: 2,
       disableOfflineQueue: true,
       disableClientInfo: true,
@@ -112,7 +113,8 @@ export class RedisServer implements Disposable {
       },
     });
     client.on('error', () => {});
-    // The driver's own timeout ends once it is connected, but some servers then never answer.
+    // A separate timer covers the login, because the driver's own timeout ends once it is connected, and some servers
+    // then never answer.
     const late = setTimeout(() => client.destroy(), CONNECT_MS);
     try {
       await client.connect();

@@ -28,7 +28,7 @@ import { RedisServer } from './redis-server.ts';
 
 const UNDO_MS = 10_000;
 
-/** Redis and Valkey, from release 6. */
+/** The database kind for Redis and Valkey, from release 6. */
 export const redis: DatabaseKind = {
   plugins: ['redis-database-plugin', 'valkey-database-plugin'],
   takes: [
@@ -43,7 +43,7 @@ export const redis: DatabaseKind = {
     'disableEscaping',
   ],
   usernames: {
-    // Usernames can't contain spaces.
+    // The default template replaces spaces, because Redis user names can't contain them.
     template:
       '{{ printf "V_%s_%s_%s_%s" (.DisplayName | truncate 26) (.RoleName | truncate 26) (random 20) (unix_time) | replace " " "_" | uppercase | truncate 100 }}',
     lengthMax: 100,
@@ -89,7 +89,7 @@ class RedisDatabase implements Database {
 
   async check(signal: AbortSignal): Promise<readonly string[]> {
     const what = this.#at('Cannot log in');
-    // This command needs the right to manage accounts.
+    // The check runs an ACL command, which needs the right to manage accounts.
     const away = await this.#onMost(what, async (server) => {
       await server.send(what, ['ACL', 'USERS'], signal);
     });
@@ -134,8 +134,8 @@ class RedisDatabase implements Database {
   }
 
   /**
-   * Logins have no expiry date in Redis. Servers that lack the login, for example after a restart, get a copy from
-   * another.
+   * Copies a login to servers that lack it, for example after a restart. Nothing else is renewed, because Redis logins
+   * have no expiry date.
    */
   async renewLogin(
     { username }: Pick<NewLogin, 'username'>,
@@ -164,7 +164,7 @@ class RedisDatabase implements Database {
     }
   }
 
-  /** The server closes the login's connections at once. */
+  /** Deletes a login on all servers. Redis closes its connections at once. */
   async dropLogin(username: string, _: readonly string[], signal: AbortSignal): Promise<void> {
     const what = this.#at('Cannot remove the login');
     await this.#onEach(what, async (server) => {
@@ -188,7 +188,7 @@ class RedisDatabase implements Database {
     });
     const stored = former === undefined ? [] : [former];
     const { away } = await this.#all(passwordsOf(what, [...stored, login], signal));
-    // These servers may have the old or the new password. A retry sets the same one again.
+    // Servers that didn't answer may have the old or the new password. A retry sets the same new one again.
     if (away.length > 0) throw serverUnreachable(what, `${away.join(', ')} does not answer`);
   }
 
@@ -237,16 +237,23 @@ class RedisDatabase implements Database {
     return `${what} at database ${JSON.stringify(this.#name)}`;
   }
 
-  /** @throws StrongroomError if any server fails. */
+  /**
+   * Runs work on every Redis server, and requires all of them to succeed.
+   * @throws StrongroomError if any server fails.
+   */
   async #onEach(what: string, work: (server: RedisServer) => Promise<void>): Promise<void> {
     const { away, done, why } = await this.#all(work);
     if (away.length === 0) return;
     if (done === 0) throw serverUnreachable(what, why);
-    // A refusal, so that the servers that answer stay in use.
+    // Unreachable servers are reported as a refusal, so that the servers that answer stay in use.
     throw refused(what, why, { [PARTLY_AWAY]: away.join(', ') });
   }
 
-  /** @returns the servers that do not answer. @throws StrongroomError if one of them refuses, or none answers. */
+  /**
+   * Runs work on every Redis server, and tolerates some that don't answer.
+   * @returns the servers that didn't answer.
+   * @throws StrongroomError if one of them refuses, or none answers.
+   */
   async #onMost(
     what: string,
     work: (server: RedisServer) => Promise<void>,
@@ -257,7 +264,7 @@ class RedisDatabase implements Database {
   }
 
   /**
-   * Runs on all servers at the same time, so that a slow one does not hold up the others.
+   * Runs work on all Redis servers at the same time, so that a slow one doesn't hold up the others.
    * @throws StrongroomError for a refusal.
    */
   async #all(work: (server: RedisServer) => Promise<void>) {
@@ -281,14 +288,14 @@ function passwordsOf(what: string, logins: readonly Login[], signal: AbortSignal
   const username = logins[0]?.username ?? '';
   const hashes = logins.map(({ password }) => hashOf(password));
   return async (server: RedisServer) => {
-    // `SETUSER` would create an account that was deleted.
+    // The account's existence is checked first, because `SETUSER` would create an account that was deleted.
     if ((await find(server, what, username, signal)) === null) return;
     await server.send(what, ['ACL', 'SETUSER', username, 'resetpass', ...hashes], signal);
     await save(server, signal);
   };
 }
 
-/** @returns null if there is no such account. */
+/** Reads a Redis account; null if it doesn't exist. */
 async function find(server: RedisServer, what: string, username: string, signal: AbortSignal) {
   return await server.send(what, ['ACL', 'GETUSER', username], signal);
 }
@@ -297,7 +304,8 @@ async function find(server: RedisServer, what: string, username: string, signal:
 async function save(server: RedisServer, signal: AbortSignal): Promise<boolean> {
   const send = (...command: string[]) => server.send('Cannot save the logins', command, signal);
   if ((await refusalOf(send('ACL', 'SAVE'))) === undefined) return true;
-  // If the server can't write its aclfile, it would rewrite its configuration, but leave the accounts out.
+  // A server with an `aclfile` that it can't write is not asked to rewrite its configuration, because that would leave
+  // the accounts out.
   const file = await send('CONFIG', 'GET', 'aclfile').catch((error: unknown) => {
     if (!hasCode(error, 'account.refused')) throw error;
     return [];
@@ -306,7 +314,7 @@ async function save(server: RedisServer, signal: AbortSignal): Promise<boolean> 
   return (await refusalOf(send('CONFIG', 'REWRITE'))) === undefined;
 }
 
-/** The server only stores this hash, so it does not need the password. */
+/** Hashes a password as Redis stores it, so that the password itself is never sent. */
 function hashOf(password: string): string {
   return `#${hex(sha256(utf8Bytes(password)))}`;
 }

@@ -11,6 +11,7 @@ import {
   type MessageSpec,
   MountRecords,
   type ReadsMount,
+  type WritesMount,
 } from '../../../vault/index.ts';
 import { kinds } from '../records.ts';
 import type { AccountForm } from '../server/directory.ts';
@@ -18,7 +19,7 @@ import type { CredentialType, Schema } from '../server/password-change.ts';
 
 const text = (about: string, max = 4096) => ({ type: 'string', max, about }) as const;
 
-/** Fields that can be written and read. */
+/** The fields of the directory's configuration that callers can write and read. */
 export const configFields = {
   url: connectionTexts.url,
   schema: text('"openldap", "ad" (Active Directory) or "racf"'),
@@ -59,7 +60,7 @@ export const configFields = {
   disableAutomatedRotation: { type: 'bool', about: 'The password only changes on request' },
 } as const satisfies MessageSpec;
 
-/** Stored, but never returned. */
+/** The fields of the directory's configuration that are stored, but never returned. */
 export const secretFields = {
   clientTlsCert: { ...text('PEM: the certificate that the directory is shown', 65_536) },
   clientTlsKey: { ...text('PEM: its private key', 65_536), sensitive: true },
@@ -68,12 +69,12 @@ export const secretFields = {
 export type ConfigFields = MessageOf<typeof configFields> & MessageOf<typeof secretFields>;
 
 export interface ReachedConfig extends ConfigFields {
-  /** Written by a tenant's administrator, so it may not lead to the node's own machine. */
+  /** Whether a tenant's administrator wrote the configuration. It may then not lead to the node's own machine. */
   readonly isOutsideOnly?: boolean;
 }
 
 export interface DirectoryConfig extends ReachedConfig {
-  /** Changes with every write. */
+  /** A random text that changes with every write, so that open connections are replaced. */
   readonly version: string;
 }
 
@@ -94,22 +95,20 @@ export const NAME_ATTRIBUTES: Readonly<Record<Schema, string>> = {
 };
 
 const configs = new MountRecords<DirectoryConfig>(kinds.config);
-const roots = new MountRecords<RotatingAccount>(kinds.root);
-/** The name of the only record of each kind. */
-const AT = 'config';
+export const roots = new MountRecords<RotatingAccount>(kinds.root);
+/** The key of a mount's only configuration record, and of its only root login. */
+export const CONFIG_KEY = 'config';
 
-export const readConfig = (c: ReadsMount): DirectoryConfig | undefined => configs.read(c, AT);
-export const readRoot = (c: ReadsMount): RotatingAccount | undefined => roots.read(c, AT);
-export const writeConfig = (c: Parameters<typeof configs.write>[0], config: DirectoryConfig) =>
-  configs.write(c, [AT], config);
-export const writeRoot = (
-  c: Parameters<typeof roots.write>[0],
-  root: RotatingAccount,
-  wakeAtMs: number,
-) => roots.write(c, [AT], root, wakeAtMs);
-export function dropConfig(c: Parameters<typeof configs.delete>[0]): void {
-  configs.delete(c, AT);
-  roots.delete(c, AT);
+export const readConfig = (c: ReadsMount): DirectoryConfig | undefined =>
+  configs.read(c, CONFIG_KEY);
+export const readRoot = (c: ReadsMount): RotatingAccount | undefined => roots.read(c, CONFIG_KEY);
+export const writeConfig = (c: WritesMount, config: DirectoryConfig) =>
+  configs.write(c, [CONFIG_KEY], config);
+export const writeRoot = (c: WritesMount, root: RotatingAccount, wakeAtMs: number) =>
+  roots.write(c, [CONFIG_KEY], root, wakeAtMs);
+export function dropConfig(c: WritesMount): void {
+  configs.delete(c, CONFIG_KEY);
+  roots.delete(c, CONFIG_KEY);
 }
 
 /** Everything that is needed to connect to the directory. */

@@ -1,7 +1,7 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { defineOperation, type Operation, pluginError, revision } from '../../../vault/index.ts';
+import { mountField } from '../../common-fields.ts';
 import type { Directories } from '../directories.ts';
-import { mountField } from '../names.ts';
 import { accounts, made } from '../records.ts';
 import { configFields, dropConfig, readConfig, readRoot } from './config.ts';
 
@@ -45,7 +45,10 @@ export function getConfig(): Operation {
   });
 }
 
-/** Rejected while there are accounts, because they could not be removed or rotated any more. */
+/**
+ * Deletes the directory's configuration. This is rejected while the vault manages accounts, because it could no longer
+ * remove or rotate them.
+ */
 export function deleteConfig(directories: Directories): Operation {
   return defineOperation({
     name: 'directory.deleteConfig',

@@ -10,25 +10,21 @@ import {
   wakeOf,
 } from '../../../accounts/index.ts';
 import { checkSettings, warningsOfSettings } from '../../../ldap/index.ts';
-import {
-  hasCode,
-  invalidRequest,
-  type Payload,
-  randomLetters,
-  StrongroomError,
-} from '../../../lib/index.ts';
+import { hasCode, invalidRequest, randomLetters, StrongroomError } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
   defineOperation,
   isSameSecret,
+  type MessageOf,
+  type MessageSpec,
   newPassword,
   type Operation,
   type ProcedureContext,
   revision,
 } from '../../../vault/index.ts';
+import { mountField, warningsField } from '../../common-fields.ts';
 import type { Directories } from '../directories.ts';
-import { mountField } from '../names.ts';
 import { requireUnmanaged } from '../owners.ts';
 import { kinds, made } from '../records.ts';
 import { isSameServer } from '../same-account.ts';
@@ -52,7 +48,23 @@ import {
 const VERSION_LETTERS = 16;
 const fields = { ...configFields, ...secretFields } as const;
 
-/** Settings that are left out keep their values. */
+const request = {
+  mount: mountField,
+  ...changeOf(fields),
+  bindpass: {
+    type: 'string',
+    max: 4096,
+    sensitive: true,
+    isTyped: true,
+    optional: true,
+    about: 'Its password; change it with `rotate-root`, so that nobody else knows it',
+  },
+  verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
+} as const satisfies MessageSpec;
+
+type ConfigRequest = MessageOf<typeof request>;
+
+/** Creates or changes the directory's configuration. Settings that the request leaves out keep their values. */
 export function putConfig(directories: Directories): Operation {
   return defineOperation({
     name: 'directory.configure',
@@ -61,32 +73,13 @@ export function putConfig(directories: Directories): Operation {
     capability: 'create-or-update',
     engine: 'directory',
     exists: (storage, mount) => readConfig({ storage, mount }) !== undefined,
-    request: {
-      mount: mountField,
-      ...changeOf(fields),
-      bindpass: {
-        type: 'string',
-        max: 4096,
-        sensitive: true,
-        isTyped: true,
-        optional: true,
-        about: 'Its password; change it with `rotate-root`, so that nobody else knows it',
-      },
-      verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
-    },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    request,
+    response: { revision, warnings: warningsField },
     run: { kind: 'procedure', handle: (c, asked) => put(directories, c, asked) },
   });
 }
 
-async function put(
-  directories: Directories,
-  c: ProcedureContext,
-  asked: Payload & {
-    readonly bindpass: string | undefined;
-    readonly verifyConnection: boolean | undefined;
-  },
-) {
+async function put(directories: Directories, c: ProcedureContext, asked: ConfigRequest) {
   const { mount } = c;
   const { result: known } = await c.transact((storage) => ({
     before: readConfig({ storage, mount }),
@@ -115,7 +108,7 @@ async function put(
   const dueAtMs = await nextRotationMs(rootPlanOf(wanted), c.nowMs, c.nowMs);
   await c.transact((storage) => {
     const at = { storage, mount };
-    // Makes a password as a test, so that a missing policy is reported now.
+    // Generates a password as a test, so that a missing password policy is reported now.
     newPassword({ ...c, storage }, wanted.passwordPolicy, usualPassword(wanted));
     writeConfig(at, { ...wanted, version: randomLetters(c.random, VERSION_LETTERS) });
     requireUnmanaged(at, wanted.binddn);
@@ -126,7 +119,10 @@ async function put(
   return { warnings: [...warningsOfSettings(settingsOf(wanted, login)), ...stored.doubts] };
 }
 
-/** Accounts to look for. One is not enough, because some may have been removed by hand. */
+/**
+ * How many temporary accounts are looked up at a new address. One is not enough, because some may have been removed by
+ * hand.
+ */
 const LOOKUPS_MAX = 20;
 
 /**
@@ -156,10 +152,10 @@ async function requireMadeAccounts(
 /** Sets the default attribute for names, which depends on the schema. */
 function withNameAttribute(
   wanted: ConfigFields,
-  asked: Payload,
+  asked: ConfigRequest,
   before: DirectoryConfig | undefined,
 ): ConfigFields {
-  const isKept = Boolean(asked['userattr']) || before?.schema === wanted.schema;
+  const isKept = Boolean(asked.userattr) || before?.schema === wanted.schema;
   if (isKept && wanted.userattr !== '') return wanted;
   const userattr = Object.entries(NAME_ATTRIBUTES).find(([schema]) => schema === wanted.schema);
   return { ...wanted, userattr: userattr?.[1] ?? '' };
@@ -176,7 +172,7 @@ async function check(wanted: ConfigFields, login: Login, isLenient: boolean): Pr
     throw invalidRequest('credential_type is "password" or "phrase"');
   if (login.username === '')
     throw invalidRequest('binddn is missing: the account that manages the others');
-  // Directories accept a login with an empty password as an anonymous one (RFC 4513 5.1.2).
+  // An empty password is rejected, because directories treat it as an anonymous login (RFC 4513 5.1.2).
   if (login.password === '') throw invalidRequest('bindpass is missing: the password of binddn');
   if (wanted.passwordPolicy !== '' && wanted.length !== 0)
     throw invalidRequest("cannot set both 'password_policy' and 'length'");
@@ -189,8 +185,8 @@ async function check(wanted: ConfigFields, login: Login, isLenient: boolean): Pr
 }
 
 /**
- * Tools such as Terraform write the initial password again. If the vault has changed it since, the vault's own one is
- * used.
+ * Returns the requested login if it works, or else the one that the vault has rotated to. Tools such as Terraform write
+ * the initial password again.
  * @throws StrongroomError `request.invalid` if neither works, `account.server-unreachable` if the directory does not
  * answer.
  */

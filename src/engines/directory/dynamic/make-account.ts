@@ -3,22 +3,21 @@ import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
   giveLease,
-  type IssuedLease,
-  type LeaseContext,
-  type LeaseKind,
   newPassword,
   type Operation,
   pluginError,
 } from '../../../vault/index.ts';
+import { mountField } from '../../common-fields.ts';
+import { type TypedLeaseKind } from '../../typed-lease-kind.ts';
 import { requireReach, usualPassword } from '../config/config.ts';
 import { type LdifData, LdifTemplate } from '../ldif/ldif-template.ts';
-import { mountField, roleField } from '../names.ts';
+import { roleField } from '../names.ts';
 import type { Parts } from '../parts.ts';
 import { kinds, made } from '../records.ts';
 import { untilLetIn } from '../server/failures.ts';
 import { accountNames, deletionOf, roles } from './roles.ts';
 
-/** A directory that takes longer for one account counts as unreachable. */
+/** The timeout for creating or removing one account. A slower directory counts as unreachable. */
 const LIMIT_MS = 20_000;
 
 /** The data that a lease stores about its account, for the template that removes it. */
@@ -26,15 +25,14 @@ interface AccountLease extends Omit<LdifData, 'password'> {
   readonly deletionId: string;
 }
 
-/** Accounts that are removed with their leases, because they have no expiry date in the directory. */
-export function accountLease({ directories, random }: Parts): LeaseKind {
+/** The lease of a temporary directory account. Revoking it removes the account, which has no expiry date of its own. */
+export function accountLease({ directories, random }: Parts): TypedLeaseKind<AccountLease> {
   return {
-    // A mount has one directory.
+    // All leases of a mount share one server id, because a mount has one directory.
     server: () => 'directory',
     needs: [kinds.config, kinds.root, kinds.made, kinds.deletion],
-    async revoke(c: LeaseContext, { data }: IssuedLease) {
+    async revoke(c, { data: account }) {
       const { mount } = c;
-      const account = data as AccountLease;
       const found = await c.transact((storage) => ({
         reach: requireReach({ storage, mount }),
         text: deletionOf({ storage, mount }, account.deletionId),
@@ -55,8 +53,7 @@ export function accountLease({ directories, random }: Parts): LeaseKind {
         ),
       );
     },
-    forgotten: (storage, mount, { data }) =>
-      made.delete({ storage, mount }, (data as AccountLease).username),
+    forgotten: (storage, mount, { data }) => made.delete({ storage, mount }, data.username),
   };
 }
 
@@ -138,7 +135,7 @@ export function makeAccount({ directories, random }: Parts): Operation {
             try {
               await directory.apply('Cannot make the account', creation, { password }, signal);
             } catch (error) {
-              // The lease removes what is left, because it has just failed.
+              // The rollback's own errors are ignored, because revoking the failed lease removes whatever is left.
               if (rollback.length > 0)
                 await directory
                   .apply('Cannot undo it', rollback, { all: true }, signal)

@@ -16,8 +16,9 @@ import {
   storeOf,
   type WritesMount,
 } from '../../../vault/index.ts';
+import { mountField, recordNames } from '../../common-fields.ts';
 import { LdifTemplate } from '../ldif/ldif-template.ts';
-import { mountField, names, roleField } from '../names.ts';
+import { roleField } from '../names.ts';
 import { kinds } from '../records.ts';
 
 const ldif = (about: string) =>
@@ -40,7 +41,7 @@ const fields = {
 } as const satisfies MessageSpec;
 
 export interface Role extends MessageOf<typeof fields> {
-  /** Leases find the LDIF that removes their accounts by this id. */
+  /** The id under which leases find the LDIF that removes their accounts. */
   readonly deletionId: string;
 }
 
@@ -49,15 +50,15 @@ export const roles = new NamedRecords<Role>({
   what: 'Role',
   path: '{mount}/role/{name}',
   request: { mount: mountField, name: roleField },
-  names,
+  names: recordNames,
   store: storeOf(kinds.role),
   shownFields: fields,
 });
 
-/** The same as in Vault. */
+/** The default template for account names, the same as in Vault. */
 const USUAL_NAME =
   '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (random 10) (unix_time) }}';
-/** The limit of `cn` in most directories. */
+/** The maximum length of an account name, which is the limit of `cn` in most directories. */
 const NAME_BYTES_MAX = 64;
 
 export function accountNames(
@@ -68,12 +69,12 @@ export function accountNames(
   return new AccountNames(usernameTemplate || USUAL_NAME, random, NAME_BYTES_MAX, () => nowMs);
 }
 
-/** Settings that are left out keep their values. */
+/** The operations for directory roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(random: Random): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates a role for accounts, or changes it',
-      requestFields: changeOf(fields) as MessageSpec,
+      requestFields: changeOf(fields),
       changed(c, asked, before, name) {
         const role = changedFields(fields, asked, before);
         check(role, random, c.nowMs, name);
@@ -110,7 +111,8 @@ function check(
   const template = (field: string, text: string) =>
     new LdifTemplate(field, text, random, () => nowMs);
   template('creation_ldif', role.creationLdif).fill({ ...data, password: 'example' });
-  // The password is not stored, so it is not available when the account is removed.
+  // The deletion template is tested without a password, because none is stored for the time when the account is
+  // removed.
   template('deletion_ldif', role.deletionLdif).fill(data);
   if (role.rollbackLdif !== '')
     template('rollback_ldif', role.rollbackLdif).fill({ ...data, password: 'example' });
@@ -132,7 +134,7 @@ export function deletionOf(c: ReadsMount, id: string): string | undefined {
   return deletions.read(c, id)?.ldif;
 }
 
-/** Some clients send base64. LDIF always contains a colon, which base64 never does. */
+/** Decodes LDIF that a client has sent in base64. Plain LDIF is recognized by its colons, which base64 never has. */
 function decoded(sent: unknown): unknown {
   if (typeof sent !== 'string' || !/^[A-Za-z0-9+/\s]+={0,2}\s*$/.test(sent)) return sent ?? '';
   const text = Buffer.from(sent, 'base64').toString();

@@ -6,10 +6,10 @@ import { type LdifRecord, parseLdif } from './ldif.ts';
 import { LdifError } from './ldif-error.ts';
 import { bytesOf, hasMarks, markOf, textOfBytes } from './ldif-text.ts';
 
-/** Values for a template. */
+/** The values that an LDIF template can use. */
 export interface LdifData {
   readonly username: string;
-  /** Absent when an account is removed, because it is not stored. */
+  /** The account's password. It is absent when the account is removed, because it is not stored. */
   readonly password?: string;
   readonly displayName: string;
   readonly roleName: string;
@@ -18,7 +18,7 @@ export interface LdifData {
 }
 
 const RFC_3339 = '2006-01-02T15:04:05Z07:00';
-/** What Go prints for a missing value. */
+/** The text that Go's templates print for a missing value. */
 const NOTHING = '<no value>';
 
 /** An LDIF template with the syntax and functions that Vault has. */
@@ -33,14 +33,17 @@ export class LdifTemplate {
       throw invalidRequest(`invalid ${field}: it has characters that mean nothing`);
     const functions = {
       ...nameFunctions(random, nowMs),
-      // Active Directory expects passwords in this encoding.
+      // Active Directory expects passwords in UTF-16LE.
       utf16le: goFunction(['text'], (value) => textOfBytes(Buffer.from(value, 'utf16le'))),
       base64: goFunction(['text'], (value) => bytesOf(value).toString('base64')),
     };
     this.#template = this.#read(() => new GoTemplate(text, functions));
   }
 
-  /** @throws StrongroomError `request.invalid` if the result is not valid LDIF. */
+  /**
+   * Fills in the template, and parses the result.
+   * @throws StrongroomError `request.invalid` if the result is not valid LDIF.
+   */
   fill(data: LdifData): readonly LdifRecord[] {
     if ([data.username, data.password ?? '', data.displayName].some(hasMarks))
       throw invalidRequest('Cannot fill the LDIF: a name has characters that mean nothing');

@@ -10,7 +10,7 @@ export interface LdifText {
   readonly inserted: readonly string[];
 }
 
-/** These code points never occur in text (Unicode 23.7). */
+/** Markers around inserted values and bytes. They are noncharacters, which never occur in text (Unicode 23.7). */
 const [OPEN, CLOSE, BYTES] = ['\uFDD0', '\uFDD1', '\uFDD2'];
 const MARKS = /[\uFDD0-\uFDD2]/;
 const INSERTED = /\uFDD0(\d+)\uFDD1/;
@@ -37,7 +37,7 @@ interface Part {
   readonly isInserted: boolean;
 }
 
-/** The value after the colon of a line. */
+/** The value of an LDIF line, which follows its colon. */
 export class LdifValue {
   readonly #parts: readonly Part[];
   readonly #line: number;
@@ -87,7 +87,7 @@ export class LdifValue {
   }
 
   /**
-   * Whether it looks like a distinguished name, such as that of a group's member:
+   * Whether the value looks like a distinguished name, such as that of a group's member:
    * "cn={{.Username}},ou=people,dc=example".
    */
   #isName(): boolean {
@@ -99,5 +99,5 @@ export class LdifValue {
 }
 
 const NAME = /^[A-Za-z][\w.-]*=[^,=]+(?:\s*,\s*[A-Za-z][\w.-]*=[^,=]+)+$/;
-/** Matches if the last part already has its "=". */
+/** Matches a partial distinguished name that ends inside an attribute's value, after its "=". */
 const IN_VALUE = /(?:^|[,+])\s*[\w.-]+\s*=(?:\\.|[^,+\\])*$/s;

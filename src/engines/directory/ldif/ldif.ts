@@ -19,7 +19,7 @@ export interface LdifChange extends LdifAttribute {
 interface Line {
   readonly name: string;
   readonly value: LdifValue;
-  /** Line number, from 1. */
+  /** The line's number in the LDIF, from 1. */
   readonly at: number;
 }
 

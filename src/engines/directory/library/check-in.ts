@@ -8,13 +8,17 @@ import {
   type ReadsMount,
   revision,
 } from '../../../vault/index.ts';
-import { managedAccount, rotationOf } from '../account-rotation.ts';
-import { accountKey, mountField, setField } from '../names.ts';
+import { mountField } from '../../common-fields.ts';
+import { managedAccount } from '../account-rotation.ts';
+import { accountKey, setField } from '../names.ts';
 import type { Parts } from '../parts.ts';
 
 import { type CheckOut, checkOuts, requireSet, sets } from './set-records.ts';
 
-/** @param isForced also returns accounts that others have checked out, which needs a separate right. */
+/**
+ * Returns borrowed accounts to their library, and rotates their passwords.
+ * @param isForced also returns accounts that others have checked out, which needs a separate right.
+ */
 export function checkIn(parts: Parts, isForced: boolean): Operation {
   return defineOperation({
     name: isForced ? 'directory.forceCheckIn' : 'directory.checkIn',
@@ -93,7 +97,10 @@ function hasIt({ caller }: ProcedureContext, { entityId, token }: CheckOut): boo
   return isSameSecret(token, caller.hash) || (entityId !== '' && entityId === caller.identity?.id);
 }
 
-/** An account becomes available once its password has changed, so that the last borrower does not know it. */
+/**
+ * Returns one borrowed account. It becomes available only after its password has changed, so that the last borrower
+ * doesn't know it.
+ */
 async function bringBack(
   parts: Parts,
   c: ProcedureContext,
@@ -104,11 +111,11 @@ async function bringBack(
   const isLent = (at: ReadsMount) => checkOuts.read(at, key)?.lease === checkOut.lease;
   const { result: account } = await c.transact((storage) =>
     isLent({ storage, mount })
-      ? managedAccount({ storage, mount }, namespace.uuid, key)
+      ? managedAccount(parts, { storage, mount, namespace: namespace.uuid }, key)
       : undefined,
   );
   if (account === undefined) return;
-  await parts.rotator.rotate(asDuty(c, c.mount), rotationOf(parts, account));
+  await parts.rotator.rotate(asDuty(c, c.mount), account.rotation('requested'));
   await c.transact((storage) => {
     if (isLent({ storage, mount })) checkOuts.delete({ storage, mount }, key);
   });

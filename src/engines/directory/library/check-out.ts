@@ -3,15 +3,16 @@ import {
   defineOperation,
   giveLease,
   type IssuedLease,
-  type LeaseKind,
   leaseAnswer,
   type Operation,
   type ProcedureContext,
   revision,
   type StorageTransaction,
 } from '../../../vault/index.ts';
-import { managedAccount, rotationOf } from '../account-rotation.ts';
-import { accountKey, mountField, setField } from '../names.ts';
+import { mountField } from '../../common-fields.ts';
+import { type TypedLeaseKind } from '../../typed-lease-kind.ts';
+import { managedAccount } from '../account-rotation.ts';
+import { accountKey, setField } from '../names.ts';
 import type { Parts } from '../parts.ts';
 import { accounts, kinds } from '../records.ts';
 import { untilLetIn } from '../server/failures.ts';
@@ -24,7 +25,7 @@ import {
   sets,
 } from './set-records.ts';
 
-/** The data that a lease stores. */
+/** The data that a lease stores about a checked-out account. */
 interface CheckedOutAccount {
   readonly username: string;
 }
@@ -33,10 +34,10 @@ export function lettersOf({ id }: Pick<IssuedLease, 'id'>): string {
   return id.slice(id.lastIndexOf('/') + 1);
 }
 
-/** When the lease ends, the account is returned and gets a new password. */
-export function checkOutLease(parts: Parts): LeaseKind {
+/** The lease of a checked-out account. When it ends, the account is returned and gets a new password. */
+export function checkOutLease(parts: Parts): TypedLeaseKind<CheckedOutAccount> {
   return {
-    // A mount has one directory.
+    // All leases of a mount share one server id, because a mount has one directory.
     server: () => 'directory',
     needs: [
       kinds.config,
@@ -49,7 +50,7 @@ export function checkOutLease(parts: Parts): LeaseKind {
     ],
     async revoke(c, lease) {
       const { mount, namespace } = c;
-      const key = accountKey((lease.data as CheckedOutAccount).username);
+      const key = accountKey(lease.data.username);
       const found = await c.transact((storage) => {
         const at = { storage, mount };
         const lent = checkOuts.read(at, key);
@@ -57,13 +58,14 @@ export function checkOutLease(parts: Parts): LeaseKind {
         if (lent?.lease !== lettersOf(lease)) return undefined;
         const account = accounts.read(at, key);
         const isKnown = account !== undefined && isKnownTo(account, lent);
-        return isKnown ? managedAccount(at, namespace, key) : undefined;
+        return isKnown ? managedAccount(parts, { ...at, namespace }, key) : undefined;
       });
-      if (found !== undefined) await untilLetIn(parts.rotator.rotate(c, rotationOf(parts, found)));
+      if (found !== undefined)
+        await untilLetIn(parts.rotator.rotate(c, found.rotation('requested')));
     },
     async renew(c, lease) {
       const { mount } = c;
-      const { username } = lease.data as CheckedOutAccount;
+      const { username } = lease.data;
       const lent = await c.transact((storage) =>
         checkOuts.read({ storage, mount }, accountKey(username)),
       );
@@ -74,7 +76,7 @@ export function checkOutLease(parts: Parts): LeaseKind {
     },
     forgotten(storage, mount, lease) {
       const at = { storage, mount };
-      const key = accountKey((lease.data as CheckedOutAccount).username);
+      const key = accountKey(lease.data.username);
       const lent = checkOuts.read(at, key);
       if (lent?.lease !== lettersOf(lease)) return;
       checkOuts.delete(at, key);
@@ -87,7 +89,7 @@ export function checkOutLease(parts: Parts): LeaseKind {
   };
 }
 
-/** Another request has taken the account first. */
+/** Thrown if another request has checked the account out first. */
 class Taken extends Error {}
 
 export function checkOut(): Operation {
@@ -157,7 +159,8 @@ async function lend(
     kind: 'lent',
     data,
     ...times,
-    // Written in the transaction that stores the lease, so that concurrent requests never get the same account.
+    // The check-out is written in the transaction that stores the lease, so that concurrent requests never get the same
+    // account.
     noted(storage: StorageTransaction, lease: IssuedLease) {
       const account = freeAccount({ storage, mount }, username);
       if (account === undefined) throw new Taken();

@@ -6,7 +6,7 @@ import { dropAccount, putSet } from './put-set.ts';
 import { sets } from './set-records.ts';
 import { setStatus } from './status.ts';
 
-/** Accounts that people share, but only one person uses at a time. */
+/** The operations for libraries: sets of accounts that people share, each used by one person at a time. */
 export function libraryOperations(parts: Parts): readonly Operation[] {
   return [
     putSet(parts),

@@ -11,9 +11,10 @@ import {
   revision,
   type WritesMount,
 } from '../../../vault/index.ts';
+import { mountField } from '../../common-fields.ts';
 import { rotationOf } from '../account-rotation.ts';
 import { type DirectoryAccess, requireReach } from '../config/config.ts';
-import { accountKey, mountField, setField } from '../names.ts';
+import { accountKey, setField } from '../names.ts';
 import { claimAccount, releaseAccount } from '../owners.ts';
 import type { Parts } from '../parts.ts';
 import { accounts, kinds } from '../records.ts';
@@ -22,12 +23,12 @@ import { type AccountSet, checkOuts, setFields, sets } from './set-records.ts';
 
 const DAY_MS = 86_400_000;
 const LOOK_MS = 10_000;
-/** Passwords that are changed at the same time, after the first one has succeeded. */
+/** How many passwords of a library are rotated at the same time, after the first one has succeeded. */
 const AT_ONCE = 8;
 
 /**
- * Settings that are left out keep their values. The passwords of new accounts are changed before anybody can check them
- * out.
+ * Creates or changes a library. Settings that the request leaves out keep their values. The passwords of new accounts
+ * are rotated before anybody can check them out.
  */
 export function putSet(parts: Parts): Operation {
   return defineOperation({
@@ -85,12 +86,13 @@ export function putSet(parts: Parts): Operation {
         try {
           await changeAll(parts, c, reach, added);
         } catch (error) {
-          // The directory may have accepted a new password, which is only stored here.
+          // The new accounts stay if the directory may have accepted a new password, because the vault has the only
+          // copy.
           if (!isUnchangedAfter(error)) throw goesOn(`Library ${JSON.stringify(name)}`, error);
-          // Removes the new accounts again, because nobody could check them out.
+          // Removes the new accounts again, because their passwords are unknown and nobody could check them out.
           await c.transact((storage) => {
             const from = { storage, mount };
-            // Some were changed, and one of them is already in use.
+            // The accounts stay if one of them was rotated successfully and is already checked out.
             if (added.some((one) => checkOuts.read(from, accountKey(one)) !== undefined)) return;
             for (const username of added) dropAccount(from, username, { foundAt });
             if (before === undefined) storage.delete(mount.area(kinds.set), [name]);
@@ -104,14 +106,20 @@ export function putSet(parts: Parts): Operation {
   });
 }
 
-/** The library without its new accounts. Removed ones stay removed. */
+/**
+ * Returns the library as it was, without the accounts that a failed request added. Accounts that it removed stay
+ * removed.
+ */
 function withoutAdded(before: AccountSet, wanted: MessageOf<typeof setFields>): AccountSet {
   const stays = new Set(wanted.serviceAccountNames.map(accountKey));
   const stored = before.serviceAccountNames.filter((one) => stays.has(accountKey(one)));
   return { ...before, serviceAccountNames: stored };
 }
 
-/** @throws StrongroomError `request.invalid` if the account is checked out. */
+/**
+ * Removes an account from the vault's management.
+ * @throws StrongroomError `request.invalid` if the account is checked out.
+ */
 export function dropAccount(
   c: WritesMount,
   username: string,
@@ -142,7 +150,7 @@ function check({ serviceAccountNames, ttlMs, maxTtlMs }: MessageOf<typeof setFie
 }
 
 /**
- * Looks up the accounts before anything is written.
+ * Looks up the distinguished names of a library's new accounts before anything is written.
  * @throws StrongroomError `request.invalid` if one does not exist.
  */
 async function find(
@@ -160,8 +168,8 @@ async function find(
 }
 
 /**
- * Changes one password first. If that fails, the others probably would, too, and their current passwords would be lost
- * for nothing.
+ * Rotates the passwords of a library's new accounts, beginning with a single one. If that fails, the others probably
+ * would too, and their current passwords would be lost for nothing.
  */
 async function changeAll(
   parts: Parts,
@@ -178,7 +186,6 @@ async function changeAll(
         mount,
         reach,
         place: { username, dn: '' },
-        plan: undefined,
       }),
     );
   for (let at = 0; at < usernames.length; ) {

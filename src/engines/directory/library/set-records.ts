@@ -9,7 +9,8 @@ import {
   type ReadsMount,
   storeOf,
 } from '../../../vault/index.ts';
-import { accountKey, mountField, names, setField } from '../names.ts';
+import { mountField, recordNames } from '../../common-fields.ts';
+import { accountKey, setField } from '../names.ts';
 import { accounts, kinds } from '../records.ts';
 
 export const ACCOUNTS_MAX = 256;
@@ -36,7 +37,7 @@ export const sets = new NamedRecords<AccountSet>({
   what: 'Library',
   path: '{mount}/library/{name}',
   request: { mount: mountField, name: setField },
-  names,
+  names: recordNames,
   store: storeOf(kinds.set),
   shownFields: setFields,
 });
@@ -45,7 +46,7 @@ export const sets = new NamedRecords<AccountSet>({
 export interface CheckOut {
   /** The last part of the lease's id, which stays the same if the mount is moved. */
   readonly lease: string;
-  /** "" if the token has no entity. */
+  /** The borrower's entity; "" if their token has none. */
   readonly entityId: string;
   /** A keyed hash of the borrower's token. */
   readonly token: string;

@@ -1,6 +1,12 @@
-import type { Payload } from '../../../lib/index.ts';
-import { defineOperation, message, type Operation, revision } from '../../../vault/index.ts';
-import { accountKey, mountField, setField } from '../names.ts';
+import {
+  type AnswerOf,
+  defineOperation,
+  message,
+  type Operation,
+  revision,
+} from '../../../vault/index.ts';
+import { mountField } from '../../common-fields.ts';
+import { accountKey, setField } from '../names.ts';
 import { checkOuts, freeAccount, requireSet, sets } from './set-records.ts';
 
 const account = message('LibraryAccount', {
@@ -17,14 +23,14 @@ const status = message(
     accounts: { type: { list: { message: account } }, httpName: [], about: 'The accounts' },
   },
   // Over HTTP, the accounts are an object with their names as keys.
-  ({ accounts }) =>
+  ({ accounts = [] }: { readonly accounts?: readonly AnswerOf<typeof account>[] }) =>
     Object.fromEntries(
-      ((accounts ?? []) as readonly Payload[]).map((one) => [
-        String(one['username']),
+      accounts.map(({ username = '', available = false, borrowerEntityId, borrowerAccessor }) => [
+        username,
         {
-          available: one['available'] === true,
-          ...(one['borrowerEntityId'] ? { borrower_entity_id: one['borrowerEntityId'] } : {}),
-          ...(one['borrowerAccessor'] ? { borrower_client_token: one['borrowerAccessor'] } : {}),
+          available,
+          ...(borrowerEntityId ? { borrower_entity_id: borrowerEntityId } : {}),
+          ...(borrowerAccessor ? { borrower_client_token: borrowerAccessor } : {}),
         },
       ]),
     ),

@@ -3,14 +3,14 @@ import { afterChange } from '../../../accounts/index.ts';
 import { causeCodeOf, resultCodes } from '../../../ldap/index.ts';
 import { failureOf } from './failures.ts';
 
-/** Active Directory expects passwords in quotes. */
+/** Encodes a password for `unicodePwd`: Active Directory expects it in quotes. */
 export function quoted(password: string): Buffer {
   return Buffer.from(`"${password}"`, 'utf16le');
 }
 
 /**
- * Resets a password. The previous one stays valid for an hour, but older ones don't. So if it has to end, the new
- * password is set twice.
+ * Resets a password in Active Directory. The previous one stays valid for an hour, but older ones don't. So if the
+ * previous one has to end, the new password is set twice.
  */
 export async function resetPassword(
   client: Client,
@@ -28,8 +28,8 @@ export async function resetPassword(
 }
 
 /**
- * Resets the password of the vault's own account. It seldom has the right to do so, and then has to change it as people
- * do, with the previous one.
+ * Resets the password of the vault's own account in Active Directory. If it lacks the right to do so, as it usually
+ * does, it changes the password with the previous one instead.
  */
 export async function resetOwnPassword(
   client: Client,

@@ -8,11 +8,11 @@ interface How {
   readonly random: Random;
   /** The new account's password. It is set separately if the directory would store it in plain text. */
   readonly password?: string;
-  /** Continues after errors, and treats changes that were already made as successful. */
+  /** Whether to continue after errors, and to treat changes that were already made as successful. */
   readonly all?: boolean;
 }
 
-/** Errors that mean that a change was already made, by hand or by an earlier attempt. */
+/** The LDAP result codes that mean that a change was already made, by hand or by an earlier attempt. */
 const DONE: Readonly<Record<string, ReadonlySet<number | undefined>>> = {
   add: new Set(),
   modify: new Set([
@@ -23,7 +23,7 @@ const DONE: Readonly<Record<string, ReadonlySet<number | undefined>>> = {
   delete: new Set([resultCodes.noSuchObject]),
 };
 
-/** @throws the error of the directory or the library. */
+/** Applies LDIF records to the directory, in order. @throws the error of the directory or the library. */
 export async function applyRecords(
   client: Client,
   form: PasswordForm,
@@ -35,7 +35,7 @@ export async function applyRecords(
     try {
       await apply(client, form, record, how);
     } catch (error) {
-      // Without an answer, neither this change nor the next one has a known result.
+      // A missing response always stops the run, because the result of this change and of the next would be unknown.
       if (how.all !== true || causeCodeOf(error) === undefined) throw error;
       if (DONE[record.kind]?.has(causeCodeOf(error)) !== true) failure ??= error;
     }
@@ -68,7 +68,10 @@ async function apply(
   }
 }
 
-/** OpenLDAP stores a password as it is written. So it gets a hash first, and then creates its own. */
+/**
+ * Adds an entry. OpenLDAP stores a password as it is written, so the entry gets a hash first, and the server then
+ * creates its own.
+ */
 async function add(
   client: Client,
   form: PasswordForm,
@@ -99,7 +102,8 @@ async function add(
       written((value) => (isOwn(value) ? hashed(password, random) : value)),
     );
   } catch (error) {
-    // Some directories reject hashes, and always create their own.
+    // Some directories reject hashed passwords and always hash them themselves, so the entry is added again with the
+    // plain password.
     if (causeCodeOf(error) !== resultCodes.constraintViolation) throw error;
     return await client.add(
       dn,

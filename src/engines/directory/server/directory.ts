@@ -32,15 +32,15 @@ export interface AccountPlace {
   readonly dn: string;
 }
 
-/** Errors for an account that is locked or disabled, regardless of the password. */
+/** The LDAP result codes for an account that is locked or disabled, regardless of the password. */
 const CLOSED: ReadonlySet<number | undefined> = new Set([
   resultCodes.constraintViolation,
   resultCodes.inappropriateAuthentication,
   resultCodes.unwillingToPerform,
 ]);
 /**
- * Active Directory reports every refused login as a wrong password, and adds its own code. All codes but these two are
- * restrictions of the account, such as `52f` for members of Protected Users.
+ * Matches Active Directory's own codes for a restricted account, such as `52f` for members of Protected Users. It
+ * reports every refused login as a wrong password, but only `52e` and `525` mean that.
  */
 const RESTRICTED = /\bdata (?!0*(?:52e|525)\b)[\da-f]+\b/i;
 
@@ -68,7 +68,7 @@ export class Directory implements AsyncDisposable {
   }
 
   /**
-   * The distinguished name of an account.
+   * Looks up the distinguished name of an account.
    * @throws StrongroomError `request.invalid` if there is none with this name, or several.
    */
   async find(place: AccountPlace, signal: AbortSignal): Promise<string> {
@@ -77,7 +77,7 @@ export class Directory implements AsyncDisposable {
     );
   }
 
-  /** @returns the first of these entries that exists. */
+  /** Returns the first of some distinguished names whose entry exists. */
   async taken(places: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     return await this.#ask('Cannot look for an entry', signal, async (client) => {
       for (const dn of places) if (await isThere(client, dn)) return dn;
@@ -113,7 +113,7 @@ export class Directory implements AsyncDisposable {
     }
   }
 
-  /** @returns the distinguished name of the account. */
+  /** Sets an account's password, and returns the account's distinguished name. */
   async #changePassword(
     client: Client,
     place: AccountPlace,
@@ -124,7 +124,7 @@ export class Directory implements AsyncDisposable {
     const own = await this.#own(client);
     const isOwn = place.username === binddn;
     const dn = (isOwn && own) || (await this.#find(client, place));
-    // The vault's own account under another name. Changing its password here would lock the vault out.
+    // Rejects the vault's own account under another name, because changing its password here would lock the vault out.
     if (!isOwn && placeKey(dn) === placeKey(own))
       throw invalidRequest(
         `${JSON.stringify(place.username)} is the vault's own account: rotate-root changes its password`,
@@ -135,9 +135,9 @@ export class Directory implements AsyncDisposable {
     return dn;
   }
 
-  /** Logs in once, with a new connection. */
+  /** Tests a password by logging in once, over a new connection. */
   async tryLogin(place: AccountPlace, password: string, signal: AbortSignal): Promise<LoginAnswer> {
-    // Directories accept an empty password as an anonymous login (RFC 4513 5.1.2).
+    // An empty password counts as refused, because directories would accept it as an anonymous login (RFC 4513 5.1.2).
     if (password === '') return 'refused';
     const binddn = place.dn || (await this.find(place, signal));
     let failure: unknown;
@@ -187,7 +187,8 @@ export class Directory implements AsyncDisposable {
       try {
         return await within(signal, work(client));
       } catch (error) {
-        // The connection was lost in the meantime, so its error says nothing about the request.
+        // If the connection was lost in the meantime, its error says nothing about the request, which is sent once
+        // more.
         if (client.isBound) throw error;
         return await within(signal, work(await this.#connected()));
       }
@@ -196,7 +197,7 @@ export class Directory implements AsyncDisposable {
     }
   }
 
-  /** All requests share one connection, which is opened again if it was lost. */
+  /** Returns the connection that all requests share, and opens it again if it was lost. */
   #connected(): Promise<Client> {
     const open = () => connectDirectory(this.#settings, new AbortController().signal);
     this.#client =
@@ -253,7 +254,9 @@ function one([entry, ...others]: readonly Entry[], what: string, where: string):
   return entry.dn;
 }
 
-/** The meaning of a failed login for the password; undefined if the directory did not answer. */
+/**
+ * Interprets a failed login: whether the password was wrong or not checked; undefined if the directory didn't answer.
+ */
 function answerOf(error: unknown): LoginAnswer | undefined {
   const code = causeCodeOf(error);
   if (code === resultCodes.invalidCredentials) return isRestricted(error) ? 'undecided' : 'refused';
@@ -266,7 +269,7 @@ function isRestricted(error: unknown): boolean {
   return false;
 }
 
-/** Adds a time limit, because the library does not support signals. */
+/** Rejects when the signal aborts, because the LDAP library doesn't support signals itself. */
 async function within<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   work.catch(() => {});
   let stop = () => {};

@@ -2,7 +2,7 @@ import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { causeCodeOf, resultCodes } from '../../../ldap/index.ts';
 import { hasCode, StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
-/** Temporary errors. */
+/** The LDAP result codes of temporary errors. */
 const LATER: ReadonlySet<number> = new Set([
   resultCodes.timeLimitExceeded,
   resultCodes.busy,
@@ -41,8 +41,7 @@ export function failureOf(what: string, error: unknown): StrongroomError {
 }
 
 /**
- * A directory that rejects the vault's own login refuses every request. It is treated as unreachable, so that the work
- * is tried again later.
+ * Reports a directory that rejects the vault's own login as unreachable, so that the work is retried later.
  * @throws StrongroomError `account.server-unreachable`, or what `work` throws.
  */
 export async function untilLetIn<T>(work: Promise<T>): Promise<T> {

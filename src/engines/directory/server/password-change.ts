@@ -14,10 +14,13 @@ export interface PasswordForm {
   readonly credentialType: CredentialType;
 }
 
-/** The password modify operation (RFC 3062). */
+/** The object id of LDAP's password modify operation (RFC 3062). */
 const PASSWORD_MODIFY = '1.3.6.1.4.1.4203.1.11.1';
 const SALT_BYTES = 16;
-/** Errors of servers that don't support the operation. They hash a plain password themselves. */
+/**
+ * The LDAP result codes of servers without the password modify operation. Such servers hash a plain password
+ * themselves.
+ */
 const UNKNOWN: ReadonlySet<number | undefined> = new Set([
   resultCodes.protocolError,
   resultCodes.unavailableCriticalExtension,
@@ -35,7 +38,7 @@ export async function replacePassword(
   if (form.schema === 'racf')
     return await modify(client, dn, 'replace', attributesOf(form, password));
   try {
-    // The server creates the hash with its own settings.
+    // With the password modify operation, the server hashes the password with its own settings.
     await client.exop(PASSWORD_MODIFY, passwordModify(dn, password));
   } catch (error) {
     if (!UNKNOWN.has(causeCodeOf(error))) throw error;
@@ -73,7 +76,7 @@ export function hashed(password: string, random: Random): Buffer {
 /** The attributes for a new RACF password. */
 function attributesOf({ credentialType }: PasswordForm, password: string) {
   const attribute = credentialType === 'phrase' ? 'racfPassPhrase' : 'racfPassword';
-  // Without this, the account would have to change its password at the next login.
+  // "noexpired" is set, because otherwise the RACF account would have to change its password at the next login.
   return { [attribute]: Buffer.from(password), racfAttributes: Buffer.from('noexpired') };
 }
 

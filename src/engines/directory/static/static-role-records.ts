@@ -1,27 +1,29 @@
-import { canaryFields, planFields, staticStateFields } from '../../../accounts/index.ts';
-import { type MessageOf, type MessageSpec, NamedRecords, storeOf } from '../../../vault/index.ts';
-import { mountField, names, roleField } from '../names.ts';
+import { canaryFields, planFields, StaticRoles } from '../../../accounts/index.ts';
+import { type MessageOf, type MessageSpec } from '../../../vault/index.ts';
+import { mountField, recordNames } from '../../common-fields.ts';
+import { accountKey, roleField } from '../names.ts';
 import { kinds } from '../records.ts';
 
-export const staticFields = {
+const staticFields = {
   username: { type: 'string', max: 256, about: 'The existing account' },
   dn: { type: 'string', max: 2048, about: 'Its distinguished name; "": search for the username' },
   ...planFields,
   ...canaryFields,
 } as const satisfies MessageSpec;
 
-export interface StaticRole extends MessageOf<typeof staticFields> {
+export type StaticSettings = MessageOf<typeof staticFields>;
+
+export interface StaticRole extends StaticSettings {
   /** The distinguished name that was found when the role was created; "" if it was not looked up. */
   readonly foundAt: string;
 }
 
-export const staticRoles = new NamedRecords<StaticRole>({
-  type: 'directory',
-  what: 'StaticRole',
-  noun: 'static role',
-  path: '{mount}/static-role/{name}',
+export const staticRoles = new StaticRoles<StaticRole>({
+  engine: 'directory',
+  folders: { roles: 'static-role', logins: 'static-cred' },
+  kinds,
   request: { mount: mountField, name: roleField },
-  names,
-  store: storeOf(kinds.staticRole),
-  shownFields: { ...staticFields, ...staticStateFields },
+  names: recordNames,
+  fields: staticFields,
+  accountKey: (_, { username }) => accountKey(username),
 });

@@ -22,12 +22,12 @@ import { carryValue, isOfValueAlone, isVersioned } from './carry-value.ts';
 import { secretsBelow } from './secrets-below.ts';
 import type { SecretLocation } from './staging.ts';
 
-/** Secrets per request when a folder is moved or copied. */
+/** The most secrets that one request processes when a folder is moved or copied. */
 const SECRETS_A_STEP = 200;
-/** After this time, a request starts no other secret. */
+/** After this time, a request that moves or copies a folder begins no further secret. */
 const STEP_MS = 5_000;
 
-/** Errors that only affect one secret of a folder. */
+/** The error codes that affect only one secret, so that moving or copying a folder continues with the others. */
 const ABOUT_ONE = [
   'auth.permission-denied',
   'kv.already-there',
@@ -57,7 +57,7 @@ const carryResponse = message('KvCarryResponse', {
   after: { ...wholePath, about: 'The last secret that was handled' },
 } satisfies MessageSpec);
 
-/** `kv.move` and `kv.copy`. The caller does not see any values. */
+/** The operations `kv.move` and `kv.copy`. The caller doesn't see any values. */
 export const carryOperations = (order: RotationOrder): readonly Operation[] => [
   carryOperation(
     'move',
@@ -79,7 +79,7 @@ export const carryOperations = (order: RotationOrder): readonly Operation[] => [
   }),
 ];
 
-/** The same operations for secrets without versions. */
+/** The operations that move and copy secrets of mounts without versions. */
 export const plainCarryOperations: readonly Operation[] = [
   carryOperation('move', {
     name: 'kv1.move',
@@ -103,7 +103,7 @@ function carryOperation(
     Parameters<typeof defineOperation>[0],
     'name' | 'summary' | 'pathTemplate' | 'capability' | 'engine'
   >,
-  /** Only moving versioned secrets needs this, because others have no rotation. */
+  /** The rotation order is only needed for moving versioned secrets, because others have no rotation. */
   order = new RotationOrder([]),
 ): Operation {
   return defineOperation({
@@ -137,7 +137,7 @@ async function targetOf(context: ProcedureContext, path: string): Promise<Secret
   const { result } = await context.transact((storage) =>
     mountAt(storage, context.namespace.uuid, whole),
   );
-  // Without rights there, the caller gets the same error as for a missing mount.
+  // A caller without rights at the target mount gets the same error as for a missing mount.
   if (result?.mount.type === 'kv' || result?.mount.type === 'kv1') return result;
   new CallerRights(context).demand(whole, 'create');
   throw new StrongroomError(
@@ -176,14 +176,17 @@ async function carryOne(
   const transact: Parameters<typeof carrySecret>[1] = (run, options) =>
     context.transact(run, options);
   const withRotation = (storage: StorageTransaction) => {
-    // The hook gets the new path and may rely on it, so the caller needs the right to set a rotation there.
+    // Moving a rotation needs the right to set one at the new path, because its hook gets that path and may rely on it.
     rights.demand(`${to.mount.path}/rotation/${to.path}`, 'create');
     moveRotation(order, storage, from, to);
   };
   await carrySecret({ how, from, to, id, nowMs, moveRotation: withRotation }, transact, answer);
 }
 
-/** Processes a limited part of a folder. Secrets that fail stay where they are, and the others continue. */
+/**
+ * Moves or copies a limited number of a folder's secrets. Secrets that fail stay where they are, and the others
+ * continue.
+ */
 async function carryFolder(
   context: ProcedureContext,
   carrying: HowCarried,
@@ -207,7 +210,8 @@ async function carryFolder(
     const path = from.path + name;
     const place = to.path + name;
     try {
-      // The new secret would be found again, and moved deeper each time.
+      // A target inside the source folder is rejected, because the moved secret would be found again and moved deeper
+      // each time.
       if (to.mount.path === from.mount.path && place.startsWith(from.path)) throw alreadyInside();
       await carryOne(context, rights, carrying, {
         from: { mount: from.mount, path },
@@ -227,7 +231,7 @@ function alreadyInside(): StrongroomError {
   return invalidRequest('It would lie in the folder that is being moved');
 }
 
-/** Copying a folder into itself would never end. */
+/** Rejects a target folder inside the source folder, because copying a folder into itself would never end. */
 function refuseInside(from: SecretLocation, to: SecretLocation): void {
   const [a, b] = [`${from.mount.path}/${from.path}`, `${to.mount.path}/${to.path}`];
   if (!b.startsWith(a)) return;

@@ -2,7 +2,6 @@ import { StrongroomError } from '../../../lib/index.ts';
 import type { CallerRights } from '../../../vault/index.ts';
 
 export interface SecretPlace {
-  /** Path of the mount. */
   readonly mount: string;
   readonly path: string;
   /** Whether the mount has versions. Otherwise, a single path is used for a secret's data and metadata. */
@@ -34,7 +33,7 @@ export function requireCarrying(
   if (how === 'move') rights.demand(at(from, 'metadata'), 'delete');
   rights.demand(at(to, 'data'), 'create');
   rights.demand(at(to, 'metadata'), 'create');
-  // A read also returns the metadata, so this right is enough.
+  // The right to read a secret's data also covers its metadata, because a read returns both.
   if (rights.may(at(from, 'data'), 'read')) return;
   rights.demand(carrying, 'update', true);
   const seesMetadata = rights.may(at(from, 'metadata'), 'read');
@@ -47,7 +46,10 @@ export function requireCarrying(
   }
 }
 
-/** A write also returns the custom metadata. */
+/**
+ * Whether the caller could see a secret's metadata at the new path. A write counts too, because it returns the custom
+ * metadata.
+ */
 function wouldSeeMetadata(rights: CallerRights, to: SecretPlace): boolean {
   return (
     rights.could(at(to, 'metadata'), 'read') ||

@@ -13,7 +13,10 @@ import {
   settleStaged,
 } from './staging.ts';
 
-/** Below the limit of a transaction, which is 4 MiB. Encrypted names count, too. */
+/**
+ * The most bytes that one transaction of a move or copy writes, including encrypted names. A transaction's limit is 4
+ * MiB.
+ */
 const COST_MAX = 3 * 1024 * 1024;
 const NAME_OVERHEAD = 64;
 
@@ -27,7 +30,7 @@ interface CarryRequest {
   readonly from: SecretLocation;
   readonly to: SecretLocation;
   readonly nowMs: number;
-  /** Distinguishes concurrent requests with the same target. */
+  /** The request's id, which distinguishes concurrent requests with the same target. */
   readonly id: string;
   /** Moves the secret's rotation. @throws StrongroomError if the caller may not set a rotation there. */
   readonly moveRotation: (storage: StorageTransaction) => void;
@@ -57,7 +60,10 @@ export async function carrySecret(
   }
 }
 
-/** Not a failure. Some of the data has to be copied in an earlier transaction. */
+/**
+ * Signals that a secret is too large for one transaction, so that some of its data has to be copied first. It is not a
+ * failure.
+ */
 class TooMuchAtOnce extends Error {}
 
 function finish(
@@ -70,7 +76,7 @@ function finish(
   const target = new Secret(storage, to.mount, to.path);
   const record = source.requireRecord();
   if (target.isThere()) {
-    // A retry of a copy that was already completed.
+    // If the target already is this copy, the request is a retry and succeeds.
     if (how === 'copy' && isCopy(target, source, record)) return;
     throw alreadyThere();
   }
@@ -141,7 +147,10 @@ function bringWithin(
   return done;
 }
 
-/** The data may be gone, if another secret was created there in the meantime and deleted together with it. */
+/**
+ * Whether a version's data has already been copied to the target. It may be gone again, if another secret was created
+ * and deleted there meanwhile.
+ */
 function isBrought(
   target: Secret<StorageTransaction>,
   storage: StorageTransaction,
@@ -153,7 +162,7 @@ function isBrought(
   return version.destroyed || storage.has(to.mount.area(kinds.data), target.dataPath(version));
 }
 
-/** The place of a version can be reused, so only both numbers together are unique. */
+/** Identifies a version's data by its version and storage number together, because a storage number can be reused. */
 function nameOf({ version, place }: StoredVersion): string {
   return `${version}:${place}`;
 }

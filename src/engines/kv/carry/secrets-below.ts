@@ -15,7 +15,7 @@ export async function* secretsBelow(
   after: string,
 ): AsyncGenerator<string> {
   const [first = '', ...deeper] = after.split('/');
-  // Continues with the folder in which the last request stopped.
+  // The listing resumes inside the subfolder in which the last request stopped.
   if (deeper.length > 0) {
     for await (const name of secretsBelow(list, area, [...folder, first], deeper.join('/')))
       yield `${first}/${name}`;

@@ -10,7 +10,7 @@ import {
 import { kinds } from '../secret.ts';
 import { decodeSecret, type StoredVersion } from '../secret-record.ts';
 
-/** The path of a secret, which may not exist yet. */
+/** The mount and path of a secret, which may not exist yet. */
 export interface SecretLocation {
   readonly mount: MountRef;
   readonly path: string;
@@ -18,15 +18,17 @@ export interface SecretLocation {
 
 /** Data that belongs to no secret: copied in advance, or left over after a move. */
 interface Loose {
-  /** The request that copies the data. */
+  /** The id of the request that copies the data. */
   readonly id: string;
-  /** The numbers under which the data is stored. */
+  /** The storage numbers that contain the data. */
   readonly places: readonly number[];
 }
 
-/** The longest pause between two transactions of one request. After it, the data is deleted. */
+/** How long data that was copied in advance waits for the request's next transaction before it is deleted. */
 const STAGED_MS = 3_600_000;
-/** Versions that are deleted together with their secret. More are deleted right after it. */
+/**
+ * The most versions whose data is deleted in the same transaction as their secret. More are deleted in the background.
+ */
 const DROPPED_AT_ONCE = 64;
 /** A deadline in the past, so that the record is processed at once. */
 const DUE = 1;
@@ -46,7 +48,7 @@ export function noteStaged(
   });
 }
 
-/** The copied data now belongs to a secret. The rest is deleted. */
+/** Ends the staging of copied data once it belongs to a secret. Staged data that the secret doesn't use is deleted. */
 export function settleStaged(storage: StorageTransaction, { mount, path }: SecretLocation): void {
   const segments = pathSegments(path, 'path');
   const loose = looseAt(storage, mount, segments);
@@ -54,7 +56,10 @@ export function settleStaged(storage: StorageTransaction, { mount, path }: Secre
     storage.put(mount.area(kinds.loose), segments, encodeRecord(loose), { expiresAtMs: DUE });
 }
 
-/** @throws StrongroomError `store.conflict` if another request copies data to the same path. */
+/**
+ * Checks that the data staged at a path belongs to this request.
+ * @throws StrongroomError `store.conflict` if another request copies data to the same path.
+ */
 export function requireOwnStage(
   storage: StorageTransaction,
   { mount, path }: SecretLocation,

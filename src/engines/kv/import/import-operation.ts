@@ -17,7 +17,7 @@ const importedVersion = message('KvImportedVersion', {
 const { createdAtMs, updatedAtMs, maxVersions, casRequired, deleteVersionAfterMs, customMetadata } =
   metadataResponse;
 
-/** The secret as it is in the other vault, with its original version numbers and times. */
+/** The request that imports a secret as it is in the other vault, with its original version numbers and times. */
 const request = message('KvImportRequest', {
   ...placeRequest,
   createdAtMs,

@@ -17,7 +17,10 @@ import type { SecretRecord, StoredVersion, VersionRecord } from '../secret-recor
 import { DROPS_MAX } from '../write-version.ts';
 import { changedHere, Origins } from './origins.ts';
 
-/** Another kind of record, in addition to `kinds`. On disk: never renumber. */
+/**
+ * The number of the record kind for the origins of imported secrets, in addition to `kinds`. It is stored on disk, so
+ * never change it.
+ */
 const ORIGIN = 16;
 export const origins = new Origins(ORIGIN);
 
@@ -40,7 +43,10 @@ interface ImportedSecret {
 
 type Target = Secret<StorageTransaction>;
 
-/** Makes a secret equal to that of the other vault. @throws StrongroomError `kv.changed-here`, `request.invalid` */
+/**
+ * Imports a secret, so that it equals the one in the other vault.
+ * @throws StrongroomError `kv.changed-here`, `request.invalid`
+ */
 export function importSecret(context: WriteContext, asked: ImportedSecret): void {
   const { storage, mount } = context;
   const { path, versions, customMetadata } = asked;
@@ -68,7 +74,7 @@ export function importSecret(context: WriteContext, asked: ImportedSecret): void
     currentVersion,
     customMetadata,
     versions: stored,
-    // The other vault doesn't say who wrote them.
+    // Imported versions have no authors, because the other vault doesn't report them.
     writers: undefined,
     isChanging: false,
     change: changed.length > 0 ? 'put' : 'metadata',
@@ -95,7 +101,10 @@ export function removeImported(
   origins.forget(context, path);
 }
 
-/** A hash that differs after any change in this vault. The fields are listed, because later releases may add others. */
+/**
+ * Hashes a secret's metadata, to detect any change in this vault since its import. The fields are listed one by one,
+ * because later releases may add others.
+ */
 function markOf(record: SecretRecord): string {
   const { versions, customMetadata, ...rest } = record;
   const shown = [
@@ -112,7 +121,7 @@ function requireUntouched(
   path: string,
   record: SecretRecord | undefined,
 ): void {
-  // The secret rotates in this vault, so the value of the other one is outdated.
+  // A secret that rotates in this vault is not overwritten, because the other vault's value is outdated.
   if (rotations.read(context, path) !== undefined) throw changedHere(false);
   origins.requireSame(context, path, record && markOf(record));
 }
@@ -160,8 +169,8 @@ function invalid(why: string): StrongroomError {
 }
 
 /**
- * Chooses the number under which each version's data is stored. None is above that of the newest version, because the
- * next version will use its own.
+ * Chooses the storage number for the data of each imported version. None is above the newest version's number, because
+ * the next version will use its own number.
  */
 class Places {
   readonly #byVersion = new Map<number, number>();

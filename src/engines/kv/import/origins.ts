@@ -12,7 +12,7 @@ interface Origin {
   readonly mark: string;
 }
 
-/** How long the records stay after the last import of a secret. */
+/** How long the origin of a secret is retained after its last import. */
 const RETENTION_MS = 365 * 86_400_000;
 
 /**
@@ -23,7 +23,7 @@ export class Origins {
   readonly record: RecordKind;
   readonly #records: Records<Origin>;
 
-  /** @param kind of record. On disk: never renumber. */
+  /** @param kind the number of the records' kind. It is stored on disk, so never change it. */
   constructor(kind: number) {
     this.#records = new MountRecords(kind);
     this.record = {
@@ -35,6 +35,7 @@ export class Origins {
   }
 
   /**
+   * Rejects the import of a secret that has changed in this vault since its last import.
    * @param mark the hash of the secret's current state; undefined if it does not exist.
    * @throws StrongroomError `kv.changed-here`
    */

@@ -8,7 +8,7 @@ const request = {
   depth: { type: 'uint32', about: 'Number of levels; 0: all' },
 } as const satisfies MessageSpec;
 
-/** Shows the structure of a secret without its values, for users who may only see the former. */
+/** Shows the structure of a secret without its values, for users who may not read the values. */
 export const getSubkeys = defineOperation({
   name: 'kv.getSubkeys',
   summary: "Shows the names of a secret's fields, with null for each value",
@@ -39,7 +39,7 @@ export const getSubkeys = defineOperation({
   },
 });
 
-/** A list counts as a single value, as in Vault. */
+/** Replaces the values in a secret's JSON with null. A list counts as a single value, as in Vault. */
 function formOf(value: unknown, depth: number): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return null;
   const members = Object.entries(value);

@@ -21,7 +21,10 @@ import { writerOf } from '../writers.ts';
 
 type GetRequest = MessageOf<typeof messages.getRequest>;
 
-/** @param rotator rotates secrets. Readers may have to wait for it to finish. */
+/**
+ * The operation that reads a version of a secret.
+ * @param rotator readers may have to wait for one of its rotations to finish.
+ */
 export function getSecret(rotator: PasswordRotator): Operation {
   return defineOperation({
     name: 'kv.get',
@@ -45,7 +48,7 @@ export function getSecret(rotator: PasswordRotator): Operation {
   });
 }
 
-/** @returns undefined while the value is being replaced. */
+/** Reads the version of a secret that the caller gets; undefined while a rotation is replacing the value. */
 function read(
   c: Parameters<typeof versionFor>[0],
   { path, version: asked }: GetRequest,

@@ -52,8 +52,8 @@ export async function watchCanary(
 }
 
 /**
- * Schedules a return to the previous value. This is a normal change: the leader tests the value, sets it again if it
- * does not work any more, and then publishes it.
+ * Schedules a return to the secret's previous value after a failed trial. The leader tests that value, sets it again if
+ * it no longer works, and then publishes it.
  */
 export function goBack(
   storage: StorageTransaction,

@@ -24,20 +24,20 @@ export function dataNow(
   return data && utf8Text(data);
 }
 
-/** The values of some fields. */
+/** Extracts the values of the rotated fields from a secret's JSON. */
 export function valuesIn(data: string, fields: readonly string[]): RotatedValues {
   const found = new Map(Object.entries(JSON.parse(data) as object));
   const values = fields.map((field): [string, unknown] => [field, found.get(field) ?? null]);
   return { id: '', values: Object.fromEntries(values) };
 }
 
-/** Replaces some values. All other text stays exactly as it is. */
+/** Replaces the rotated fields in a secret's JSON. All other text stays exactly as it is. */
 export function withValues(data: string, { values }: RotatedValues): string {
   return withFields(data, JSON.stringify(values));
 }
 
 /**
- * Writes these values as a new version.
+ * Writes rotated values as a new version of the secret.
  * @param isChanging whether only some consumers can read it so far.
  */
 export function publish(
@@ -48,7 +48,7 @@ export function publish(
 ): { readonly version: number; readonly formerVersion: number } {
   const { mount, path } = place;
   const record = new Secret(storage, mount, path).record();
-  // Also restores a deleted secret, because this is the only copy of the value that works.
+  // A deleted secret is restored by this, because the new version is the only copy of the value that works.
   const data = withValues(dataNow(storage, place, nowMs) ?? '{}', values);
   const formerVersion = record?.currentVersion ?? 0;
   const c = { storage, nowMs, mount };
@@ -77,7 +77,7 @@ export function changeForAll(
   writeRecord(storage, mount, secret, { ...record, ...changed, isChanging: false });
 }
 
-/** Sets whether readers have to ask the rotation for their version. */
+/** Sets the flag that makes readers of a secret consult its rotation for the version that they get. */
 export function markChanging(
   storage: StorageTransaction,
   { mount, path }: SecretPlace,

@@ -46,12 +46,14 @@ export class HookServer implements PasswordServer {
   async setPassword(login: Login): Promise<void> {
     const state = await this.#state();
     const { next } = state;
-    // If the new value does not work, the rotator sets the previous one again.
+    // The request restores the previous value if it is not for the pending one. The rotator does that when a new value
+    // doesn't work.
     const isBack = next !== undefined && valuesOf(next).id !== valuesOf(login).id;
     const answer = await this.#ask('set', login, isBack ? next : state.login, state);
     if (answer.kind === 'silent') throw unreachable(this.why);
     if (answer.kind === 'refused') {
-      // An earlier attempt may have succeeded without an answer. A value that works must not be discarded.
+      // After a refusal, the value is tested: an earlier attempt may have set it without a response, and a value that
+      // works must not be discarded.
       const { why } = this;
       if ((await this.tryLogin(login)) === 'accepted') return;
       this.why = why;
@@ -82,7 +84,7 @@ export class HookServer implements PasswordServer {
     const answer = await this.#ask('retire', login, current, state);
     if (answer.kind === 'silent') throw unreachable(this.why);
     if (answer.kind !== 'refused') return;
-    // An earlier attempt may have retired the value without an answer.
+    // After a refusal, the value is tested, because an earlier attempt may have retired it without a response.
     const { why } = this;
     if ((await this.tryLogin(login)) === 'accepted') throw refused(why);
   }
@@ -107,7 +109,7 @@ export class HookServer implements PasswordServer {
     });
   }
 
-  /** @param current the value that applications use, or have used until now. */
+  /** Sends one request to the secret's hook. @param current the value that applications use, or have used until now. */
   async #ask(
     action: HookAction,
     login: Login,
@@ -133,7 +135,7 @@ export class HookServer implements PasswordServer {
       namespace: this.#rotation.namespacePath,
       secret: `${mount.path}/${this.#path}`,
     };
-    // As text, because parsing could change numbers.
+    // The secret's data is inserted as JSON text, because parsing could change numbers.
     const secrets = `"data":${withValues(data, wanted)},"current":${withValues(data, other)}`;
     const body = `${JSON.stringify(about).slice(0, -1)},${secrets}}`;
     const answer = await this.#hook.ask({
@@ -147,8 +149,8 @@ export class HookServer implements PasswordServer {
   }
 
   /**
-   * A number for each request to a hook. Retries have the same one, and later requests a higher one, so that a hook can
-   * ignore late requests from a previous leader.
+   * Returns the sequence number of a request to a hook. Retries have the same one, and later requests a higher one, so
+   * that a hook can ignore late requests from a previous leader.
    */
   async #orderOf(id: string): Promise<number> {
     const { mount, nowMs } = this.#c;
@@ -156,7 +158,8 @@ export class HookServer implements PasswordServer {
       const at = { storage, mount };
       const rotation = rotations.read(at, this.#path);
       if (rotation?.asked?.id === id) return rotation.asked.order;
-      // The time makes it higher than the numbers of a deleted rotation.
+      // The number is at least the current time, so that it is higher than the numbers of a deleted rotation of the
+      // same secret.
       const order = Math.max((rotation?.asked?.order ?? 0) + 1, nowMs);
       if (rotation !== undefined)
         rotations.write(at, this.#path, { ...rotation, asked: { id, order } });
@@ -170,7 +173,7 @@ export class HookServer implements PasswordServer {
       const read = (storage: StorageTransaction) => rotations.read({ storage, mount }, this.#path);
       return (await this.#c.transact(read))?.asked?.id === id;
     } catch {
-      // This node is not the leader any more.
+      // The transaction fails if this node is no longer the leader, and the request is then not retried.
       return false;
     }
   }

@@ -6,15 +6,15 @@ export type HookAction = 'set' | 'test' | 'retire';
 /** A request to a hook, which changes a secret in the system that uses it. */
 export interface HookQuestion {
   readonly action: HookAction;
-  /** The same for all retries of a request. */
+  /** The request's id, which is the same for all retries. */
   readonly id: string;
-  /** JSON with secret values. */
+  /** The request as JSON, which contains secret values. */
   readonly body: string;
   /** Whether a retry is still needed. Another leader may have taken over and sent a later request. */
   isWanted(): Promise<boolean>;
 }
 
-/** `silent`: it is unknown whether the request was executed. */
+/** The outcome of a request to a hook. `silent` means that it is unknown whether the request was executed. */
 export type HookAnswer =
   | { readonly kind: 'done'; readonly values: Payload }
   | { readonly kind: 'refused'; readonly why: string }
@@ -25,15 +25,15 @@ export type Hook = (question: HookQuestion) => Promise<HookAnswer>;
 
 export const ANSWER_BYTES_MAX = 64 * 1024;
 
-/** Optional content of a successful response. */
+/** The optional content of a hook's successful response. */
 interface HookReply {
   /** New values, for fields that the hook generates itself. */
   readonly values: Payload;
-  /** An error code; "" for none. */
+  /** The hook's error code; "" for none. */
   readonly code: string;
 }
 
-/** @returns undefined for an invalid response. An empty one is valid. */
+/** Parses a hook's response; undefined if it is invalid. An empty response is valid. */
 export function readReply(text: string, question: HookQuestion): HookReply | undefined {
   if (text.trim() === '') return { values: {}, code: '' };
   let reply: unknown;
@@ -47,7 +47,7 @@ export function readReply(text: string, question: HookQuestion): HookReply | und
   const isCode = typeof code === 'string' && /^[\w.-]{1,64}$/.test(code);
   return {
     values: typeof values === 'object' && values !== null ? (values as Payload) : {},
-    // Omits a code that is part of the request, because that may be secret.
+    // An error code that also occurs in the request is dropped, because it may be a secret.
     code: isCode && !question.body.includes(code) ? code : '',
   };
 }

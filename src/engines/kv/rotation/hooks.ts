@@ -9,7 +9,7 @@ const TIMEOUT_MS = 15_000;
 
 /** The programs and addresses that hooks may use. Only the node's own configuration sets them. */
 export interface HookOptions {
-  /** Programs by their names in rotations. */
+  /** The programs that hooks may run, with the names by which rotations refer to them. */
   readonly programs: readonly { readonly name: string; readonly path: string }[];
   /** Networks that may be reached although they are loopback, link-local, or have a cloud's metadata service. */
   readonly allowAddresses: readonly string[];
@@ -27,7 +27,10 @@ export class Hooks {
     this.#allowAddresses = new Networks(allowAddresses);
   }
 
-  /** @throws StrongroomError `request.invalid` if the node's configuration does not have the program. */
+  /**
+   * Checks that the node's configuration has a hook program of this name.
+   * @throws StrongroomError `request.invalid` if the node's configuration does not have the program.
+   */
   requireProgram(name: string): void {
     if (name === '' || this.#programs.has(name)) return;
     const known = [...this.#programs.keys()].map((one) => JSON.stringify(one)).join(', ');
@@ -41,7 +44,7 @@ export class Hooks {
     return healthGate(rotation, rotation.hookCa, this.#allowAddresses);
   }
 
-  /** Undefined if no other system has to know the value. */
+  /** Returns the hook of a rotation; undefined if no other system has to know the value. */
   of({ hookUrl, hookKey, hookCa, hookProgram, hookTimeoutMs }: Rotation): Hook | undefined {
     const timeoutMs = hookTimeoutMs || TIMEOUT_MS;
     const allowAddresses = this.#allowAddresses;
@@ -50,7 +53,7 @@ export class Hooks {
     if (hookProgram === '') return undefined;
     const path = this.#programs.get(hookProgram);
     if (path !== undefined) return programHook(path, timeoutMs);
-    // Counts as no answer, because another node's configuration may have the program.
+    // A missing program counts as no response, not as a refusal, because another node's configuration may have it.
     const why = `the configuration of this node has no program ${JSON.stringify(hookProgram)}`;
     return () => Promise.resolve({ kind: 'silent', why });
   }

@@ -5,7 +5,7 @@ import { ANSWER_BYTES_MAX, type Hook, type HookAnswer, readReply } from './hook.
 
 /** Pauses between retries. */
 const PAUSES_MS = [200, 1_000];
-/** Statuses of temporary errors. */
+/** The HTTP statuses of temporary errors, after which a hook is called again. */
 const LATER: ReadonlySet<number> = new Set([408, 425, 429]);
 /** The prefix of signature keys (Standard Webhooks 1.0). */
 export const KEY_PREFIX = 'whsec_';
@@ -14,9 +14,9 @@ const NOT_ALLOWED = 'this node does not go to its address';
 
 export interface HttpHookOptions {
   readonly url: string;
-  /** With its prefix, in base64. */
+  /** The key that signs the requests, in base64 after its prefix. */
   readonly key: string;
-  /** In PEM; "" for the system's CAs. */
+  /** The CA certificate of the hook's server in PEM; "" for the system's CAs. */
   readonly ca: string;
   /** Time limit for a request with all its retries. */
   readonly timeoutMs: number;

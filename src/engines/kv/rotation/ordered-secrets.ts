@@ -3,7 +3,7 @@ import { pathSegments } from '../../../vault/index.ts';
 import { kinds } from '../secret.ts';
 import { rotations, states } from './rotation-records.ts';
 
-/** Makes secrets available to the order of rotations. */
+/** Lets the rotations of secrets take part in the rotation order. */
 export const orderedSecrets: OrderedRotations = {
   engine: 'kv',
   folder: '',

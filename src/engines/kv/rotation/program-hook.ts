@@ -1,21 +1,21 @@
 import { spawn } from 'node:child_process';
 import { ANSWER_BYTES_MAX, type Hook, readReply } from './hook.ts';
 
-/** `EX_TEMPFAIL` of sysexits.h. */
+/** The exit status with which a hook program reports a temporary failure (`EX_TEMPFAIL` of sysexits.h). */
 const LATER = 75;
 /**
  * How long to wait for output after the program has ended. Its child processes could keep the output open without a
  * limit.
  */
 const LAST_WORDS_MS = 500;
-/** Without the node's own environment, which may contain secrets. */
+/** The environment of a hook program. It doesn't inherit the node's own, which may contain secrets. */
 const ENVIRONMENT = { PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8' };
 
 interface Ended {
-  /** Undefined if a signal ended it. */
+  /** The program's exit status; undefined if a signal ended it. */
   readonly status: number | undefined;
   readonly output: string;
-  /** Why the vault has stopped it; "" if it ended normally. */
+  /** Why the vault stopped the program; "" if it ended by itself. */
   readonly stopped: string;
 }
 
@@ -39,7 +39,7 @@ export function programHook(path: string, timeoutMs: number): Hook {
 
 function run(path: string, input: string, timeoutMs: number): Promise<Ended> {
   return new Promise((resolve) => {
-    // In its own process group, so that its child processes end with it.
+    // The program runs in its own process group, so that its child processes can be ended with it.
     const child = spawn(path, [], {
       cwd: '/',
       env: ENVIRONMENT,
@@ -54,7 +54,7 @@ function run(path: string, input: string, timeoutMs: number): Promise<Ended> {
       try {
         process.kill(-child.pid, 'SIGKILL');
       } catch {
-        // The group has already ended.
+        // Killing fails if the process group has already ended.
       }
     };
     const stop = (why: string) => {
@@ -67,7 +67,7 @@ function run(path: string, input: string, timeoutMs: number): Promise<Ended> {
       if (bytes > ANSWER_BYTES_MAX) stop('its output is too long');
       else pieces.push(piece);
     });
-    // The program may end without reading its input.
+    // Write errors are ignored, because the program may end without reading its input.
     child.stdin.on('error', () => {});
     child.on('error', (error: NodeJS.ErrnoException) => {
       clearTimeout(timer);

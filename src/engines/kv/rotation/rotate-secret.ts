@@ -14,7 +14,7 @@ import {
 } from './rotation-records.ts';
 import { SecretAccount } from './secret-account.ts';
 
-/** A refusal, and an unknown result. */
+/** The error codes of a failed rotation: a refusal, and an unknown outcome. */
 const FAILURES = ['account.refused', 'account.server-unreachable'] as const;
 const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
 
@@ -22,7 +22,7 @@ const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
 export function rotationStateRecords(parts: RotationParts): RecordKind {
   return {
     number: kinds.rotationState,
-    // A slow hook must not hold up the others.
+    // Many secrets are rotated at the same time, so that a slow hook doesn't hold up the others.
     atOnce: { all: 32, inFolder: 32 },
     ended: (c, path) => rotateWhenDue(parts, c, path.join('/')),
   };
@@ -53,7 +53,10 @@ async function rotateWhenDue(
   if (isReady) await worked(parts, c, path, state, () => goOn(parts, c, account));
 }
 
-/** Retires the previous value first, because the next change would forget it. */
+/**
+ * Continues a secret's rotation. The previous value is retired first, because the next change would overwrite its
+ * record.
+ */
 async function goOn(
   parts: RotationParts,
   c: SecretRotationContext,
@@ -128,7 +131,7 @@ function isTried(): StrongroomError {
   );
 }
 
-/** The error with the reason from the hook. */
+/** Creates the error for a rotation that has not succeeded, with the reason from the hook. */
 function notYet({ next, why = 'Cannot change the secret' }: RotationState): StrongroomError {
   return new StrongroomError(FAILURES[next === undefined ? 0 : 1], why);
 }
@@ -142,12 +145,12 @@ function look(c: SecretRotationContext, path: string) {
   });
 }
 
-/** Settings for a leaked secret. */
+/** The settings that replace a rotation's own for a leaked secret: no grace period and no canary. */
 const atOnce = { graceMs: 0, canaryConsumers: [], canaryPercent: 0 } as const;
 
 /**
- * Makes the rotation due now, so that a new leader would continue it. If there is a trial, everybody gets its value
- * first.
+ * Marks a secret as leaked and its rotation as due now, so that a new leader would continue it. If there is a trial,
+ * everybody gets its value first.
  */
 function noteLeak(
   storage: StorageTransaction,
@@ -165,7 +168,7 @@ function noteLeak(
   states.write(at, path, { ...state, isLeaked: true, dueAtMs: c.nowMs }, c.nowMs);
 }
 
-/** Counts the result, and stores errors that the rotator does not. */
+/** Runs a step of a secret's rotation, counts its result, and stores errors that the rotator doesn't store itself. */
 async function worked(
   { count }: RotationParts,
   c: SecretRotationContext,
@@ -177,13 +180,13 @@ async function worked(
     await work();
   } catch (error) {
     if (!hasCode(error, ...FAILURES)) throw error;
-    // The rotator stores failed changes itself. This is for a previous value that could not be retired.
+    // This records a previous value that could not be retired. The rotator stores failed changes itself.
     await c.transact((storage) => noteStuck(storage, c, path, error.message));
     throw error;
   } finally {
     const { state: after } = (await look(c, path)) ?? {};
     const isFailed = (after?.failures ?? 0) > (before.failures ?? 0);
-    // A trial is counted when it has ended.
+    // A rotation with a trial is only counted when the trial has ended.
     const isDone = after !== undefined && isRotated(before, after) && after.canary === undefined;
     if (isFailed) count('failed');
     else if (isDone) count('done');
@@ -201,7 +204,7 @@ interface Prepared {
   readonly random: Random;
 }
 
-/** @returns whether the rotator has something to do. */
+/** Prepares a secret's state for the rotator, and returns whether the rotator has something to do. */
 async function prepare(
   storage: StorageTransaction,
   c: SecretRotationContext,
@@ -240,7 +243,7 @@ async function prepare(
   return true;
 }
 
-/** The reason why no new value can be generated, such as a missing password policy. */
+/** Returns the reason why no new value can be generated for a secret, such as a missing password policy. */
 function faultOf(storage: StorageTransaction, account: SecretAccount): string | undefined {
   try {
     account.fresh(storage);

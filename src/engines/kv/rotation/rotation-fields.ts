@@ -15,7 +15,7 @@ import { KEY_PREFIX } from './http-hook.ts';
 const FIELDS_MAX = 16;
 const TIMEOUT_MS_MAX = 300_000;
 const KEY_BYTES = { min: 24, max: 64 };
-/** 100 years. */
+/** The longest grace period of a previous value: 100 years. */
 const GRACE_MS_MAX = 100 * 365 * 86_400_000;
 
 /** The settings of a secret's rotation. */

@@ -8,7 +8,7 @@ import {
   requirePredecessorsRotated,
   shownStanding,
 } from '../../../accounts/index.ts';
-import { type Payload, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
+import { StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import {
   asDuty,
   CallerRights,
@@ -28,6 +28,7 @@ import {
   type StorageView,
   type WriteContext,
 } from '../../../vault/index.ts';
+import { warningsField } from '../../common-fields.ts';
 import * as messages from '../messages.ts';
 import { kinds, readConfig, Secret, secretNotFound, settingsInForce } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
@@ -49,7 +50,10 @@ import { usualPassword } from './secret-account.ts';
 
 const place = messages.placeRequest;
 const ROTATION = '{mount}/rotation/{path}';
-/** A separate path, so that a policy can allow running a rotation without changing its settings. */
+/**
+ * The path that runs a rotation. It differs from that of the settings, so that a policy can allow the one without the
+ * other.
+ */
 const ROTATE = '{mount}/rotate/{path}';
 const KEY_BYTES = 32;
 
@@ -113,7 +117,8 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
         await checkSettings(settings);
         hooks.requireProgram(settings.hookProgram);
         if (hookKey !== '') checkKey(hookKey);
-        // Reports a missing policy now, and not when the secret has to change.
+        // Generates a password as a test, so that a missing policy is reported now and not when the secret has to
+        // change.
         newPassword(c, settings.passwordPolicy, usualPassword(settings.length));
         if (dataNow(c.storage, { mount: c.mount, path }, c.nowMs) === undefined)
           throw secretNotFound();
@@ -145,7 +150,10 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
   });
 }
 
-/** During a trial, the other consumers read the previous version. */
+/**
+ * Requires a secret with a canary to retain two versions, because during a trial the other consumers read the previous
+ * one.
+ */
 function requireTwoVersions({ storage, mount }: WriteContext, path: string): void {
   const own = new Secret(storage, mount, path).requireRecord();
   if (settingsInForce(own, readConfig(storage, mount)).maxVersions < 2)
@@ -192,7 +200,7 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
           'Even while two values may work, one of which then stays valid; a value that nobody has read yet is kept as the previous version',
       },
     },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    response: { revision, warnings: warningsField },
     run: {
       kind: 'write',
       async handle(c, { path, force }) {
@@ -213,8 +221,8 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
   });
 
 /**
- * It is unknown which of the two values works, and only the vault has the new one. So that is stored as the previous
- * version.
+ * Stores the pending value of an interrupted rotation as the secret's previous version, because it is unknown which
+ * value works and only the vault has the new one.
  */
 function keepUnsure(c: WriteContext, path: string, { next, answered }: RotationState): void {
   const place = { mount: c.mount, path };
@@ -291,7 +299,7 @@ function takeBackRotation(parts: RotationParts): Operation {
   });
 }
 
-async function stateNow(parts: RotationParts, c: ProcedureContext, path: string): Promise<Payload> {
+async function stateNow(parts: RotationParts, c: ProcedureContext, path: string) {
   const read = (storage: StorageView) =>
     stateAt(parts, { ...requesterIn(c, storage), mount: c.mount }, path);
   return (await c.transact(read, { answer: (shown) => shown })).result;
@@ -304,7 +312,7 @@ function runRotation(parts: RotationParts): Operation {
     pathTemplate: ROTATE,
     capability: 'update',
     engine: 'kv',
-    // Writes to the secret don't have to wait for the hook, which may be slow.
+    // Marked as `makesNew`, so that writes to the secret don't have to wait for the hook, which may be slow.
     makesNew: true,
     request: {
       ...place,

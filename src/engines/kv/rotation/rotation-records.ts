@@ -11,28 +11,28 @@ import type { RotationSettings } from './rotation-fields.ts';
 
 /** The stored settings of a secret's rotation. */
 export interface Rotation extends RotationSettings {
-  /** The order as stored by older releases. `RotationOrder` now stores it. */
+  /** The rotation's predecessors as older releases stored them. `RotationOrder` stores them now. */
   readonly after: readonly string[];
-  /** Signs the requests to `hookUrl`; "" without one. */
+  /** The key that signs the requests to `hookUrl`; "" without one. */
   readonly hookKey: string;
   /** The namespace of the secret, for the hook. */
   readonly namespacePath: string;
-  /** The last request to the hook. */
+  /** The id and sequence number of the last request to the hook. */
   readonly asked?: { readonly id: string; readonly order: number };
 }
 
 /** The fields that rotate, with their values at one time. */
 export interface RotatedValues {
-  /** The id of the change that generated them; "" if a user wrote them. */
+  /** The id of the rotation that generated these values; "" if a user wrote them. */
   readonly id: string;
-  /** Null for fields that the secret does not have. */
+  /** The values by field name; null for fields that the secret doesn't have. */
   readonly values: Payload;
 }
 
 /** A new value that only some consumers read so far. */
 export interface Canary extends Trial {
   readonly version: number;
-  /** The version that the others read, and its values. */
+  /** The version that consumers outside the canary group read, and its values. */
   readonly formerVersion: number;
   readonly former: Login;
 }
@@ -48,7 +48,7 @@ export interface RotationState extends RotatingAccount {
   readonly canary?: Canary;
   /** Readers wait until this time, because the old value may not work during the change. */
   readonly heldUntilMs?: number;
-  /** The current value has leaked, so it is replaced for everybody at once, regardless of the settings. */
+  /** Whether the current value has leaked. It is then replaced for everybody at once, regardless of the settings. */
   readonly isLeaked?: boolean;
 }
 
@@ -64,7 +64,7 @@ class BesideSecrets<Kept extends object> {
     return this.#records.read(c, ...pathSegments(path, 'path'));
   }
 
-  /** @param dueAtMs 0 for no deadline. */
+  /** Stores the record for a secret's path. @param dueAtMs 0 for no deadline. */
   write(c: WritesMount, path: string, stored: Kept, dueAtMs = 0): void {
     this.#records.write(c, pathSegments(path, 'path'), stored, dueAtMs);
   }

@@ -26,12 +26,14 @@ import {
   valuesOf,
 } from './rotation-records.ts';
 
-/** More than 0, so that a crash between the change and its end leaves a record of the previous value. */
+/**
+ * The shortest grace period. It is more than 0, so that a crash during a change leaves a record of the previous value.
+ */
 const GRACE_MS_MIN = 1_000;
 const LENGTH = 32;
-/** The rotator uses this deadline for a change that has begun. */
+/** The wake-up time with which the rotator marks a change that has begun. */
 const BEGUN = 1;
-/** After this time, readers get a value even if the change has not ended. */
+/** The longest time that readers wait for a rotation. After it, they get a value even if the change has not ended. */
 const HOLD_MS = 30_000;
 const AGAIN_MS = 60_000;
 
@@ -71,7 +73,7 @@ export class SecretAccount implements RotationOf {
     if (state === undefined || state.next !== undefined) return state;
     const data = dataNow(storage, { mount, path: this.#path }, nowMs);
     if (data === undefined) return undefined;
-    // Someone may have written other values since the last change.
+    // The current values are read from the secret, because somebody may have written others since the last rotation.
     const found = valuesIn(data, this.#fields);
     const isOurs = JSON.stringify(valuesOf(state.login).values) === JSON.stringify(found.values);
     return isOurs ? state : { ...state, login: loginOf(found) };
@@ -92,7 +94,7 @@ export class SecretAccount implements RotationOf {
     const { mount, nowMs } = this.#c;
     const found = await this.#c.transact((storage) => {
       const state = states.read({ storage, mount }, this.#path);
-      // Also works for a deleted secret.
+      // The stored state is the fallback, so that the previous value of a deleted secret is retired too.
       return state && { former: state.former, login: (this.read(storage) ?? state).login };
     });
     const { former, login } = found ?? {};
@@ -118,7 +120,7 @@ export class SecretAccount implements RotationOf {
     return loginOf({ id: hex(random.bytes(12)), values: Object.fromEntries(values) });
   }
 
-  /** A leaked secret changes at once, regardless of the order. */
+  /** Whether the rotation has to wait for its predecessors. That of a leaked secret never does. */
   isHeldUp(storage: StorageTransaction, nowMs: number): boolean {
     const at = { storage, mount: this.#c.mount };
     if (states.read(at, this.#path)?.isLeaked === true) return false;
@@ -141,7 +143,8 @@ export class SecretAccount implements RotationOf {
     const at = { storage, mount };
     const state = withReason(account, this.#hook?.why ?? '');
     if (before?.canary !== undefined) {
-      // The previous value has to be restored, regardless of the schedule.
+      // After a failed trial the record stays due, because the previous value has to be restored regardless of the
+      // schedule.
       states.write(at, this.#path, state, wakeAtMs || nowMs + AGAIN_MS);
       return;
     }
@@ -201,7 +204,7 @@ export function rotationId(mount: Pick<MountRef, 'uuid'>, path: string): string 
   return `${hex(mount.uuid)} ${path}`;
 }
 
-/** Used without a hook, because no other system knows the value. */
+/** The server for secrets without a hook. It accepts everything, because no other system knows the value. */
 const nobodyElse: PasswordServer = {
   isSure: true,
   setPassword: () => Promise.resolve(),
@@ -213,13 +216,13 @@ function isPublished(before: RotationState | undefined, account: RotatingAccount
   return valuesOf(account.login).id === valuesOf(before.next).id;
 }
 
-/** The hook's reason is more specific than the rotator's. */
+/** Replaces the rotator's reason for a failure with the hook's, which is more specific. */
 function withReason(account: RotatingAccount, why: string): RotatingAccount {
   if (account.why === undefined || why === '') return account;
   return { ...account, why: `Cannot change the secret: ${why}` };
 }
 
-/** @param length 0 for the default. */
+/** Returns the default password policy for rotated secrets. @param length 0 for the default. */
 export function usualPassword(length: number): string {
   return `
 length = ${length || LENGTH}

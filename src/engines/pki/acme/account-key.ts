@@ -4,9 +4,9 @@ import { AcmeProblem, type ProblemKind } from './problem.ts';
 
 type Jwk = Readonly<Record<string, unknown>>;
 
-/** The key of an account, or of a certificate to revoke. */
+/** The public key of an ACME account, or of a certificate to revoke. */
 export interface AccountKey {
-  /** JSON with only the required members, in the order of RFC 7638. This is the stored form. */
+  /** The key as a JWK with only the required members, in the order of RFC 7638. This is the stored form. */
   readonly jwk: string;
   readonly thumbprint: string;
   readonly key: KeyObject;
@@ -28,17 +28,17 @@ const algorithms: Readonly<
   PS512: { kind: 'RSA', hash: 'sha512', isPss: true },
 };
 
-/** In alphabetical order, as RFC 7638 3.2 requires. */
+/** The required members of a JWK for each key type, in alphabetical order as RFC 7638 3.2 requires. */
 const members: Readonly<Record<string, readonly string[]>> = {
   EC: ['crv', 'kty', 'x', 'y'],
   OKP: ['crv', 'kty', 'x'],
   RSA: ['e', 'kty', 'n'],
 };
-/** Limits the cost of checking signatures for unauthenticated clients, which grows with the key and the exponent. */
+/** The allowed sizes of RSA account keys. They limit what checking the signature of an unauthenticated client costs. */
 const RSA_BITS = { min: 2048, max: 4096 };
 const EXPONENT_CHARACTERS_MAX = 6;
 
-/** @throws AcmeProblem `badPublicKey` */
+/** Parses and validates the JWK of an ACME client. @throws AcmeProblem `badPublicKey` */
 export function readAccountKey(given: unknown): AccountKey {
   const jwk = (typeof given === 'object' && given !== null ? given : {}) as Jwk;
   const names = members[String(jwk['kty'])];
@@ -84,7 +84,7 @@ function kindOf({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): string 
   ];
 }
 
-/** @throws AcmeProblem if the signature does not match the key. */
+/** Verifies the signature of an ACME message. @throws AcmeProblem if the signature does not match the key. */
 export function requireSignature(
   { key }: Pick<AccountKey, 'key'>,
   signed: { readonly algorithm: string; readonly text: string; readonly signature: Uint8Array },

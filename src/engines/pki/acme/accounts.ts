@@ -15,7 +15,7 @@ const DAY_MS = 86_400_000;
  * names are not ready yet, and clients don't register again by themselves.
  */
 const UNUSED_MS = 90 * DAY_MS;
-/** How long other accounts are stored after their last certificate has ended, because their owner may be away. */
+/** How long an ACME account is stored after its last certificate has expired, because its owner may come back. */
 const IDLE_MS = 365 * DAY_MS;
 const CONTACTS_MAX = 10;
 const fromOneAddress = { atOnce: 50, perHour: 50 };
@@ -71,7 +71,7 @@ export function keepAccount(
   certificateEndsAtMs: number,
 ): void {
   const endsAtMs = certificateEndsAtMs + IDLE_MS;
-  // Saves writes: at most one a day, however many certificates are issued.
+  // The account's end is only updated in steps of a day, so that issuing many certificates doesn't write it each time.
   if (record.endsAtMs + DAY_MS < endsAtMs)
     writeAccount(at, { id, record: { ...record, endsAtMs } });
 }
@@ -145,7 +145,7 @@ function shown(directory: Directory, { id, record }: Account): AcmeReply {
   };
 }
 
-/** @throws AcmeProblem */
+/** Validates the contact addresses of an ACME account. @throws AcmeProblem */
 function contactsIn(given: unknown): readonly string[] | undefined {
   if (given === undefined) return undefined;
   const isList = Array.isArray(given) && given.length <= CONTACTS_MAX;

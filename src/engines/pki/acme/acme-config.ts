@@ -46,7 +46,7 @@ const usual: AcmeConfig = {
   eabPolicy: 'not-required',
 };
 
-/** With the key by which nodes recognize each other's nonces. */
+/** The stored ACME configuration, with the key by which nodes verify each other's nonces. */
 interface StoredConfig extends AcmeConfig {
   readonly nonceKey: string;
 }
@@ -88,7 +88,7 @@ export const acmeConfigOperations: readonly Operation[] = [
   }),
 ];
 
-/** The role in "role:NAME"; undefined for other policies. */
+/** Returns the role that a default directory policy "role:NAME" names; undefined for other policies. */
 export const defaultRoleOf = ({ defaultDirectoryPolicy }: AcmeConfig): string | undefined =>
   /^role:(.+)$/s.exec(defaultDirectoryPolicy)?.[1];
 

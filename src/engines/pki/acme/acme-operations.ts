@@ -1,5 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
-import { defineOperation, type Operation } from '../../../vault/index.ts';
+import { defineOperation, type MessageOf, type Operation } from '../../../vault/index.ts';
 import { mount } from '../messages.ts';
 import { changeAccount, changeKey, newAccount } from './accounts.ts';
 import { acmeConfigOperations } from './acme-config.ts';
@@ -36,10 +35,10 @@ const jws = {
   about: 'The message with its signature, as flattened JWS (RFC 8555 6.2)',
 } as const;
 
-const rawAnswer = ({ status, type, headers, body }: Payload) => ({
-  status: Number(status),
-  headers: headers as Readonly<Record<string, string>>,
-  ...(body === '' ? {} : { type: String(type), body: String(body) }),
+const rawAnswer = ({ status, type, headers, body }: MessageOf<typeof answer>) => ({
+  status,
+  headers,
+  ...(body === '' ? {} : { type, body }),
 });
 
 type Face = readonly [name: string, below: string, summary: string];
@@ -48,7 +47,7 @@ const shared = { engine: 'pki', access: 'anonymous', response: answer } as const
 
 /** ACME (RFC 8555): clients that prove control of a name get a certificate for it, without a token. */
 export function acmeOperations(memory: Memory): readonly Operation[] {
-  /** The leader answers these requests, because they may write, or read what was just written. */
+  /** Declares an ACME operation that the leader answers, because it may write, or read what was just written. */
   const request = (
     [name, below, summary]: Face,
     run: (request: AcmeRequest) => Promise<AcmeReply>,
@@ -139,7 +138,7 @@ const { told: notAllowed } = new AcmeProblem('malformed', 'Send a signed message
   status: 405,
 });
 
-/** RFC 8555 6.3 requires this answer. */
+/** Rejects a GET request to a path that only accepts signed POST messages, as RFC 8555 6.3 requires. */
 const postOnly: Operation = defineOperation({
   ...shared,
   ...inEachDirectory(POSTED[0], { rawAnswer }),
@@ -191,10 +190,10 @@ const openOperations: readonly Operation[] = [
   defineOperation({
     ...shared,
     ...inEachDirectory('new-nonce', {
-      rawAnswer: (shown, { method }) => ({
-        ...rawAnswer(shown),
-        // RFC 8555 7.2.
-        ...(method === 'HEAD' || Number(shown['status']) !== 200 ? {} : { status: 204 }),
+      rawAnswer: (reply: MessageOf<typeof answer>, { method }) => ({
+        ...rawAnswer(reply),
+        // A new nonce comes with status 200 for HEAD, and with 204 for GET (RFC 8555 7.2).
+        ...(method === 'HEAD' || reply.status !== 200 ? {} : { status: 204 }),
       }),
     }),
     name: 'pki.acmeNewNonce',

@@ -2,14 +2,14 @@ import type { ShownProblem } from './problem.ts';
 
 /** An ACME account: a key in one directory. */
 export interface AccountRecord {
-  /** See `AccountKey.jwk`. */
+  /** The account's public key, in the form of `AccountKey.jwk`. */
   readonly jwk: string;
-  /** See `Directory.id`. An account for one role is not valid for another. */
+  /** The id of the ACME directory that the account belongs to. An account for one role is not valid for another. */
   readonly directory: string;
   readonly status: 'valid' | 'deactivated';
   readonly contacts: readonly string[];
   readonly createdAtMs: number;
-  /** The external account that it was created with. */
+  /** The id of the external account that this account was created with. */
   readonly bindingId?: string;
   /** The entity that created the external account. */
   readonly madeBy?: string;
@@ -33,11 +33,11 @@ export interface OrderRecord {
   readonly identifiers: readonly Identifier[];
   readonly authorizations: readonly string[];
   readonly endsAtMs: number;
-  /** The certificate that it replaces (RFC 9773 5). */
+  /** The certificate that the order renews (RFC 9773 5). */
   readonly replaces?: string;
-  /** In hex; absent until the certificate is issued. */
+  /** The serial number of the order's certificate in hex; absent until it is issued. */
   readonly serial?: string;
-  /** The issuer that has signed it. */
+  /** The id of the issuer that signed the order's certificate. */
   readonly issuerId?: string;
 }
 
@@ -46,7 +46,7 @@ export type ChallengeType = (typeof challengeTypes)[number];
 
 /** The state of a client's proof that it controls a name. */
 export interface AuthorizationRecord {
-  /** Without the "*." of a wildcard. */
+  /** The name to prove, without the "*." of a wildcard. */
   readonly identifier: Identifier;
   readonly isWildcard: boolean;
   readonly status: 'pending' | 'valid' | 'invalid' | 'deactivated';
@@ -62,17 +62,17 @@ export interface AuthorizationRecord {
 /** A challenge that is checked at the record's deadline. */
 export interface ValidationRecord {
   readonly type: ChallengeType;
-  /** Number of failed attempts. */
+  /** The number of failed attempts to validate the challenge. */
   readonly failures: number;
 }
 
 /** An external account, which can be used once (RFC 8555 7.3.4). */
 export interface BindingRecord {
-  /** The entity that created it. */
+  /** The entity that created the external account. */
   readonly madeBy?: string;
-  /** In base64url. */
+  /** The external account's MAC key, in base64url. */
   readonly key: string;
-  /** See `Directory.id`, and the path that people see. */
+  /** The id of the external account's ACME directory, and the directory's path for display. */
   readonly directory: string;
   readonly directoryPath: string;
   readonly createdAtMs: number;

@@ -1,7 +1,7 @@
 import { RecentCache } from '../../../lib/index.ts';
 import { AcmeProblem } from './problem.ts';
 
-/** How often a client without a token may write. */
+/** A rate limit for writes by ACME clients, which have no token. */
 export interface Allowance {
   readonly atOnce: number;
   readonly perHour: number;
@@ -14,7 +14,11 @@ const ASKERS_MAX = 10_000;
 export class Allowances {
   readonly #left = new RecentCache<string, { left: number; atMs: number }>({ sizeMax: ASKERS_MAX });
 
-  /** @param who identifies the clients that share the allowance. @throws AcmeProblem `rateLimited` */
+  /**
+   * Counts one write against a rate limit.
+   * @param who identifies the clients that share the limit.
+   * @throws AcmeProblem `rateLimited`
+   */
   take(who: string, { atOnce, perHour }: Allowance, nowMs: number): void {
     const known = this.#left.get(who) ?? { left: atOnce, atMs: nowMs };
     const sinceMs = Math.max(0, nowMs - known.atMs);
@@ -30,7 +34,7 @@ export class Allowances {
     known.left--;
   }
 
-  /** Returns a part of the allowance after the record was deleted. */
+  /** Gives one write back to a rate limit, after the record that it created was deleted. */
   giveBack(who: string, { atOnce }: Allowance): void {
     const known = this.#left.get(who);
     if (known !== undefined) known.left = Math.min(atOnce, known.left + 1);

@@ -11,8 +11,8 @@ import { accountOf } from './sender.ts';
 import type { AcmeReply, AcmeRequest } from './serve.ts';
 
 /**
- * Names of one account that can be checked or wait for a retry at the same time. The leader has capacity for several
- * such accounts.
+ * The most challenges of one account that can be in validation or wait for a retry at the same time. The leader has
+ * capacity for several such accounts.
  */
 const UNDER_WAY_MAX = 250;
 const ID = /^[0-9a-f-]{36}$/;
@@ -66,7 +66,10 @@ export async function challenge(r: AcmeRequest): Promise<AcmeReply> {
   });
 }
 
-/** In its own transaction, so that concurrent challenges don't conflict. */
+/**
+ * Limits an account's pending challenges. It counts them in a separate transaction, so that concurrent challenges don't
+ * conflict.
+ */
 async function requireFewUnderWay(r: AcmeRequest, accountId: string): Promise<void> {
   const names = await r.transact((at) =>
     someNames(at, 'acmeValidation', [accountId], UNDER_WAY_MAX),
@@ -77,7 +80,7 @@ async function requireFewUnderWay(r: AcmeRequest, accountId: string): Promise<vo
   });
 }
 
-/** @param atMs time of the check. */
+/** Schedules the validation of a challenge. @param atMs when it runs. */
 export function writeValidation(
   at: WriteIn,
   path: readonly string[],
@@ -113,7 +116,7 @@ function shownAuthorization(
 ): AcmeReply {
   const { identifier, isWildcard, status, endsAtMs, chosen } = record;
   const isOver = status === 'pending' && endsAtMs <= nowMs;
-  // After a decision, only the challenge that led to it is returned (RFC 8555 7.1.4).
+  // Once an authorization is decided, only the challenge that decided it is returned (RFC 8555 7.1.4).
   const types = status === 'pending' || chosen === undefined ? typesFor(record) : [chosen];
   return {
     headers: soon(record),
@@ -127,7 +130,7 @@ function shownAuthorization(
   };
 }
 
-/** Asks the client to poll again after this many seconds, while the check is under way. */
+/** Adds a Retry-After header while a challenge is being validated, so that the client polls again. */
 const soon = ({ status, chosen }: AuthorizationRecord): Readonly<Record<string, string>> =>
   status === 'pending' && chosen !== undefined ? { 'retry-after': '1' } : {};
 

@@ -16,8 +16,8 @@ import { directoryId, directoryPath } from './directory.ts';
 import { directoryFields, inEachDirectory } from './directory-paths.ts';
 
 /**
- * Secret scanners recognize the key by this prefix. It also prevents a "-" at the start, which a shell command would
- * take for an option.
+ * The prefix of external account keys, by which secret scanners recognize them. It also prevents a "-" at the start,
+ * which a shell command would take for an option.
  */
 const KEY_START = Buffer.from('vault-eab-0-', 'base64url');
 

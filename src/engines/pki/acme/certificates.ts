@@ -47,7 +47,9 @@ function stored(at: ReadIn, serial: string) {
   return found && { ...found, der: new Uint8Array(Buffer.from(found.certificate, 'base64')) };
 }
 
-/** Revocation reasons for a certificate's holder. The others are for authorities, or undo a revocation. */
+/**
+ * The revocation reasons that a certificate's holder may state. The others are for authorities, or undo a revocation.
+ */
 const REASONS = [0, 1, 3, 4, 5, 9] as const;
 
 /** Revokes a certificate for the account that ordered it, or for the holder of its key (RFC 8555 7.6). */
@@ -96,7 +98,7 @@ function certificateIn(der: Uint8Array): ReadCertificate {
   }
 }
 
-/** Clients may ask again after this many seconds. */
+/** The number of seconds after which an ACME client should request renewal information again. */
 const RETRY_AFTER_SECONDS = 21_600;
 
 /**

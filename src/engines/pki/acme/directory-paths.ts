@@ -1,7 +1,7 @@
 import type { OperationFace } from '../../../vault/index.ts';
 import { type DirectoryRef, directoryPath } from './directory.ts';
 
-/** The path selects one of the mount's directories. */
+/** The path fields that select one of the mount's ACME directories. */
 export const directoryFields = {
   issuerRef: { type: 'string', max: 128, about: 'Issuer that the directory belongs to, if any' },
   role: { type: 'string', max: 128, about: 'Role that the directory belongs to, if any' },

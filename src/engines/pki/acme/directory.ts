@@ -11,9 +11,9 @@ import { AcmeProblem, malformed } from './problem.ts';
 
 /** Selects one of a mount's directories. Each issuer and role has its own, and so has the mount. */
 export interface DirectoryRef {
-  /** "" for the issuer of the role or the mount. */
+  /** The directory's issuer; "" for the issuer of the role or the mount. */
   readonly issuerRef: string;
-  /** "" for the default rules of the mount. */
+  /** The directory's role; "" for the default rules of the mount. */
   readonly role: string;
 }
 
@@ -21,7 +21,7 @@ export interface DirectoryRef {
 export interface Directory {
   /** Identifies the directory in records. */
   readonly id: string;
-  /** All of its URLs begin with this, such as "https://vault.example:8200/v1/pki/acme/". */
+  /** The prefix of all URLs of the directory, such as "https://vault.example:8200/v1/pki/acme/". */
   readonly base: string;
   readonly config: AcmeConfig;
   readonly nonceKey: Uint8Array;
@@ -29,7 +29,7 @@ export interface Directory {
   readonly issuer: Issuer;
 }
 
-/** The path below the mount, such as "roles/web/acme". */
+/** Returns an ACME directory's path below the mount, such as "roles/web/acme". */
 export function directoryPath({ issuerRef, role }: DirectoryRef): string {
   const parts = [
     issuerRef === '' ? '' : `issuer/${issuerRef}/`,
@@ -38,16 +38,19 @@ export function directoryPath({ issuerRef, role }: DirectoryRef): string {
   return `${parts.join('')}acme`;
 }
 
-/** Unambiguous, because names of issuers can't contain ":". */
+/**
+ * Joins issuer and role to the id of an ACME directory. It is unambiguous, because names of issuers can't contain ":".
+ */
 export const directoryId = ({ issuerRef, role }: DirectoryRef): string => `${issuerRef}:${role}`;
 
 /**
+ * Loads an ACME directory with its rules.
  * @throws AcmeProblem if the directory is closed or cannot issue anything.
  * @throws StrongroomError `pki.not-found` while ACME is disabled.
  */
 export function openDirectory(at: ReadIn, ref: DirectoryRef): Directory {
   const config = acmeConfig(at);
-  // As in Vault, without a body that an ACME client could take for an answer.
+  // Disabled ACME answers "not found" as in Vault, without a body that an ACME client could take for a response.
   if (!config.enabled)
     throw failure('pki.not-found', 'ACME is not enabled for this mount: see config/acme');
   const role = asServed(config, rulesOf(at, config, ref.role));
@@ -95,7 +98,9 @@ const anyName: Role = {
   requireCn: false,
 };
 
-/** The proof only covers a server with this name, so certificates are limited to servers. */
+/**
+ * Limits a role to server certificates for ACME, because a challenge only proves control of a server with that name.
+ */
 function asServed<Rules extends Role>({ allowRoleExtKeyUsage }: AcmeConfig, role: Rules): Rules {
   if (allowRoleExtKeyUsage) return role;
   return {

@@ -27,11 +27,11 @@ import type { AcmeReply, AcmeRequest } from './serve.ts';
 import { bytesOf } from './signed-message.ts';
 
 const DAY_MS = 86_400_000;
-/** ACME clients renew automatically, so they don't need a longer life. */
+/** The longest lifetime of an ACME certificate. Clients renew automatically, so they don't need more. */
 const CERTIFICATE_MS_MAX = 90 * DAY_MS;
 /** How long the certificate can be downloaded from its order. */
 const FETCHED_MS = 7 * DAY_MS;
-/** Longest common name (RFC 5280, appendix A). */
+/** The maximum length of a common name (RFC 5280, appendix A). */
 const COMMON_NAME_MAX = 64;
 
 /** Issues the certificate of an order after its names were proven (RFC 8555 7.4). */
@@ -42,7 +42,7 @@ export async function finalize(r: AcmeRequest): Promise<AcmeReply> {
   const request = requestIn(r.sender.fields?.['csr']);
   if (request.key.equals(r.sender.key.key))
     throw badCsr('The certificate needs a key of its own, not that of the account');
-  // Retries of an order run one after the other, because requests with the same path do.
+  // Retries of an order don't overlap, because requests with the same path run one after the other.
   const plan = await r.transact((at) => {
     const known = requireOrder(at, account.id, id);
     const status = statusOf(at, known, nowMs);
@@ -80,7 +80,7 @@ export async function finalize(r: AcmeRequest): Promise<AcmeReply> {
   );
 }
 
-/** The rules of a role, with a shorter maximum life. */
+/** Shortens the maximum lifetime of a role to the limit for ACME certificates. */
 function within<Rules extends Role>(
   role: Rules,
   mount: MountRef,
@@ -92,7 +92,7 @@ function within<Rules extends Role>(
   return { ...role, maxTtlMs, notAfter };
 }
 
-/** @throws AcmeProblem `badCSR` */
+/** Parses the signing request with which a client finalizes an order. @throws AcmeProblem `badCSR` */
 function requestIn(csr: unknown): ReadRequest {
   const request = asBadCsr(() => readRequest(bytesOf(csr)));
   if (authorityIn(request.extensions) !== undefined)
@@ -100,7 +100,7 @@ function requestIn(csr: unknown): ReadRequest {
   return request;
 }
 
-/** The names for the certificate. The request must not contain others than the order. */
+/** Returns the names for an order's certificate. The signing request must not contain any that the order lacks. */
 function namesFor(request: ReadRequest, { order }: KnownOrder, role: Role): WantedNames {
   const { altNames, subjectParts } = request;
   const [commonName = '', ...more] = subjectParts.commonName ?? [];

@@ -3,11 +3,11 @@ import type { Identifier } from './acme-records.ts';
 import { AcmeProblem, malformed } from './problem.ts';
 
 const IDENTIFIERS_MAX = 100;
-/** Lowercase ASCII, as in certificates (RFC 8555 7.1.4). */
+/** Matches a host name in lowercase ASCII, as in certificates (RFC 8555 7.1.4). */
 const HOST =
   /^(?:\*\.)?(?:[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9])?\.)*[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
-/** @throws AcmeProblem */
+/** Parses and validates the names in an ACME order. @throws AcmeProblem */
 export function identifiersIn(given: unknown): readonly Identifier[] {
   if (!Array.isArray(given) || given.length === 0 || given.length > IDENTIFIERS_MAX)
     throw malformed(`"identifiers" has to be a list of 1 to ${IDENTIFIERS_MAX}`);

@@ -1,12 +1,12 @@
 import { createHmac } from 'node:crypto';
 import { equalBytes, type Random } from '../../../lib/index.ts';
 
-/** The longest pause between two requests. After that, the client needs a new nonce. */
+/** The lifetime of a nonce. A client that pauses longer between two requests needs a new one. */
 const LIFE_MS = 3_600_000;
 const TIME_BYTES = 6;
 const RANDOM_BYTES = 10;
 const PROOF_BYTES = 16;
-/** Limit of stored nonces. If it is reached, all earlier ones count as used. */
+/** The most used nonces that the leader remembers. When the limit is reached, all earlier nonces count as used. */
 const USED_MAX = 100_000;
 /** A longer gap between two calls of `leads` means that another node may have led in between. */
 const LEAD_GAP_MS = 3_000;
@@ -31,7 +31,7 @@ export function madeAt(key: Uint8Array, nonce: string, nowMs: number): number | 
     text.length === TIME_BYTES + RANDOM_BYTES && bytes.toString('base64url') === nonce;
   if (!isWhole || !equalBytes(proofOf(key, text), bytes.subarray(-PROOF_BYTES))) return undefined;
   const atMs = text.readUIntBE(0, TIME_BYTES);
-  // Allows for differences between the clocks of nodes.
+  // A nonce from the near future is accepted too, because the clocks of nodes may differ.
   return Math.abs(nowMs - atMs) <= LIFE_MS ? atMs : undefined;
 }
 
@@ -48,13 +48,13 @@ export class UsedNonces {
   #sinceMs = Number.POSITIVE_INFINITY;
   #ledAtMs = Number.NEGATIVE_INFINITY;
 
-  /** Called regularly while this node leads. */
+  /** Records that this node is still the leader. It is called regularly while it is. */
   leads(nowMs: number): void {
     if (nowMs - this.#ledAtMs > LEAD_GAP_MS) this.#forget(nowMs);
     this.#ledAtMs = nowMs;
   }
 
-  /** @returns false if the nonce was used, or may have been. */
+  /** Marks a nonce as used. @returns false if the nonce was used, or may have been. */
   take(nonce: string, madeAtMs: number, nowMs: number): boolean {
     if (this.#sinceMs === Number.POSITIVE_INFINITY || this.#used.size >= USED_MAX)
       this.#forget(nowMs);

@@ -20,14 +20,16 @@ import type { AcmeQuestion, AcmeReply, AcmeRequest } from './serve.ts';
 
 const ORDER_MS = 86_400_000;
 const fromOneAccount = { atOnce: 1_000, perHour: 1_000 };
-/** Limit for orders without a certificate, which are deleted after a day. Completed ones don't count. */
+/** The rate limit for orders without a certificate, which are deleted after a day. Completed orders don't count. */
 export const openOrders = { atOnce: 5_000, perHour: 5_000 / 24 };
 export const openOrdersOf = (accountId: string): string => `open orders ${accountId}`;
 
-/** ACME clients have no token, so names that depend on the requester's identity are not allowed. */
+/** The requester for ACME orders. It has no identity, so a role's templates that depend on one allow no names. */
 export const nobody: Requester = { displayName: '', identity: undefined };
 
-/** The holder that people see. Only this account may revoke the certificate without its key. */
+/**
+ * The holder that is stored with an ACME account's certificates. Only this account may revoke them without their key.
+ */
 export const holderOf = (accountId: string): string => `ACME account ${accountId}`;
 
 /** Creates an order (RFC 8555 7.4). */
@@ -73,9 +75,9 @@ export async function newOrder(r: AcmeRequest): Promise<AcmeReply> {
   });
 }
 
-/** @throws AcmeProblem naming each name that the role does not allow. */
+/** Checks the names of an order against the role. @throws AcmeProblem naming each name that the role does not allow. */
 function requireAllowed(rules: Role, identifiers: readonly Identifier[]): void {
-  // The common name is only known later, from the signing request.
+  // No common name is required yet, because it only comes later with the signing request.
   const role = { ...rules, requireCn: false };
   const problems = identifiers.flatMap((identifier) => {
     const names = { dns: [] as string[], ips: [] as string[] };
@@ -113,7 +115,7 @@ export interface KnownOrder {
 
 const ID = /^[0-9a-f-]{36}$/;
 
-/** @throws AcmeProblem also for an order of another account. */
+/** Reads an order of an account. @throws AcmeProblem also for an order of another account. */
 export function requireOrder(at: ReadIn, accountId: string, id: string): KnownOrder {
   const order = ID.test(id) ? readRecord<OrderRecord>(at, 'acmeOrder', [accountId, id]) : undefined;
   if (order === undefined)
@@ -123,7 +125,7 @@ export function requireOrder(at: ReadIn, accountId: string, id: string): KnownOr
 
 export type OrderStatus = 'pending' | 'ready' | 'valid' | 'invalid';
 
-/** The status follows from that of its authorizations (RFC 8555 7.1.6). */
+/** Derives an order's status from those of its authorizations (RFC 8555 7.1.6). */
 export function statusOf(at: ReadIn, { accountId, order }: KnownOrder, nowMs: number): OrderStatus {
   if (order.serial !== undefined) return 'valid';
   if (order.endsAtMs <= nowMs) return 'invalid';

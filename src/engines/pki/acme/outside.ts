@@ -4,7 +4,7 @@ import { isOutsideAddress } from '../../../egress/index.ts';
 import { type Cancellation, Networks } from '../../../lib/index.ts';
 import { AcmeProblem } from './problem.ts';
 
-/** Limits the connections for checking challenges. Only the node's own configuration sets them. */
+/** The limits on connections for validating ACME challenges. Only the node's own configuration sets them. */
 export interface OutsideOptions {
   /** Networks that may be reached although they are loopback, link-local, or have a cloud's metadata service. */
   readonly allowAddresses: readonly string[];
@@ -45,7 +45,7 @@ export class Outside {
       : new AcmeProblem('connection', `This server does not go to the address of ${host}`);
   }
 
-  /** @throws AcmeProblem */
+  /** Looks up the TXT records of a name. @throws AcmeProblem */
   async textsOf(name: string, resolver: string, signal: Cancellation): Promise<readonly string[]> {
     const records = await queryDns(resolver, signal, name, (server) => server.resolveTxt(name));
     return records.map((parts) => parts.join(''));
@@ -58,7 +58,7 @@ async function addressesOf(
   signal: Cancellation,
 ): Promise<readonly string[]> {
   if (resolver === '') {
-    // The system's resolver also knows local names, for example from its hosts file.
+    // The system's resolver is used here, because it also knows local names, for example from its hosts file.
     const found = await lookup(host, { all: true }).catch((error: unknown) => {
       throw unknownName(host, error);
     });

@@ -35,7 +35,7 @@ export interface ShownProblem {
 
 export interface ProblemOptions {
   readonly status?: number;
-  /** Additional members, such as `algorithms`. */
+  /** Additional members of the problem document, such as `algorithms`. */
   readonly members?: Readonly<Record<string, unknown>>;
   readonly headers?: Readonly<Record<string, string>>;
 }

@@ -7,7 +7,7 @@ import { madeAt } from './nonces.ts';
 import { AcmeProblem, malformed } from './problem.ts';
 import { fieldsIn, type SignedMessage } from './signed-message.ts';
 
-/** An account, which clients identify by its URL. */
+/** An ACME account, which clients identify by its URL. */
 export interface Account {
   readonly id: string;
   readonly record: AccountRecord;
@@ -16,9 +16,9 @@ export interface Account {
 /** The sender of a message whose signature is valid. */
 export interface Sender {
   readonly key: AccountKey;
-  /** Undefined if the message has a key instead of an account. */
+  /** The sender's account; undefined if the message has a key instead. */
   readonly account: Account | undefined;
-  /** Undefined for a message that only reads. */
+  /** The message's payload; undefined for a message that only reads. */
   readonly fields: Readonly<Record<string, unknown>> | undefined;
   readonly nonce: { readonly text: string; readonly madeAtMs: number };
 }
@@ -57,7 +57,10 @@ function accountAt(at: ReadIn, directory: Directory, kid: string): Account {
 
 const ID = /^[0-9a-f-]{36}$/;
 
-/** @throws AcmeProblem if the account does not exist, was deactivated, or lacks a required external account. */
+/**
+ * Reads a valid ACME account.
+ * @throws AcmeProblem if the account does not exist, was deactivated, or lacks a required external account.
+ */
 export function requireAccount(at: ReadIn, directory: Directory, id: string): Account {
   const record = ID.test(id) ? readRecord<AccountRecord>(at, 'acmeAccount', [id]) : undefined;
   if (record === undefined || record.directory !== directory.id) throw noAccount();
@@ -74,7 +77,7 @@ export function requireAccount(at: ReadIn, directory: Directory, id: string): Ac
 const noAccount = () =>
   new AcmeProblem('accountDoesNotExist', 'There is no such account in this directory');
 
-/** @throws AcmeProblem if the message has a key instead of an account. */
+/** Returns the account that signed a message. @throws AcmeProblem if the message has a key instead of an account. */
 export function accountOf({ account }: Sender): Account {
   if (account === undefined) throw malformed('The message has to name its account: send "kid"');
   return account;

@@ -16,17 +16,17 @@ import { readSignedMessage } from './signed-message.ts';
 
 /** The response to an ACME client. */
 export interface AcmeReply {
-  /** 200 by default. */
+  /** The HTTP status; 200 by default. */
   readonly status?: number;
   readonly json?: object;
-  /** Instead of JSON. */
+  /** A body of another media type than JSON. */
   readonly text?: { readonly type: string; readonly body: string };
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** The fields that all ACME operations share. */
 export interface AsSent extends DirectoryRef {
-  /** The ids from the URL. */
+  /** The ids of the requested object, from the URL. */
   readonly id: string;
   readonly part: string;
   readonly jws: Uint8Array;
@@ -36,19 +36,18 @@ export interface AsSent extends DirectoryRef {
 interface SignedRequest {
   readonly directory: Directory;
   readonly sender: Sender;
-  /** The URL of the request. */
   readonly url: string;
   readonly id: string;
   readonly part: string;
   readonly nowMs: number;
 }
 
-/** A request that only reads, so any node can answer it. */
+/** A signed ACME request that only reads, so any node can answer it. */
 export interface AcmeQuestion extends SignedRequest {
   readonly at: ReadContext & ReadIn;
 }
 
-/** A request that may write. */
+/** A signed ACME request that may write, so the leader answers it. */
 export interface AcmeRequest extends SignedRequest {
   readonly mount: MountRef;
   readonly random: Random;
@@ -57,13 +56,13 @@ export interface AcmeRequest extends SignedRequest {
   readonly place: string;
   /** The group of addresses that share a rate limit. */
   readonly address: string;
-  /** For work that needs more than a transaction, such as signing. */
+  /** The procedure's context, for work that needs more than a transaction, such as signing. */
   readonly procedure: ProcedureContext;
-  /** Fails if the sender's account is not valid any more. */
+  /** Runs a transaction, which fails if the sender's account is no longer valid. */
   transact<T>(run: (at: WriteIn) => T | Promise<T>): Promise<T>;
 }
 
-/** State that the leader has in memory for its clients. */
+/** The state that the leader holds in memory for ACME clients: used nonces and rate limits. */
 export interface Memory {
   readonly usedNonces: UsedNonces;
   readonly allowances: Allowances;
@@ -71,7 +70,10 @@ export interface Memory {
 
 type Answer = { status: number; type: string; headers: Record<string, string>; body: string };
 
-/** @param below the rest of the URL, after the directory's. */
+/**
+ * Verifies and answers a signed ACME request that only reads.
+ * @param below the rest of the URL, after the directory's.
+ */
 export async function answerQuestion(
   c: ReadContext,
   asked: AsSent,
@@ -89,7 +91,7 @@ export async function answerQuestion(
   });
 }
 
-/** The same for requests without a signed message. */
+/** Answers an ACME request that needs no signed message. */
 export async function answerAnybody(
   c: ReadContext,
   asked: DirectoryRef,
@@ -139,7 +141,7 @@ export async function answerRequest(
       async transact(run) {
         const done = await c.transact((storage) => {
           const writing = { storage, mount };
-          // The account may have been deactivated since.
+          // The account is checked in each transaction, because it may have been deactivated since the request began.
           if (account !== undefined) requireAccount(writing, directory, account.id);
           return run(writing);
         });
@@ -195,7 +197,7 @@ export function answerOf(
 
 function problemOf(error: unknown): AcmeProblem | undefined {
   if (error instanceof AcmeProblem) return error;
-  // A refusal of the role or the issuer.
+  // A refusal by the role or the issuer becomes an ACME problem, too.
   if (hasCode(error, 'request.invalid') && error instanceof StrongroomError)
     return new AcmeProblem('malformed', error.message);
   return undefined;

@@ -4,26 +4,26 @@ import { malformed } from './problem.ts';
 /** A message of an ACME client: a flattened JWS (RFC 8555 6.2). Its signature is not verified yet. */
 export interface SignedMessage {
   readonly algorithm: string;
-  /** "" for none. */
+  /** The message's anti-replay nonce; "" for none. */
   readonly nonce: string;
   readonly url: string;
   /** Identifies the sender by the URL of their account. New accounts send `jwk`, the key itself. */
   readonly kid: string | undefined;
   readonly jwk: unknown;
   readonly payload: Uint8Array;
-  /** The signed text. */
+  /** The text that the signature covers. */
   readonly text: string;
   readonly signature: Uint8Array;
 }
 
 type Members = Readonly<Record<string, unknown>>;
 
-/** @throws AcmeProblem `malformed` */
+/** Parses the body of an ACME request as a JWS. @throws AcmeProblem `malformed` */
 export function readSignedMessage(bytes: Uint8Array): SignedMessage {
   return signedMessageOf(jsonIn(bytes, 'The body'));
 }
 
-/** @throws AcmeProblem `malformed` */
+/** Parses a JWS that is already decoded from JSON. @throws AcmeProblem `malformed` */
 export function signedMessageOf(sent: unknown): SignedMessage {
   const jws = membersOf(sent, 'The message');
   if ('header' in jws || 'signatures' in jws)
@@ -35,7 +35,8 @@ export function signedMessageOf(sent: unknown): SignedMessage {
   };
   const head = membersOf(jsonIn(bytesOf(parts.protected), 'The header'), 'The header');
   const { alg, nonce = '', url, kid, jwk } = head;
-  // Ignoring a critical extension could change the meaning of what was signed (RFC 7515 4.1.11, RFC 7797).
+  // Critical extensions are rejected, because ignoring one could change the meaning of what was signed (RFC 7515
+  // 4.1.11, RFC 7797).
   if ('crit' in head || 'b64' in head) throw malformed('The header asks for extensions of JWS');
   if (typeof alg !== 'string' || typeof url !== 'string' || typeof nonce !== 'string')
     throw malformed('The header lacks "alg", "nonce" or "url"');

@@ -18,10 +18,10 @@ type EndedContext = Parameters<NonNullable<NonNullable<Plugin['records']>[string
 
 /** Pauses between attempts, because a new DNS record or file may take a while to be visible everywhere. */
 const PAUSES_MS: readonly number[] = [1_000, 2_000, 4_000, 8_000];
-/** Well below the leader's time limit for one record. */
+/** The timeout for one validation attempt. It is well below the leader's time limit for one record's background job. */
 const TRY_MS = 10_000;
 
-/** The input for a validation; undefined if the authorization was decided or deleted. */
+/** Reads what is needed to validate a challenge; undefined if its authorization was decided or deleted. */
 function findTask(at: ReadIn, [accountId = '', id = '']: readonly string[], nowMs: number) {
   const account = readRecord<AccountRecord>(at, 'acmeAccount', [accountId]);
   const found = readRecord<AuthorizationRecord>(at, 'acmeAuthorization', [accountId, id]);

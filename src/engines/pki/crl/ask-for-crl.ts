@@ -1,7 +1,7 @@
 import { type WriteIn, writeRecord } from '../mount-records.ts';
 
 /**
- * Requests a new revocation list, which the leader makes within two seconds.
+ * Schedules a new revocation list, which the leader builds within two seconds.
  * @param why distinguishes requests, because writing the same record again would change nothing.
  */
 export function askForCrl(at: WriteIn, crlId: string, atMs: number, why: string): void {

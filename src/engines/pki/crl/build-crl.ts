@@ -19,14 +19,14 @@ import {
 } from './crl-state.ts';
 import { crlEntry, entriesIn, serialOfEntry, signList } from './signed-list.ts';
 
-/** The context of the leader's background jobs. */
+/** The parts of a background job's context that building a revocation list needs. */
 export interface CrlContext {
   readonly mount: MountRef;
   readonly nowMs: number;
   readonly transact: <T>(run: (storage: StorageTransaction) => T | Promise<T>) => Promise<T>;
 }
 
-/** Revocations that one transaction adds. */
+/** The most revocations that one transaction adds to a revocation list. */
 const REVOCATIONS_AT_ONCE = 500;
 
 /**
@@ -93,7 +93,7 @@ function wantedList(
   return isLate || forced === 'delta' ? 'delta' : undefined;
 }
 
-/** When the next list has to be made, so that clients never have an expired one. */
+/** Returns when a revocation list has to be rebuilt, so that clients never have an expired one. */
 function renewalOf({ thisUpdateMs, nextUpdateMs }: SignedList, config: CrlConfig): number {
   const lifeMs = nextUpdateMs - thisUpdateMs;
   return nextUpdateMs - Math.min(config.autoRebuildGracePeriodMs, lifeMs / 2);
@@ -106,7 +106,7 @@ function dueAt({ complete, delta }: CrlState, config: CrlConfig, nowMs: number):
     : Math.min(completeMs, delta.thisUpdateMs + config.deltaRebuildIntervalMs);
 }
 
-/** @returns false if another list was published in the meantime. */
+/** Stores a signed revocation list as the current one. @returns false if another list was published in the meantime. */
 async function publish(
   c: CrlContext,
   crlId: string,
@@ -158,7 +158,8 @@ async function appendNewRevocations(
   crlId: string,
   after: string | undefined,
 ): Promise<string | undefined> {
-  // Read in its own transaction, so that concurrent revocations don't conflict with the write.
+  // The pending revocations are listed in a separate transaction, so that concurrent revocations don't conflict with
+  // the write.
   const names = await c.transact((storage) =>
     someNames({ storage, mount: c.mount }, 'crlNews', [crlId], REVOCATIONS_AT_ONCE, after),
   );
@@ -184,7 +185,7 @@ const newRevocationKey = (at: ReadIn, crlId: string, serial: string) =>
   readRecord<Pick<RevocationRecord, 'revokedAtMs' | 'reason'>>(at, 'crlNews', [crlId, serial]);
 
 /**
- * Copies one part into the next series, without the entries that were cleaned up.
+ * Copies one part of a revocation list's entries into the next series, without those that were tidied up.
  * @returns whether there is more to copy.
  */
 async function copyPart(c: CrlContext, crlId: string): Promise<boolean> {

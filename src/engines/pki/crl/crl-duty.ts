@@ -6,7 +6,10 @@ import { buildCrl } from './build-crl.ts';
 import { crlConfig } from './crl-config.ts';
 import { readCrlState } from './crl-state.ts';
 
-/** Makes the revocation lists that are due. A request in the meantime changes the record, which makes it due again. */
+/**
+ * The background job that builds a revocation list when it is due. A revocation in the meantime changes the record,
+ * which makes it due again.
+ */
 export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '']) => {
   const nextMs = await buildCrl(c, crlId);
   await c.settle((storage) => {
@@ -16,14 +19,16 @@ export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '
   });
 };
 
-/** Longest list, in bytes, that is made during a request. This takes a few milliseconds. */
+/**
+ * The size in bytes of the longest revocation list that is rebuilt during a request, which takes a few milliseconds.
+ */
 const SHORT_BYTES = 16 * 1024;
-/** Most pending revocations that one request includes. */
+/** The most pending revocations that a request adds to a revocation list itself. */
 const FEW = 32;
 
 /**
- * Updates a short list at once, so that a revocation is visible right after the request. A long list is left to the
- * background job, and so is one whose issuer does not answer.
+ * Rebuilds a short revocation list at once, so that a revocation is visible right after the request. A long list is
+ * left to the background job, and so is one whose issuer does not answer.
  */
 export async function refreshCrl(c: ProcedureContext, crlId: string): Promise<void> {
   const crl = asDuty(c, c.mount);

@@ -11,11 +11,11 @@ const FILES_MAX = 16;
  * them.
  */
 export class CrlFiles {
-  /** By the last bytes of the list, which contain its signature. */
+  /** The cached files, by the last bytes of each list, which contain its signature. */
   readonly #files = new RecentCache<string, Buffer>({ sizeMax: FILES_MAX });
   readonly #texts = new RecentCache<string, Buffer>({ sizeMax: FILES_MAX });
 
-  /** In DER; undefined before the first list. */
+  /** Returns a revocation list in DER; undefined before the first one is built. */
   async read(at: ReadIn, crlId: string, kind: 'complete' | 'delta'): Promise<Buffer | undefined> {
     const list = listOf(at, crlId, kind);
     if (list === undefined) return undefined;
@@ -30,7 +30,7 @@ export class CrlFiles {
     return file;
   }
 
-  /** In PEM. Cached, because encoding 100,000 revocations takes some milliseconds. */
+  /** Returns a revocation list in PEM. It is cached, because encoding 100,000 revocations takes some milliseconds. */
   async readPem(
     at: ReadIn,
     crlId: string,
@@ -47,16 +47,19 @@ export class CrlFiles {
   }
 }
 
-/** Without delta lists, the complete one is returned instead, because clients request both. */
+/**
+ * Finds the stored complete or delta list. Without delta lists, the complete one is returned instead, because clients
+ * request both.
+ */
 function listOf(at: ReadIn, crlId: string, kind: 'complete' | 'delta'): SignedList | undefined {
   const { complete, delta } = readCrlState(at, crlId);
   return kind === 'complete' || !crlConfig(at).enableDelta ? complete : delta;
 }
 
-/** Parts that are read before other work gets a turn on the event loop. */
+/** How many parts of a revocation list are read before other work gets a turn on the event loop. */
 const PARTS_AT_ONCE = 8;
 
-/** The bytes of a series in a range. Yields to other work in between. */
+/** Reads a range of a revocation list's entries from their parts, and yields to other work in between. */
 export async function entriesOf(
   at: ReadIn,
   crlId: string,

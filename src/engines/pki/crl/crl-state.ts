@@ -19,13 +19,13 @@ export interface SignedList {
   /** The bytes before and after the entries, in DER and base64. */
   readonly head: string;
   readonly tail: string;
-  /** The series of parts, and the range of bytes in it. */
+  /** The series of parts that contains the list's entries, and their range of bytes in it. */
   readonly series: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** The entries, in parts. */
+/** The entries of a revocation list, stored as a sequence of parts. */
 export interface Series {
   readonly number: number;
   readonly parts: number;
@@ -34,12 +34,12 @@ export interface Series {
 
 export interface CrlState {
   readonly series: Series;
-  /** A copy without the entries that were cleaned up. It replaces the series when it is complete. */
+  /** A copy of the series without the entries that were tidied up. It replaces the series when it is complete. */
   readonly next?: Series & { readonly copiedParts: number };
-  /** The number of the latest list, complete or delta. */
+  /** The CRL number of the latest list, complete or delta. */
   readonly lastNumber: number;
   readonly complete?: SignedList;
-  /** Revocations since the complete list. */
+  /** The delta list, which has the revocations since the complete list. */
   readonly delta?: SignedList;
 }
 
@@ -64,7 +64,7 @@ export function readPart(at: ReadIn, crlId: string, series: number, part: number
   return bytes ?? new Uint8Array();
 }
 
-/** Appends entries to a series. */
+/** Appends encoded revocations to the stored entries of a revocation list. */
 export function append(
   at: WriteIn,
   crlId: string,
@@ -99,8 +99,8 @@ export function deleteSeries(at: WriteIn, crlId: string, series: number): void {
 }
 
 /**
- * The name of a record that says that entries were cleaned up. Other pending changes have a serial number as their
- * name.
+ * The name of the pending change that says that expired entries were tidied up. Other pending changes have a serial
+ * number as their name.
  */
 export const TIDIED = 'tidied';
 

@@ -44,7 +44,10 @@ interface ListContent {
 
 const VERSION_2 = integer(1);
 
-/** Signs a list. @returns the bytes before and after its entries, because a long list is never stored as a whole. */
+/**
+ * Signs a revocation list.
+ * @returns the bytes before and after its entries, because a long list is never stored as a whole.
+ */
 export async function signList(
   issuer: SigningIssuer,
   { number, baseNumber, thisUpdateMs, nextUpdateMs, entries }: ListContent,
@@ -67,7 +70,7 @@ export async function signList(
         : [extensions.extension(extensionIds.deltaCrl, integer(baseNumber), { isCritical: true })]),
     ),
   );
-  // An empty list omits this field (RFC 5280 5.1.2.6).
+  // A list without entries omits the field revokedCertificates (RFC 5280 5.1.2.6).
   const revoked = entries.length === 0 ? [] : [sequence(...entries)];
   const content = sequence(...about, ...revoked, listExtensions);
   const signature = bitString(await issuer.key.sign(content, algorithm.form));

@@ -1,21 +1,22 @@
-import type { Payload } from '../../../lib/index.ts';
-import { defineOperation, type Operation } from '../../../vault/index.ts';
+import { defineOperation, type MessageOf, type Operation } from '../../../vault/index.ts';
 import { mount } from '../messages.ts';
 import { refusalIn } from './ocsp-response.ts';
 import { OcspResponder } from './responder.ts';
 
 const REQUEST_BYTES_MAX = 2048;
-/** Time for which HTTP caches may store a response. It is shorter than the validity of the response itself. */
+/** How long HTTP caches may store an OCSP response. It is shorter than the validity of the response itself. */
 const CACHED_SECONDS = 60;
 
-/** The HTTP statuses of Vault's responder. */
+/** The HTTP statuses that Vault's OCSP responder sends with errors. */
 const statuses = { malformed: 400, unauthorized: 401, internalError: 500 } as const;
 
 const request = { type: 'bytes', max: REQUEST_BYTES_MAX, about: 'OCSP request, in DER' } as const;
 const response = { response: { type: 'bytes', about: 'OCSP response, in DER' } } as const;
 
-function rawAnswer({ response: shown }: Payload, { method }: { readonly method: string }) {
-  const body = shown as Uint8Array;
+function rawAnswer(
+  { response: body }: MessageOf<typeof response>,
+  { method }: { readonly method: string },
+) {
   const refusal = refusalIn(body);
   const isKept = refusal === undefined && method === 'GET';
   return {
@@ -26,7 +27,10 @@ function rawAnswer({ response: shown }: Payload, { method }: { readonly method: 
   };
 }
 
-/** Anonymous and on any node, because everybody who gets a certificate may check it. */
+/**
+ * The operations of the OCSP responder. They need no token and run on any node, because everybody who gets a
+ * certificate may check it.
+ */
 export function ocspOperations(): readonly Operation[] {
   const responder = new OcspResponder();
   const shared = { access: 'anonymous', engine: 'pki', response } as const;

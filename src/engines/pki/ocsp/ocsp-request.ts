@@ -9,9 +9,9 @@ const digests: Readonly<Record<string, string>> = {
   '2.16.840.1.101.3.4.2.3': 'sha512',
 };
 const NONCE = '1.3.6.1.5.5.7.48.1.2';
-/** See RFC 9654 2.1. */
+/** The maximum length of an OCSP nonce (RFC 9654 2.1). */
 const NONCE_BYTES_MAX = 128;
-/** Clients usually send one certificate, or a short chain. */
+/** The most certificates in one OCSP request. Clients usually send one, or a short chain. */
 const CERTIFICATES_MAX = 16;
 
 /** Identifies the certificate to check. */
@@ -21,17 +21,17 @@ export interface CertificateId {
   readonly digest: string;
   readonly issuerNameHash: Uint8Array;
   readonly issuerKeyHash: Uint8Array;
-  /** In hex. */
+  /** The certificate's serial number, in hex. */
   readonly serial: string;
 }
 
 export interface OcspRequest {
   readonly certificates: readonly CertificateId[];
-  /** An extension in DER. The response repeats it, so that nobody can replay an old one. */
+  /** The nonce extension in DER. The response repeats it, so that nobody can replay an old response. */
   readonly nonce: Uint8Array | undefined;
 }
 
-/** Parses a request (RFC 6960 4.1.1). Its signature is ignored. @throws RangeError */
+/** Parses an OCSP request (RFC 6960 4.1.1). Its signature is ignored. @throws RangeError */
 export function readOcspRequest(bytes: Uint8Array): OcspRequest {
   const [request, ...more] = derValues(bytes);
   if (request === undefined || more.length > 0) throw new RangeError('It is no request');

@@ -26,11 +26,11 @@ export interface SingleState {
 const refusals = { malformed: 1, internalError: 2, unauthorized: 6 } as const;
 export type OcspRefusal = keyof typeof refusals;
 
-/** An error response, which is not signed (RFC 6960 4.2.1). */
+/** Encodes an OCSP error response, which is not signed (RFC 6960 4.2.1). */
 export const refusedResponse = (why: OcspRefusal): Buffer =>
   sequence(der(tags.enumerated, Buffer.of(refusals[why])));
 
-/** The error in a response; undefined for a successful one. */
+/** Returns the error in an encoded OCSP response; undefined for a successful one. */
 export function refusalIn(response: Uint8Array): OcspRefusal | undefined {
   const code = response.length === 5 ? response[4] : 0;
   return (Object.keys(refusals) as OcspRefusal[]).find((one) => refusals[one] === code);
@@ -39,14 +39,14 @@ export function refusalIn(response: Uint8Array): OcspRefusal | undefined {
 const BASIC = objectId('1.3.6.1.5.5.7.48.1.1');
 const SUCCESSFUL = der(tags.enumerated, Buffer.of(0));
 
-/** Signs a response with the issuer's own key, so it needs no additional certificate (RFC 6960 4.2.2.2). */
+/** Signs an OCSP response with the issuer's own key, so it needs no additional certificate (RFC 6960 4.2.2.2). */
 export async function signedResponse(
   shown: {
     readonly states: readonly SingleState[];
     readonly nowMs: number;
     /** When newer information is available at the latest; undefined if that is not known. */
     readonly nextUpdateMs: number | undefined;
-    /** An extension, in DER. */
+    /** The request's nonce extension, in DER. */
     readonly nonce: Uint8Array | undefined;
   },
   key: PrivateKey,

@@ -15,7 +15,10 @@ export interface StatusContext {
   readonly nowMs: number;
 }
 
-/** How long a signed response is reused while the status is the same. With a short validity, this is half of it. */
+/**
+ * How long a signed OCSP response is reused while the status stays the same. If the response's validity is short, half
+ * of that is used instead.
+ */
 const REUSE_MS_MAX = 3_600_000;
 const CACHED_ANSWERS_MAX = 10_000;
 const CACHED_ISSUERS_MAX = 1_000;
@@ -31,7 +34,7 @@ interface StoredAnswer {
  */
 export class OcspResponder {
   readonly #answers = new RecentCache<string, StoredAnswer>({ sizeMax: CACHED_ANSWERS_MAX });
-  /** Ids of issuers by the hashes in requests. */
+  /** Caches the ids of issuers by the hashes that OCSP requests name them with. */
   readonly #issuers = new RecentCache<string, string>({ sizeMax: CACHED_ISSUERS_MAX });
 
   async answer(c: StatusContext, request: Uint8Array): Promise<Uint8Array> {
@@ -98,7 +101,7 @@ const maySign = ({ record }: Issuer): boolean =>
 
 function isNamedBy({ certificate }: Issuer, id: CertificateId): boolean {
   const hash = (bytes: Uint8Array) => createHash(id.digest).update(bytes).digest();
-  // The key without the first byte of the bit string, which counts unused bits.
+  // The hash covers the public key without the first byte of its bit string, which counts unused bits.
   const key = derInside(certificate.publicKey)[1]?.content.subarray(1) ?? new Uint8Array();
   return (
     equalBytes(hash(certificate.subject), id.issuerNameHash) &&
@@ -109,7 +112,7 @@ function isNamedBy({ certificate }: Issuer, id: CertificateId): boolean {
 function stateOf(at: ReadIn, issuer: Issuer | undefined, id: CertificateId): SingleState['state'] {
   if (issuer === undefined || !isNamedBy(issuer, id)) return { kind: 'unknown' };
   const revocation = revocationOf(at, id.serial);
-  // Another issuer may have used the same serial number.
+  // A revocation only counts if it belongs to this issuer, because another issuer may have used the same serial number.
   if (revocation?.crlId !== issuer.record.crlId) return { kind: 'good' };
   return { kind: 'revoked', atMs: revocation.revokedAtMs, reason: revocation.reason };
 }

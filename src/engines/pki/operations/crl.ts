@@ -6,6 +6,7 @@ import {
   type Operation,
   revision,
 } from '../../../vault/index.ts';
+import { type HandlerResponseOf } from '../../../wire/index.ts';
 import { askForCrl } from '../crl/ask-for-crl.ts';
 import { buildCrl, type ListKind } from '../crl/build-crl.ts';
 import { type CrlConfig, crlConfig, crlConfigFields } from '../crl/crl-config.ts';
@@ -113,10 +114,8 @@ export function readCrlFile(files: CrlFiles): Operation {
     pathTemplate: '{mount}/crl',
     http: {
       alsoAt: ['{mount}/issuer/{issuerRef}/crl/{format}', '{mount}/crl/{format}'],
-      rawAnswer: ({ type, body }: Readonly<Record<string, unknown>>) =>
-        (body as Uint8Array | undefined)?.length
-          ? { type: String(type), body: body as Uint8Array }
-          : { status: 204, type: 'application/pkix-crl' },
+      rawAnswer: ({ type = '', body }: HandlerResponseOf<'pki.readCrlFile'>) =>
+        body?.length ? { type, body } : { status: 204, type: 'application/pkix-crl' },
     },
     capability: 'read',
     access: 'anonymous',

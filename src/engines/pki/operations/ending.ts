@@ -16,7 +16,8 @@ import { folderOfHour, pathOfSerial, shownSerial } from '../serial-number.ts';
 
 const WITHIN_MS = 30 * 86_400_000;
 /**
- * Certificates that one request reads. Most of them were renewed and are not returned, and other requests have to wait.
+ * The most certificates that one request for expiring certificates reads. Most of them were renewed and are not
+ * returned, and other requests have to wait meanwhile.
  */
 const LOOKED_AT = 500;
 
@@ -70,7 +71,7 @@ export const listEnding: Operation = defineOperation({
   },
 });
 
-/** The same certificates for the inventory, which notifies people before they end. */
+/** Lists expiring certificates for the inventory, which notifies people before they end. */
 export const endingCertificates: Endings = async function* (at, untilMs) {
   const last = folderOfHour(untilMs);
   for (let after = folderOfHour(at.nowMs); ; ) {

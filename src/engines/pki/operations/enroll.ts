@@ -27,7 +27,7 @@ import { requireRole } from '../roles.ts';
 import { folderOfHour, pathOfSerial, serialIn, shownSerial } from '../serial-number.ts';
 import { issuing } from './issue.ts';
 
-/** Certificates that one transaction reads while it looks for a device. */
+/** The most certificates that one transaction reads while it searches for those of a device. */
 const LOOKED_AT = 500;
 
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
@@ -123,7 +123,8 @@ function presentCertificate(at: ReadAt, commonName: string, number: string) {
   const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
   if (record === undefined) return undefined;
   const names = certificateNames(Buffer.from(record.certificate, 'base64'));
-  // A manufacturer chooses its own serial numbers, so the same number can belong to another device.
+  // The certificate must also have the device's name, because a manufacturer chooses its own serial numbers, and the
+  // same number can belong to another device.
   return names.includes(commonName) ? { names, issuedAtMs: record.issuedAtMs } : undefined;
 }
 
@@ -168,7 +169,7 @@ export const revokeDevice: Operation = defineOperation({
     kind: 'procedure',
     async handle(c, { name }) {
       if (name === '') throw refused('Say which device was lost: send name');
-      // First, so that the device can't renew a certificate during the search.
+      // The device is marked as lost first, so that it can't renew a certificate during the search.
       await c.transact((storage) => markLost({ storage, mount: c.mount }, name, c.nowMs));
       const serials: string[] = [];
       const lists = new Set<string>();

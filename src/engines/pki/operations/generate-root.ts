@@ -83,7 +83,7 @@ export const generateRoot: Operation = defineOperation({
             ...ofAuthority(asked, asked.maxPathLength),
             extensions.subjectKeyId(keyIdOf(key.publicKey)),
             extensions.authorityKeyId(keyIdOf(key.publicKey)),
-            // A template can't be filled in, because the new issuer has no id yet.
+            // URLs that are templates are left out of a new root, because it has no issuer id to fill in yet.
             ...(urls.isTemplate ? [] : extensions.authorityUrls(urls)),
             extensions.altNames(altNames, true),
           ]),

@@ -191,7 +191,10 @@ export const signIntermediate: Operation = defineOperation({
 const LONGER =
   'The certificate outlives its issuer: after that, only those accept it who trust it as a root';
 
-/** At most one less than the issuer's path length. @throws StrongroomError `request.invalid` */
+/**
+ * Returns the path length for an intermediate authority, which is at most one less than its issuer's.
+ * @throws StrongroomError `request.invalid`
+ */
 function pathLengthBelow(issuer: Issuer, asked: number | undefined): number | undefined {
   const limit = authorityIn(issuer.certificate.extensions)?.pathLength;
   if (limit === undefined) return asked;

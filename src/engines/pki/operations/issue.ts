@@ -32,7 +32,10 @@ import { newSerial, shownSerial } from '../serial-number.ts';
 const role = { type: 'string', max: 128, about: 'The role' } as const;
 type Wanted = MessageOf<typeof leafFields>;
 
-/** If a request names an issuer, policies are checked for the path that Vault has for it. */
+/**
+ * Returns the policy path of an issuing request. If the request names an issuer, it is the path that Vault has for that
+ * issuer.
+ */
 function pathBy(step: string) {
   return (asked: { readonly mount: string; readonly issuerRef: string; readonly role: string }) =>
     asked.issuerRef === ''
@@ -130,11 +133,11 @@ export const sign = (isLenient = false): Operation =>
   });
 
 /** Issues a certificate, with a lease if the role says so. */
-async function issueTo(
+async function issueTo<Answer extends Payload>(
   c: ProcedureContext,
   wanted: RequestedCertificate & { readonly role: NamedRole },
-  answer: (issued: IssuedCertificate) => Payload,
-): Promise<Payload> {
+  answer: (issued: IssuedCertificate) => Answer,
+) {
   const context = issuing(c);
   const { role: rules } = wanted;
   if (!rules.generateLease) return answer(await issueCertificate(context, wanted, answer));
@@ -204,7 +207,7 @@ export function answerWith(
   warnings: readonly string[],
   made?: { readonly pkcs8: Uint8Array; readonly type: KeyPairType },
 ) {
-  return (issued: IssuedCertificate): Payload => {
+  return (issued: IssuedCertificate) => {
     const chain = asked.removeRootsFromChain ? issued.chain.filter(isNoRoot) : issued.chain;
     const caChain = chain.map((one) => inForm(one, asked));
     const certificate = inForm(issued.certificate, asked);

@@ -3,6 +3,7 @@ import {
   changedFields,
   changeOf,
   defineOperation,
+  type MessageOf,
   type MessageSpec,
   message,
   moreField,
@@ -90,7 +91,7 @@ const settings = {
   ),
   usage: {
     type: { list: 'string' },
-    toHttp: (shown: never) => [...(shown as readonly string[])].sort().join(),
+    toHttp: (usages: readonly string[]) => usages.toSorted().join(),
     about: 'Its allowed uses: issuing-certificates, crl-signing, ocsp-signing, read-only',
   },
   manualChain: {
@@ -152,6 +153,7 @@ function shown(at: ReadIn, issuer: Issuer) {
   };
 }
 
+const changes = changeOf(settings);
 const face = { pathTemplate: '{mount}/issuer/{issuerRef}', engine: 'pki' } as const;
 
 export const getIssuer: Operation = defineOperation({
@@ -172,7 +174,7 @@ export const putIssuerSettings: Operation = defineOperation({
   name: 'pki.putIssuer',
   summary: 'Sets all settings of an issuer; omitted fields get their defaults',
   capability: 'update',
-  request: { mount, issuerRef, ...changeOf(settings) },
+  request: { mount, issuerRef, ...changes },
   response: issuerAnswer,
   run: { kind: 'write', handle: (c, asked) => change(c, asked.issuerRef, asked, undefined) },
 });
@@ -182,7 +184,7 @@ export const patchIssuer: Operation = defineOperation({
   name: 'pki.patchIssuer',
   summary: 'Changes settings of an issuer; omitted fields keep their values',
   capability: 'patch',
-  request: { mount, issuerRef, ...changeOf(settings) },
+  request: { mount, issuerRef, ...changes },
   response: issuerAnswer,
   run: { kind: 'write', handle: (c, asked) => change(c, asked.issuerRef, asked, settingsOf) },
 });
@@ -192,7 +194,7 @@ const LEAF_BEHAVIOR = ['err', 'truncate', 'permit'] as const;
 async function change(
   c: WriteContext,
   ref: string,
-  asked: Payload,
+  asked: MessageOf<typeof changes>,
   before: typeof settingsOf | undefined,
 ) {
   const { id, record } = requireIssuer(c, ref);

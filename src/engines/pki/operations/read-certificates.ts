@@ -1,4 +1,5 @@
 import {
+  type AnswerOf,
   anyOrder,
   defineOperation,
   message,
@@ -72,7 +73,10 @@ export function getCertificate(files: CrlFiles): Operation {
   });
 }
 
-/** Some names in place of a serial number return the default issuer's certificate, chain or revocation list. */
+/**
+ * Handles the special names that, in place of a serial number, return the default issuer's certificate, chain or
+ * revocation list.
+ */
 async function ofDefaultIssuer(at: ReadIn, name: string, files: CrlFiles) {
   if (!['ca', 'ca_chain', 'crl', 'delta-crl'].includes(name)) return undefined;
   const issuer = requireIssuer(at, 'default');
@@ -86,17 +90,15 @@ async function ofDefaultIssuer(at: ReadIn, name: string, files: CrlFiles) {
   return { certificate: list.toString('latin1') };
 }
 
-/** A whole file, for programs that don't know this API. */
+/** The response with a certificate or list as a plain file, for programs that don't know this API. */
 const file = {
   revision,
   type: { type: 'string', about: 'Its media type' },
   body: { type: 'bytes', about: 'The content' },
 } as const;
 const fileForm = {
-  rawAnswer: ({ type, body }: Readonly<Record<string, unknown>>) =>
-    (body as Uint8Array | undefined)?.length
-      ? { type: String(type), body: body as Uint8Array }
-      : { status: 204, type: typeof type === 'string' ? type : DER },
+  rawAnswer: ({ type = DER, body }: AnswerOf<typeof file>) =>
+    body?.length ? { type, body } : { status: 204, type },
 };
 const DER = 'application/pkix-cert';
 const PEM = 'application/pem-certificate-chain';
@@ -163,13 +165,16 @@ export const readChainFile: Operation = defineOperation({
     handle(c) {
       if (issuersConfig(c).defaultId === '') return {};
       const chain = chainOf(c, requireIssuer(c, 'default')).map(certificatePem);
-      // The media type is the same as Vault's, although the body is text.
+      // The chain has the DER media type as in Vault, although its body is PEM.
       return { type: DER, body: Buffer.from(chain.join('\n')) };
     },
   },
 });
 
-/** Empty if the mount has no issuer yet, because clients use this to check for one. */
+/**
+ * Returns an issuer's certificate as a file. It is empty if the mount has no issuer yet, because clients use this to
+ * check for one.
+ */
 function issuerFile(at: ReadIn, ref: string, form: string) {
   const isDefault = ref === '' || ref === 'default';
   if (isDefault && issuersConfig(at).defaultId === '') return { type: form === 'pem' ? PEM : DER };

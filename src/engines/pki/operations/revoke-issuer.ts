@@ -38,7 +38,8 @@ export const revokeIssuer: Operation = defineOperation({
           const usages = issuer.record.usages.filter((one) => one !== 'issuing-certificates');
           const revokedAtMs = issuer.record.revokedAtMs ?? c.nowMs;
           writeRecord(at, 'issuer', [issuer.id], { ...issuer.record, usages, revokedAtMs });
-          // A root could only be on its own revocation list, which nobody would trust after the revocation.
+          // A revoked root is put on no revocation list, because it could only be on its own, which nobody would trust
+          // any more.
           if (crlId !== undefined) revoke(at, { serial, crlId, notAfterMs });
           return { issuerId: issuer.id, revokedAtMs, crlId };
         },

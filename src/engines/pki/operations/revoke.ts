@@ -85,7 +85,7 @@ export const revokeWithKey: Operation = defineOperation({
 async function revokeRequested(
   c: ProcedureContext,
   asked: { readonly serial: string; readonly certificate: string },
-  /** Proves that the caller holds the certificate. */
+  /** The public key of the private key that the caller sent, which proves that they hold the certificate. */
   publicKey?: Uint8Array,
 ) {
   const { serial, certificate } = asked;
@@ -169,7 +169,7 @@ function publicKeyOf(pem: string): Uint8Array {
   try {
     return createPublicKey(createPrivateKey(pem)).export({ type: 'spki', format: 'der' });
   } catch {
-    // Without the cause, because parsers quote the input, which may contain a key.
+    // The error has no cause, because parsers quote their input, which may contain a key.
     throw refused('Cannot read the private key: it is not in PEM, or is encrypted');
   }
 }

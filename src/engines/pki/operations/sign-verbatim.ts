@@ -112,7 +112,7 @@ export const signVerbatim = (isLenient = false): Operation =>
     },
   });
 
-/** Extensions that only the authority sets. */
+/** The extensions that are never copied from a signing request, because only the authority sets them. */
 const AUTHORITY_EXTENSIONS: readonly string[] = [
   extensionIds.basicConstraints,
   extensionIds.authorityKeyId,
@@ -128,7 +128,8 @@ function withOwn(
   for (const [id, one] of asked) if (!AUTHORITY_EXTENSIONS.includes(id)) all.set(id, one);
   const isNameless = subject.length <= EMPTY_NAME_BYTES;
   return [...all].map(([id, { whole, value }]) =>
-    // Without a subject, the other names are all that identifies the holder (RFC 5280 4.2.1.6).
+    // The alternative names become critical if there is no subject, because they are then all that identifies the
+    // holder (RFC 5280 4.2.1.6).
     isNameless && id === extensionIds.altNames
       ? extensions.extension(id, value, { isCritical: true })
       : whole,

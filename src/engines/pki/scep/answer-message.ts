@@ -44,7 +44,7 @@ export interface ScepQuestion {
 }
 
 export interface ScepAnswer {
-  /** In DER. */
+  /** The SCEP response, in DER. */
   readonly message: Uint8Array;
   /** Why the request failed; "" if it didn't. */
   readonly failure: string;
@@ -92,7 +92,7 @@ function requestIn(message: Uint8Array): ScepRequest {
 }
 
 interface Opened {
-  /** The key that the client knows, which signs the answer. */
+  /** The registration key that the client knows, which signs the response. */
   readonly key: RegistrationKey;
   readonly encrypted: EncryptedMessage | undefined;
   readonly cipher: CipherName;
@@ -151,7 +151,7 @@ function requireAllowed(what: string, name: string | undefined, allowed: readonl
 
 const RSA_BITS_MIN = 2048;
 
-/** The answer is encrypted for this key. */
+/** Requires the client's certificate to have an RSA key, because the response is encrypted for it. */
 function requireRsa(certificate: Uint8Array): void {
   try {
     const key = readPublicKey(readCertificate(certificate).publicKey);
@@ -176,7 +176,11 @@ const enrolling: ReadonlySet<number> = new Set([
   messageTypes.update,
 ]);
 
-/** Every problem with the encrypted part has the same error, for the reason in `decryptMessage`. @throws Refusal */
+/**
+ * Decrypts the content of a SCEP request. Every problem causes the same error, so that an attacker learns nothing about
+ * the padding (see `decryptMessage`).
+ * @throws Refusal
+ */
 function readData(encrypted: EncryptedMessage, key: RegistrationKey, type: number): Data {
   try {
     const value = firstValue(decryptMessage(encrypted, key));
@@ -192,7 +196,7 @@ function readData(encrypted: EncryptedMessage, key: RegistrationKey, type: numbe
   }
 }
 
-/** @throws Refusal */
+/** Finds the certificate or revocation list that a SCEP client requests. @throws Refusal */
 async function lookedUp(
   c: ProcedureContext,
   { role, crlFiles }: ScepQuestion,

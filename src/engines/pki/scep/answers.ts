@@ -9,16 +9,18 @@ import type { ScepRequest } from './scep-message.ts';
  * can't be used again. A later renewal with the same request should get a new certificate.
  */
 const REPEATED_MS_MAX = { first: 86_400_000, renewal: 600_000 } as const;
-/** The same as a share of the certificate's life, because short ones are renewed soon. */
+/**
+ * The same time for repeating a request, as a share of the certificate's lifetime, because short ones are renewed soon.
+ */
 const REPEATED_SHARE = 1 / 4;
 
-/** The certificate that a transaction got. */
+/** The certificate that was issued in a SCEP transaction. */
 interface AnswerRecord {
   /** Hash of the signing request. */
   readonly request: string;
-  /** DER in base64. */
+  /** The issued certificate, as DER in base64. */
   readonly certificate: string;
-  /** When it is deleted, which may be late. */
+  /** When the record expires. It may be deleted later than that. */
   readonly endsAtMs: number;
 }
 
@@ -26,8 +28,8 @@ const isSelfSigned = ({ subject, issuer }: ReadCertificate): boolean =>
   Buffer.from(subject).equals(issuer);
 
 /**
- * Identifies a transaction. The id from the client isn't enough: many clients use the hash of their key, so a renewal with
- * the same key has the same id. The certificate that signs the renewal is different.
+ * Identifies a SCEP transaction. The id from the client isn't enough: many clients use the hash of their key, so a
+ * renewal with the same key has the same id. The certificate that signs the renewal is different.
  */
 export function transactionOf(role: string, { transactionId, message }: ScepRequest): string {
   const [certificate] = message.certificates;
@@ -41,7 +43,7 @@ const messagePath = ({ message }: ScepRequest) => ['message', hex(sha256(message
 const requestHash = (csr: Uint8Array) => hex(sha256(csr));
 
 export interface FormerAnswer {
-  /** In DER; undefined if the request can't be repeated any more. */
+  /** The certificate that the transaction got, in DER; undefined if the request can't be repeated any more. */
   readonly certificate: Uint8Array | undefined;
 }
 
@@ -90,7 +92,8 @@ export async function storeAnswer(
   await c.transact((storage) => {
     const at = { storage, mount: c.mount };
     writeRecord(at, 'scepAnswer', pathOf(transaction), record, { expiresAtMs: endsAtMs });
-    // Unlike a code, a certificate can be used again. So somebody who has recorded the message could send it later.
+    // The hash of a renewal's message is stored until its signing certificate expires. Unlike a code, a certificate can
+    // be used again, so somebody who recorded the message could replay it.
     if (!isFirst)
       writeRecord(at, 'scepAnswer', messagePath(request), {}, { expiresAtMs: signer.notAfterMs });
   });

@@ -16,19 +16,21 @@ import { revocationOf } from '../revocations.ts';
 import { newSerial } from '../serial-number.ts';
 
 /**
- * Devices encrypt their requests for this certificate, and it signs the answers. The authority's own key is never used
- * for that: it may be in an HSM or be no RSA key, and a key that decrypts what strangers send must not be able to sign
- * certificates.
+ * The registration authority's key. Devices encrypt their requests for its certificate, and it signs the responses. The
+ * issuer's own key is never used for that: it may be in an HSM or not be RSA, and a key that decrypts unauthenticated
+ * input must not be able to sign certificates.
  */
 export interface RegistrationKey {
-  /** In DER. */
+  /** The registration authority's certificate, in DER. */
   readonly certificate: Uint8Array;
-  /** PKCS#8, in DER. */
+  /** The registration authority's private key as PKCS#8, in DER. */
   readonly secret: Uint8Array;
 }
 
 interface AuthorityRecord {
-  /** Newest first. Devices that know an older certificate can use it until it ends. In base64. */
+  /**
+   * The registration keys in base64, newest first. Devices that know an older certificate can use it until it expires.
+   */
   readonly keys: readonly { readonly certificate: string; readonly secret: string }[];
   readonly renewAtMs: number;
 }
@@ -46,7 +48,10 @@ type Keys = readonly [RegistrationKey, ...RegistrationKey[]];
 /** Creating a key takes long, so simultaneous requests wait for the same one. */
 const creations = new KeyedMutex();
 
-/** The usable keys of an issuer, newest first. Creates a key if there is none, or if all were revoked. */
+/**
+ * Returns the usable registration keys of an issuer, newest first. Creates a key if there is none, or if all were
+ * revoked.
+ */
 export async function registrationKeys(c: Context, issuerId: string): Promise<Keys> {
   const stored = async () => {
     const [latest, ...others] = await c.transact((storage) =>
@@ -76,7 +81,7 @@ function usableKeys({ nowMs }: Context, at: ReadIn, issuerId: string): readonly 
     });
 }
 
-/** Creates a new key, and keeps the older ones. */
+/** Creates a new registration key for an issuer, and retains the older ones. */
 export async function renewAuthority(c: Context, issuerId: string): Promise<Keys> {
   const { nowMs, mount } = c;
   const secret = await newKeyPair('rsa-2048', c.signal);
@@ -96,7 +101,7 @@ export async function renewAuthority(c: Context, issuerId: string): Promise<Keys
     notAfterMs,
     extensions: extensions.present([
       extensions.ofNoAuthority(),
-      // Devices that get several certificates recognize this one by these usages.
+      // Devices that get several certificates recognize the registration authority's by these key usages.
       extensions.keyUsage(['DigitalSignature', 'KeyEncipherment']),
       ...issuerExtensions,
     ]),
@@ -111,7 +116,7 @@ export async function renewAuthority(c: Context, issuerId: string): Promise<Keys
     const at = { storage, mount };
     const record = readRecord<AuthorityRecord>(at, 'scepAuthority', [issuerId]);
     const [first, ...others] = usableKeys(c, at, issuerId);
-    // Another request was faster.
+    // If a concurrent request has already stored a new key, that one is used.
     if (first !== undefined && record !== undefined && record.renewAtMs > nowMs)
       return [first, ...others];
     if (readIssuer(at, issuerId) === undefined) return [made];
@@ -125,7 +130,8 @@ export async function renewAuthority(c: Context, issuerId: string): Promise<Keys
       renewAtMs,
     };
     writeRecord(at, 'scepAuthority', [issuerId], stored, { expiresAtMs: renewAtMs });
-    // So that it is listed like every certificate of the authority, and can be revoked.
+    // The registration certificate is stored like every certificate of the authority, so that it is listed and can be
+    // revoked.
     storeCertificate(at, content.serial, {
       certificate: certificate.toString('base64'),
       crlId: issuer.record.crlId,

@@ -4,10 +4,10 @@ import {
   derValues,
   equalBytes,
   KeyedMutex,
-  type Payload,
   StrongroomError,
 } from '../../../lib/index.ts';
 import type { ProcedureContext } from '../../../vault/index.ts';
+import { type HandlerResponseOf } from '../../../wire/index.ts';
 import {
   dottedId,
   type ReadCertificate,
@@ -23,12 +23,12 @@ import { authenticatorsIn, requireAuthMount, type ScepConfig } from './scep-conf
 import type { Failure, ScepRequest } from './scep-message.ts';
 
 const CHALLENGE_PASSWORD = '1.2.840.113549.1.9.7';
-/** The auth method by which devices renew their certificates, as with EST. */
+/** The default mount of the auth method by which devices renew their certificates, as with EST. */
 const CERT_MOUNT = 'cert';
-/** Tokens that the vault has made. */
+/** Matches a challenge password that is a token of this vault or of Vault. */
 const CODE = /^(?:srt|hv[sb])\./;
 
-/** Why a device gets no certificate. */
+/** The error that says why a device gets no certificate. */
 export class Refusal extends Error {
   readonly failure: Failure;
 
@@ -42,9 +42,9 @@ interface Enrollment {
   readonly role: string;
   readonly config: ScepConfig;
   readonly request: ScepRequest;
-  /** PKCS #10, in DER. Its signature is valid. */
+  /** The device's signing request (PKCS #10) in DER, whose signature has been verified. */
   readonly csr: Uint8Array;
-  /** The challenge password in it; "" if there is none. */
+  /** The challenge password in the signing request; "" if there is none. */
   readonly challenge: string;
 }
 
@@ -55,7 +55,8 @@ interface Enrollment {
  */
 export async function enrollDevice(c: ProcedureContext, asked: Enrollment): Promise<Uint8Array> {
   const transaction = transactionOf(asked.role, asked.request);
-  // Some clients repeat a request before they have the response.
+  // Requests of one transaction run one after the other, because some clients repeat a request before they have the
+  // response.
   return await transactions.run(transaction, () => enrollOnce(c, asked, transaction));
 }
 
@@ -76,7 +77,11 @@ async function enrollOnce(
   return certificate;
 }
 
-/** Tries the credentials one after the other. The first refusal explains the most. @throws Refusal */
+/**
+ * Tries a device's credentials one after the other until one gets a certificate. If all fail, the first refusal is
+ * thrown, because it explains the most.
+ * @throws Refusal
+ */
 async function issued(c: ProcedureContext, asked: Enrollment): Promise<Uint8Array> {
   const csr = toPem(asked.csr, 'CERTIFICATE REQUEST');
   const payload = { mount: c.mount.path, role: asked.role, csr };
@@ -110,17 +115,18 @@ async function proofsOf(
   const signer = readCertificate(request.message.certificates[0]);
   if (challenge === '') return ['certificate'];
   const certificates: readonly Proof[] = (await isPresent(c, signer)) ? ['certificate'] : [];
-  // Otherwise, somebody could sign the code of another device with a key of their own.
+  // A code only counts if the message is signed with the key in the request. Otherwise somebody could sign another
+  // device's code with their own key.
   if (equalBytes(signer.publicKey, readRequest(csr).publicKey))
     return [...certificates, 'challenge'];
   if (certificates.length > 0) return certificates;
   throw new Refusal('badRequest', 'A request with a code must be signed with the key in it');
 }
 
-const certificateIn = ({ certificate }: Payload): Uint8Array =>
-  Buffer.from(String(certificate).replace(/-----[^-]+-----/g, ''), 'base64');
+const certificateIn = ({ certificate = '' }: HandlerResponseOf<'pki.enroll'>): Uint8Array =>
+  Buffer.from(certificate.replace(/-----[^-]+-----/g, ''), 'base64');
 
-/** Whether it is a valid certificate of this mount. */
+/** Whether the signer of a SCEP message has a valid certificate of this mount. */
 async function isPresent(c: ProcedureContext, signer: ReadCertificate): Promise<boolean> {
   if (signer.notAfterMs <= c.nowMs) return false;
   const { result } = await c.transact(async (storage) => {
@@ -148,7 +154,10 @@ async function tokenForCertificate(
   );
 }
 
-/** The challenge is a token for one use, as with EST, or a static one that many devices share. */
+/**
+ * Returns the vault token for a challenge password, which is either a one-time token as with EST, or a static password
+ * that many devices share.
+ */
 async function tokenForChallenge(
   c: ProcedureContext,
   { config, challenge }: Enrollment,
@@ -159,7 +168,7 @@ async function tokenForChallenge(
   return tokenIn(await c.delegate({ operation: 'scep.login', payload }));
 }
 
-const tokenIn = ({ token }: Payload): string => String(token);
+const tokenIn = ({ token = '' }: HandlerResponseOf<'scep.login'>): string => token;
 
 /** The path below "auth/" of a configured auth method, and the role for its logins. */
 async function authenticator(c: ProcedureContext, config: ScepConfig, type: 'cert' | 'scep') {

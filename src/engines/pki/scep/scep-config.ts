@@ -63,7 +63,7 @@ const response = {
   updatedAtMs: { type: 'uint64', httpName: 'last_updated', about: 'When it was last changed' },
 } as const;
 
-/** Settings of Vault Enterprise that have one possible value here. */
+/** SCEP settings of Vault Enterprise that have only one possible value here. */
 const http = {
   fixed: {
     external_validation: { is: {}, why: 'devices have a one-time code or a static challenge' },
@@ -110,10 +110,7 @@ export const scepConfigOperations: readonly Operation[] = [
   }),
 ];
 
-/**
- * The role of requests that name none.
- * @throws StrongroomError `request.invalid`
- */
+/** Returns the role for SCEP requests that name none. @throws StrongroomError `request.invalid` */
 export function defaultRoleOf({ defaultPathPolicy }: ScepConfig): string | undefined {
   if (defaultPathPolicy === '') return undefined;
   const role = /^role:(.+)$/s.exec(defaultPathPolicy)?.[1];
@@ -136,7 +133,7 @@ export type AuthenticatorType = keyof typeof types;
 export interface Authenticator {
   readonly type: AuthenticatorType;
   readonly accessor: string;
-  /** "": any that fits. */
+  /** The auth method's role for logins of devices; "": any that fits. */
   readonly role: string;
 }
 

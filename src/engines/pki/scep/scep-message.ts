@@ -2,7 +2,7 @@ import { attribute, readSignedMessage, type SignedMessage } from '../../../cms/i
 import { type DerValue, latin1Text, type Random } from '../../../lib/index.ts';
 import { der, octetString, tags } from '../../../x509/index.ts';
 
-/** Attributes of messages (RFC 8894 3.2.1). */
+/** The object ids of the attributes in SCEP messages (RFC 8894 3.2.1). */
 const ids = {
   messageType: '2.16.840.1.113733.1.9.2',
   status: '2.16.840.1.113733.1.9.3',
@@ -20,7 +20,7 @@ const NONCE_BYTES_MAX = 64;
 export const messageTypes = {
   answer: 3,
   renewal: 17,
-  /** Of drafts before the RFC. */
+  /** The message type of a renewal in drafts before the RFC. */
   update: 18,
   enrollment: 19,
   poll: 20,
@@ -28,7 +28,7 @@ export const messageTypes = {
   revocations: 22,
 } as const;
 
-/** Why a request failed (RFC 8894 3.2.1.4). */
+/** The codes that say why a SCEP request failed (RFC 8894 3.2.1.4). */
 export const failures = {
   badAlg: 0,
   badMessageCheck: 1,
@@ -45,7 +45,7 @@ export interface ScepRequest {
   readonly message: SignedMessage;
 }
 
-/** @throws RangeError for something that can't be answered, because it is no SCEP message. */
+/** Parses a SCEP request. @throws RangeError for something that can't be answered, because it is no SCEP message. */
 export function readScepRequest(bytes: Uint8Array): ScepRequest {
   const message = readSignedMessage(bytes);
   const textOf = (id: string) => textIn(message.attributes.get(id));
@@ -62,7 +62,7 @@ const textIn = (value: DerValue | undefined): string =>
 
 const printable = (text: string) => der(tags.printableString, Buffer.from(text, 'latin1'));
 
-/** The attributes of the answer to a request. */
+/** Builds the signed attributes of the response to a SCEP request. */
 export function answerAttributes(
   { transactionId, nonce }: ScepRequest,
   random: Random,

@@ -1,6 +1,6 @@
-import type { Payload } from '../../../lib/index.ts';
 import {
   defineOperation,
+  type MessageOf,
   type Operation,
   type Plugin,
   type ProcedureContext,
@@ -15,7 +15,9 @@ import { kinds } from '../records.ts';
 import { requireRole } from '../roles.ts';
 import { defaultRoleOf, type ScepConfig, scepConfig, scepConfigOperations } from './scep-config.ts';
 
-/** A request with a key of 4096 bits and a chain of certificates has a fifth of this. */
+/**
+ * The maximum size of a SCEP message: five times that of a request with a key of 4096 bits and a chain of certificates.
+ */
 const MESSAGE_BYTES_MAX = 48 * 1024;
 
 const role = {
@@ -30,9 +32,9 @@ const answer = {
   failure: { type: 'string', about: 'Why a message failed; empty: it did not' },
 } as const;
 
-const rawAnswer = ({ type, body }: Payload) => ({ type: String(type), body: body as Uint8Array });
+const rawAnswer = ({ type, body }: MessageOf<typeof answer>) => ({ type, body });
 
-/** Devices add different endings to the address that people type. */
+/** The endings that devices add to the SCEP address that people type. */
 const ENDINGS = ['', '/pkiclient.exe', '/cgi-bin/pkiclient.exe'];
 const [pathTemplate = '', ...alsoAt] = ['{mount}/scep', '{mount}/roles/{role}/scep'].flatMap(
   (path) => ENDINGS.map((ending) => `${path}${ending}`),
@@ -100,7 +102,7 @@ export function scepOperations(crlFiles: CrlFiles): readonly Operation[] {
           }
           if (asked.operation !== 'PKIOperation')
             throw refused('Send operation=GetCACaps, GetCACert or PKIOperation');
-          // Some clients don't encode "+", which is a space in a query.
+          // Spaces in the base64 become "+" again, because some clients don't encode that character in the query.
           const message = Buffer.from(asked.message.replaceAll(' ', '+'), 'base64');
           return await answerTo(c, place, message);
         },
@@ -134,7 +136,10 @@ interface Place {
   readonly chain: readonly Uint8Array[];
 }
 
-/** @throws StrongroomError `pki.not-found` if SCEP is off, `request.invalid` */
+/**
+ * Reads the configuration, role and issuer that a SCEP request uses.
+ * @throws StrongroomError `pki.not-found` if SCEP is off, `request.invalid`
+ */
 async function placeOf(c: ProcedureContext, asked: string): Promise<Place> {
   const { result } = await c.transact((storage) => {
     const at = { storage, mount: c.mount };
@@ -152,7 +157,7 @@ async function placeOf(c: ProcedureContext, asked: string): Promise<Place> {
   return result;
 }
 
-/** What clients may use (RFC 8894 3.5.2). */
+/** Lists the features that SCEP clients may use (GetCACaps, RFC 8894 3.5.2). */
 function capabilitiesOf({
   allowedEncryptionAlgorithms: ciphers,
   allowedDigestAlgorithms: digests,
@@ -165,7 +170,7 @@ function capabilitiesOf({
     ['Renewal', true],
     ['SHA-1', digests.includes('sha-1')],
     ['SHA-256', digests.includes('sha-256')],
-    // The RFC doesn't name it, but strongSwan 5.9 needs it to recognize the others.
+    // SHA-384 is not in the RFC, but strongSwan 5.9 needs it to recognize the other digests.
     ['SHA-384', digests.includes('sha-384')],
     ['SHA-512', digests.includes('sha-512')],
     ['SCEPStandard', hasAes && digests.includes('sha-256')],

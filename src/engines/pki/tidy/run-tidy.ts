@@ -15,7 +15,7 @@ const AT_ONCE = 1000;
 const RUN = 'run';
 const AUTO = 'auto';
 
-/** Starts a run on the leader. */
+/** Starts a tidy run on the leader. */
 export function startTidy(at: WriteIn, options: TidyOptions, nowMs: number): void {
   const status: TidyStatus = {
     options,
@@ -32,7 +32,7 @@ export function startTidy(at: WriteIn, options: TidyOptions, nowMs: number): voi
   writeRecord(at, 'tidy', [RUN], { startedAtMs: nowMs }, { expiresAtMs: nowMs });
 }
 
-/** Schedules automatic runs, or stops them. */
+/** Schedules automatic tidy runs, or stops them. */
 export function scheduleTidy(at: WriteIn, config: AutoTidy, nowMs: number): void {
   if (!config.enabled) deleteRecord(at, 'tidy', [AUTO]);
   else {
@@ -41,7 +41,10 @@ export function scheduleTidy(at: WriteIn, config: AutoTidy, nowMs: number): void
   }
 }
 
-/** Processes a thousand records at a time, so that the leader can do other work in between. */
+/**
+ * The background job of a tidy run. It processes a thousand records at a time, so that the leader can do other work in
+ * between.
+ */
 export const tidyOn: NonNullable<RecordKind['ended']> = async (c, [name]) => {
   if (name === AUTO) {
     await c.settle((storage) => {
@@ -97,7 +100,7 @@ function nextStep(status: TidyStatus, nowMs: number): TidyStatus {
 type Step = (c: CrlContext, status: TidyStatus) => Promise<TidyStatus>;
 
 const steps: Readonly<Record<TidyStatus['step'], Step>> = {
-  /** Certificates are stored in the order in which they end, so valid ones are not read. */
+  /** Deletes expired certificates. They are stored in the order in which they end, so valid ones are not read. */
   async certificates(c, status) {
     const endedMs = c.nowMs - status.options.safetyBufferMs;
     const { names, more } = await nextSerials(c, 'certificate', status.after);
@@ -118,7 +121,7 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
       after: isOver ? '' : (names.at(-1) ?? ''),
     };
   },
-  /** Also deletes the stored certificate, and removes the entry from the next revocation list. */
+  /** Deletes expired revocations with their certificates, and removes their entries from the next revocation list. */
   async revocations(c, status) {
     const endedMs = c.nowMs - status.options.revokedSafetyBufferMs;
     const { names, more } = await nextSerials(c, 'revocation', status.after);
@@ -174,7 +177,10 @@ function forgetCertificate(at: WriteIn, serial: string): void {
     deleteRecord(at, 'latest', [namesId]);
 }
 
-/** Read in its own transaction, so that concurrently issued certificates don't conflict with the write. */
+/**
+ * Lists the next serial numbers to tidy up, in a separate transaction so that concurrently issued certificates don't
+ * conflict with the write.
+ */
 const nextSerials = (c: CrlContext, kind: 'certificate' | 'revocation', after: string) =>
   c.transact((storage) =>
     someSerials({ storage, mount: c.mount }, kind, { after, limit: AT_ONCE }),

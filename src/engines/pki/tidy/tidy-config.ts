@@ -40,7 +40,7 @@ export type AutoTidy = MessageOf<typeof autoTidyFields>;
 
 export const usualAutoTidy: Partial<AutoTidy> = { ...usualTidy, intervalDurationMs: 12 * HOUR_MS };
 
-/** The progress of the current run, or the result of the last one. */
+/** The progress of the current tidy run, or the result of the last one. */
 export interface TidyStatus {
   readonly options: TidyOptions;
   readonly state: 'Running' | 'Finished' | 'Cancelled';

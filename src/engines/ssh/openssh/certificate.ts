@@ -9,10 +9,10 @@ export interface CertificateContent {
   readonly kind: 'user' | 'host';
   /** 32 random bytes, so that nobody can choose what is signed. */
   readonly nonce: Uint8Array;
-  /** 8 bytes. */
+  /** The certificate's serial number, as 8 bytes. */
   readonly serial: Uint8Array;
   readonly keyId: string;
-  /** The users or hosts that it names; may be empty. */
+  /** The users or hosts that the certificate is valid for; may be empty. */
   readonly principals: readonly string[];
   readonly validAfterMs: number;
   readonly validBeforeMs: number;
@@ -34,7 +34,7 @@ const ecdsaHashes: Readonly<Record<number, HashName>> = {
   521: 'sha512',
 };
 
-/** @returns the line of a file such as `id_ed25519-cert.pub`. */
+/** Signs an SSH certificate, and returns it as the line of a file such as `id_ed25519-cert.pub`. */
 export async function signedCertificate(
   content: CertificateContent,
   authority: PrivateKey,
@@ -62,7 +62,7 @@ export async function signedCertificate(
   return lineOf({ type, blob: concatBytes(body, string(signature)) });
 }
 
-/** Sorted by name, as `sshd` demands. */
+/** Encodes the options of a certificate, sorted by name as `sshd` demands. */
 function options(given: Readonly<Record<string, string>>): Uint8Array {
   const names = Object.keys(given).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   return concatBytes(

@@ -39,7 +39,7 @@ function keyIn(pem: string): KeyObject {
   }
 }
 
-/** See PROTOCOL.key of OpenSSH. */
+/** Parses a private key in OpenSSH's own format (PROTOCOL.key). */
 function openSshKey(file: Uint8Array): JsonWebKey {
   const outer = new SshReader(file);
   const magic = Buffer.from(outer.raw(MAGIC.length)).toString('latin1');

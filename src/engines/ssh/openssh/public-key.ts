@@ -3,10 +3,10 @@ import { invalidRequest } from '../../../lib/index.ts';
 import { mpint, SshReader, string } from './wire-format.ts';
 
 export interface SshKeyKind {
-  /** Such as "ssh-ed25519". */
+  /** The key's type in SSH, such as "ssh-ed25519". */
   readonly type: string;
   readonly algorithm: 'rsa' | 'ecdsa' | 'ed25519';
-  /** 0 for Ed25519, whose keys all have the same length. */
+  /** The key's length; 0 for Ed25519, whose keys all have the same. */
   readonly bits: number;
 }
 
@@ -27,6 +27,7 @@ const BITS_MIN = 1024;
 const BITS_MAX = 16_384;
 
 /**
+ * Parses an SSH public key.
  * @param line as in `authorized_keys`: type, key, comment; or the key alone.
  * @throws StrongroomError `request.invalid`
  */
@@ -37,14 +38,14 @@ export function readPublicKey(line: string): SshPublicKey {
     const key = keyIn(blob);
     if (key !== undefined) return { ...key, blob: new Uint8Array(blob) };
   } catch {
-    // Truncated, or not a point of its curve.
+    // A key that is truncated, or not a point of its curve, is rejected below.
   }
   throw invalidRequest(
     'public_key is no key of SSH: give the line from a file such as id_ed25519.pub',
   );
 }
 
-/** Returns undefined for an unsupported or malformed key. */
+/** Reads the type and length of an encoded SSH public key; undefined if it is unsupported or malformed. */
 function keyIn(blob: Uint8Array): SshKeyKind | undefined {
   const reader = new SshReader(blob);
   const type = reader.text();
@@ -90,7 +91,7 @@ function readEd25519(reader: SshReader): Read | undefined {
   return reader.string().length === 32 ? { algorithm: 'ed25519', bits: 0 } : undefined;
 }
 
-/** @throws the error of OpenSSL, for example if a point is not on its curve. */
+/** Checks that OpenSSL accepts a public key. @throws its error, for example if a point is not on its curve. */
 function isSound(key: JsonWebKey): boolean {
   return createPublicKey({ key, format: 'jwk' }).type === 'public';
 }

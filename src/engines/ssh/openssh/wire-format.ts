@@ -1,6 +1,6 @@
 import { ByteReader, concatBytes, readU32, utf8Bytes, utf8Text } from '../../../lib/index.ts';
 
-/** Numbers and strings in the format of SSH (RFC 4251 5). */
+/** Encodes a string in SSH's wire format (RFC 4251 5). */
 export function string(content: Uint8Array | string): Uint8Array {
   const bytes = typeof content === 'string' ? utf8Bytes(content) : content;
   return concatBytes(uint32(bytes.length), bytes);
@@ -18,7 +18,7 @@ export function uint64(value: number): Uint8Array {
   return bytes;
 }
 
-/** A positive number of any length. @param bytes big-endian */
+/** Encodes a positive number of any length in SSH's wire format. @param bytes big-endian */
 export function mpint(bytes: Uint8Array): Uint8Array {
   const from = bytes.findIndex((byte) => byte !== 0);
   if (from < 0) return string('');
@@ -27,7 +27,7 @@ export function mpint(bytes: Uint8Array): Uint8Array {
   return string((shortest[0] ?? 0) < 0x80 ? shortest : concatBytes(new Uint8Array(1), shortest));
 }
 
-/** Reads the same formats. All methods throw CodecError if the input is truncated. */
+/** Reads numbers and strings in SSH's wire format. All methods throw CodecError if the input is truncated. */
 export class SshReader {
   readonly #bytes: ByteReader;
 

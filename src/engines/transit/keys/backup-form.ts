@@ -5,13 +5,13 @@ import type { KeyType } from './key-type.ts';
 // Backups have the format of Vault and OpenBao, so that a key can move between them and this vault with everything
 // that it has encrypted. It is JSON with numbers of any length, encoded in base64.
 
-/** A key with its versions. The first one is `minAvailable`, or 1. */
+/** A transit key with all its versions, beginning with `minAvailable`, or 1. */
 export interface WholeKey {
   readonly key: KeyRecord;
   readonly versions: readonly VersionRecord[];
 }
 
-/** The number of each type in OpenBao. */
+/** The key types, at the indexes that are their numbers in OpenBao's backups. */
 export const typeNumbers: readonly KeyType[] = [
   'aes256-gcm96',
   'ecdsa-p256',
@@ -27,13 +27,13 @@ export const typeNumbers: readonly KeyType[] = [
   'xchacha20-poly1305',
 ];
 
-/** Limit for each version of a key. */
+/** The most certificates that one version of a key can have in a backup. */
 export const CERTIFICATES_MAX = 16;
 export const HKDF = 1;
 export const NANOSECONDS = 1_000_000;
 export const CONVERGENT = 3;
 
-/** Vault omits missing fields, or writes null. */
+/** Gives a backup's field a default value, because Vault omits missing fields, or writes null. */
 function withDefault<Value, Default>(field: z.ZodType<Value>, otherwise: Default) {
   return field.nullish().transform((value) => value ?? otherwise);
 }
@@ -43,7 +43,7 @@ const flag = withDefault(z.boolean(), false);
 const whole = withDefault(z.int(), 0);
 /** The largest version number that a ciphertext can contain. */
 const versionNumber = withDefault(z.int().min(0).max(999_999_999), 0);
-/** A number that JavaScript can't represent exactly arrives as a string. */
+/** A duration in nanoseconds. It arrives as a string if JavaScript can't represent the number exactly. */
 const nanoseconds = withDefault(z.union([z.number(), z.string()]), 0)
   .transform(Number)
   .pipe(
@@ -52,7 +52,7 @@ const nanoseconds = withDefault(z.union([z.number(), z.string()]), 0)
       .min(0)
       .max(2 ** 63),
   );
-/** At most 4,096 bits, because calculations with longer numbers would block the node. */
+/** A big integer of a key. It has at most 4,096 bits, because calculations with longer numbers would block the node. */
 const longNumber = withDefault(
   z.union([z.int().min(0), z.string().regex(/^\d{1,1234}$/)]),
   0,
@@ -78,7 +78,7 @@ const storedVersion = z.object({
   rsa_public_key: rsaNumbers,
   public_key: text,
   convergent_version: whole,
-  /** DER in base64. */
+  /** The certificates of a key's version, each as DER in base64. */
   certificate_chain: withDefault(z.array(z.base64()).max(CERTIFICATES_MAX), []),
 });
 export type StoredVersion = z.output<typeof storedVersion>;

@@ -7,13 +7,13 @@ export const TAG_BYTES = 16;
 /** An encryption key: that of a version, or one that was derived from it. */
 export interface CipherKey {
   readonly traits: CipherTraits;
-  /** A KeyObject is faster, because Node would create one from bytes for each message. */
+  /** The key's material. A KeyObject is faster, because Node would create one from bytes for each message. */
   readonly key: KeyObject | Buffer;
   /** Keys for the nonces of convergent encryption. */
   readonly nonceKeys?: { readonly plain: Buffer; readonly withData: Buffer };
 }
 
-/** @returns nonce, ciphertext and tag, in Vault's order. */
+/** Encrypts a message, and returns nonce, ciphertext and tag in Vault's order. */
 export function encrypt(
   { traits, key, nonceKeys }: CipherKey,
   plaintext: Uint8Array,
@@ -34,7 +34,7 @@ export function encrypt(
   return sealed;
 }
 
-/** @returns undefined if the ciphertext was changed, or encrypted with other parameters. */
+/** Decrypts a message; undefined if the ciphertext was changed, or encrypted with other parameters. */
 export function decrypt(
   { traits, key }: CipherKey,
   sealed: Buffer,

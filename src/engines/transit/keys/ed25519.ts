@@ -2,7 +2,7 @@ const KEY_BYTES = 32;
 /** The PKCS#8 header before the private key (RFC 8410 7). */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex');
 
-/** @param seed the raw private key. */
+/** Encodes a raw Ed25519 private key as PKCS#8. */
 export function ed25519Pkcs8(seed: Uint8Array): Buffer {
   return Buffer.concat([PKCS8_HEAD, seed]);
 }

@@ -14,12 +14,12 @@ export const SAMPLED_MESSAGES = 2 ** 20;
 export const SAMPLES_MAX = 2 ** 11;
 
 export class EncryptionSampling {
-  /** Messages until the next sample. */
+  /** The number of messages that are left until the next sample. */
   #left = 0;
 
   /** Whether one of the next messages with a key of this type is a sample. */
   isDue(type: KeyType, messages: number, random: Random): boolean {
-    // XChaCha20 has 192-bit nonces, and RSA has none.
+    // Only ciphers with 96-bit nonces are sampled. XChaCha20 has 192-bit nonces, and RSA has none.
     if (cipherOf(type)?.nonceBytes !== 12) return false;
     if (this.#left <= 0) this.#left = distance(random);
     this.#left -= messages;
@@ -34,7 +34,7 @@ function distance(random: Random): number {
 }
 
 /**
- * Records a sample. A version that has reached its limit is not used for encryption any more.
+ * Records one sample of a key's encryptions. A version that has reached its limit is not used for encryption any more.
  * @param version 0: the latest.
  */
 export async function countSample(

@@ -10,7 +10,10 @@ export type Exportable = (typeof exportable)[number];
 export const formats = ['', 'raw', 'der', 'pem'] as const;
 export type Format = (typeof formats)[number];
 
-/** @throws StrongroomError `request.invalid` if keys of this type don't have such a part. */
+/**
+ * Checks that a type of key has the part that a request wants to export.
+ * @throws StrongroomError `request.invalid` if keys of this type don't have such a part.
+ */
 export function requireExportable(type: KeyType, what: Exportable): void {
   const has = {
     'encryption-key': can.encrypt(type),
@@ -21,7 +24,7 @@ export function requireExportable(type: KeyType, what: Exportable): void {
   if (!has[what]) throw invalid(`keys of the type ${type} have no ${what}`);
 }
 
-/** One version as text, in Vault's format; "" if only the public key is stored. */
+/** Exports one version of a key as text, in Vault's format; "" if only the public key is stored. */
 export function exported(
   { type }: KeyRecord,
   version: VersionRecord,

@@ -2,9 +2,9 @@ import type { MountRef, StorageTransaction, StorageView } from '../../../vault/i
 import { decodeRecord, encodeRecord } from '../../../vault/index.ts';
 import type { KeyType, KeyUse } from './key-type.ts';
 
-/** Kinds of this engine's records. On disk: never renumber. */
+/** The numbers of the transit engine's kinds of records. They are stored on disk, so never change them. */
 export const KEY = 1;
-/** By key, then by version. */
+/** The versions of keys, by key and version number. */
 export const VERSION = 2;
 /** Settings of the mount and its wrapping key, by name. */
 export const SETTING = 3;
@@ -22,7 +22,7 @@ export interface KeyRecord {
   readonly minDecryption: number;
   /** The oldest version that can encrypt and sign; 0: only the latest, unless a request names another. */
   readonly minEncryption?: number;
-  /** All older versions were deleted. */
+  /** The oldest version that is still stored. All older ones were deleted. */
   readonly minAvailable?: number;
   readonly isDerived?: boolean;
   readonly isConvergent?: boolean;
@@ -31,7 +31,7 @@ export interface KeyRecord {
   readonly mayDelete?: boolean;
   readonly isDeleted?: boolean;
   readonly isImported?: boolean;
-  /** The private keys are in HSMs. */
+  /** Whether the key's private keys are in HSMs. */
   readonly isManaged?: boolean;
   /**
    * The operations that the HSMs support for all versions of a managed key. Other keys support everything that their
@@ -55,7 +55,7 @@ export interface VersionRecord {
   readonly key?: string;
   /** The public key of a key pair, in DER. */
   readonly publicKey?: string;
-  /** Every key can make HMACs. Keys of the type "hmac" use `key` for it. */
+  /** The separate key for HMACs, which every version has. Keys of the type "hmac" use `key` instead. */
   readonly hmacKey?: string;
   /** Id of the managed key, if the private key is in an HSM. */
   readonly managedKey?: string;
@@ -103,7 +103,7 @@ export function writeKey(
   storage.put(mount.area(KEY), [name], encodeRecord(record), options);
 }
 
-/** Whether the vault can create new versions. */
+/** Whether the vault can create new versions of a key. */
 export function isRotatable({
   isImported = false,
   isManaged = false,

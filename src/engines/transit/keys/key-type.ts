@@ -4,7 +4,7 @@ import { type KeyPairType, keyPairTypes } from '../../../key-pairs/index.ts';
 export interface CipherTraits {
   readonly algorithm: 'aes-128-gcm' | 'aes-256-gcm' | 'chacha20-poly1305';
   readonly keyBytes: 16 | 32;
-  /** 24 for XChaCha20, which derives another key from the first 16 bytes. */
+  /** The length of a nonce: 24 for XChaCha20, which derives another key from the first 16 bytes. */
   readonly nonceBytes: 12 | 24;
 }
 
@@ -16,7 +16,7 @@ const ciphers = {
 } as const satisfies Record<string, CipherTraits>;
 
 type CipherType = keyof typeof ciphers;
-/** The names that Vault uses. They are stored, so they must never change. */
+/** The types of transit keys, by Vault's names. They are stored, so they must never change. */
 export type KeyType = CipherType | KeyPairType | 'hmac';
 
 export const DEFAULT_TYPE: KeyType = 'aes256-gcm96';

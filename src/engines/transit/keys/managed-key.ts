@@ -18,7 +18,7 @@ interface Named {
   readonly managedKeyId: string;
 }
 
-/** @throws StrongroomError `request.invalid`, `hsm.*` */
+/** Creates a transit key whose private key stays in an HSM. @throws StrongroomError `request.invalid`, `hsm.*` */
 export function addManagedKey(
   c: WriteContext,
   managed: ManagedKeys,

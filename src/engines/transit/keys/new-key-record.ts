@@ -4,7 +4,7 @@ import { can, cipherOf, DEFAULT_TYPE, type KeyType, keyTypes } from './key-type.
 
 const HOUR_MS = 3_600_000;
 
-/** Settings of a new key, whether it is created here or imported. */
+/** The request fields for the settings of a new key, whether it is created here or imported. */
 export const madeWith = {
   type: { type: 'string', max: 32, about: `"${keyTypes.join('", "')}"; ${DEFAULT_TYPE} if empty` },
   derived: { type: 'bool', about: 'Derive a different key for each context' },
@@ -64,7 +64,7 @@ export function requirePeriod(ms: number): void {
   if (ms > 0 && ms < HOUR_MS) throw invalid('"autoRotatePeriodMs" is less than an hour, and not 0');
 }
 
-/** Rejects settings that would have no effect. */
+/** Rejects settings that would have no effect for a key of this type. */
 export function requireEffect(key: KeyRecord): void {
   const { isManaged, isExportable, mayBackUp, rotateMs = 0 } = key;
   if (isManaged === true && (isExportable === true || mayBackUp === true))

@@ -35,7 +35,7 @@ export async function newMaterial(
   return bytesMaterial(type, random.bytes(cipherOf(type)?.keyBytes ?? keyBytes), { random, nowMs });
 }
 
-/** @param pkcs8 is overwritten. */
+/** Builds the material of a key pair's version. @param pkcs8 is overwritten. */
 export function pairMaterial(pkcs8: Uint8Array, { random, nowMs }: Making): VersionRecord {
   const bytes = Buffer.from(pkcs8);
   pkcs8.fill(0);
@@ -45,7 +45,7 @@ export function pairMaterial(pkcs8: Uint8Array, { random, nowMs }: Making): Vers
   return { ...publicMaterial(createPublicKey(privateKey), { random, nowMs }), key };
 }
 
-/** The material if only the public key is known. */
+/** Builds the material of a version of which only the public key is known. */
 export function publicMaterial(publicKey: KeyObject, { random, nowMs }: Making): VersionRecord {
   return {
     atMs: nowMs,
@@ -54,7 +54,7 @@ export function publicMaterial(publicKey: KeyObject, { random, nowMs }: Making):
   };
 }
 
-/** @param bytes are overwritten. */
+/** Builds the material of a symmetric key's version. @param bytes are overwritten. */
 export function bytesMaterial(
   type: KeyRecord['type'],
   bytes: Uint8Array,

@@ -31,7 +31,10 @@ export class OpenKey {
     this.record = record;
   }
 
-  /** @throws StrongroomError `request.invalid` if there is no such version. */
+  /**
+   * Returns a version of the key, from the cache if possible.
+   * @throws StrongroomError `request.invalid` if there is no such version.
+   */
   version(c: InMount<Pick<StorageView, 'get'>>, name: string, number: number): OpenVersion {
     const open = this.#versions.get(number);
     if (open !== undefined) return open;
@@ -43,7 +46,10 @@ export class OpenKey {
   }
 }
 
-/** A single function, because the storage's cache uses it as a part of its key. */
+/**
+ * Parses a key's record. It must always be this same function, because the storage's cache uses it as a part of its
+ * key.
+ */
 const open = (bytes: Uint8Array): OpenKey => new OpenKey(decodeRecord<KeyRecord>(bytes));
 
 export function readKey(
@@ -76,14 +82,20 @@ export class OpenVersion {
     this.#record = record;
   }
 
-  /** @throws StrongroomError `request.invalid` if the key needs a context and there is none. */
+  /**
+   * Returns the key that encrypts for a context, which is derived if the key's settings say so.
+   * @throws StrongroomError `request.invalid` if the key needs a context and there is none.
+   */
   cipherKey(context: Uint8Array): CipherKey {
     if (this.#key.isDerived === true) return this.#derivedCipherKey(context);
     this.#cipherKey ??= { traits: this.#traits(), key: secretKey(this.#bytes()) };
     return this.#cipherKey;
   }
 
-  /** @throws StrongroomError `request.invalid` for a public key from a backup without an HMAC key. */
+  /**
+   * The version's key for HMACs.
+   * @throws StrongroomError `request.invalid` for a public key from a backup without an HMAC key.
+   */
   get hmacKey(): Buffer {
     const { key, hmacKey = key } = this.#record;
     if (hmacKey === undefined) throw invalid('this version has no key for HMACs');
@@ -96,7 +108,7 @@ export class OpenVersion {
     return this.#record.managedKey;
   }
 
-  /** Undefined if only the public key is stored. */
+  /** The version's private key; undefined if only the public key is stored. */
   get privateKey(): PrivateKey | undefined {
     this.#privateKey ??= openPrivateKey(this.#record);
     return this.#privateKey;

@@ -42,7 +42,7 @@ export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly
   return { name: policy.name, key: keyOf(type, policy, last), versions };
 }
 
-/** Versions after which other work gets a turn on the event loop. */
+/** How many versions of a key are checked before other work gets a turn on the event loop. */
 function atOnce(type: KeyType): number {
   return pairTypeOf(type) === undefined ? 256 : 1;
 }
@@ -51,7 +51,8 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
   const { latest_version: latest, min_available_version: minAvailable } = policy;
   const minDecryption = Math.max(1, minAvailable, policy.min_decryption_version);
   const minEncryption = policy.min_encryption_version;
-  // One more than the latest is allowed, because that one may have reached its limit of messages.
+  // `minEncryption` may be one more than the latest version, because that version may have reached its limit of
+  // messages.
   if (minDecryption > latest || minEncryption > latest + 1)
     throw unusable(`its settings name versions after its latest, which is ${latest}`);
   const asked = {
@@ -77,7 +78,7 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
   };
 }
 
-/** Other servers write the year 1 for versions that were never created. */
+/** Parses a time in a backup. Other servers write the year 1 for versions that were never created. */
 function timeOf(text: string): number {
   return Math.max(0, Date.parse(text) || 0);
 }
@@ -85,18 +86,18 @@ function timeOf(text: string): number {
 function parsed(backup: string): Backup {
   try {
     const text = Buffer.from(backup, 'base64').toString();
-    // Quotes numbers that JavaScript can't represent exactly.
+    // Long numbers are put in quotes before parsing, because JavaScript can't represent them exactly.
     const json = text.replace(/([:[,]\s*)(\d{16,})(?=\s*[,\]}])/g, '$1"$2"');
     return backupForm.parse(JSON.parse(json));
   } catch {
-    // The message must not quote the text, because it may contain keys.
+    // The error must not quote the backup, because that contains keys.
     throw unusable('it is none, or was cut off or changed');
   }
 }
 
 /**
- * Vault and OpenBao use one number for two different types. An HMAC key can be recognized because `key` and `hmac_key`
- * are equal.
+ * Returns the type of a backup's key. Vault and OpenBao use one number for two different types. An HMAC key can be
+ * recognized because `key` and `hmac_key` are equal.
  */
 function typeOf({ type, keys }: Backup['policy']): KeyType {
   const named = typeNumbers[type];
@@ -136,7 +137,10 @@ function versionOf(type: KeyType, stored: StoredVersion): VersionRecord {
   return { ...common, key, publicKey };
 }
 
-/** Node only checks the format, so this checks that the numbers of a key belong together. @throws if they don't. */
+/**
+ * Opens a key pair from a backup, and checks that its numbers belong together, because Node only checks the format.
+ * @throws if they don't.
+ */
 function openedPair(type: KeyType, stored: StoredVersion): KeyObject {
   if (type === 'ed25519') return openedEd25519(stored);
   return isRsa(type) ? openedRsa(stored) : openedEcdsa(type, stored);

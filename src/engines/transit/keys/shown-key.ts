@@ -1,6 +1,7 @@
 import { createPublicKey } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type MessageOf, message, type ReadContext, revision } from '../../../vault/index.ts';
+import { warningsField } from '../../common-fields.ts';
 import { ed25519Public } from './ed25519.ts';
 import { type KeyRecord, readVersion, type VersionRecord } from './key-record.ts';
 import { isFor, type KeyType, pairTypeOf } from './key-type.ts';
@@ -20,7 +21,7 @@ const moment = message('TransitKeyMoment', {
   happenedAtMs: { type: 'uint64', httpName: 'time', about: 'When it happened' },
   version: { type: 'uint32', about: 'The latest version at that time' },
 });
-/** Only returned for keys that support it. */
+/** Marks response fields that are only returned for keys that support them. */
 const ofSome = { optional: true } as const;
 
 /** The fields of a key in a response. They are never secret. */
@@ -66,21 +67,19 @@ export const keyResponse = message('TransitKey', {
     toHttp: (_, { type, versions }) => versionsByNumber(type as KeyType, versions as Versions),
     about: 'All versions that can decrypt and verify; after a change, the latest 32',
   },
-  warnings: { type: { list: 'string' }, about: 'Warnings' },
+  warnings: warningsField,
 });
 
 type ShownKey = Partial<MessageOf<typeof keyResponse>>;
-type Versions = readonly {
-  readonly version: number;
-  readonly createdAtMs: number;
-  readonly publicKey: string;
-  readonly certificateChain: string;
-}[];
+type Versions = readonly MessageOf<typeof version>[];
 
-/** Versions after which other work gets a turn on the event loop. */
+/** How many versions of a key are read before other work gets a turn on the event loop. */
 const AT_ONCE = 256;
 
-/** @param by the context whose public key is returned, if the key is a derived Ed25519 key. */
+/**
+ * Describes a key and its versions for a response.
+ * @param by the context whose public key is returned, if the key is a derived Ed25519 key.
+ */
 export async function shownKey(
   c: Pick<ReadContext, 'storage' | 'mount'>,
   name: string,
@@ -93,7 +92,7 @@ export async function shownKey(
 const CHANGED_VERSIONS_MAX = 32;
 
 /**
- * The response after a change. It only has the latest versions, because a key may have more than a transaction can
+ * Describes a key after a change, with only its latest versions, because a key may have more than a transaction can
  * read.
  */
 export async function shownChanged(
@@ -171,7 +170,7 @@ export function publicPem({ publicKey = '' }: VersionRecord): string {
   return key.export({ type: 'spki', format: 'pem' }).toString();
 }
 
-/** Vault's format: for symmetric keys, only the creation time of each version. */
+/** Formats a key's versions as Vault does, which for symmetric keys shows only the creation time of each. */
 function versionsByNumber(type: KeyType, versions: Versions) {
   const isPair = type === 'ed25519' || versions.some(({ publicKey }) => publicKey !== '');
   const shown = versions.map(({ version: number, createdAtMs, publicKey, certificateChain }) => [

@@ -56,18 +56,21 @@ export interface RequestedForm {
 }
 
 export interface WantedForm extends SignatureForm {
-  /** In the format of JWS instead of X.509. */
+  /** Whether the signature is in the format of JWS instead of X.509. */
   readonly isJws: boolean;
 }
 
-/** The input to sign. @throws StrongroomError `request.invalid` if a digest does not have the length of its hash. */
+/**
+ * Validates the input to sign.
+ * @throws StrongroomError `request.invalid` if a digest does not have the length of its hash.
+ */
 export function requireInput(
   type: KeyType,
   input: Uint8Array | undefined,
   { isHashed = false, hash }: SignatureForm,
 ): Uint8Array {
   if (input === undefined) throw invalid('there is no "input"');
-  // ECDSA uses as many bits of a digest as fit.
+  // Only RSA needs a digest of the exact length. ECDSA uses as many bits of a digest as fit.
   if (!isHashed || !isRsa(type)) return input;
   if (hash !== undefined && input.length !== DIGEST_BYTES[hash])
     throw invalid(`the input is "prehashed", and no digest of ${DIGEST_BYTES[hash]} bytes`);
@@ -76,7 +79,7 @@ export function requireInput(
   return input;
 }
 
-/** Overhead of the padding (RFC 8017 9.2). */
+/** The number of bytes that PKCS#1 v1.5 padding adds to a signature's input (RFC 8017 9.2). */
 const PKCS1_BYTES = 11;
 
 function modulusBytes(type: KeyType): number {
@@ -122,7 +125,7 @@ export function signatureForm(
 
 const marshalings: Readonly<Record<string, boolean>> = { '': false, asn1: false, jws: true };
 
-/** Undefined accepts any salt length that a signature has. */
+/** Returns the PSS salt length that a request wants; undefined accepts any length that a signature has. */
 function saltBytes(
   type: KeyType,
   hash: HashName,

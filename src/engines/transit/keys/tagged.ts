@@ -18,7 +18,7 @@ export function spelledOnce(sent: unknown): unknown {
 }
 
 /**
- * Splits a text from `tagged`.
+ * Splits a text such as "vault:v3:..." into the key's version and the bytes.
  * @param what its name in error messages.
  * @throws StrongroomError `request.invalid` for any other format.
  */
@@ -38,7 +38,7 @@ export function untagged(
 
 const START = 'vault:v';
 
-/** Rejects other base64 encodings of the same bytes, for example with line breaks or unused bits. */
+/** Decodes base64, but rejects other encodings of the same bytes, for example with line breaks or unused bits. */
 function bytesSpelledOnce(text: string): Buffer | undefined {
   const bytes = Buffer.from(text, 'base64');
   return bytes.toString('base64') === text ? bytes : undefined;

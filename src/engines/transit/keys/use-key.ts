@@ -5,7 +5,7 @@ import type { KeyRecord } from './key-record.ts';
 import { can, cipherOf, isFor, type KeyUse } from './key-type.ts';
 import { type OpenKey, type OpenVersion, readKey } from './open-key.ts';
 
-/** A key that a request uses. */
+/** A transit key as one request uses it, with the checks of its allowed uses and versions. */
 export class KeyInUse {
   readonly record: KeyRecord;
   readonly #c: ReadContext;
@@ -27,12 +27,15 @@ export class KeyInUse {
     return this.#c.random;
   }
 
-  /** Number of operations that together take only a few milliseconds. */
+  /** How many operations with this key together take only a few milliseconds. */
   get usesAtOnce(): number {
     return cipherOf(this.record.type) === undefined && this.record.type !== 'hmac' ? 4 : 256;
   }
 
-  /** @throws StrongroomError `request.invalid` if the key does not support this use. */
+  /**
+   * Checks that the key supports a use, such as signing.
+   * @throws StrongroomError `request.invalid` if the key does not support this use.
+   */
   require(use: KeyUse): void {
     const { type } = this.record;
     if (isFor(use, this.record)) return;
@@ -84,7 +87,7 @@ export function useKey(c: ReadContext, name: string, managed?: ManagedKeys): Key
   return new KeyInUse(c, name, open, managed);
 }
 
-/** The version has reached its limit of messages, see `countSample`. */
+/** Whether the key's latest version has reached its limit of encrypted messages (see `countSample`). */
 function isUsedUp() {
   return refused(
     'encrypt with',

@@ -27,7 +27,7 @@ const NAME = 'wrapping-key';
 const BLOCK_BYTES = 512;
 
 interface WrappingKeyRecord {
-  /** PKCS#8, in base64. */
+  /** The private wrapping key as PKCS#8, in base64. */
   readonly key: string;
 }
 
@@ -94,7 +94,7 @@ export async function unwrapped(
   }
 }
 
-/** Wraps a key for the owner of `target`, in the same format. */
+/** Wraps a key for the owner of the RSA key `target`, in the format of CKM_RSA_AES_KEY_WRAP. */
 export function wrappedFor(
   target: KeyObject,
   key: Uint8Array,

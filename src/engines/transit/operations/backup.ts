@@ -25,7 +25,7 @@ import { usable } from './change-key.ts';
 import { keys } from './keys.ts';
 
 const BACKUP_BYTES_MAX = 16 * 1024 * 1024;
-/** Versions per transaction. With the largest keys, they take half of the allowed size. */
+/** How many versions of a key one transaction restores. With the largest keys, they take half of the allowed size. */
 const AT_ONCE = 500;
 const backup = {
   type: 'string',

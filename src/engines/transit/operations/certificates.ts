@@ -37,7 +37,7 @@ const answer = {
   type: { type: 'string', about: 'Its type' },
 } as const satisfies MessageSpec;
 
-/** Lets any authority certify a key of this engine. */
+/** The operations that let any certificate authority certify a transit key. */
 export const certificateOperations = (managed: ManagedKeys): readonly Operation[] => [
   defineOperation({
     name: 'transit.signRequest',

@@ -134,7 +134,7 @@ interface RequestedSettings {
 function configured(key: KeyRecord, asked: RequestedSettings): KeyRecord {
   const { latest, minAvailable = 0 } = key;
   const { minEncryptionVersion: minEncryption = key.minEncryption ?? 0 } = asked;
-  // Versions start at 1.
+  // A minimum of 0 is stored as 1, because versions start at 1.
   const minDecryption = Math.max(1, asked.minDecryptionVersion ?? key.minDecryption);
   if (
     minDecryption > latest ||

@@ -67,7 +67,10 @@ export function decryptOperation(managed: ManagedKeys): Operation {
   });
 }
 
-/** Returns a promise only for RSA keys, which are slower or in an HSM. @throws StrongroomError `request.invalid` */
+/**
+ * Decrypts one item. It returns a promise only for RSA keys, which are slower or in an HSM.
+ * @throws StrongroomError `request.invalid`
+ */
 export function decryptWith(key: KeyInUse, asked: Sealed): Uint8Array | Promise<Uint8Array> {
   if (asked.ciphertext === '') throw invalid('there is no "ciphertext"');
   key.require('encrypt');
@@ -83,7 +86,7 @@ async function decryptRsa(privateKey: PrivateKey, bytes: Uint8Array): Promise<Ui
   try {
     return await privateKey.decrypt(bytes, { hash: 'sha256' });
   } catch (error) {
-    // Errors of an HSM already have a clear message.
+    // Errors of an HSM are passed on unchanged, because they already have a clear message.
     if (error instanceof StrongroomError) throw error;
     throw wrongCiphertext();
   }

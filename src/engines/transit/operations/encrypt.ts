@@ -55,7 +55,7 @@ interface Message {
   readonly keyVersion: number;
 }
 
-/** Fields for a key that this call creates. */
+/** The request fields for a key that an encryption creates because it is missing. */
 const made = {
   type: {
     type: 'string',
@@ -144,5 +144,5 @@ export function encryptWith(
   return { ciphertext: tagged(number, sealed), keyVersion: number };
 }
 
-/** Overhead of the padding in each block (RFC 8017 7.1.1). */
+/** The number of bytes that OAEP padding adds to each block (RFC 8017 7.1.1). */
 const OAEP_BYTES = 2 * 32 + 2;

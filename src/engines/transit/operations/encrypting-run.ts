@@ -19,7 +19,9 @@ interface EncryptRequest {
   readonly batchInput?: readonly unknown[];
 }
 
-/** Runs an operation that encrypts. Any node can do it, except for samples, which the leader records. */
+/**
+ * Runs an operation that encrypts. Any node can run it, unless the message is a sample, which the leader has to record.
+ */
 export function encryptingRun<Request extends EncryptRequest, Answer extends object>(
   sampling: EncryptionSampling,
   encrypt: (key: KeyInUse, asked: Request, signal: Cancellation) => Answer | Promise<Answer>,
@@ -45,7 +47,7 @@ export function encryptingRun<Request extends EncryptRequest, Answer extends obj
       const known = keys.read(c, asked.name);
       if (known === undefined) await missing?.(c, asked);
       const answer = await encrypt(useKey(c, asked.name, managed), asked, c.signal);
-      // Counted afterwards, because this may be the last message that the version can encrypt.
+      // The sample is counted after encrypting, because this may be the last message that the version can encrypt.
       if (known !== undefined) await countSample(c, asked.name, known, asked.keyVersion);
       else if (failsWholly(answer)) dropNew(c, asked.name);
       return answer;

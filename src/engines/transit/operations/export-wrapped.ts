@@ -59,12 +59,12 @@ export function exportWrappedOperation(): Operation {
   });
 }
 
-/** The format that an import expects: PKCS#8 for key pairs, and raw bytes for others. */
+/** Returns a key in the format that an import expects: PKCS#8 for key pairs, and raw bytes for others. */
 function bytesToWrap({ type }: KeyRecord, key: string | undefined): Buffer {
   if (key === undefined) throw invalid('only the public key of this version is here');
   const bytes = Buffer.from(key, 'base64');
   if (pairTypeOf(type) === undefined) return bytes;
-  // Keys from a backup may have a different encoding, so they are written again.
+  // The key pair is encoded again, because one from a backup may have a different encoding.
   const pair = createPrivateKey({ key: bytes, format: 'der', type: 'pkcs8' });
   bytes.fill(0);
   return pair.export({ type: 'pkcs8', format: 'der' });

@@ -76,7 +76,10 @@ function versionOf(
   return exported(key, record, part, format);
 }
 
-/** @throws StrongroomError `request.invalid` if there is no such version. */
+/**
+ * Returns the versions of a key that an export request names.
+ * @throws StrongroomError `request.invalid` if there is no such version.
+ */
 export function versionsRequested(
   { latest, minDecryption }: KeyRecord,
   asked: string,

@@ -9,7 +9,7 @@ import { type KeyInUse, useKey } from '../keys/use-key.ts';
 import { ENGINE, input, keyFields, keyVersion, usedVersion } from '../messages.ts';
 
 const made = {
-  // Secret, because programs use HMACs as passwords.
+  // The HMAC is sensitive, because programs use HMACs as passwords.
   hmac: {
     type: 'string',
     optional: true,
@@ -66,7 +66,7 @@ export function hmacOperation(): Operation {
   });
 }
 
-/** @throws StrongroomError `request.invalid` for a text that can't be an HMAC. */
+/** Verifies the HMAC of an input. @throws StrongroomError `request.invalid` for a text that can't be an HMAC. */
 export function isHmacOf(
   key: KeyInUse,
   hash: HashName,

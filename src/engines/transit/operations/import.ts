@@ -153,7 +153,7 @@ async function importedMaterial(
   }
 }
 
-/** Normalizes the encoding. */
+/** Parses an imported private key, and returns it in the normal PKCS#8 encoding. */
 function pkcs8In(key: KeyRecord, bytes: Buffer): Uint8Array {
   const parsed = parsedKey(() => createPrivateKey({ key: bytes, format: 'der', type: 'pkcs8' }));
   requireType(key, parsed);

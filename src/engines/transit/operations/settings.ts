@@ -11,7 +11,7 @@ import { invalid } from '../keys/faults.ts';
 import { type InMount, SETTING } from '../keys/key-record.ts';
 import { ENGINE, keyFields } from '../messages.ts';
 
-/** Settings of the mount. */
+/** The settings of a transit mount. */
 interface Settings {
   readonly disableUpsert: boolean;
   readonly size: number;

@@ -7,7 +7,7 @@ import { ENGINE, input, keyFields } from '../messages.ts';
 const RANDOM_BYTES_MAX = 128 * 1024;
 const { mount } = keyFields;
 
-/** Operations that need no key. */
+/** The transit operations that need no key, such as hashing and random bytes. */
 export const toolOperations: readonly Operation[] = [
   defineOperation({
     name: 'transit.hash',

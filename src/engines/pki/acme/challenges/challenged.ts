@@ -11,10 +11,10 @@ export interface Challenged {
   readonly dnsResolver: string;
 }
 
-/** Limits for one attempt. */
+/** The limits for one attempt to validate a challenge. */
 export interface ChallengeLimits {
   readonly outside: Outside;
   readonly signal: Cancellation;
-  /** Time limit, including all redirects. */
+  /** The timeout for one attempt to validate a challenge, including all redirects. */
   readonly tryMs: number;
 }

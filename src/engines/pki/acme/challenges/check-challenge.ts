@@ -6,7 +6,7 @@ import { checkDns } from './dns-01.ts';
 import { checkHttp } from './http-01.ts';
 import { checkTls } from './tls-alpn-01.ts';
 
-/** @throws AcmeProblem if the proof is wrong or takes too long. */
+/** Validates one ACME challenge, within a timeout. @throws AcmeProblem if the proof is wrong or takes too long. */
 export async function checkChallenge(
   type: ChallengeType,
   asked: Challenged,
@@ -18,7 +18,7 @@ export async function checkChallenge(
     const seconds = reach.tryMs / 1000;
     signal.abort(new AcmeProblem('connection', `It took longer than ${seconds} seconds`));
   }, reach.tryMs);
-  // The system's name lookup can't be cancelled, so it is left running.
+  // The timeout races with the check, because the system's name lookup can't be cancelled and is left running.
   const calledOff = new Promise<never>((_, reject) =>
     signal.addEventListener('abort', () => reject(signal.reason), { once: true }),
   );

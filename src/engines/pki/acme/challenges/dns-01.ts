@@ -2,7 +2,7 @@ import { sha256 } from '../../../../lib/index.ts';
 import { AcmeProblem } from '../problem.ts';
 import type { Challenged, ChallengeLimits } from './challenged.ts';
 
-/** Checks a DNS record (RFC 8555 8.4). */
+/** Validates a dns-01 challenge by looking up its TXT record (RFC 8555 8.4). */
 export async function checkDns(
   asked: Challenged,
   { outside, signal }: ChallengeLimits,

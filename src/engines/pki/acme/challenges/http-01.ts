@@ -8,7 +8,7 @@ import type { Challenged, ChallengeLimits } from './challenged.ts';
 const REDIRECTS_MAX = 10;
 const BODY_BYTES_MAX = 1_024;
 
-/** Checks a file on the web server (RFC 8555 8.3). */
+/** Validates an http-01 challenge by fetching its file from the client's web server (RFC 8555 8.3). */
 export async function checkHttp(asked: Challenged, reach: ChallengeLimits): Promise<void> {
   const { httpPort } = reach.outside;
   const { value } = asked.identifier;
@@ -63,7 +63,8 @@ async function fetchFrom(url: URL, resolver: string, { outside, signal }: Challe
         {
           agent: false,
           headers: { 'user-agent': 'strongroom-acme', accept: '*/*' },
-          // A server whose name is not proven yet can't be expected to have a valid certificate.
+          // The certificate is not verified, because a server whose name is not proven yet can't be expected to have a
+          // valid one.
           rejectUnauthorized: false,
           lookup: (_host, options, done) => {
             const family = isIP(address);

@@ -12,10 +12,12 @@ import { AcmeProblem } from '../problem.ts';
 import type { Challenged, ChallengeLimits } from './challenged.ts';
 
 const PROTOCOL = 'acme-tls/1';
-/** id-pe-acmeIdentifier (RFC 8737 3). */
+/**
+ * The object id of the extension that carries the proof of a tls-alpn-01 challenge (id-pe-acmeIdentifier, RFC 8737 3).
+ */
 const IDENTIFIER = '1.3.6.1.5.5.7.1.31';
 
-/** Checks a certificate with a special extension (RFC 8737 3). */
+/** Validates a tls-alpn-01 challenge by checking an extension in the server's certificate (RFC 8737 3). */
 export async function checkTls(asked: Challenged, reach: ChallengeLimits): Promise<void> {
   const { value } = asked.identifier;
   const certificate = await certificateOf(value, asked.dnsResolver, reach);
@@ -64,7 +66,7 @@ async function certificateOf(
       port: outside.tlsPort,
       servername: host,
       ALPNProtocols: [PROTOCOL],
-      // The certificate is self-signed.
+      // The certificate is not verified, because that of a challenge is self-signed.
       rejectUnauthorized: false,
     });
     const fail = (kind: 'connection' | 'tls', why: string) => {

@@ -1,0 +1,31 @@
+import { invalidRequest } from '../lib/index.ts';
+import type { NameForm } from '../vault/index.ts';
+
+export const mountField = {
+  type: 'string',
+  max: 512,
+  about: 'Where the engine is mounted',
+} as const;
+export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const warningsField = { type: { list: 'string' }, about: 'Warnings' } as const;
+
+/** The lifetime of the credentials that a role issues. */
+export const lifetimeFields = {
+  ttlMs: { type: 'uint64', about: 'Lifetime without renewal; 0: as set for the mount' },
+  maxTtlMs: { type: 'uint64', about: 'Maximum lifetime; 0: as set for the mount' },
+} as const;
+
+/** Creates a rule for the names of records. @param description the allowed punctuation, for the error message. */
+export function nameRule(pattern: RegExp, description: string): NameForm {
+  const isName = (name: string) => pattern.test(name) && name !== '.' && name !== '..';
+  return {
+    isName,
+    check(name) {
+      if (isName(name)) return name;
+      throw invalidRequest(`Cannot take the name: it has 1 to 128 letters, digits, ${description}`);
+    },
+  };
+}
+
+/** The default rule for names of roles, keys and connections. It allows what user names contain, such as "@". */
+export const recordNames = nameRule(/^[\w.@-]{1,128}$/, '"_", ".", "@" or "-"');
