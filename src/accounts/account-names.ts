@@ -81,15 +81,15 @@ export function formOfNames(
   lengthMax: number,
   further?: MoreForNames,
 ): FormOfNames {
-  const made = Array.from('aB3x-Y_9', (letter, at) => {
+  const samples = Array.from('aB3x-Y_9', (letter, at) => {
     const names = new AccountNames(template, random, lengthMax, () => (at + 1) * 1.1e12, further);
     return names.make({ displayName: letter, roleName: letter });
   });
-  const [first = '', ...more] = made;
+  const [first = '', ...more] = samples;
   let length = 0;
   while (length < first.length && more.every((name) => name[length] === first[length])) length++;
   // The shortest name comes from an empty display name and a role name of one character.
-  const lengthMin = Math.min(...made.map((name) => name.length)) - 1;
+  const lengthMin = Math.min(...samples.map((name) => name.length)) - 1;
   if (length > 0 && lengthMin - length >= OWN_LETTERS_MIN)
     return { start: first.slice(0, length), lengthMin };
   throw refused(

@@ -21,11 +21,11 @@ export interface PasswordServer {
   readonly isSure?: boolean;
   /**
    * Makes the account use only this password from now on.
-   * @param former the credentials that readers have. They stay valid if an account can have two passwords.
+   * @param previous the credentials that readers have. They stay valid if an account can have two passwords.
    * @throws StrongroomError `account.refused` if nothing was changed (otherwise see `afterChange`),
    *   `account.server-unreachable` if the outcome is unknown.
    */
-  setPassword(login: Login, signal: AbortSignal, former?: Login): Promise<void>;
+  setPassword(login: Login, signal: AbortSignal, previous?: Login): Promise<void>;
   /**
    * Tests a password by logging in once, over a new connection.
    * @throws StrongroomError `account.server-unreachable`
@@ -35,7 +35,7 @@ export interface PasswordServer {
    * Removes the previous password, if an account can have two, so that only the current one is valid. If this method is
    * missing, the previous password ends with the change.
    */
-  dropPassword?(former: Login, current: Login, signal: AbortSignal): Promise<void>;
+  dropPassword?(previous: Login, current: Login, signal: AbortSignal): Promise<void>;
 }
 
 /**
@@ -99,7 +99,7 @@ export function isUnchangedAfter(error: unknown): boolean {
 }
 
 /** Creates the error for a password change whose outcome is unknown and that continues in the background. */
-export function goesOn(what: string, error: unknown): StrongroomError {
+export function rotationContinues(what: string, error: unknown): StrongroomError {
   const why =
     error instanceof StrongroomError ? error.message : 'nobody knows how far the change came';
   return new StrongroomError(

@@ -28,9 +28,9 @@ export async function changePassword(
   { account, isResumed, isCurrent }: Change,
 ): Promise<void> {
   const { login, next, other } = account;
-  if (isResumed && (await keepingNext(isSet(server, next)))) return;
+  if (isResumed && (await afterPossibleChange(isSet(server, next)))) return;
   const tested = isTested(server, login);
-  const isTestable = await (isResumed ? keepingNext(tested) : tested);
+  const isTestable = await (isResumed ? afterPossibleChange(tested) : tested);
   const current = login.username === next.username && login.password !== '' ? login : undefined;
   try {
     await server.setPassword(next, limit(), current);
@@ -38,12 +38,12 @@ export async function changePassword(
     if (!isUnchangedAfter(error) || server.isSure === true) throw error;
     // The connection may have been lost after the change. In that case, the vault's own login is refused with its
     // previous password.
-    const isChanged = isRefusal(error) && (await keepingNext(isSet(server, next)));
-    const isUnknown = isResumed && !(await keepingNext(isTested(server, login)));
+    const isChanged = isRefusal(error) && (await afterPossibleChange(isSet(server, next)));
+    const isUnknown = isResumed && !(await afterPossibleChange(isTested(server, login)));
     throw isChanged || isUnknown ? afterChange(error) : error;
   }
   if (!isTestable) return;
-  if ((await keepingNext(server.tryLogin(next, limit()))) !== 'refused') return;
+  if ((await afterPossibleChange(server.tryLogin(next, limit()))) !== 'refused') return;
   const refusal = new StrongroomError(
     'account.refused',
     `Cannot change the password of ${JSON.stringify(next.username)}: the server accepts a new password, but refuses a login with it`,
@@ -51,8 +51,8 @@ export async function changePassword(
   // Two accounts may take turns. Then the current login still works, and the other account gets its own password back.
   const previous = current ?? (other?.username === next.username ? other : undefined);
   if (previous !== undefined && (await isCurrent())) {
-    await keepingNext(server.setPassword(previous, limit()));
-    const isBack = server.isSure === true || (await keepingNext(accepts(server, previous)));
+    await afterPossibleChange(server.setPassword(previous, limit()));
+    const isBack = server.isSure === true || (await afterPossibleChange(accepts(server, previous)));
     if (previous === current && !isBack) throw afterChange(refusal);
   }
   throw refusal;
@@ -85,7 +85,7 @@ async function accepts(server: PasswordServer, login: Login): Promise<boolean> {
  * Awaits a step that runs when the server may already have the new password, and marks its errors so that this password
  * is not deleted.
  */
-async function keepingNext<T>(step: Promise<T>): Promise<T> {
+async function afterPossibleChange<T>(step: Promise<T>): Promise<T> {
   try {
     return await step;
   } catch (error) {

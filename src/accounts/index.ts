@@ -7,13 +7,13 @@ export {
 } from './account-names.ts';
 export {
   afterChange,
-  goesOn,
   isRefusal,
   isUnchangedAfter,
   type Login,
   type LoginAnswer,
   type PasswordServer,
   refusalOf,
+  rotationContinues,
   serverRefused,
   serverUnreachable,
 } from './account-server.ts';
@@ -38,32 +38,32 @@ export {
   withTrial,
 } from './canary/password-trials.ts';
 export { judged, nextCheckMs, type Trial } from './canary/trial.ts';
-export { givenAccount, givesAccount, nameTaken } from './issued-account.ts';
+export { issueAccountOperation, issuedAccountFields, nameTaken } from './issued-account.ts';
 export {
   type KeyRotation,
   KeyRotator,
   type KeyServer,
-  leftByChange,
+  orphanedKeyWarnings,
   type RotatingKey,
   wakeOfKey,
 } from './key-rotator.ts';
-export { type IssuedKey, onceKnown, waitForKey } from './new-key.ts';
-export { leftBehind } from './order/left-behind.ts';
+export { type IssuedKey, retryUntilKnown, waitForKey } from './new-key.ts';
+export { followerWarnings } from './order/follower-warnings.ts';
 export { namedAfter, putAfter } from './order/named-rotations.ts';
-export type { OrderedRotations, RotationPlace } from './order/ordered-rotations.ts';
+export type { OrderedRotations, RotationRef } from './order/ordered-rotations.ts';
 export { RotationOrder } from './order/rotation-order.ts';
 export {
   afterField,
   orderFields,
+  type RotationStatus,
   requesterIn,
   requirePredecessorsRotated,
-  type ShownStanding,
+  rotationStatus,
   shownOrder,
-  shownStanding,
-  standingFields,
+  statusFields,
 } from './order/shown-order.ts';
 export { whyUnchanged } from './order/why-unchanged.ts';
-export { holdingLogin, isSameLogin, ownLogin, sharedLogin, unlessOwnHolds } from './own-login.ts';
+export { isSameLogin, ownLogin, sharedLogin, unlessOwnWorks, workingLogin } from './own-login.ts';
 export {
   newLogins,
   PasswordRotator,

@@ -2,7 +2,7 @@ import { invalidRequest, type StrongroomError } from '../lib/index.ts';
 import { leaseAnswer, revision } from '../vault/index.ts';
 
 /** The common part of responses with a temporary account. */
-export const givenAccount = {
+export const issuedAccountFields = {
   revision,
   ...leaseAnswer,
   username: { type: 'string', about: 'Its name' },
@@ -10,13 +10,13 @@ export const givenAccount = {
 } as const;
 
 /** The common part of operations that create a temporary account: Vault's `creds/NAME`. */
-export const givesAccount = {
+export const issueAccountOperation = {
   summary: 'Creates a login, and returns its lifetime',
   pathTemplate: '{mount}/creds/{name}',
   capability: 'read',
   makesNew: true,
   addsData: true,
-  response: givenAccount,
+  response: issuedAccountFields,
 } as const;
 
 /**

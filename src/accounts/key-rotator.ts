@@ -58,7 +58,7 @@ const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
  * previous one is deleted. The leader may fail after any step.
  */
 export class KeyRotator {
-  readonly #turns = new KeyedMutex();
+  readonly #locks = new KeyedMutex();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -70,12 +70,12 @@ export class KeyRotator {
    * @throws StrongroomError `account.refused`, `account.server-unreachable`: the previous key is still valid.
    */
   async rotate(c: RotationContext, account: KeyRotation): Promise<RotatingKey | undefined> {
-    return await this.#turns.run(account.id, () => this.#rotate(c, account));
+    return await this.#locks.run(account.id, () => this.#rotate(c, account));
   }
 
   /** Rotates a key if it is due, and completes a rotation that was interrupted. The background job calls this. */
   async rotateWhenDue(c: RotationContext, account: KeyRotation): Promise<void> {
-    await this.#turns.run(account.id, async () => {
+    await this.#locks.run(account.id, async () => {
       const stored = await c.transact((storage) => account.read(storage));
       if (stored === undefined) return;
       const isDue = stored.dueAtMs > 0 && stored.dueAtMs <= c.nowMs;
@@ -95,7 +95,7 @@ export class KeyRotator {
     { id, server }: Pick<KeyRotation, 'id' | 'server'>,
     stored: RotatingKey,
   ): Promise<void> {
-    await this.#turns.run(id, async () => {
+    await this.#locks.run(id, async () => {
       const signal = AbortSignal.timeout(STEPS_MS_MAX);
       const { before, createdAtMs, key, next, former } = stored;
       const lost = before === undefined ? [] : await server.list(signal);
@@ -136,7 +136,7 @@ export class KeyRotator {
       if (!account.keepsFormer) await this.#dropPrevious(c, account, signal).catch(() => {});
       return done;
     } catch (error) {
-      await this.#noteFailure(c, account, error);
+      await this.#recordFailure(c, account, error);
       throw error;
     }
   }
@@ -173,10 +173,10 @@ export class KeyRotator {
       if (from !== undefined) account.write(storage, changed(from), 1);
       return from !== undefined;
     };
-    const isNoted = await c.transact((storage) =>
+    const isRecorded = await c.transact((storage) =>
       change(storage, (from) => ({ ...without(from, 'former'), before: ids })),
     );
-    if (!isNoted) return undefined;
+    if (!isRecorded) return undefined;
     let next: IssuedKey;
     try {
       next = await server.create(signal);
@@ -210,7 +210,7 @@ export class KeyRotator {
     });
   }
 
-  async #noteFailure(c: RotationContext, account: KeyRotation, error: unknown): Promise<void> {
+  async #recordFailure(c: RotationContext, account: KeyRotation, error: unknown): Promise<void> {
     const why = error instanceof StrongroomError ? error.message : 'the change failed';
     await c.transact((storage) => {
       const stored = account.read(storage);
@@ -235,7 +235,7 @@ function isBegun({ next, before }: RotatingKey): boolean {
 }
 
 /** Returns warnings about keys that the vault can no longer delete, because its own key is being replaced by hand. */
-export function leftByChange(stored: RotatingKey | undefined): readonly string[] {
+export function orphanedKeyWarnings(stored: RotatingKey | undefined): readonly string[] {
   const isOpen = stored !== undefined && (isBegun(stored) || stored.former !== undefined);
   return isOpen
     ? ['The previous key was just being replaced: delete the keys that are left of its account']

@@ -33,14 +33,14 @@ export async function waitForKey(
  * Retries a request about a newly created object, which some of a cloud's servers refuse until they know the object.
  * @param codes the error codes of these refusals.
  */
-export async function onceKnown<T>(
-  ask: () => Promise<T>,
+export async function retryUntilKnown<T>(
+  send: () => Promise<T>,
   codes: readonly string[],
   { clock, signal }: { readonly clock: Clock; readonly signal: Cancellation },
 ): Promise<T> {
   for (;;) {
     try {
-      return await ask();
+      return await send();
     } catch (error) {
       if (!isRefusal(error) || !codes.includes(String(error.details['code']))) throw error;
       await sleep(clock, PAUSE_MS, signal);

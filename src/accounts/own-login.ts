@@ -26,7 +26,7 @@ export function ownLogin(
 /** The login to store, which works or could not be checked, with warnings for the caller. */
 interface CheckedLogin {
   readonly login: Login;
-  readonly doubts: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -35,52 +35,52 @@ interface CheckedLogin {
  * @param check returns warnings.
  * @throws the error of `check` if neither works.
  */
-export async function holdingLogin(
+export async function workingLogin(
   check: (login: Login) => Promise<readonly string[] | void>,
   { username, password }: Login,
   stored: RotatingAccount | undefined,
 ): Promise<CheckedLogin> {
   const wanted = { username, password };
   try {
-    return { login: wanted, doubts: (await check(wanted)) ?? [] };
+    return { login: wanted, warnings: (await check(wanted)) ?? [] };
   } catch (error) {
     const own = (stored?.rotatedAtMs ?? 0) > 0 ? stored?.login : undefined;
     if (own?.username !== username || isSameSecret(own.password, password)) throw error;
-    const holds = await check(own).then(
+    const works = await check(own).then(
       () => true,
       () => false,
     );
-    if (!holds) throw error;
+    if (!works) throw error;
     const warning =
       'The password does not hold any more: the one that the vault has set since is kept';
-    return { login: own, doubts: [warning] };
+    return { login: own, warnings: [warning] };
   }
 }
 
 /**
  * Chooses the login for a configuration that is written without a connection test. The vault replaces its own rotated
  * password only if that is invalid, because nobody else knows it.
- * @param ask throws if a login is invalid; the error's cause is `account.server-unreachable` if that is unknown.
+ * @param testLogin throws if a login is invalid; the error's cause is `account.server-unreachable` if that is unknown.
  */
-export async function unlessOwnHolds(
-  ask: (login: Login) => Promise<unknown>,
+export async function unlessOwnWorks(
+  testLogin: (login: Login) => Promise<unknown>,
   wanted: Login,
   stored: RotatingAccount | undefined,
 ): Promise<CheckedLogin> {
   const own = stored?.login;
   const isSame = own?.username !== wanted.username || isSameSecret(own.password, wanted.password);
-  if (isSame || stored?.rotatedAtMs === 0) return { login: wanted, doubts: [] };
+  if (isSame || stored?.rotatedAtMs === 0) return { login: wanted, warnings: [] };
   try {
-    await ask(own);
+    await testLogin(own);
   } catch (error) {
     const isUnknown = [error, (error as Error).cause].some((one) =>
       hasCode(one, 'account.server-unreachable'),
     );
-    if (!isUnknown) return { login: wanted, doubts: [] };
+    if (!isUnknown) return { login: wanted, warnings: [] };
   }
   return {
     login: own,
-    doubts: ['The password is not the one that the vault has set since: its own is kept'],
+    warnings: ['The password is not the one that the vault has set since: its own is kept'],
   };
 }
 
@@ -91,14 +91,14 @@ export function isSameLogin(one: Login | undefined, other: Login): boolean {
 /**
  * Updates another configuration that uses the same account, because a password change would lock it out.
  * @param theirs its stored account.
- * @param former the login before the change.
+ * @param previous the login before the change.
  * @returns its account from now on; undefined if nothing changes for it.
  */
 export function sharedLogin(
   theirs: RotatingAccount | undefined,
-  former: Login,
+  previous: Login,
   { login, rotatedAtMs }: RotatingAccount,
 ): RotatingAccount | undefined {
-  const isTheirs = theirs !== undefined && isSameLogin(theirs.login, former);
-  return isTheirs && !isSameLogin(login, former) ? { ...theirs, login, rotatedAtMs } : undefined;
+  const isTheirs = theirs !== undefined && isSameLogin(theirs.login, previous);
+  return isTheirs && !isSameLogin(login, previous) ? { ...theirs, login, rotatedAtMs } : undefined;
 }

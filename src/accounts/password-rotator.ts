@@ -50,7 +50,7 @@ export type RotationResult = 'done' | 'failed';
  * then returned to readers. Each step may be repeated, and the leader may fail after any of them.
  */
 export class PasswordRotator {
-  readonly #turns = new KeyedMutex();
+  readonly #locks = new KeyedMutex();
   readonly #count: (result: RotationResult) => void;
 
   /** @param count called for each rotation that succeeded or failed, for metrics. */
@@ -63,7 +63,7 @@ export class PasswordRotator {
    * @throws StrongroomError `account.refused`, `account.server-unreachable`: readers still get the previous password.
    */
   async rotate(c: RotationContext, account: RotationOf): Promise<RotatingAccount | undefined> {
-    return await this.#turns.run(account.id, () => this.#rotate(c, account));
+    return await this.#locks.run(account.id, () => this.#rotate(c, account));
   }
 
   /**
@@ -71,7 +71,7 @@ export class PasswordRotator {
    * this. Failures are recorded, not thrown.
    */
   async rotateWhenDue(c: RotationContext, account: RotationOf): Promise<void> {
-    await this.#turns.run(account.id, async () => {
+    await this.#locks.run(account.id, async () => {
       const stored = await c.transact((storage) => account.read(storage));
       if (stored === undefined) return;
       const isDue = stored.dueAtMs > 0 && stored.dueAtMs <= c.nowMs;
@@ -84,27 +84,27 @@ export class PasswordRotator {
         try {
           await this.#rotate(c, account);
         } catch (error) {
-          if (!isNoted(error)) throw error;
+          if (!isRecordedFailure(error)) throw error;
         }
       }
       await this.#dropPrevious(c, account);
-      if (isHeldUp) await this.#lookLater(c, account);
+      if (isHeldUp) await this.#checkLater(c, account);
     });
   }
 
   /** Runs other work on an account's passwords, while no rotation of that account runs. */
   async alone(id: string, work: () => Promise<void>): Promise<void> {
-    await this.#turns.run(id, work);
+    await this.#locks.run(id, work);
   }
 
   /** Resolves when no change of the account is in progress on this node, or after some seconds. */
   async settled(id: string): Promise<void> {
-    const turn = this.#turns.run(id, () => Promise.resolve());
+    const idle = this.#locks.run(id, () => Promise.resolve());
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => {
+    const timeout = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, WAIT_MS);
     });
-    await Promise.race([turn, late]);
+    await Promise.race([idle, timeout]);
     clearTimeout(timer);
   }
 
@@ -112,7 +112,7 @@ export class PasswordRotator {
     return await c.transact((storage) => account.isHeldUp?.(storage, c.nowMs) ?? false);
   }
 
-  async #lookLater(c: RotationContext, account: RotationOf): Promise<void> {
+  async #checkLater(c: RotationContext, account: RotationOf): Promise<void> {
     await c.transact((storage) => {
       const stored = account.read(storage);
       // The rotations that this one waited for may have finished just now.
@@ -141,7 +141,7 @@ export class PasswordRotator {
   async #rotate(c: RotationContext, account: RotationOf): Promise<RotatingAccount | undefined> {
     const { server } = account;
     let isResumed = false;
-    const noted = await c.transact((storage) => {
+    const pending = await c.transact((storage) => {
       const stored = account.read(storage);
       if (stored === undefined) return undefined;
       isResumed = stored.next !== undefined;
@@ -150,18 +150,18 @@ export class PasswordRotator {
       account.write(storage, next, 1);
       return next;
     });
-    if (noted === undefined) return undefined;
+    if (pending === undefined) return undefined;
     const isCurrent = () =>
       c.transact((storage) =>
-        isSameSecret(account.read(storage)?.next?.password ?? '', noted.next.password),
+        isSameSecret(account.read(storage)?.next?.password ?? '', pending.next.password),
       );
     try {
-      await changePassword(server, { account: noted, isResumed, isCurrent });
+      await changePassword(server, { account: pending, isResumed, isCurrent });
     } catch (error) {
-      await this.#noteFailure(c, account, noted, error);
+      await this.#recordFailure(c, account, pending, error);
       throw error;
     }
-    return await this.#publish(c, account, noted);
+    return await this.#publish(c, account, pending);
   }
 
   async #publish(
@@ -195,7 +195,7 @@ export class PasswordRotator {
     return done;
   }
 
-  async #noteFailure(
+  async #recordFailure(
     c: RotationContext,
     account: RotationOf,
     { next }: RotatingAccount & { readonly next: Login },
@@ -248,7 +248,7 @@ export function newLogins(
   };
 }
 
-function isNoted(error: unknown): boolean {
+function isRecordedFailure(error: unknown): boolean {
   return hasCode(error, 'account.refused', 'request.invalid', 'account.server-unreachable');
 }
 

@@ -52,7 +52,7 @@ export class RestApi {
    * @param what "Cannot create the token": the beginning of error messages.
    * @throws StrongroomError `account.refused` with the status in its details, `account.server-unreachable`
    */
-  async ask(
+  async send(
     what: string,
     request: RestRequest,
     signal: Cancellation & AbortSignal,

@@ -51,12 +51,12 @@ export function published(
   },
 ): RotatingAccount {
   const { nowMs, dueAtMs, formerUntilMs } = times;
-  const isKept = formerUntilMs > 0 && login.password !== '';
+  const hasGracePeriod = formerUntilMs > 0 && login.password !== '';
   return {
     login: next,
     rotatedAtMs: nowMs,
     dueAtMs,
-    ...(isKept ? { former: { ...login, untilMs: formerUntilMs } } : {}),
+    ...(hasGracePeriod ? { former: { ...login, untilMs: formerUntilMs } } : {}),
     ...(next.username !== login.username && login.password !== '' ? { other: login } : {}),
   };
 }

@@ -56,10 +56,10 @@ export function planOf(role: Planned): RotationPlan {
 }
 
 /** Clears the stored schedule if a request sets a period, and the stored period if it sets a schedule. */
-export function beforeNewPlan<Kept extends Partial<Planned>>(
-  before: Kept | undefined,
+export function beforeNewPlan<Stored extends Partial<Planned>>(
+  before: Stored | undefined,
   request: { readonly rotationPeriodMs?: unknown; readonly rotationSchedule?: unknown },
-): Kept | undefined {
+): Stored | undefined {
   const hasPeriod = Boolean(request.rotationPeriodMs);
   const hasSchedule = Boolean(request.rotationSchedule);
   // A request with both a period and a schedule is rejected later, by `checkPlan`.

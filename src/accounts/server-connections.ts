@@ -19,7 +19,7 @@ interface Stored<Server> {
   idle: Timer | undefined;
 }
 
-interface Trouble {
+interface Outage {
   failures: number;
   untilMs: number;
   readonly why: string;
@@ -31,8 +31,8 @@ interface Trouble {
  */
 export class ServerConnections<Server extends AsyncDisposable> {
   readonly #clock: Clock;
-  readonly #kept = new Map<string, Stored<Server>>();
-  readonly #troubles = new Map<string, Trouble>();
+  readonly #connections = new Map<string, Stored<Server>>();
+  readonly #outages = new Map<string, Outage>();
 
   constructor(clock: Clock = systemClock) {
     this.#clock = clock;
@@ -51,23 +51,23 @@ export class ServerConnections<Server extends AsyncDisposable> {
     open: () => Promise<Server>,
     work: (server: Server) => Promise<T>,
   ): Promise<T> {
-    const trouble = this.#troubles.get(id);
-    if (trouble !== undefined && trouble.untilMs > this.#clock.monotonicMs())
-      throw new StrongroomError('account.server-unreachable', trouble.why);
+    const outage = this.#outages.get(id);
+    if (outage !== undefined && outage.untilMs > this.#clock.monotonicMs())
+      throw new StrongroomError('account.server-unreachable', outage.why);
     // Only this request tries the server again; the others are rejected until its result is known.
-    if (trouble !== undefined) trouble.untilMs = this.#clock.monotonicMs() + PAUSE.maxMs;
+    if (outage !== undefined) outage.untilMs = this.#clock.monotonicMs() + PAUSE.maxMs;
     const stored = this.#take(id, version, open);
     try {
       const result = await work(await stored.server);
-      this.#troubles.delete(id);
+      this.#outages.delete(id);
       return result;
     } catch (error) {
       // An error of a connection that was already dropped says nothing about the current connection.
       if (hasCode(error, 'account.server-unreachable') && !stored.isDropped) {
         // The connection is dropped, because a new one may find the server at another of its addresses.
         this.drop(id);
-        this.#note(id, error.message, trouble?.failures);
-      } else if (!hasCode(error, 'account.server-unreachable')) this.#troubles.delete(id);
+        this.#recordOutage(id, error.message, outage?.failures);
+      } else if (!hasCode(error, 'account.server-unreachable')) this.#outages.delete(id);
       throw error;
     } finally {
       this.#release(id, stored);
@@ -76,16 +76,16 @@ export class ServerConnections<Server extends AsyncDisposable> {
 
   /** Closes the connection when its users are done, and lets the next request try an unreachable server again. */
   drop(id: string): void {
-    this.#troubles.delete(id);
-    const stored = this.#kept.get(id);
+    this.#outages.delete(id);
+    const stored = this.#connections.get(id);
     if (stored === undefined) return;
-    this.#kept.delete(id);
+    this.#connections.delete(id);
     stored.isDropped = true;
     if (stored.users === 0) this.#close(stored);
   }
 
   #take(id: string, version: string, open: () => Promise<Server>): Stored<Server> {
-    const found = this.#kept.get(id);
+    const found = this.#connections.get(id);
     if (found?.version === version) {
       found.users++;
       found.idle?.cancel();
@@ -99,10 +99,10 @@ export class ServerConnections<Server extends AsyncDisposable> {
       isDropped: false,
       idle: undefined,
     };
-    this.#kept.set(id, stored);
+    this.#connections.set(id, stored);
     // A connection that could not be opened is removed.
     stored.server.catch(() => {
-      if (this.#kept.get(id) === stored) this.#kept.delete(id);
+      if (this.#connections.get(id) === stored) this.#connections.delete(id);
     });
     return stored;
   }
@@ -112,7 +112,7 @@ export class ServerConnections<Server extends AsyncDisposable> {
     if (stored.users > 0) return;
     if (stored.isDropped) return this.#close(stored);
     stored.idle = this.#clock.after(IDLE_MS, () => {
-      if (this.#kept.get(id) === stored) this.drop(id);
+      if (this.#connections.get(id) === stored) this.drop(id);
     });
   }
 
@@ -122,9 +122,9 @@ export class ServerConnections<Server extends AsyncDisposable> {
     server.then((one) => one[Symbol.asyncDispose]()).catch(() => {});
   }
 
-  #note(id: string, why: string, before = 0): void {
+  #recordOutage(id: string, why: string, before = 0): void {
     const failures = before + 1;
     const untilMs = this.#clock.monotonicMs() + backoffMs(PAUSE, failures);
-    this.#troubles.set(id, { failures, untilMs, why });
+    this.#outages.set(id, { failures, untilMs, why });
   }
 }

@@ -16,29 +16,33 @@ interface Waiting<Item> {
  */
 export class Together<Item> {
   readonly #work: (items: readonly Item[]) => Promise<void>;
-  readonly #late: () => Error;
+  readonly #timeoutError: () => Error;
   readonly #waiting = new Set<Waiting<Item>>();
   readonly #atOnce: number;
   #running = 0;
 
   /**
    * @param work processes all items, or none. It must have its own timeout.
-   * @param late creates the error for a request that is cancelled before its turn.
+   * @param timeoutError creates the error for a request that is cancelled before its turn.
    * @param atOnce the most groups in progress at the same time.
    */
-  constructor(work: (items: readonly Item[]) => Promise<void>, late: () => Error, atOnce: number) {
+  constructor(
+    work: (items: readonly Item[]) => Promise<void>,
+    timeoutError: () => Error,
+    atOnce: number,
+  ) {
     this.#work = work;
-    this.#late = late;
+    this.#timeoutError = timeoutError;
     this.#atOnce = atOnce;
   }
 
   /** Adds an item to the next batch, and resolves when it is processed. @throws the error of `work` for this item. */
   do(item: Item, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (signal.aborted) return reject(this.#late());
+      if (signal.aborted) return reject(this.#timeoutError());
       const leave = () => {
         this.#waiting.delete(one);
-        reject(this.#late());
+        reject(this.#timeoutError());
       };
       const begin = () => signal.removeEventListener('abort', leave);
       const one = { item, begin, resolve, reject };

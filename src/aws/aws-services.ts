@@ -32,9 +32,9 @@ export async function askQueryService(
   service: QueryService,
   action: string,
   fields: Readonly<Record<string, string>>,
-  asking: AskingAws,
+  options: AskingAws,
 ): Promise<QueryAnswer> {
-  const { endpoint, credentials, clock = systemClock } = asking;
+  const { endpoint, credentials, clock = systemClock } = options;
   const request = queryRequest(
     endpoint.url,
     { region: endpoint.region, service },
@@ -42,7 +42,7 @@ export async function askQueryService(
     credentials,
     { nowMs: clock.wallMs() },
   );
-  const answer = await sendRequest(endpoint.url, request, readQueryAnswer, asking);
+  const answer = await sendRequest(endpoint.url, request, readQueryAnswer, options);
   return contentOf(`${service}:${action}`, answer);
 }
 
@@ -55,9 +55,9 @@ export async function askJsonService(
   service: JsonService,
   action: string,
   fields: Readonly<Record<string, unknown>>,
-  asking: AskingAws,
+  options: AskingAws,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const { endpoint, credentials, clock = systemClock } = asking;
+  const { endpoint, credentials, clock = systemClock } = options;
   const request = signedRequest(
     endpoint.url,
     { region: endpoint.region, service },
@@ -71,7 +71,7 @@ export async function askJsonService(
       },
     },
   );
-  const answer = await sendRequest(endpoint.url, request, readJsonAnswer, asking);
+  const answer = await sendRequest(endpoint.url, request, readJsonAnswer, options);
   return contentOf(`${service}:${action}`, answer);
 }
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { StrongroomError } from '../lib/index.ts';
-import { askService, credentialsIn, type Environment } from './ask-for-credentials.ts';
+import { callMetadataService, credentialsIn, type Environment } from './metadata-service.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
 /** The address at which Amazon ECS serves credentials to its containers. */
@@ -36,7 +36,7 @@ export async function containerCredentials(
 ): Promise<AwsCredentials> {
   const authorization = await tokenOf(environment);
   const headers = authorization === '' ? {} : { authorization };
-  return credentialsIn(url, await askService(url, { headers }));
+  return credentialsIn(url, await callMetadataService(url, { headers }));
 }
 
 /** Returns the container's authorization token. Its file is read each time, because EKS renews the token in it. */

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../lib/index.ts';
-import type { Environment } from './ask-for-credentials.ts';
 import { containerAddress, containerCredentials } from './container-credentials.ts';
 import { instanceAddress, instanceCredentials } from './instance-credentials.ts';
+import type { Environment } from './metadata-service.ts';
 import type { AwsCredentials } from './signed-request.ts';
 import { webIdentityCredentials, webIdentityIn } from './web-identity.ts';
 

@@ -1,5 +1,5 @@
 import { StrongroomError } from '../lib/index.ts';
-import { askService, credentialsIn, type Environment } from './ask-for-credentials.ts';
+import { callMetadataService, credentialsIn, type Environment } from './metadata-service.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
 const IMDS = 'http://169.254.169.254';
@@ -22,13 +22,13 @@ export function instanceAddress(environment: Environment): URL {
  * @throws StrongroomError
  */
 export async function instanceCredentials(address: URL): Promise<AwsCredentials> {
-  const token = await askService(new URL('/latest/api/token', address), {
+  const token = await callMetadataService(new URL('/latest/api/token', address), {
     method: 'PUT',
     headers: { 'x-aws-ec2-metadata-token-ttl-seconds': SESSION_SECONDS },
   });
   const headers = { 'x-aws-ec2-metadata-token': token };
   const roles = new URL('/latest/meta-data/iam/security-credentials/', address);
-  const [role = ''] = (await askService(roles, { headers })).split('\n');
+  const [role = ''] = (await callMetadataService(roles, { headers })).split('\n');
   const url = new URL(encodeURIComponent(role.trim()), roles);
-  return credentialsIn(url, await askService(url, { headers }));
+  return credentialsIn(url, await callMetadataService(url, { headers }));
 }

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { StrongroomError } from '../lib/index.ts';
-import type { Environment } from './ask-for-credentials.ts';
+import type { Environment } from './metadata-service.ts';
 import { GLOBAL_STS, stsOf } from './regions.ts';
 import type { SendOptions } from './send-request.ts';
 import type { AwsCredentials } from './signed-request.ts';
@@ -62,7 +62,7 @@ export async function webIdentityCredentials(
  */
 export async function assumeWithToken(
   url: string,
-  asked: { readonly role: string; readonly token: string; readonly sessionName: string },
+  request: { readonly role: string; readonly token: string; readonly sessionName: string },
   options: SendOptions,
 ): Promise<AwsCredentials | string> {
   // The AWS client is loaded on demand, because most serverless functions have their credentials in the environment.
@@ -73,9 +73,9 @@ export async function assumeWithToken(
   const body = new URLSearchParams({
     Action: 'AssumeRoleWithWebIdentity',
     Version: '2011-06-15',
-    RoleArn: asked.role,
-    RoleSessionName: asked.sessionName,
-    WebIdentityToken: asked.token,
+    RoleArn: request.role,
+    RoleSessionName: request.sessionName,
+    WebIdentityToken: request.token,
   }).toString();
   const headers = { 'content-type': 'application/x-www-form-urlencoded; charset=utf-8' };
   const answer = await sendRequest(url, { headers, body }, readQueryAnswer, options);

@@ -70,8 +70,8 @@ async function tokenOfKey(key: GoogleKey, scope: string, nowMs: number): Promise
     grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer',
     assertion,
   }).toString();
-  const question = { method: 'POST', headers: FORM, body } as const;
-  return await requestAccessToken(new URL(key.tokenUri), question, nowMs);
+  const request = { method: 'POST', headers: FORM, body } as const;
+  return await requestAccessToken(new URL(key.tokenUri), request, nowMs);
 }
 
 async function federatedToken(
@@ -105,8 +105,8 @@ export async function exchangedToken(
     subject_token_type: federation.tokenType,
     subject_token: await subjectToken(federation),
   }).toString();
-  const question = { method: 'POST', headers: FORM, body } as const;
-  return await requestAccessToken(new URL(federation.tokenUrl), question, nowMs);
+  const request = { method: 'POST', headers: FORM, body } as const;
+  return await requestAccessToken(new URL(federation.tokenUrl), request, nowMs);
 }
 
 /** Reads the other provider's token. Its file is read each time, because the token in it is renewed. */

@@ -72,7 +72,7 @@ async function instanceIdentity(
   const url = instanceAccount('identity', environment);
   url.searchParams.set('audience', audience);
   url.searchParams.set('format', 'full');
-  const token = await ask(url, { headers: METADATA_HEADERS, mayUseProxy: false });
+  const token = await send(url, { headers: METADATA_HEADERS, mayUseProxy: false });
   return token.trim();
 }
 
@@ -90,7 +90,7 @@ async function federatedIdentity(
     );
   const own = await exchangedToken(federation, [], nowMs);
   const url = new URL(impersonationUrl.replace(/:generateAccessToken$/, ':generateIdToken'));
-  const answer = await ask(url, {
+  const answer = await send(url, {
     method: 'POST',
     headers: { authorization: `Bearer ${own.token}`, 'content-type': 'application/json' },
     body: JSON.stringify({ audience, includeEmail: true }),
@@ -104,14 +104,14 @@ async function federatedIdentity(
   throw noIdentity(url, 'the answer has none');
 }
 
-async function ask(
+async function send(
   url: URL,
-  question: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
+  request: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
 ): Promise<string> {
   let why: string;
   try {
     const { status, bytes } = await askOutside(url, {
-      ...question,
+      ...request,
       answerBytesMax: ANSWER_BYTES_MAX,
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     });

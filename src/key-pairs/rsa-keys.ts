@@ -46,9 +46,9 @@ export class RsaKeys {
     signal?.throwIfAborted();
     const stock = this.#stock.get(bits) ?? [];
     this.#stock.set(bits, stock);
-    const made = stock.shift();
-    if (made === undefined && this.#waiting.length >= WAITING_MAX) throw tooMany();
-    const key = made ?? this.#wait(bits, signal);
+    const ready = stock.shift();
+    if (ready === undefined && this.#waiting.length >= WAITING_MAX) throw tooMany();
+    const key = ready ?? this.#wait(bits, signal);
     this.#work();
     return await key;
   }

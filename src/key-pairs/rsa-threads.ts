@@ -54,9 +54,9 @@ export class RsaThreads {
   }
 
   /** Decides whether keys that are being created keep the process alive. */
-  keepProcess(isKept: boolean): void {
+  keepProcess(keepsAlive: boolean): void {
     for (const thread of this.#busy.keys()) {
-      if (isKept) thread.ref();
+      if (keepsAlive) thread.ref();
       else thread.unref();
     }
   }

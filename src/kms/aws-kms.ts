@@ -42,15 +42,20 @@ export function awsKmsKey(
   const endpoint = endpointFor(settings, environment);
   const KeyId = inRegion(settings.key, endpoint);
   const source = settings.identity === 'instance' ? 'Ec2InstanceMetadata' : undefined;
-  const ask = async (action: string, fields: object, context: Uint8Array, signal: AbortSignal) => {
+  const call = async (action: string, fields: object, context: Uint8Array, signal: AbortSignal) => {
     const credentials = await awsCredentials(environment, source).catch((cause: unknown) => {
       throw hasCode(cause, 'cli.usage')
         ? noCredentials(SERVICE, 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', cause)
         : kmsFailure('hsm.unavailable', SERVICE, 'no credentials', cause);
     });
-    const asked = { ...fields, EncryptionContext: { [CONTEXT]: hex(sha256(context)) } };
+    const requested = { ...fields, EncryptionContext: { [CONTEXT]: hex(sha256(context)) } };
     try {
-      return await askJsonService('kms', action, asked, { endpoint, credentials, signal, clock });
+      return await askJsonService('kms', action, requested, {
+        endpoint,
+        credentials,
+        signal,
+        clock,
+      });
     } catch (error) {
       throw error instanceof AwsError ? failureOf(error) : error;
     }
@@ -58,12 +63,12 @@ export function awsKmsKey(
   return {
     async wrap(secret, context, signal) {
       const fields = { KeyId, Plaintext: base64(secret) };
-      const answer = await ask('Encrypt', fields, context, signal);
+      const answer = await call('Encrypt', fields, context, signal);
       return { key: textOf(answer['KeyId']), wrapped: bytesOf(answer['CiphertextBlob']) };
     },
     async unwrap(_, wrapped, context, signal) {
       const fields = { KeyId, CiphertextBlob: base64(wrapped) };
-      return bytesOf((await ask('Decrypt', fields, context, signal))['Plaintext']);
+      return bytesOf((await call('Decrypt', fields, context, signal))['Plaintext']);
     },
   };
 }
@@ -97,11 +102,11 @@ function inRegion(key: string, { region }: AwsEndpoint): string {
 
 function failureOf(error: AwsError): StrongroomError {
   const { code, status, isRefusal } = error;
-  const said = code || (status === 0 ? error.message : `status ${status}`);
-  if (!isRefusal) return kmsFailure('hsm.unavailable', SERVICE, said);
-  if (MISSING.test(code)) return kmsFailure('hsm.key-missing', SERVICE, said);
-  if (status === 403 || DENIED.test(code)) return kmsFailure('hsm.access-denied', SERVICE, said);
-  return kmsFailure('hsm.data-refused', SERVICE, said);
+  const reason = code || (status === 0 ? error.message : `status ${status}`);
+  if (!isRefusal) return kmsFailure('hsm.unavailable', SERVICE, reason);
+  if (MISSING.test(code)) return kmsFailure('hsm.key-missing', SERVICE, reason);
+  if (status === 403 || DENIED.test(code)) return kmsFailure('hsm.access-denied', SERVICE, reason);
+  return kmsFailure('hsm.data-refused', SERVICE, reason);
 }
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');

@@ -1,6 +1,5 @@
 import { type AzureCredentials, azureCredentialsIn, azureToken } from '../azure/index.ts';
 import type { Clock } from '../lib/index.ts';
-import { askForJson } from './ask-for-json.ts';
 import {
   type Environment,
   type Identity,
@@ -8,6 +7,7 @@ import {
   kmsFailure,
   noCredentials,
 } from './kms-key.ts';
+import { postJson } from './post-json.ts';
 
 /** How a node reaches an RSA key in Azure Key Vault. */
 export interface AzureKmsSettings {
@@ -26,14 +26,14 @@ export function azureKmsKey(
   environment: Environment,
   clock: Clock,
 ): KmsKey {
-  const ask = async (key: string, action: string, value: string, signal: AbortSignal) => {
+  const call = async (key: string, action: string, value: string, signal: AbortSignal) => {
     const url = new URL(`${key}/${action}`);
     const { token } = await azureToken(credentialsIn(environment, identity), resourceOf(url), {
       nowMs: clock.wallMs(),
       environment,
     });
     url.searchParams.set('api-version', API_VERSION);
-    return await askForJson(SERVICE, url, token, { alg: ALGORITHM, value }, signal);
+    return await postJson(SERVICE, url, token, { alg: ALGORITHM, value }, signal);
   };
   return {
     // The context is not sent, because RSA can't authenticate one. The envelope does that for every kind of key.
@@ -41,13 +41,13 @@ export function azureKmsKey(
       // An identifier without a version means the newest version, whose name in the path is empty.
       const hasVersion = /\/keys\/[^/]+\/[^/]+$/.test(configured);
       const key = hasVersion ? configured : `${configured}/`;
-      const { kid, value } = await ask(key, 'wrapkey', text(secret), signal);
+      const { kid, value } = await call(key, 'wrapkey', text(secret), signal);
       return { key: String(kid), wrapped: bytesOf(value) };
     },
     async unwrap(key, wrapped, _context, signal) {
       if (key !== configured && !key.startsWith(`${configured}/`))
         throw kmsFailure('hsm.key-mismatch', SERVICE, 'the seal was made with a different one');
-      return bytesOf((await ask(key, 'unwrapkey', text(wrapped), signal))['value']);
+      return bytesOf((await call(key, 'unwrapkey', text(wrapped), signal))['value']);
     },
   };
 }

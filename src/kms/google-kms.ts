@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { type GoogleCredentials, googleCredentialsIn, googleToken } from '../google/index.ts';
 import type { Clock } from '../lib/index.ts';
-import { askForJson } from './ask-for-json.ts';
 import { type Environment, type Identity, type KmsKey, noCredentials } from './kms-key.ts';
+import { postJson } from './post-json.ts';
 
 /** How a node reaches a key in Google Cloud KMS. */
 export interface GoogleKmsSettings {
@@ -22,22 +22,22 @@ export function googleKmsKey(
   environment: Environment,
   clock: Clock,
 ): KmsKey {
-  const ask = async (action: string, fields: object, signal: AbortSignal) => {
+  const call = async (action: string, fields: object, signal: AbortSignal) => {
     const { token } = await googleToken(await credentialsIn(environment, identity), SCOPES, {
       nowMs: clock.wallMs(),
       environment,
     });
     const url = new URL(`/v1/${key}:${action}`, endpoint);
-    return await askForJson(SERVICE, url, token, fields, signal);
+    return await postJson(SERVICE, url, token, fields, signal);
   };
   return {
     async wrap(secret, context, signal) {
       const fields = { plaintext: base64(secret), additionalAuthenticatedData: base64(context) };
-      return { key, wrapped: bytesOf((await ask('encrypt', fields, signal))['ciphertext']) };
+      return { key, wrapped: bytesOf((await call('encrypt', fields, signal))['ciphertext']) };
     },
     async unwrap(_, wrapped, context, signal) {
       const fields = { ciphertext: base64(wrapped), additionalAuthenticatedData: base64(context) };
-      return bytesOf((await ask('decrypt', fields, signal))['plaintext']);
+      return bytesOf((await call('decrypt', fields, signal))['plaintext']);
     },
   };
 }

@@ -63,14 +63,14 @@ const FAILURES = {
 /**
  * Creates the error for a failed request to a key service.
  * @param service as people call it, such as "AWS KMS".
- * @param said the service's own code or status, never its text.
+ * @param reason the service's own code or status, never its text.
  */
 export function kmsFailure(
   code: keyof typeof FAILURES,
   service: string,
-  said: string,
+  reason: string,
   cause?: unknown,
 ): StrongroomError {
-  const message = `${service} ${FAILURES[code]} (${said})`;
+  const message = `${service} ${FAILURES[code]} (${reason})`;
   return new StrongroomError(code, message, { cause });
 }

@@ -54,17 +54,17 @@ export function keyIdOf(publicKey: Uint8Array): Buffer {
   return createHash('sha1').update(bits).digest();
 }
 
-/** Creates a certificate signing request (RFC 2986). @param asked includes the requested extensions. */
+/** Creates a certificate signing request (RFC 2986). @param request includes the requested extensions. */
 export function signRequest(
-  asked: Pick<CertificateContent, 'subject' | 'extensions'>,
+  request: Pick<CertificateContent, 'subject' | 'extensions'>,
   key: PrivateKey,
   signature: SignatureChoice,
 ): Promise<Buffer> {
   const attributes =
-    asked.extensions.length === 0
+    request.extensions.length === 0
       ? []
-      : [sequence(EXTENSION_REQUEST, der(tags.set, sequence(...asked.extensions)))];
-  const content = sequence(integer(0), asked.subject, key.publicKey, explicit(0, ...attributes));
+      : [sequence(EXTENSION_REQUEST, der(tags.set, sequence(...request.extensions)))];
+  const content = sequence(integer(0), request.subject, key.publicKey, explicit(0, ...attributes));
   return signed(content, key, algorithmOf(key.type, signature));
 }
 

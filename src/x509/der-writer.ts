@@ -78,11 +78,11 @@ export function objectId(dotted: string): Buffer {
   if (known !== undefined) return known;
   const [first = 0n, second = 0n, ...rest] = dotted.split('.').map(BigInt);
   const bytes = [first * 40n + second, ...rest].flatMap(base128);
-  const made = der(tags.objectId, Buffer.from(bytes));
+  const encoded = der(tags.objectId, Buffer.from(bytes));
   // The cache is limited, because it is meant for the few identifiers that this program uses itself, and clients may
   // send many others.
-  if (objectIds.size < 64) objectIds.set(dotted, made);
-  return made;
+  if (objectIds.size < 64) objectIds.set(dotted, encoded);
+  return encoded;
 }
 
 export function isObjectId(text: string): boolean {

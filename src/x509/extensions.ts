@@ -95,14 +95,14 @@ export interface AuthorityUrls {
 const ACCESS = { ocsp: '1.3.6.1.5.5.7.48.1', issuers: '1.3.6.1.5.5.7.48.2' } as const;
 
 export function authorityUrls(urls: AuthorityUrls): readonly Buffer[] {
-  const places = [
+  const locations = [
     ...urls.ocspServers.map((uri) => sequence(objectId(ACCESS.ocsp), uriName(uri))),
     ...urls.issuingCertificates.map((uri) => sequence(objectId(ACCESS.issuers), uriName(uri))),
   ];
   const points = (name: 'crlPoints' | 'freshestCrl', uris: readonly string[]) =>
     uris.length === 0 ? [] : [named(name, sequence(...uris.map(crlPoint)))];
   return [
-    ...(places.length === 0 ? [] : [named('authorityInfo', sequence(...places))]),
+    ...(locations.length === 0 ? [] : [named('authorityInfo', sequence(...locations))]),
     ...points('crlPoints', urls.crlDistributionPoints),
     ...points('freshestCrl', urls.deltaCrlDistributionPoints),
   ];

@@ -54,13 +54,15 @@ export function parseRequest(der: Uint8Array): ReadRequest {
   const [, subject, publicKey, attributes] = derValues(content?.content ?? new Uint8Array());
   if (subject === undefined || publicKey === undefined)
     throw new RangeError('Something is missing in it');
-  const asked = derValues(attributes?.content ?? new Uint8Array()).flatMap(({ content: one }) => {
-    const [id, values] = derValues(one);
-    if (id === undefined || dottedId(id.content) !== EXTENSION_REQUEST) return [];
-    return derValues(values?.content ?? new Uint8Array());
-  });
-  if (asked.length > 1) throw new RangeError('It asks for extensions twice');
-  const extensions = readExtensions(derValues(asked[0]?.content ?? new Uint8Array()));
+  const requested = derValues(attributes?.content ?? new Uint8Array()).flatMap(
+    ({ content: one }) => {
+      const [id, values] = derValues(one);
+      if (id === undefined || dottedId(id.content) !== EXTENSION_REQUEST) return [];
+      return derValues(values?.content ?? new Uint8Array());
+    },
+  );
+  if (requested.length > 1) throw new RangeError('It asks for extensions twice');
+  const extensions = readExtensions(derValues(requested[0]?.content ?? new Uint8Array()));
   const names = extensions.get(extensionIds.altNames);
   return {
     subject: subject.whole,

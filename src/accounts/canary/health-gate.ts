@@ -3,7 +3,7 @@ import type { Networks } from '../../lib/index.ts';
 import { isWithin } from './canary-bound.ts';
 import type { CanarySettings } from './canary-fields.ts';
 
-const ASK_MS = 10_000;
+const CHECK_TIMEOUT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
 /** Checks whether the consumers with the new value are healthy: returns undefined, or the problem. */
@@ -20,22 +20,22 @@ export function healthGate(
   allowAddresses: Networks,
 ): HealthGate | undefined {
   if (canaryUrl === '') return undefined;
-  const mayAsk = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
-  const ask = async (url: URL) => {
-    if (!mayAsk(url.hostname.replace(/^\[(.*)\]$/, '$1')))
+  const mayConnect = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
+  const get = async (url: URL) => {
+    if (!mayConnect(url.hostname.replace(/^\[(.*)\]$/, '$1')))
       throw new Error('this node does not go to its address');
     return await askOutside(url, {
       ca,
       answerBytesMax: ANSWER_BYTES_MAX,
-      lookup: lookUpOnly(mayAsk),
+      lookup: lookUpOnly(mayConnect),
       mayUseProxy: true,
-      signal: AbortSignal.timeout(ASK_MS),
+      signal: AbortSignal.timeout(CHECK_TIMEOUT_MS),
     });
   };
   const address = new URL(canaryUrl);
   return async () => {
     try {
-      const { status, bytes } = await ask(
+      const { status, bytes } = await get(
         canaryQuery === '' ? address : queryAt(address, canaryQuery),
       );
       if (status < 200 || status > 299) return `the check answers ${status}`;

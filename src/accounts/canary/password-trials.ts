@@ -146,22 +146,22 @@ export async function goBack(
 ): Promise<void> {
   const { account } = of;
   await rotator.alone(account.id, async () => {
-    const { trial, kept } = await c.transact((storage) => ({
+    const { trial, kept: stored } = await c.transact((storage) => ({
       trial: of.readTrial(storage),
       kept: account.read(storage),
     }));
-    if (trial?.why === undefined || kept === undefined) return;
+    if (trial?.why === undefined || stored === undefined) return;
     const { former } = trial;
     try {
       const { server } = account;
       const tryLogin = (login: Login) => server.tryLogin(login, AbortSignal.timeout(STEP_MS));
       // The previous password only has to be set again on the same account. If two accounts alternate, the other one
       // still has it.
-      if (former.username === kept.login.username)
+      if (former.username === stored.login.username)
         await server.setPassword(former, AbortSignal.timeout(STEP_MS));
       // A refusal only counts if the new password works, because some accounts refuse every password, such as those
       // that need a client certificate.
-      if ((await tryLogin(former)) === 'refused' && (await tryLogin(kept.login)) === 'accepted')
+      if ((await tryLogin(former)) === 'refused' && (await tryLogin(stored.login)) === 'accepted')
         throw new StrongroomError('account.refused', 'The previous password no longer works');
     } catch (error) {
       if (!hasCode(error, 'account.refused', 'account.server-unreachable')) throw error;
@@ -169,8 +169,8 @@ export async function goBack(
         { why: error.message },
         'Could not take back a new password yet: the former holds',
       );
-      const noted = { ...trial, found: error.message };
-      await c.transact((storage) => of.writeTrial(storage, noted, c.nowMs + AGAIN_MS));
+      const withError = { ...trial, found: error.message };
+      await c.transact((storage) => of.writeTrial(storage, withError, c.nowMs + AGAIN_MS));
       return;
     }
     const dueAtMs = await account.plan(c.nowMs);

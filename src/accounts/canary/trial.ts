@@ -42,6 +42,6 @@ export function judged<T extends Trial>(
   const bad = wrong === undefined ? 0 : trial.bad + 1;
   if (wrong !== undefined && bad >= BAD_MAX) return { kind: 'back', why: wrong };
   const { found: _, ...rest } = trial;
-  const looked = { ...rest, bad, ...(wrong === undefined ? {} : { found: wrong }) };
-  return { kind: 'waits', trial: looked as unknown as T };
+  const checked = { ...rest, bad, ...(wrong === undefined ? {} : { found: wrong }) };
+  return { kind: 'waits', trial: checked as unknown as T };
 }

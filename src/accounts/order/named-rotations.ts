@@ -7,7 +7,7 @@ import {
   type StorageView,
 } from '../../vault/index.ts';
 import { keyOf } from './order-records.ts';
-import type { RotationPlace } from './ordered-rotations.ts';
+import type { RotationRef } from './ordered-rotations.ts';
 import { nth, orderRefused, type RotationOrder } from './rotation-order.ts';
 
 /** The caller of a request, with what is needed to check their rights. */
@@ -15,7 +15,7 @@ export type Requester = ConstructorParameters<typeof CallerRights>[0];
 
 /** A rotation with the name that users see, which contains the current path of its mount. */
 export interface NamedRotation {
-  readonly place: RotationPlace;
+  readonly ref: RotationRef;
   /** The name includes the mount's path, unless both rotations are secrets in the same mount. */
   readonly name: string;
   /** Whether the mount or the rotation no longer exists. `name` is then its last known name. */
@@ -26,7 +26,7 @@ export interface NamedRotation {
 export async function namedAfter(
   order: RotationOrder,
   storage: StorageView,
-  of: RotationPlace,
+  of: RotationRef,
 ): Promise<readonly NamedRotation[]> {
   return await Promise.all(order.after(storage, of).map((one) => named(order, storage, of, one)));
 }
@@ -35,15 +35,15 @@ export async function namedAfter(
 export async function named(
   order: RotationOrder,
   storage: StorageView,
-  from: RotationPlace,
-  place: RotationPlace,
+  from: RotationRef,
+  rotation: RotationRef,
 ): Promise<NamedRotation> {
-  const path = await pathOf(storage, place.mount);
-  const here = { ...place, mount: { ...place.mount, path: path ?? place.mount.path } };
-  const folder = order.engineOf(place.mount.type)?.folder ?? '';
-  const isOwn = folder === '' && equalBytes(place.mount.uuid, from.mount.uuid);
-  const name = isOwn ? place.name : `${here.mount.path}/${folder}${place.name}`;
-  return { place: here, name, isGone: order.look(storage, place) === undefined };
+  const path = await pathOf(storage, rotation.mount);
+  const here = { ...rotation, mount: { ...rotation.mount, path: path ?? rotation.mount.path } };
+  const folder = order.engineOf(rotation.mount.type)?.folder ?? '';
+  const isOwn = folder === '' && equalBytes(rotation.mount.uuid, from.mount.uuid);
+  const name = isOwn ? rotation.name : `${here.mount.path}/${folder}${rotation.name}`;
+  return { ref: here, name, isGone: order.stateOf(storage, rotation) === undefined };
 }
 
 /**
@@ -54,7 +54,7 @@ export async function named(
 export async function putAfter(
   order: RotationOrder,
   c: Requester & { readonly storage: StorageTransaction },
-  of: RotationPlace,
+  of: RotationRef,
   names: readonly string[] | undefined,
 ): Promise<void> {
   if (names !== undefined) order.put(c.storage, of, await findRotations(order, c, of, names));
@@ -68,27 +68,27 @@ export async function putAfter(
 async function findRotations(
   order: RotationOrder,
   c: Requester & { readonly storage: StorageView },
-  of: RotationPlace,
+  of: RotationRef,
   names: readonly string[],
-): Promise<readonly RotationPlace[]> {
+): Promise<readonly RotationRef[]> {
   const rights = new CallerRights(c);
   const known = await namedAfter(order, c.storage, of);
-  const found = new Map<string, RotationPlace>();
+  const found = new Map<string, RotationRef>();
   for (const [at, name] of names.entries()) {
     const meant = [
       // A name that a caller writes back unchanged still means the same rotation, even if its mount has moved.
-      ...known.flatMap((one) => (one.name === name && !one.isGone ? [one.place] : [])),
-      ...placesCalled(order, c.storage, of, name),
+      ...known.flatMap((one) => (one.name === name && !one.isGone ? [one.ref] : [])),
+      ...rotationsNamed(order, c.storage, of, name),
     ];
     const seen = meant.filter((one) => maySee(order, rights, one));
-    const place = seen.find((one) => order.look(c.storage, one) !== undefined);
-    if (place === undefined) {
+    const rotation = seen.find((one) => order.stateOf(c.storage, one) !== undefined);
+    if (rotation === undefined) {
       if (seen.length === 0) rights.demand(statePath(order, meant.at(-1)) ?? name, 'read');
       throw orderRefused(
         `${nth(at)} has no rotation that this token may see: name a secret that changes by itself, or a static role such as database/static-roles/app`,
       );
     }
-    found.set(keyOf(place), place);
+    found.set(keyOf(rotation), rotation);
   }
   return [...found.values()];
 }
@@ -97,28 +97,28 @@ async function findRotations(
 export function maySee(
   order: RotationOrder,
   rights: CallerRights,
-  { mount, name }: RotationPlace,
+  { mount, name }: RotationRef,
 ): boolean {
   const paths = order.engineOf(mount.type)?.seenBy(name) ?? [];
   return paths.some((path) => rights.may(`${mount.path}/${path}`, 'read'));
 }
 
 /** The path on which a policy must allow reading, for a caller to see a rotation's state. */
-function statePath(order: RotationOrder, place: RotationPlace | undefined): string | undefined {
-  const [path] = (place && order.engineOf(place.mount.type)?.seenBy(place.name)) ?? [];
-  return place && path && `${place.mount.path}/${path}`;
+function statePath(order: RotationOrder, rotation: RotationRef | undefined): string | undefined {
+  const [path] = (rotation && order.engineOf(rotation.mount.type)?.seenBy(rotation.name)) ?? [];
+  return rotation && path && `${rotation.mount.path}/${path}`;
 }
 
 /**
  * Finds the rotations that a name can mean. A secret in the same mount is named by its path there; all other names
  * begin with a mount's path.
  */
-function placesCalled(
+function rotationsNamed(
   order: RotationOrder,
   storage: StorageView,
-  of: RotationPlace,
+  of: RotationRef,
   name: string,
-): readonly RotationPlace[] {
+): readonly RotationRef[] {
   const whole = name.replace(/^\//, '');
   const at = mountAt(storage, of.mount.area(0).namespace, whole);
   return [{ mount: of.mount, path: whole }, at].flatMap((one) => {
@@ -133,7 +133,7 @@ function placesCalled(
 /** The present path of a mount; undefined if it was removed. */
 async function pathOf(
   storage: StorageView,
-  { uuid, path, type, area }: RotationPlace['mount'],
+  { uuid, path, type, area }: RotationRef['mount'],
 ): Promise<string | undefined> {
   const { namespace } = area(0);
   const known = mountAt(storage, namespace, path)?.mount;

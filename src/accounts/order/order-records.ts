@@ -1,6 +1,6 @@
 import { hex } from '../../lib/index.ts';
 import { MountRecords, type StorageTransaction, type StorageView } from '../../vault/index.ts';
-import type { OrderedRotations, RotationPlace } from './ordered-rotations.ts';
+import type { OrderedRotations, RotationRef } from './ordered-rotations.ts';
 
 /** A stored reference to a rotation: just its name in the same mount, or its name and another mount. */
 export type RotationLink =
@@ -24,54 +24,54 @@ interface OrderRecord {
 }
 
 export interface OrderNeighbours {
-  readonly after: readonly RotationPlace[] | undefined;
-  readonly followers: readonly RotationPlace[];
+  readonly after: readonly RotationRef[] | undefined;
+  readonly followers: readonly RotationRef[];
 }
 
 export function readNeighbours(
   storage: Pick<StorageView, 'get'>,
   engine: OrderedRotations,
-  { mount, name }: RotationPlace,
+  { mount, name }: RotationRef,
 ): OrderNeighbours {
   const records = new MountRecords<OrderRecord>(engine.kind);
   const stored = records.read({ storage, mount }, ...engine.segments(name));
   const followers = [...(stored?.paths ?? []), ...(stored?.others ?? [])];
   return {
-    after: stored?.after?.map((link) => placeOf(mount, link)),
-    followers: followers.map((link) => placeOf(mount, link)),
+    after: stored?.after?.map((link) => refOf(mount, link)),
+    followers: followers.map((link) => refOf(mount, link)),
   };
 }
 
 export function writeNeighbours(
   storage: StorageTransaction,
   engine: OrderedRotations,
-  { mount, name }: RotationPlace,
+  { mount, name }: RotationRef,
   { after, followers }: OrderNeighbours,
 ): void {
   const records = new MountRecords<OrderRecord>(engine.kind);
   const path = engine.segments(name);
   if (after === undefined && followers.length === 0)
     return records.delete({ storage, mount }, ...path);
-  const links = followers.map((place) => linkTo(mount, place));
+  const links = followers.map((rotation) => linkTo(mount, rotation));
   const others = links.filter((link) => typeof link !== 'string');
   records.write({ storage, mount }, path, {
     paths: links.filter((link) => typeof link === 'string'),
     ...(others.length === 0 ? {} : { others }),
-    ...(after === undefined ? {} : { after: after.map((place) => linkTo(mount, place)) }),
+    ...(after === undefined ? {} : { after: after.map((rotation) => linkTo(mount, rotation)) }),
   });
 }
 
 /** Returns a string that identifies a rotation, for use as a map key. */
-export function keyOf({ mount, name }: RotationPlace): string {
+export function keyOf({ mount, name }: RotationRef): string {
   return `${hex(mount.uuid)}/${name}`;
 }
 
-function linkTo(from: RotationPlace['mount'], { mount, name }: RotationPlace): RotationLink {
+function linkTo(from: RotationRef['mount'], { mount, name }: RotationRef): RotationLink {
   const id = hex(mount.uuid);
   return id === hex(from.uuid) ? name : { mount: id, engine: mount.type, at: mount.path, name };
 }
 
-function placeOf(from: RotationPlace['mount'], link: RotationLink): RotationPlace {
+function refOf(from: RotationRef['mount'], link: RotationLink): RotationRef {
   if (typeof link === 'string') return { mount: from, name: link };
   const uuid = new Uint8Array(Buffer.from(link.mount, 'hex'));
   // The linked mount is in the same namespace, because a rotation order never crosses namespaces.

@@ -3,7 +3,7 @@ import type { Trial } from '../canary/trial.ts';
 import type { RotatingAccount } from '../rotating-account.ts';
 
 /** Identifies a rotation, even if its mount is moved. */
-export interface RotationPlace {
+export interface RotationRef {
   readonly mount: Pick<MountRef, 'uuid' | 'type' | 'path' | 'area'>;
   readonly name: string;
 }
@@ -34,7 +34,7 @@ export interface OrderedRotations {
   /** Returns paths below the mount. A caller who may read any of them may see the rotation's state. */
   seenBy(name: string): readonly string[];
   /** Reads a rotation's state; undefined if the engine has no rotation of this name. */
-  look(at: ReadsMount, name: string): OrderedRotation | undefined;
+  stateOf(at: ReadsMount, name: string): OrderedRotation | undefined;
   /** Stores a rotation's account. @param wakeAtMs when the background job must check it. */
   write(at: WritesMount, name: string, account: RotatingAccount, wakeAtMs: number): void;
 }

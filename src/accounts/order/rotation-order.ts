@@ -3,7 +3,7 @@ import type { StorageTransaction, StorageView } from '../../vault/index.ts';
 import type { RotationOf } from '../password-rotator.ts';
 import type { RotatingAccount } from '../rotating-account.ts';
 import { keyOf, type OrderNeighbours, readNeighbours, writeNeighbours } from './order-records.ts';
-import type { OrderedRotation, OrderedRotations, RotationPlace } from './ordered-rotations.ts';
+import type { OrderedRotation, OrderedRotations, RotationRef } from './ordered-rotations.ts';
 
 const FOLLOWERS_MAX = 64;
 /** The most rotations that may precede one, directly or indirectly. */
@@ -11,11 +11,11 @@ const BEFORE_MAX = 256;
 
 const ORDINALS = ['first', 'second', 'third'];
 
-const LOOK_AGAIN_MS = { waiting: 60_000, unplanned: 3_600_000 };
+const RECHECK_MS = { waiting: 60_000, unplanned: 3_600_000 };
 
 /** A rotation that blocks the ones after it. */
 export interface Obstacle {
-  readonly place: RotationPlace;
+  readonly ref: RotationRef;
   readonly found: OrderedRotation;
   readonly kind: 'trying' | 'failed' | 'changing' | 'due';
 }
@@ -37,29 +37,29 @@ export class RotationOrder {
   }
 
   /** Reads a rotation's state; undefined if the rotation doesn't exist. */
-  look(storage: StorageView, { mount, name }: RotationPlace): OrderedRotation | undefined {
-    return this.engineOf(mount.type)?.look({ storage, mount }, name);
+  stateOf(storage: StorageView, { mount, name }: RotationRef): OrderedRotation | undefined {
+    return this.engineOf(mount.type)?.stateOf({ storage, mount }, name);
   }
 
   /** The rotations that directly precede this one, including removed ones. */
-  after(storage: StorageView, of: RotationPlace): readonly RotationPlace[] {
+  after(storage: StorageView, of: RotationRef): readonly RotationRef[] {
     const { after } = this.#neighbours(storage, of);
     if (after !== undefined) return after;
-    const stored = this.look(storage, of)?.after ?? [];
+    const stored = this.stateOf(storage, of)?.after ?? [];
     return stored.map((name) => ({ mount: of.mount, name }));
   }
 
   /** The rotations that directly follow this one. */
-  followers(storage: StorageView, of: RotationPlace): readonly RotationPlace[] {
+  followers(storage: StorageView, of: RotationRef): readonly RotationRef[] {
     const { followers } = this.#neighbours(storage, of);
-    return followers.filter((one) => this.look(storage, one) !== undefined);
+    return followers.filter((one) => this.stateOf(storage, one) !== undefined);
   }
 
   /**
    * Stores which rotations a rotation follows.
    * @throws StrongroomError `request.invalid` if the rotation would follow itself.
    */
-  put(storage: StorageTransaction, of: RotationPlace, after: readonly RotationPlace[]): void {
+  put(storage: StorageTransaction, of: RotationRef, after: readonly RotationRef[]): void {
     for (const [at, one] of after.entries())
       if (this.#isBefore(storage, of, one)) throw orderRefused(`${nth(at)} comes after this one`);
     const before = this.after(storage, of);
@@ -73,14 +73,14 @@ export class RotationOrder {
    * Removes a rotation from the order. Those after it no longer wait for it, but follow it again if it is created
    * again.
    */
-  forget(storage: StorageTransaction, of: RotationPlace): void {
+  forget(storage: StorageTransaction, of: RotationRef): void {
     for (const one of this.after(storage, of)) this.#changeFollowers(storage, one, of);
     const { followers } = this.#neighbours(storage, of);
     this.#write(storage, of, { after: undefined, followers });
   }
 
   /** Renames a rotation, and keeps its predecessors and followers. */
-  move(storage: StorageTransaction, from: RotationPlace, to: RotationPlace): void {
+  move(storage: StorageTransaction, from: RotationRef, to: RotationRef): void {
     const after = this.after(storage, from);
     const { followers } = this.#neighbours(storage, from);
     for (const one of after) this.#changeFollowers(storage, one, from, to);
@@ -93,10 +93,10 @@ export class RotationOrder {
   }
 
   /** Gives the following rotations their turn, once all consumers have the new value. */
-  passOn(storage: StorageTransaction, of: RotationPlace, nowMs: number): void {
+  passOn(storage: StorageTransaction, of: RotationRef, nowMs: number): void {
     for (const { mount, name } of this.#neighbours(storage, of).followers) {
       const engine = this.engineOf(mount.type);
-      const found = engine?.look({ storage, mount }, name);
+      const found = engine?.stateOf({ storage, mount }, name);
       if (engine === undefined || found === undefined || found.account.next !== undefined) continue;
       const dueAtMs = found.isPlanned ? found.account.dueAtMs : nowMs;
       if (dueAtMs > 0 && dueAtMs <= nowMs)
@@ -107,12 +107,12 @@ export class RotationOrder {
   /**
    * Finds the earliest unfinished rotation among the direct and indirect predecessors, which all later ones wait for.
    */
-  obstacleOf(storage: StorageView, of: RotationPlace, nowMs: number): Obstacle | undefined {
+  obstacleOf(storage: StorageView, of: RotationRef, nowMs: number): Obstacle | undefined {
     let first: Obstacle | undefined;
     // The search begins with the direct predecessors, so the last match is the earliest in the chain.
-    for (const [place, found] of this.#allBefore(storage, of)) {
-      const kind = found && standingOf(found, nowMs);
-      if (found !== undefined && kind !== undefined) first = { place, found, kind };
+    for (const [ref, found] of this.#allBefore(storage, of)) {
+      const kind = found && obstacleKindOf(found, nowMs);
+      if (found !== undefined && kind !== undefined) first = { ref, found, kind };
     }
     return first;
   }
@@ -122,20 +122,20 @@ export class RotationOrder {
    */
   likelyAtMs(
     storage: StorageView,
-    of: RotationPlace,
+    of: RotationRef,
     { dueAtMs }: Pick<RotatingAccount, 'dueAtMs'>,
     nowMs: number,
   ): number {
     if (dueAtMs > nowMs) return dueAtMs;
-    if (this.obstacleOf(storage, of, nowMs) !== undefined) return nowMs + LOOK_AGAIN_MS.waiting;
+    if (this.obstacleOf(storage, of, nowMs) !== undefined) return nowMs + RECHECK_MS.waiting;
     if (dueAtMs > 0) return dueAtMs;
     const times = [...this.#allBefore(storage, of)].map(([, found]) => found?.account.dueAtMs ?? 0);
     const planned = times.filter((one) => one > 0);
-    return planned.length === 0 ? nowMs + LOOK_AGAIN_MS.unplanned : Math.min(...planned);
+    return planned.length === 0 ? nowMs + RECHECK_MS.unplanned : Math.min(...planned);
   }
 
   /** The hooks through which the order takes part in the change of an account's password. */
-  partIn(of: RotationPlace): Required<Pick<RotationOf, 'isHeldUp' | 'changed'>> {
+  partIn(of: RotationRef): Required<Pick<RotationOf, 'isHeldUp' | 'changed'>> {
     return {
       isHeldUp: (storage, nowMs) => this.obstacleOf(storage, of, nowMs) !== undefined,
       changed: (storage, nowMs) => this.passOn(storage, of, nowMs),
@@ -144,14 +144,14 @@ export class RotationOrder {
 
   *#allBefore(
     storage: StorageView,
-    of: RotationPlace,
-  ): Iterable<readonly [RotationPlace, OrderedRotation | undefined]> {
+    of: RotationRef,
+  ): Iterable<readonly [RotationRef, OrderedRotation | undefined]> {
     const seen = new Map(this.after(storage, of).map((one) => [keyOf(one), one]));
     // This is a breadth-first search: the loop also visits the entries that it adds.
-    for (const place of seen.values()) {
-      yield [place, this.look(storage, place)];
+    for (const rotation of seen.values()) {
+      yield [rotation, this.stateOf(storage, rotation)];
       if (seen.size > BEFORE_MAX) return;
-      for (const one of this.after(storage, place))
+      for (const one of this.after(storage, rotation))
         if (!seen.has(keyOf(one))) seen.set(keyOf(one), one);
     }
   }
@@ -160,39 +160,39 @@ export class RotationOrder {
    * Whether the first rotation is the same as the second, or precedes it directly or indirectly.
    * @throws StrongroomError `request.invalid`
    */
-  #isBefore(storage: StorageView, place: RotationPlace, other: RotationPlace): boolean {
-    if (isSame(place, other)) return true;
+  #isBefore(storage: StorageView, rotation: RotationRef, other: RotationRef): boolean {
+    if (isSame(rotation, other)) return true;
     let count = 0;
     for (const [one] of this.#allBefore(storage, other)) {
-      if (isSame(place, one)) return true;
+      if (isSame(rotation, one)) return true;
       if (++count >= BEFORE_MAX)
         throw orderRefused(`over ${BEFORE_MAX} others would come before it`);
     }
     return false;
   }
 
-  #neighbours(storage: Pick<StorageView, 'get'>, of: RotationPlace): OrderNeighbours {
+  #neighbours(storage: Pick<StorageView, 'get'>, of: RotationRef): OrderNeighbours {
     const engine = this.engineOf(of.mount.type);
     return engine === undefined
       ? { after: undefined, followers: [] }
       : readNeighbours(storage, engine, of);
   }
 
-  #write(storage: StorageTransaction, of: RotationPlace, neighbours: OrderNeighbours): void {
+  #write(storage: StorageTransaction, of: RotationRef, neighbours: OrderNeighbours): void {
     const engine = this.engineOf(of.mount.type);
     if (engine !== undefined) writeNeighbours(storage, engine, of, neighbours);
   }
 
   #changeFollowers(
     storage: StorageTransaction,
-    of: RotationPlace,
-    gone: RotationPlace | undefined,
-    added?: RotationPlace,
+    of: RotationRef,
+    gone: RotationRef | undefined,
+    added?: RotationRef,
   ): void {
     const { after, followers } = this.#neighbours(storage, of);
     // Followers in removed mounts are dropped, because removing a mount leaves their links behind.
     const others = followers.filter(
-      (one) => keyOf(one) !== (gone && keyOf(gone)) && this.look(storage, one) !== undefined,
+      (one) => keyOf(one) !== (gone && keyOf(gone)) && this.stateOf(storage, one) !== undefined,
     );
     if (added !== undefined && others.length >= FOLLOWERS_MAX)
       throw orderRefused(`over ${FOLLOWERS_MAX} rotations would come right after one`);
@@ -203,16 +203,16 @@ export class RotationOrder {
   }
 }
 
-function isSame(a: RotationPlace, b: RotationPlace): boolean {
+function isSame(a: RotationRef, b: RotationRef): boolean {
   return keyOf(a) === keyOf(b);
 }
 
-function isAmong(all: readonly RotationPlace[], place: RotationPlace): boolean {
-  return all.some((one) => isSame(one, place));
+function isAmong(all: readonly RotationRef[], rotation: RotationRef): boolean {
+  return all.some((one) => isSame(one, rotation));
 }
 
 /** Returns why a rotation blocks its followers; undefined if all consumers have the latest value and nothing is due. */
-function standingOf(
+function obstacleKindOf(
   { account, trial }: OrderedRotation,
   nowMs: number,
 ): Obstacle['kind'] | undefined {

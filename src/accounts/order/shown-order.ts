@@ -1,7 +1,7 @@
 import type { StrongroomError } from '../../lib/index.ts';
 import { CallerRights, type MessageSpec, type StorageView } from '../../vault/index.ts';
 import { maySee, named, namedAfter, type Requester } from './named-rotations.ts';
-import type { OrderedRotation, RotationPlace } from './ordered-rotations.ts';
+import type { OrderedRotation, RotationRef } from './ordered-rotations.ts';
 import type { Obstacle, RotationOrder } from './rotation-order.ts';
 
 export const afterField = {
@@ -16,7 +16,7 @@ export const afterField = {
 } as const satisfies MessageSpec;
 
 /** The state of a rotation, and what blocks it. */
-export const standingFields = {
+export const statusFields = {
   phase: {
     type: 'string',
     about:
@@ -40,7 +40,7 @@ export const orderFields = {
     httpUnset: 'left-out',
     about: 'When the next change is due, or the next try',
   },
-  ...standingFields,
+  ...statusFields,
   ...afterField,
 } as const satisfies MessageSpec;
 
@@ -77,7 +77,7 @@ export function requesterIn<Storage extends StorageView>(
   return { caller, namespace, wrapMs, nowMs, storage };
 }
 
-export interface ShownStanding {
+export interface RotationStatus {
   readonly phase: string;
   readonly why: string;
   /** The name of the rotation that this one waits for; "" if there is none, or if the caller may not see it. */
@@ -85,12 +85,12 @@ export interface ShownStanding {
   readonly remedy: string;
 }
 
-export async function shownStanding(
+export async function rotationStatus(
   order: RotationOrder,
   c: RequesterInTransaction,
-  of: RotationPlace,
-): Promise<ShownStanding> {
-  const found = order.look(c.storage, of);
+  of: RotationRef,
+): Promise<RotationStatus> {
+  const found = order.stateOf(c.storage, of);
   const { waitsFor, because, remedy, isWaiting } = await shownWaiting(order, c, of);
   const phase = phaseOf(found, isWaiting);
   const why = found?.account.why ?? found?.trial?.why ?? found?.trial?.found ?? because;
@@ -99,15 +99,11 @@ export async function shownStanding(
 }
 
 /** Returns a rotation's position and state in the order, as `orderFields` declares them. */
-export async function shownOrder(
-  order: RotationOrder,
-  c: RequesterInTransaction,
-  of: RotationPlace,
-) {
+export async function shownOrder(order: RotationOrder, c: RequesterInTransaction, of: RotationRef) {
   const after = await namedAfter(order, c.storage, of);
   return {
-    ...(await shownStanding(order, c, of)),
-    nextRotationAtMs: order.look(c.storage, of)?.account.dueAtMs ?? 0,
+    ...(await rotationStatus(order, c, of)),
+    nextRotationAtMs: order.stateOf(c.storage, of)?.account.dueAtMs ?? 0,
     after: after.map(({ name }) => name),
   };
 }
@@ -132,14 +128,14 @@ export interface ShownWaiting {
 export async function shownWaiting(
   order: RotationOrder,
   c: RequesterInTransaction,
-  of: RotationPlace,
+  of: RotationRef,
 ): Promise<ShownWaiting> {
   const obstacle = order.obstacleOf(c.storage, of, c.nowMs);
   if (obstacle === undefined) return await shownGone(order, c.storage, of);
   const { kind, found } = obstacle;
-  const { place, name } = await named(order, c.storage, of, obstacle.place);
-  const isOwn = name === obstacle.place.name;
-  if (!isOwn && !maySee(order, new CallerRights(c), place))
+  const { ref, name } = await named(order, c.storage, of, obstacle.ref);
+  const isOwn = name === obstacle.ref.name;
+  if (!isOwn && !maySee(order, new CallerRights(c), ref))
     return {
       waitsFor: '',
       isWaiting: true,
@@ -162,7 +158,7 @@ export async function shownWaiting(
 export async function requirePredecessorsRotated(
   order: RotationOrder,
   c: RequesterInTransaction,
-  of: RotationPlace,
+  of: RotationRef,
   refused: (why: string) => StrongroomError,
 ): Promise<void> {
   const { isWaiting, because } = await shownWaiting(order, c, of);
@@ -180,13 +176,13 @@ function reasonOf(kind: Obstacle['kind'], why: string | undefined): string {
 async function shownGone(
   order: RotationOrder,
   storage: StorageView,
-  of: RotationPlace,
+  of: RotationRef,
 ): Promise<ShownWaiting> {
   const all = await namedAfter(order, storage, of);
   const gone = all.filter(({ isGone }) => isGone).length;
   const nothing = { waitsFor: '', remedy: '', because: '', isWaiting: false };
   if (gone === 0) return nothing;
-  const isAlone = gone === all.length && order.look(storage, of)?.isPlanned === false;
+  const isAlone = gone === all.length && order.stateOf(storage, of)?.isPlanned === false;
   return {
     ...nothing,
     because: `${gone === all.length ? 'All' : `${gone} of ${all.length}`} that "after" names ${gone === 1 && all.length > 1 ? 'is' : 'are'} gone${isAlone ? ': it changes only when somebody asks' : ''}`,

@@ -1,7 +1,7 @@
 import { CallerRights, type Inventoried } from '../../vault/index.ts';
 import { maySee } from './named-rotations.ts';
 import type { RotationOrder } from './rotation-order.ts';
-import { shownStanding } from './shown-order.ts';
+import { rotationStatus } from './shown-order.ts';
 
 /**
  * Explains in the inventory why a rotation has not changed its value, to callers who may read its state.
@@ -14,10 +14,10 @@ export function whyUnchanged(
   return async (c, mount, path) => {
     const name = nameAt(path);
     if (name === undefined) return '';
-    const place = { mount, name };
-    const isThere = order.look(c.storage, place) !== undefined;
-    if (!isThere || !maySee(order, new CallerRights(c), place)) return '';
-    const { phase, why, waitsFor } = await shownStanding(order, c, place);
+    const rotation = { mount, name };
+    const isThere = order.stateOf(c.storage, rotation) !== undefined;
+    if (!isThere || !maySee(order, new CallerRights(c), rotation)) return '';
+    const { phase, why, waitsFor } = await rotationStatus(order, c, rotation);
     if (phase === 'trying') return 'some consumers try a new value first';
     if (phase === 'changing') return why || 'its change has not ended yet';
     return waitsFor === '' ? why : `waits for ${waitsFor}: ${why}`;

@@ -10,7 +10,7 @@ import {
   revision,
   type WritesMount,
 } from '../../vault/index.ts';
-import { goesOn, isUnchangedAfter } from '../account-server.ts';
+import { isUnchangedAfter, rotationContinues } from '../account-server.ts';
 import { checkCanary } from '../canary/canary-fields.ts';
 import { putAfter } from '../order/named-rotations.ts';
 import { afterField, requesterIn } from '../order/shown-order.ts';
@@ -103,7 +103,8 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
           await rotator.rotate(asDuty(c, mount), rotation);
         } catch (error) {
           // The server may have accepted the new password, so the role has to stay: it has the only copy.
-          if (!isUnchangedAfter(error)) throw goesOn(`Static role ${JSON.stringify(name)}`, error);
+          if (!isUnchangedAfter(error))
+            throw rotationContinues(`Static role ${JSON.stringify(name)}`, error);
           await c.transact((storage) => {
             // The role stays if a concurrent request has created and rotated it successfully.
             if ((rotation.read(storage)?.rotatedAtMs ?? 0) > 0) return;

@@ -1,5 +1,5 @@
 import type { MessageSpec } from '../../vault/index.ts';
-import { leftBehind } from '../order/left-behind.ts';
+import { followerWarnings } from '../order/follower-warnings.ts';
 import { shownOrder } from '../order/shown-order.ts';
 import { backgroundJobs } from './background-jobs.ts';
 import { inventoryOf, passwordsInForce } from './inventory.ts';
@@ -25,7 +25,7 @@ export function staticRoleSupport<
       lastRotationAtMs: roles.find(c, name)?.account.rotatedAtMs ?? 0,
       ...(await shownOrder(order, c, { mount: c.mount, name })),
     }),
-    deleteWarnings: (c, name) => leftBehind(order, c, { mount: c.mount, name }),
+    deleteWarnings: (c, name) => followerWarnings(order, c, { mount: c.mount, name }),
     dropped(c, name, role) {
       engine.beforeDelete?.(c, name, role);
       deleteDependents(engine, c, name, role);

@@ -84,7 +84,7 @@ export class StaticRoles<Role extends StaticRoleSettings> extends NamedRecords<R
       kind: kinds.order,
       segments: (name) => [this.spelled(name)],
       seenBy: (name) => [`${folders.roles}/${name}`],
-      look: (at, name) => {
+      stateOf: (at, name) => {
         const found = this.find(at, name);
         return (
           found && { account: found.account, trial: found.trial, isPlanned: isPlanned(found.role) }

@@ -125,7 +125,7 @@ export class AwsAccount {
     signal: AbortSignal,
     options: { readonly once?: boolean } = {},
   ): Promise<QueryAnswer> {
-    return await this.#ask('iam', action, fields, signal, await this.#own(), options.once);
+    return await this.#send('iam', action, fields, signal, await this.#own(), options.once);
   }
 
   /**
@@ -150,14 +150,14 @@ export class AwsAccount {
   }
 
   async sts(action: string, fields: Fields, signal: AbortSignal): Promise<QueryAnswer> {
-    return await this.#ask('sts', action, fields, signal, await this.#own());
+    return await this.#send('sts', action, fields, signal, await this.#own());
   }
 
   /** Returns the ARN of an access key's owner; undefined if AWS doesn't know the key. This call needs no permission. */
   async whoHas(key: AwsCredentials | undefined, signal: AbortSignal): Promise<string | undefined> {
     try {
       const own = key ?? (await this.#own());
-      const answer = await this.#ask('sts', 'GetCallerIdentity', {}, signal, own);
+      const answer = await this.#send('sts', 'GetCallerIdentity', {}, signal, own);
       return textIn(answer, 'GetCallerIdentity', 'Arn');
     } catch (error) {
       if (UNKNOWN_KEY.has(codeOf(error))) return undefined;
@@ -165,7 +165,7 @@ export class AwsAccount {
     }
   }
 
-  async #ask(
+  async #send(
     service: 'iam' | 'sts',
     action: string,
     fields: Fields,
@@ -174,9 +174,11 @@ export class AwsAccount {
     isOnce = false,
   ): Promise<QueryAnswer> {
     const { maxRetries, isOutsideOnly } = this.#root;
-    const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
+    const parameters = Object.fromEntries(
+      Object.entries(fields).filter(([, value]) => value !== ''),
+    );
     try {
-      return await askQueryService(service, action, given, {
+      return await askQueryService(service, action, parameters, {
         credentials,
         endpoint: service === 'iam' ? iamAt(this.#root) : stsAt(this.#root),
         signal,
@@ -238,8 +240,11 @@ export function iamAt({
   stsRegion,
 }: Pick<AwsRoot, 'iamEndpoint' | 'region' | 'stsRegion'>): AwsEndpoint {
   const [, ending = ''] = /^(cn|us-gov)-/.exec(region || stsRegion) ?? [];
-  const usual = iamOf(ending === '' ? 'aws' : `aws-${ending}`);
-  return { region: usual?.region ?? GLOBAL_STS.region, url: iamEndpoint || (usual?.url ?? '') };
+  const defaultEndpoint = iamOf(ending === '' ? 'aws' : `aws-${ending}`);
+  return {
+    region: defaultEndpoint?.region ?? GLOBAL_STS.region,
+    url: iamEndpoint || (defaultEndpoint?.url ?? ''),
+  };
 }
 
 export function stsAt({

@@ -1,4 +1,4 @@
-import { checkPlan, leftByChange, planOf, wakeOfKey } from '../../accounts/index.ts';
+import { checkPlan, orphanedKeyWarnings, planOf, wakeOfKey } from '../../accounts/index.ts';
 import { CREDENTIAL_SOURCES, endpointOf } from '../../aws/index.ts';
 import { safeAddress } from '../../egress/index.ts';
 import { mountIdentity, mountTokens } from '../../features/index.ts';
@@ -17,11 +17,11 @@ import { ownKeyDueMs } from '../own-key.ts';
 import { accountOf, rootKeys } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
 import { namesOf } from './names.ts';
-import { type AwsRoot, book, ONLY, rootOf, roots } from './records.ts';
+import { type AwsRoot, ONLY, rootOf, roots, userLeases } from './records.ts';
 import { fixedRootFields, RETRIES_BY_DEFAULT, RETRIES_MAX, rootFields } from './root-fields.ts';
 import { staticKeys } from './static-keys.ts';
 
-const LOOK_MS = 10_000;
+const LOOKUP_TIMEOUT_MS = 10_000;
 const face = { pathTemplate: '{mount}/config/root', engine: 'awscredentials' } as const;
 const http = { fixed: fixedRootFields } as const;
 
@@ -48,7 +48,7 @@ export function rootOperations(parts: AwsParts, random: Random): readonly Operat
       addsData: true,
       request,
       response: { revision, warnings: warningsField },
-      run: { kind: 'procedure', handle: (c, asked) => putRoot(parts, random, c, asked) },
+      run: { kind: 'procedure', handle: (c, request) => putRoot(parts, random, c, request) },
     }),
     defineOperation({
       ...face,
@@ -75,17 +75,17 @@ async function putRoot(
   parts: AwsParts,
   random: Random,
   c: ProcedureContext,
-  asked: MessageOf<typeof request>,
+  input: MessageOf<typeof request>,
 ): Promise<{ readonly warnings: readonly string[] }> {
   const { mount } = c;
   const { result: before } = await c.transact((storage) => ({
     root: rootOf({ storage, mount }),
     key: rootKeys.read({ storage, mount }, ONLY)?.key,
   }));
-  const { secretKey, roleArn, accessKey: newKey } = asked;
+  const { secretKey, roleArn, accessKey: newKey } = input;
   const { accessKey, ...settings } = changedFields(
     rootFields,
-    asked,
+    input,
     // Setting a role clears the access key, and setting an access key clears the role.
     {
       ...before.root,
@@ -132,7 +132,7 @@ async function putRoot(
     const at = { storage, mount };
     const last = rootOf(at);
     const isOther = last !== undefined && (account === '' || last.account !== account);
-    if (isOther && !isSame && ((await book.isAny(at)) || (await staticKeys.isAny(at))))
+    if (isOther && !isSame && ((await userLeases.isAny(at)) || (await staticKeys.isAny(at))))
       throw invalidRequest(
         `Cannot change to another key: the vault still has users in the account ${last.account || 'that was configured'}, and ${account === '' ? 'nobody knows whether this key is for it' : `this key is for ${account}`}. Revoke their leases first, or mount another engine`,
       );
@@ -142,7 +142,7 @@ async function putRoot(
     const own = stored?.key?.id === accessKey ? stored : { createdAtMs: 0 };
     const changed = { ...own, key, dueAtMs };
     rootKeys.write(at, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
-    return own === stored ? [] : leftByChange(stored);
+    return own === stored ? [] : orphanedKeyWarnings(stored);
   });
   return { warnings: [...warnings, ...left] };
 }
@@ -156,7 +156,7 @@ async function accountNumber(
   known: Parameters<typeof accountOf>[1],
 ): Promise<{ readonly account: string; readonly warnings: readonly string[] }> {
   try {
-    const signal = AbortSignal.timeout(LOOK_MS);
+    const signal = AbortSignal.timeout(LOOKUP_TIMEOUT_MS);
     const arn = await accountOf(parts, known).whoHas(undefined, signal);
     const account = arn?.split(':')[4];
     if (account !== undefined) return { account, warnings: [] };

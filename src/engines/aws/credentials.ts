@@ -17,11 +17,11 @@ import { accountOf, knownRoot } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
 import { dropUser, hasUser, makeUser } from './iam-users.ts';
 import { namesOf } from './names.ts';
-import { book, kinds, ONLY, times } from './records.ts';
+import { kinds, ONLY, times, userLeases } from './records.ts';
 import { requireRole, SESSION_MS_MIN } from './roles.ts';
 import { chosenArn, newSession } from './sessions.ts';
 
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const SESSION_MS = 3_600_000;
 /** A new IAM user may be unknown to some of AWS's servers for this long. */
 const SETTLED_MS = 30_000;
@@ -47,7 +47,7 @@ export function userLease(parts: AwsParts): TypedLeaseKind<UserLease> {
       const isGone = await dropUser(
         accountOf(parts, known),
         username,
-        AbortSignal.timeout(LIMIT_MS),
+        AbortSignal.timeout(TIMEOUT_MS),
       );
       if (!isGone && c.nowMs - madeAtMs < SETTLED_MS)
         throw serverRefused(
@@ -57,7 +57,7 @@ export function userLease(parts: AwsParts): TypedLeaseKind<UserLease> {
         );
     },
     forgotten(storage, mount, { data }) {
-      book.delete({ storage, mount }, data.username);
+      userLeases.delete({ storage, mount }, data.username);
     },
   };
 }
@@ -115,7 +115,7 @@ export function issuingOperations(parts: AwsParts, random: Random): readonly Ope
       addsData: true,
       request,
       response,
-      run: { kind: 'procedure', handle: (c, asked) => issue(parts, random, c, asked) },
+      run: { kind: 'procedure', handle: (c, request) => issue(parts, random, c, request) },
     }),
   );
 }
@@ -124,26 +124,26 @@ async function issue(
   parts: AwsParts,
   random: Random,
   c: ProcedureContext,
-  asked: MessageOf<typeof request>,
+  input: MessageOf<typeof request>,
 ) {
   const { mount } = c;
   const { result: found } = await c.transact((storage) => {
     const at = { storage, mount };
-    return { role: requireRole(at, asked.name), known: knownRoot(at), lasts: times.read(at, ONLY) };
+    return { role: requireRole(at, input.name), known: knownRoot(at), lasts: times.read(at, ONLY) };
   });
   const { role, known, lasts = { ttlMs: 0, maxTtlMs: 0 } } = found;
   const account = accountOf(parts, known);
   const { usernameTemplate } = known.root;
   const nameFor = (type: 'IAM' | 'STS') =>
-    namesOf(type, usernameTemplate, random, c.nowMs)(c.caller.record.displayName, asked.name);
-  const path = `creds/${asked.name}`;
+    namesOf(type, usernameTemplate, random, c.nowMs)(c.caller.record.displayName, input.name);
+  const path = `creds/${input.name}`;
 
   if (role.credentialType === 'iam_user') {
     const username = nameFor('IAM');
     // Default names are unique. A name from a custom template may belong to an existing user, which the vault must not
     // delete.
     const isOwnName = usernameTemplate !== '';
-    if (isOwnName && (await hasUser(account, username, AbortSignal.timeout(LIMIT_MS))))
+    if (isOwnName && (await hasUser(account, username, AbortSignal.timeout(TIMEOUT_MS))))
       throw nameTaken(username);
     const data: UserLease = { username, madeAtMs: c.nowMs };
     const grant = {
@@ -151,10 +151,10 @@ async function issue(
       path,
       data,
       ...lasts,
-      noted(storage: Parameters<typeof book.write>[0]['storage'], { id }: { id: string }) {
+      noted(storage: Parameters<typeof userLeases.write>[0]['storage'], { id }: { id: string }) {
         const at = { storage, mount };
-        if (book.read(at, username) !== undefined) throw nameTaken(username);
-        book.write(at, [username], { lease: id });
+        if (userLeases.read(at, username) !== undefined) throw nameTaken(username);
+        userLeases.write(at, [username], { lease: id });
       },
     };
     return await giveLease(c, grant, async (_, signal) => {
@@ -169,11 +169,11 @@ async function issue(
     });
   }
 
-  if (role.credentialType === 'assumed_role') chosenArn(role, asked.roleArn);
+  if (role.credentialType === 'assumed_role') chosenArn(role, input.roleArn);
   const name =
-    asked.roleSessionName || nameFor(role.credentialType === 'federation_token' ? 'STS' : 'IAM');
+    input.roleSessionName || nameFor(role.credentialType === 'federation_token' ? 'STS' : 'IAM');
   const maxTtlMs = role.maxStsTtlMs;
-  const ttlMs = asked.ttlMs || role.defaultStsTtlMs || SESSION_MS;
+  const ttlMs = input.ttlMs || role.defaultStsTtlMs || SESSION_MS;
   // The mount's maximum lifetime may be shorter than the shortest session that AWS issues.
   const longestMs = Math.min(ttlMs, maxTtlMs || ttlMs, lifeTimes(mount.tuning ?? {}).maxMs);
   if (longestMs < SESSION_MS_MIN) throw tooShort();
@@ -181,7 +181,7 @@ async function issue(
   return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
     const leftMs = endsAtMs - c.nowMs;
     if (leftMs < SESSION_MS_MIN) throw tooShort();
-    const { roleArn, mfaCode } = asked;
+    const { roleArn, mfaCode } = input;
     const wanted = { role, name, ttlMs: leftMs, roleArn, mfaCode };
     const session = await newSession(account, wanted, signal);
     return { ...session, sessionToken: session.securityToken };

@@ -7,7 +7,7 @@ export const roleNames = nameRule(/^[\w+=,.@-]{1,128}$/, 'or characters of "_+=,
 /** The maximum lengths of names: IAM's for users and role sessions, and STS's for federated users. */
 const LENGTHS = { IAM: 64, STS: 32 } as const;
 /** The default template for AWS user names. They begin like Vault's, but the random letters are never cut off. */
-export const USUAL_TEMPLATE =
+export const DEFAULT_TEMPLATE =
   '{{ if (eq .Type "STS") }}{{ printf "vault-%s-%s" (unix_time) (random 15) }}{{ else }}' +
   '{{ printf "vault-%s-%s-%s" (printf "%s-%s" (.DisplayName) (.PolicyName) | truncate 26) (unix_time) (random 20) }}{{ end }}';
 
@@ -32,7 +32,7 @@ export function namesOf(
   nowMs: number,
 ): (displayName: string, roleName: string) => string {
   const names = new AccountNames(
-    template || USUAL_TEMPLATE,
+    template || DEFAULT_TEMPLATE,
     random,
     LENGTHS[type],
     () => nowMs,

@@ -40,7 +40,7 @@ export const roots = new MountRecords<AwsRoot>(kinds.root);
 export const times = new MountRecords<{ readonly ttlMs: number; readonly maxTtlMs: number }>(
   kinds.times,
 );
-export const book = new MountRecords<{ readonly lease: string }>(kinds.user);
+export const userLeases = new MountRecords<{ readonly lease: string }>(kinds.user);
 
 export function rootOf(c: ReadsMount): AwsRoot | undefined {
   return roots.read(c, ONLY);

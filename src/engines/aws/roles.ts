@@ -59,8 +59,8 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates a role for credentials, or changes the given settings',
       requestFields: changeOf(fields),
-      changed(_, asked, before) {
-        const role = changedFields(fields, asked, before);
+      changed(_, request, before) {
+        const role = changedFields(fields, request, before);
         const policy = compact(role.policyDocument);
         const all = { ...role, policyDocument: policy };
         check(all);

@@ -24,11 +24,11 @@ interface SessionRequest {
 /** @throws StrongroomError `request.invalid`, `account.refused`, `account.server-unreachable` */
 export async function newSession(
   account: AwsAccount,
-  asked: SessionRequest,
+  request: SessionRequest,
   signal: AbortSignal,
 ): Promise<AwsSession> {
-  const { role, name, mfaCode } = asked;
-  const lasts = { DurationSeconds: String(Math.floor(asked.ttlMs / 1000)) };
+  const { role, name, mfaCode } = request;
+  const lasts = { DurationSeconds: String(Math.floor(request.ttlMs / 1000)) };
   const limits = {
     Policy: role.policyDocument,
     ...members(
@@ -44,7 +44,7 @@ export async function newSession(
         {
           ...lasts,
           ...limits,
-          RoleArn: chosenArn(role, asked.roleArn),
+          RoleArn: chosenArn(role, request.roleArn),
           RoleSessionName: name,
           ExternalId: role.externalId,
           ...members('Tags', tagsOf(role.sessionTags)),

@@ -1,4 +1,4 @@
-import { goesOn, isRefusal, type KeyRotator } from '../../accounts/index.ts';
+import { isRefusal, type KeyRotator, rotationContinues } from '../../accounts/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   asDuty,
@@ -62,13 +62,13 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { mount } = c;
-        const name = staticRoles.spelled(asked.name);
+        const name = staticRoles.spelled(request.name);
         const { result } = await c.transact((storage) => {
           const at = { storage, mount };
           const before = staticRoles.read(at, name);
-          const role = changedFields(fields, asked, before);
+          const role = changedFields(fields, request, before);
           const { username, rotationPeriodMs: periodMs } = role;
           if (!/^[\w+=,.@-]{1,64}$/.test(username)) throw invalidRequest('username is no IAM user');
           if (periodMs < PERIOD_MS_MIN) throw invalidRequest('rotation_period is a minute or more');
@@ -95,7 +95,7 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
           const isDropped =
             isRefusal(error) &&
             (await c.transact((storage) => dropUnused({ storage, mount }, name, username))).result;
-          throw isDropped ? error : goesOn(`Static role ${JSON.stringify(name)}`, error);
+          throw isDropped ? error : rotationContinues(`Static role ${JSON.stringify(name)}`, error);
         }
         return {};
       },

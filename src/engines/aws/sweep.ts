@@ -9,7 +9,7 @@ import {
 import { accountOf, knownRoot } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
 import { dropUser } from './iam-users.ts';
-import { lengthMaxOf, moreFor, USUAL_TEMPLATE } from './names.ts';
+import { DEFAULT_TEMPLATE, lengthMaxOf, moreFor } from './names.ts';
 import { kinds } from './records.ts';
 
 /** Finds users without a lease, for example after a restore of an old snapshot, and leases without a user. */
@@ -23,7 +23,7 @@ export function sweepUsers(parts: AwsParts, random: Random): Operation {
         name: known.root.account || 'aws',
         async accounts(signal) {
           const { start, lengthMin } = formOfNames(
-            known.root.usernameTemplate || USUAL_TEMPLATE,
+            known.root.usernameTemplate || DEFAULT_TEMPLATE,
             random,
             lengthMaxOf('IAM'),
             moreFor('IAM'),

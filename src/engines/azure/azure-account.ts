@@ -17,7 +17,7 @@ export interface AzureParts {
 
 type HttpMethod = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
-interface Asked {
+interface AzureRequest {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly json?: object;
@@ -176,9 +176,9 @@ export class AzureDirectory {
     method: HttpMethod,
     path: string,
     signal: AbortSignal,
-    options: Asked = {},
+    options: AzureRequest = {},
   ): Promise<Payload> {
-    return await this.#askAt('graph', `/v1.0${path}`, method, signal, options);
+    return await this.#sendTo('graph', `/v1.0${path}`, method, signal, options);
   }
 
   /** Sends a request about roles to Azure Resource Manager. */
@@ -186,10 +186,10 @@ export class AzureDirectory {
     method: HttpMethod,
     path: string,
     signal: AbortSignal,
-    { query = {}, ...options }: Asked = {},
+    { query = {}, ...options }: AzureRequest = {},
   ): Promise<Payload> {
     const all = { ...options, query: { ...query, 'api-version': ROLES_VERSION } };
-    return await this.#askAt('management', encodeURI(path), method, signal, all);
+    return await this.#sendTo('management', encodeURI(path), method, signal, all);
   }
 
   /**
@@ -199,12 +199,12 @@ export class AzureDirectory {
     return azureCloud(this.#config.environment)?.[server] ?? '';
   }
 
-  async #askAt(
+  async #sendTo(
     server: 'graph' | 'management',
     path: string,
     method: HttpMethod,
     signal: AbortSignal,
-    { query = {}, headers = {}, ...options }: Asked,
+    { query = {}, headers = {}, ...options }: AzureRequest,
   ): Promise<Payload> {
     const { clock, environment } = this.#parts;
     const nowMs = clock.wallMs();
@@ -214,7 +214,7 @@ export class AzureDirectory {
     const all = { ...headers, authorization: `Bearer ${token}` };
     const request = { method, url: url.href, headers: all, ...options };
     const api = server === 'graph' ? this.#api : this.#manager;
-    const { status, answer } = await api.ask('Cannot manage the application', request, signal);
+    const { status, answer } = await api.send('Cannot manage the application', request, signal);
     // For an accepted error status, only the field `error` of the response is returned.
     return status < 300 ? answer : { error: answer['error'] };
   }

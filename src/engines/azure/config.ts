@@ -1,6 +1,6 @@
 import {
   checkPlan,
-  leftByChange,
+  orphanedKeyWarnings,
   planOf,
   type RotatingKey,
   wakeOfKey,
@@ -149,26 +149,26 @@ export function configOperations(): readonly Operation[] {
       response: { revision, warnings: warningsField },
       run: {
         kind: 'write',
-        async handle(c, { clientSecret, ...asked }) {
+        async handle(c, { clientSecret, ...request }) {
           const before = configs.read(c, ONLY);
-          const config = changedFields(shownFields, asked, before, {
+          const config = changedFields(shownFields, request, before, {
             rootPasswordTtlMs: OWN_SECRET_MS,
           });
           const isSame = clientSecret === '' && before?.clientId === config.clientId;
           const stored = isSame ? ownSecretAt(c) : undefined;
           // A secret that the caller provides is identified by its first characters, because Azure shows only those. A
           // rotation deletes it by this hint.
-          const given =
+          const providedKey =
             clientSecret === ''
               ? undefined
               : { id: `hint:${clientSecret.slice(0, 3)}`, secret: clientSecret };
-          const key = given ?? stored?.key;
+          const key = providedKey ?? stored?.key;
           check(config, key !== undefined, c.caller.namespace.path !== '');
           await checkPlan(planOf(config));
           const dueAtMs = key === undefined ? 0 : await ownKeyDueMs(config, c.nowMs);
           const changed = { ...(stored ?? { createdAtMs: 0 }), key, dueAtMs };
           configs.write(c, [ONLY], config);
-          const left = stored === undefined ? leftByChange(ownSecretAt(c)) : [];
+          const left = stored === undefined ? orphanedKeyWarnings(ownSecretAt(c)) : [];
           ownSecrets.write(c, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
           return { warnings: left };
         },

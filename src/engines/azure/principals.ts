@@ -1,7 +1,7 @@
-import { onceKnown, serverRefused } from '../../accounts/index.ts';
+import { retryUntilKnown, serverRefused } from '../../accounts/index.ts';
 import { type Clock, newUuid, type Random } from '../../lib/index.ts';
 import type { AzureDirectory } from './azure-account.ts';
-import { type GivenGroup, groupsIn, rolesIn } from './rights.ts';
+import { type AssignedGroup, groupsIn, rolesIn } from './rights.ts';
 import type { AzureRole } from './roles.ts';
 
 const ASSIGNMENTS = '/providers/Microsoft.Authorization/roleAssignments';
@@ -18,7 +18,7 @@ export interface NewPrincipal {
   readonly isPermanent: boolean;
 }
 
-export interface MadePrincipal {
+export interface CreatedPrincipal {
   /** The object id of the application. */
   readonly application: string;
   readonly clientId: string;
@@ -31,7 +31,7 @@ export function newPrincipal(role: AzureRole, name: string, random: Random): New
       path: `${scope.replace(/\/$/, '')}${ASSIGNMENTS}/${newUuid(random)}`,
       role: role_id,
     })),
-    groups: groupsIn(role.azureGroups).map(({ object_id }: GivenGroup) => object_id),
+    groups: groupsIn(role.azureGroups).map(({ object_id }: AssignedGroup) => object_id),
     isPermanent: role.permanentlyDelete,
   };
 }
@@ -39,32 +39,32 @@ export function newPrincipal(role: AzureRole, name: string, random: Random): New
 /**
  * Creates an application with its service principal, and gives it its rights. Each step can be repeated, so a lost answer
  * does no harm.
- * @param noted stores the application's id as soon as it is known.
+ * @param storeId stores the application's id as soon as it is known.
  */
 export async function makePrincipal(
   directory: AzureDirectory,
   { name, assignments, groups }: NewPrincipal,
   { signInAudience, tags }: Pick<AzureRole, 'signInAudience' | 'tags'>,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
-  noted: (application: string) => Promise<unknown>,
-): Promise<MadePrincipal> {
+  storeId: (application: string) => Promise<unknown>,
+): Promise<CreatedPrincipal> {
   const about = { displayName: name, signInAudience: signInAudience || 'AzureADMyOrg', tags };
   await directory.graph('PATCH', at(name), signal, {
     json: about,
     headers: { prefer: 'create-if-missing' },
   });
-  const soon = <T>(ask: () => Promise<T>, codes: readonly string[]) =>
-    onceKnown(ask, codes, { clock, signal });
-  const { id, appId } = await soon(
+  const withRetries = <T>(send: () => Promise<T>, codes: readonly string[]) =>
+    retryUntilKnown(send, codes, { clock, signal });
+  const { id, appId } = await withRetries(
     () => directory.graph('GET', `${at(name)}?$select=id,appId`, signal),
     ['404'],
   );
-  const made = { application: String(id), clientId: String(appId) };
-  await noted(made.application);
+  const created = { application: String(id), clientId: String(appId) };
+  await storeId(created.application);
   // The request is retried, because Azure calls a new application invalid, or somebody else's, until all its servers
   // know it.
-  const principal = await soon(
-    () => principalOf(directory, made.clientId, signal),
+  const principal = await withRetries(
+    () => principalOf(directory, created.clientId, signal),
     ['400', '403', '404'],
   );
   for (const { path, role } of assignments)
@@ -80,8 +80,9 @@ export async function makePrincipal(
       // A conflict means that an earlier attempt assigned the role, and its response was lost.
       accepts: [409],
     });
-  for (const group of groups) await soon(() => join(directory, group, principal, signal), ['404']);
-  return made;
+  for (const group of groups)
+    await withRetries(() => join(directory, group, principal, signal), ['404']);
+  return created;
 }
 
 /**
@@ -128,11 +129,11 @@ async function principalOf(
   signal: AbortSignal,
 ): Promise<string> {
   const known = await directory.graph('GET', ofClient(clientId), signal, { accepts: [404] });
-  const made =
+  const created =
     typeof known['id'] === 'string'
       ? known
       : await directory.graph('POST', '/servicePrincipals', signal, { json: { appId: clientId } });
-  return String(made['id']);
+  return String(created['id']);
 }
 
 async function join(
@@ -145,9 +146,9 @@ async function join(
     json: { '@odata.id': `${directory.graphAddress}/v1.0/directoryObjects/${principal}` },
     accepts: [400],
   });
-  const { message: said = '' } = (error ?? {}) as { readonly message?: string };
+  const { message: errorText = '' } = (error ?? {}) as { readonly message?: string };
   // "Already exists" means that an earlier attempt added the member, and its response was lost.
-  if (error !== undefined && !/already exist/i.test(said))
+  if (error !== undefined && !/already exist/i.test(errorText))
     throw serverRefused(
       'Cannot add the application to a group',
       '400',

@@ -6,7 +6,7 @@ import { isId } from './config.ts';
 /**
  * An Azure role with the scope that it applies to, such as a subscription. The field names are those of Vault's API.
  */
-export interface GivenRole {
+export interface AssignedRole {
   readonly role_name: string;
   /** The role's path in Azure Resource Manager. */
   readonly role_id: string;
@@ -14,7 +14,7 @@ export interface GivenRole {
 }
 
 /** A group of Microsoft Entra ID. */
-export interface GivenGroup {
+export interface AssignedGroup {
   readonly group_name: string;
   readonly object_id: string;
 }
@@ -24,9 +24,9 @@ const RIGHTS_MAX = 20;
 const DEFINITIONS = '/providers/Microsoft.Authorization/roleDefinitions';
 
 /** @throws StrongroomError `request.invalid` */
-export function rolesIn(json: string): readonly GivenRole[] {
+export function rolesIn(json: string): readonly AssignedRole[] {
   return itemsIn('azure_roles', json, ['role_name', 'role_id', 'scope']).map((item) => {
-    const { role_name, role_id, scope } = item as unknown as GivenRole;
+    const { role_name, role_id, scope } = item as unknown as AssignedRole;
     if (!isPath(scope) || (role_id !== '' && !isPath(role_id)) || (role_id || role_name) === '')
       throw invalidRequest(
         'Each item of azure_roles has role_name or role_id, and a scope such as "/subscriptions/ID"',
@@ -36,9 +36,9 @@ export function rolesIn(json: string): readonly GivenRole[] {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function groupsIn(json: string): readonly GivenGroup[] {
+export function groupsIn(json: string): readonly AssignedGroup[] {
   return itemsIn('azure_groups', json, ['group_name', 'object_id']).map((item) => {
-    const { group_name, object_id } = item as unknown as GivenGroup;
+    const { group_name, object_id } = item as unknown as AssignedGroup;
     if (object_id === '' ? group_name === '' : !isId(object_id))
       throw invalidRequest('Each item of azure_groups has group_name, or object_id with a UUID');
     return { group_name, object_id };
@@ -51,16 +51,16 @@ export function groupsIn(json: string): readonly GivenGroup[] {
  */
 export async function withRoleIds(
   directory: AzureDirectory,
-  given: readonly GivenRole[],
+  requested: readonly AssignedRole[],
   signal: AbortSignal,
-): Promise<readonly GivenRole[]> {
-  const found: GivenRole[] = [];
-  for (const { role_name: name, role_id: id, scope } of given) {
+): Promise<readonly AssignedRole[]> {
+  const found: AssignedRole[] = [];
+  for (const { role_name: name, role_id: id, scope } of requested) {
     const within =
       directory.subscription === '' ? scope : `/subscriptions/${directory.subscription}`;
     const path = id === '' ? `${within}${DEFINITIONS}` : id;
     const query = id === '' ? { $filter: `roleName eq '${name.replaceAll("'", "''")}'` } : {};
-    const answer = await sought(() => directory.manage('GET', path, signal, { query }));
+    const answer = await lookUp(() => directory.manage('GET', path, signal, { query }));
     const one = onlyOne('role', id || name, id === '' ? answer?.['value'] : answer);
     const properties = one['properties'] as { readonly roleName?: string } | undefined;
     const role_name = properties?.roleName ?? name;
@@ -75,18 +75,18 @@ export async function withRoleIds(
 /** Looks up the missing name or id of each Azure group. */
 export async function withGroupIds(
   directory: AzureDirectory,
-  given: readonly GivenGroup[],
+  requested: readonly AssignedGroup[],
   signal: AbortSignal,
-): Promise<readonly GivenGroup[]> {
-  const found: GivenGroup[] = [];
-  for (const { group_name: name, object_id: id } of given) {
+): Promise<readonly AssignedGroup[]> {
+  const found: AssignedGroup[] = [];
+  for (const { group_name: name, object_id: id } of requested) {
     const $select = 'id,displayName';
     const query =
       id === ''
         ? { $select, $filter: `displayName eq '${name.replaceAll("'", "''")}'` }
         : { $select };
     const path = id === '' ? '/groups' : `/groups/${id}`;
-    const answer = await sought(() => directory.graph('GET', path, signal, { query }));
+    const answer = await lookUp(() => directory.graph('GET', path, signal, { query }));
     const one = onlyOne('group', id || name, id === '' ? answer?.['value'] : answer);
     const group = { group_name: String(one['displayName']), object_id: String(one['id']) };
     if (found.some(({ object_id }) => object_id === group.object_id))
@@ -97,9 +97,9 @@ export async function withGroupIds(
 }
 
 /** Runs a lookup in Azure, and returns undefined if the object doesn't exist. */
-async function sought(ask: () => Promise<Payload>): Promise<Payload | undefined> {
+async function lookUp(send: () => Promise<Payload>): Promise<Payload | undefined> {
   try {
-    return await ask();
+    return await send();
   } catch (error) {
     if (isRefusal(error) && error.details['code'] === '404') return undefined;
     throw error;

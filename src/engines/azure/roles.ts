@@ -22,7 +22,7 @@ const AUDIENCES = [
   'AzureADandPersonalMicrosoftAccount',
   'PersonalMicrosoftAccount',
 ];
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 const json = (about: string) => ({ type: 'string', isJson: true, max: 65_536, about }) as const;
 const fields = {
@@ -79,12 +79,12 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
     roles.putOutside({
       summary: 'Creates a role for secrets of an application, or changes the given settings',
       requestFields: changeOf(fields),
-      async put(c, asked, name) {
+      async put(c, request, name) {
         const { mount } = c;
         const { result: before } = await c.transact((storage) =>
           roles.read({ storage, mount }, name),
         );
-        const role = changedFields(fields, asked, before);
+        const role = changedFields(fields, request, before);
         check(role);
         const [azureRoles, azureGroups] = [rolesIn(role.azureRoles), groupsIn(role.azureGroups)];
         const stored = { ...role, azureRoles: '[]', azureGroups: '[]' };
@@ -92,7 +92,7 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
           // Azure is only called to look up roles and groups. A role for an existing application has none.
           const { result: known } = await c.transact((storage) => knownAzure({ storage, mount }));
           const directory = new AzureDirectory(parts, known);
-          const signal = AbortSignal.timeout(LIMIT_MS);
+          const signal = AbortSignal.timeout(TIMEOUT_MS);
           stored.azureRoles = JSON.stringify(await withRoleIds(directory, azureRoles, signal));
           stored.azureGroups = JSON.stringify(await withGroupIds(directory, azureGroups, signal));
         }

@@ -1,4 +1,9 @@
-import { onceKnown, serverRefused, serverUnreachable, waitForKey } from '../../accounts/index.ts';
+import {
+  retryUntilKnown,
+  serverRefused,
+  serverUnreachable,
+  waitForKey,
+} from '../../accounts/index.ts';
 import { invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
   defineOperation,
@@ -24,8 +29,8 @@ import {
 } from './principals.ts';
 import { type AzureRole, longestOf, roles } from './roles.ts';
 
-const LIMIT_MS = 20_000;
-const NAME_LETTERS = 24;
+const TIMEOUT_MS = 20_000;
+const NAME_LENGTH = 24;
 /** Some of Azure's servers may not know a new application for this long. */
 const SETTLED_MS = 60_000;
 
@@ -84,7 +89,7 @@ function leaseOf<Data extends { readonly name: string }>(
         known: knownAzure({ storage, mount }),
         assigned: secretIds.read({ storage, mount }, data.name)?.id ?? '',
       }));
-      const signal = AbortSignal.timeout(LIMIT_MS);
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
       await remove(new AzureDirectory(parts, known), data, { assigned, signal, nowMs });
     },
     forgotten: (storage, mount, { data }) => secretIds.delete({ storage, mount }, data.name),
@@ -130,16 +135,19 @@ export function issueSecret(parts: AzureParts): Operation {
   });
 }
 
-interface Wanted {
+interface SecretRequest {
   readonly role: AzureRole;
   readonly path: string;
   readonly directory: AzureDirectory;
 }
 
-async function issueForExisting(parts: AzureParts, c: ProcedureContext, wanted: Wanted) {
+async function issueForExisting(parts: AzureParts, c: ProcedureContext, wanted: SecretRequest) {
   const { applicationObjectId: application } = wanted.role;
-  const { clientId } = await wanted.directory.describe(application, AbortSignal.timeout(LIMIT_MS));
-  const name = `strongroom-${randomLetters(c.random, NAME_LETTERS)}`;
+  const { clientId } = await wanted.directory.describe(
+    application,
+    AbortSignal.timeout(TIMEOUT_MS),
+  );
+  const name = `strongroom-${randomLetters(c.random, NAME_LENGTH)}`;
   const data: SecretLease = { application, name };
   return await giveLease(c, grantOf(c, 'secret', wanted, data), async (_, signal) =>
     workingSecret(parts, c, wanted, { application, clientId, name }, signal),
@@ -150,20 +158,20 @@ async function issueForExisting(parts: AzureParts, c: ProcedureContext, wanted: 
  * Creates an application for one lease. The lease is stored first and names everything, so nothing remains if a step
  * fails.
  */
-async function issueApplication(parts: AzureParts, c: ProcedureContext, wanted: Wanted) {
+async function issueApplication(parts: AzureParts, c: ProcedureContext, wanted: SecretRequest) {
   const { role, directory } = wanted;
-  const name = `${PREFIX}${randomLetters(c.random, NAME_LETTERS)}`;
+  const name = `${PREFIX}${randomLetters(c.random, NAME_LENGTH)}`;
   const data: PrincipalLease = { ...newPrincipal(role, name, c.random), madeAtMs: c.nowMs };
   return await giveLease(
     c,
     grantOf(c, 'application', wanted, data),
     async ({ id: lease }, signal) => {
-      const noted = (id: string) =>
+      const storeId = (id: string) =>
         c.transact((storage) =>
           secretIds.write({ storage, mount: c.mount }, [name], { id, lease }),
         );
       const at = { clock: parts.clock, signal };
-      const { application, clientId } = await makePrincipal(directory, data, role, at, noted);
+      const { application, clientId } = await makePrincipal(directory, data, role, at, storeId);
       return await workingSecret(parts, c, wanted, { application, clientId, name }, signal);
     },
   );
@@ -172,7 +180,7 @@ async function issueApplication(parts: AzureParts, c: ProcedureContext, wanted: 
 function grantOf(
   { mount }: ProcedureContext,
   kind: string,
-  { role, path }: Wanted,
+  { role, path }: SecretRequest,
   data: { readonly name: string },
 ) {
   return {
@@ -194,7 +202,7 @@ function grantOf(
 async function workingSecret(
   parts: AzureParts,
   c: ProcedureContext,
-  { role, directory }: Wanted,
+  { role, directory }: SecretRequest,
   to: { readonly application: string; readonly clientId: string; readonly name: string },
   signal: AbortSignal,
 ) {
@@ -206,7 +214,7 @@ async function workingSecret(
   const isNew = role.applicationObjectId === '';
   const add = () => directory.addSecret(application, name, endsAtMs, signal);
   const { id, secret } = isNew
-    ? await onceKnown(add, ['404'], { clock: parts.clock, signal })
+    ? await retryUntilKnown(add, ['404'], { clock: parts.clock, signal })
     : await add();
   // The secret's id is only stored for an existing application, because deleting a new application deletes its secrets.
   if (!isNew) await c.transact((storage) => secretIds.write({ storage, mount }, [name], { id }));

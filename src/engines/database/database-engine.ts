@@ -21,11 +21,11 @@ import { databaseRootRotation } from './root-login.ts';
 import { staticRoles } from './static-role-records.ts';
 import { databaseStaticRoles } from './static-roles.ts';
 
-const usualKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, redis];
+const defaultKinds: readonly DatabaseKind[] = [postgresql, mysql, legacyMysql, redis];
 
 /** Issues database logins that expire, and rotates the passwords of permanent ones. */
 export function databaseEngine({
-  databaseKinds = usualKinds,
+  databaseKinds = defaultKinds,
   random = new SystemRandom(),
   allowAddresses = new Networks([]),
   countRotation,

@@ -27,7 +27,7 @@ export interface DatabaseKind {
    */
   read(details: Details): ReadDetails;
   /** Returns the addresses of the database's servers as "host:port", to recognize connections to the same server. */
-  places(details: Details): readonly string[];
+  endpoints(details: Details): readonly string[];
   /** Creates a client without connecting yet, so an unreachable server only fails the first query. */
   open(settings: DatabaseSettings): Promise<Database>;
 }
@@ -36,7 +36,7 @@ export interface ReadDetails {
   readonly details: Details;
   readonly login: Partial<Login>;
   /** Warnings about the configuration. */
-  readonly doubts: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 export interface DatabaseSettings {
@@ -53,7 +53,7 @@ export interface DatabaseSettings {
  * The key in an error's details for the servers of a cluster that didn't answer while others did. Such an error is a
  * refusal, so that the cluster as a whole doesn't count as unreachable.
  */
-export const PARTLY_AWAY = 'away';
+export const UNREACHABLE_SERVERS = 'away';
 
 /**
  * An open database. Its methods throw `account.refused` and `account.server-unreachable`. Statements are those of the
@@ -80,7 +80,7 @@ export interface Database extends AsyncDisposable {
   /** Whether an account can have two passwords at the same time on this server. Absent: it can't. */
   keepsFormer?(signal: AbortSignal): Promise<boolean>;
   /** Removes the previous password, if an account can have two. */
-  dropPassword?(former: Login, current: Login, signal: AbortSignal): Promise<void>;
+  dropPassword?(previous: Login, current: Login, signal: AbortSignal): Promise<void>;
   /** Names of the logins with a prefix, for comparing them with the vault's records. */
   loginsWith(prefix: string, signal: AbortSignal): Promise<readonly string[]>;
 }

@@ -58,17 +58,20 @@ export class Databases {
     const open = async () => {
       const reach = this.#reachOf(connection);
       const settings = { name, details: connection.details, reach };
-      return await kind.open({ ...settings, login: await this.#holding(kind, settings, root) });
+      return await kind.open({
+        ...settings,
+        login: await this.#workingLogin(kind, settings, root),
+      });
     };
     return await this.#open.use(idOf(at.mount, connection), version, open, work);
   }
 
   /** Whether two connections lead to the same server, judged only by their addresses. */
   isSameServer(one: Connection, other: Pick<Connection, 'plugin' | 'details'>): boolean {
-    const [places, others] = [one, other].map(({ plugin, details }) =>
-      this.kindOf(plugin).places(details),
+    const [addresses, others] = [one, other].map(({ plugin, details }) =>
+      this.kindOf(plugin).endpoints(details),
     );
-    return places?.some((place) => others?.includes(place)) === true;
+    return addresses?.some((address) => others?.includes(address)) === true;
   }
 
   drop(mount: Pick<MountRef, 'uuid'>, connection: Connection): void {
@@ -106,7 +109,7 @@ export class Databases {
    * Finds out which of the vault's own passwords works. After an interrupted rotation, it may be the old or the new
    * one.
    */
-  async #holding(
+  async #workingLogin(
     kind: DatabaseKind,
     settings: Omit<DatabaseSettings, 'login'>,
     { login, next }: RotatingAccount,

@@ -37,9 +37,9 @@ export const watchedLogins: NonNullable<Plugin['watching']> = {
     if (value === undefined) return [{ ...shown, kind: 'purge', version: 0 }];
     const { next, failures, rotatedAtMs } = decodeRecord<RotatingAccount>(value);
     // Watchers are only notified once the new password has worked, because readers get the previous one until then.
-    const isNews = next === undefined && failures === undefined && rotatedAtMs > 0;
+    const isPublished = next === undefined && failures === undefined && rotatedAtMs > 0;
     // The version is the rotation's time in seconds, because passwords have no version numbers and milliseconds don't
     // fit the field.
-    return isNews ? [{ ...shown, kind: 'put', version: Math.floor(rotatedAtMs / 1000) }] : [];
+    return isPublished ? [{ ...shown, kind: 'put', version: Math.floor(rotatedAtMs / 1000) }] : [];
   },
 };

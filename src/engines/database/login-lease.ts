@@ -3,7 +3,7 @@ import { hasCode, hex, StrongroomError, sha256, utf8Bytes } from '../../lib/inde
 import { type LeaseContext, MountRecords } from '../../vault/index.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { type Connection, connectionOfLogin, connections, forgetRetired } from './connections.ts';
-import { type Database, PARTLY_AWAY } from './database-kind.ts';
+import { type Database, UNREACHABLE_SERVERS } from './database-kind.ts';
 import { type Databases, noRoot } from './databases.ts';
 import { kinds, roots } from './records.ts';
 import { statementsOf } from './stored-statements.ts';
@@ -35,7 +35,8 @@ export function loginLease(databases: Databases): TypedLeaseKind<LoginLease> {
         try {
           await database.dropLogin(lease.username, statements, limit());
         } catch (error) {
-          if (isRefusal(error) && awayIn(error) === undefined) await requireAdmission(database);
+          if (isRefusal(error) && unreachableServersIn(error) === undefined)
+            await requireAdmission(database);
           throw error;
         }
       };
@@ -43,10 +44,10 @@ export function loginLease(databases: Databases): TypedLeaseKind<LoginLease> {
         const failure = await useWhereItIs(databases, c, lease, lease.revocationId, drop);
         if (failure !== undefined) throw failure;
       } catch (error) {
-        const away = awayIn(error);
-        if (away === undefined) throw error;
+        const unreachable = unreachableServersIn(error);
+        if (unreachable === undefined) throw error;
         // The error names the unreachable server of the cluster, so that only leases that need this server wait for it.
-        const server = `${lease.connectionId} ${hex(sha256(utf8Bytes(away))).slice(0, 16)}`;
+        const server = `${lease.connectionId} ${hex(sha256(utf8Bytes(unreachable))).slice(0, 16)}`;
         const { message } = error as Error;
         throw new StrongroomError('account.server-unreachable', message, { details: { server } });
       }
@@ -129,9 +130,10 @@ export async function isThere(database: Database, username: string): Promise<boo
 }
 
 /** Returns the servers of a cluster that an error names as unreachable while the others succeeded. */
-function awayIn(error: unknown): string | undefined {
-  const away = error instanceof StrongroomError ? error.details[PARTLY_AWAY] : undefined;
-  return typeof away === 'string' ? away : undefined;
+function unreachableServersIn(error: unknown): string | undefined {
+  const unreachable =
+    error instanceof StrongroomError ? error.details[UNREACHABLE_SERVERS] : undefined;
+  return typeof unreachable === 'string' ? unreachable : undefined;
 }
 
 /**
@@ -149,8 +151,8 @@ async function requireAdmission(database: Database): Promise<void> {
 }
 
 /** The timeout for creating or removing one login. A slower database counts as unreachable. */
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 function limit(): AbortSignal {
-  return AbortSignal.timeout(LIMIT_MS);
+  return AbortSignal.timeout(TIMEOUT_MS);
 }

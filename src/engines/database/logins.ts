@@ -1,4 +1,9 @@
-import { AccountNames, givesAccount, type NamedFor, nameTaken } from '../../accounts/index.ts';
+import {
+  AccountNames,
+  issueAccountOperation,
+  type NamedFor,
+  nameTaken,
+} from '../../accounts/index.ts';
 import {
   invalidRequest,
   isLike,
@@ -18,7 +23,7 @@ import { mountField, roleField } from '../common-fields.ts';
 import { requireConnection } from './connections.ts';
 import { type Databases, noRoot } from './databases.ts';
 import { GRACE_MS, isThere, type LoginLease, loginLeases } from './login-lease.ts';
-import { USUAL_PASSWORD } from './passwords.ts';
+import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
 import { roots } from './records.ts';
 import { roles } from './roles.ts';
 import { statementsIn } from './statement-fields.ts';
@@ -27,7 +32,7 @@ export function issueLogin(databases: Databases, random: Random): Operation {
   const usernames = new KnownTemplates(random);
   return defineOperation({
     name: 'database.login',
-    ...givesAccount,
+    ...issueAccountOperation,
     engine: 'database',
     request: { mount: mountField, name: roleField },
     run: {
@@ -137,7 +142,7 @@ function planned(
   const root = roots.read(at, connection.id);
   if (root === undefined) throw noRoot(role.dbName);
   const policy = role.credentialConfig['password_policy'] ?? connection.passwordPolicy;
-  const password = newPassword({ ...c, storage: at.storage }, policy, USUAL_PASSWORD);
+  const password = newPassword({ ...c, storage: at.storage }, policy, DEFAULT_PASSWORD_POLICY);
   return { role, connection, root, password };
 }
 

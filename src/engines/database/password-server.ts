@@ -26,7 +26,7 @@ export function passwordServer(
   if (kind.keepsFormer !== true || statements.length > 0) return server;
   return {
     ...server,
-    dropPassword: (former, current, signal) =>
-      use(async (one) => await one.dropPassword?.(former, current, signal)),
+    dropPassword: (previous, current, signal) =>
+      use(async (one) => await one.dropPassword?.(previous, current, signal)),
   };
 }

@@ -1,7 +1,7 @@
 /**
  * The default policy for database passwords, the same as Vault's. Its characters are safe in any kind of SQL quotes.
  */
-export const USUAL_PASSWORD = `
+export const DEFAULT_PASSWORD_POLICY = `
 length = 20
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyz" min-chars = 1 }
 rule "charset" { charset = "ABCDEFGHIJKLMNOPQRSTUVWXYZ" min-chars = 1 }

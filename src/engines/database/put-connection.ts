@@ -2,13 +2,13 @@ import {
   AccountNames,
   beforeNewPlan,
   checkPlan,
-  holdingLogin,
   type Login,
   nextRotationMs,
   ownLogin,
   planOf,
-  unlessOwnHolds,
+  unlessOwnWorks,
   wakeOf,
+  workingLogin,
 } from '../../accounts/index.ts';
 import { invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
@@ -35,7 +35,7 @@ import { statementsField } from './statement-fields.ts';
 import { checkNames } from './statements.ts';
 import { owners } from './static-role-records.ts';
 
-const ID_LETTERS = 16;
+const ID_LENGTH = 16;
 
 const settings = {
   pluginName: { type: 'string', max: 128, about: 'Such as "postgresql-database-plugin"' },
@@ -90,7 +90,7 @@ export function putConnection(databases: Databases): Operation {
     response: { revision, warnings: warningsField },
     run: {
       kind: 'procedure',
-      handle: (c, asked) => put(databases, c, asked.name, asked),
+      handle: (c, request) => put(databases, c, request.name, request),
     },
   });
 }
@@ -98,41 +98,47 @@ export function putConnection(databases: Databases): Operation {
 async function put(
   databases: Databases,
   c: ProcedureContext,
-  given: string,
-  asked: ConnectionRequest,
+  requestedName: string,
+  request: ConnectionRequest,
 ) {
-  const name = connections.spelled(given);
+  const name = connections.spelled(requestedName);
   const { mount } = c;
   const { result: known } = await c.transact((storage) => {
     const before = connections.read({ storage, mount }, name);
     return { before, root: before && roots.read({ storage, mount }, before.id) };
   });
   const { before } = known;
-  const wanted = changedFields(settings, asked, beforeNewPlan(before && settingsOf(before), asked));
+  const wanted = changedFields(
+    settings,
+    request,
+    beforeNewPlan(before && settingsOf(before), request),
+  );
   if (wanted.pluginName === '') throw invalidRequest('empty plugin name');
   const kind = databases.kindOf(wanted.pluginName);
-  const read = kind.read(changedDetails(kind, wanted.pluginName, asked, before));
+  const read = kind.read(changedDetails(kind, wanted.pluginName, request, before));
   checkTemplate(c, kind, read.details.usernameTemplate);
-  const place = { plugin: wanted.pluginName, details: read.details };
-  const told = loginOf(asked, read.login, known.root?.login);
-  const isLeftOut = before === undefined && told.password === '';
-  const wantedLogin = isLeftOut ? await withKnownPassword(databases, c, place, told) : told;
+  const target = { plugin: wanted.pluginName, details: read.details };
+  const requestedLogin = loginOf(request, read.login, known.root?.login);
+  const isLeftOut = before === undefined && requestedLogin.password === '';
+  const wantedLogin = isLeftOut
+    ? await withKnownPassword(databases, c, target, requestedLogin)
+    : requestedLogin;
   const rotation = { ...planOf(wanted), isOff: wanted.disableAutomatedRotation };
   await checkPlan(rotation);
-  const verifyConnection = asked.verifyConnection ?? true;
+  const verifyConnection = request.verifyConnection ?? true;
   const isOutsideOnly = c.caller.namespace.path !== '';
   const check = (one: Login) =>
     databases.check(kind, name, { details: read.details, isOutsideOnly }, one);
   checkNames(wanted.rootRotationStatements);
-  const { login, doubts } = verifyConnection
-    ? await holdingLogin(check, wantedLogin, known.root)
-    : await unlessOwnHolds(check, wantedLogin, known.root);
+  const { login, warnings } = verifyConnection
+    ? await workingLogin(check, wantedLogin, known.root)
+    : await unlessOwnWorks(check, wantedLogin, known.root);
   const dueAtMs = await nextRotationMs(rotation, c.nowMs, c.nowMs);
-  const isSame = before !== undefined && databases.isSameServer(before, place);
+  const isSame = before !== undefined && databases.isSameServer(before, target);
   const connection: Connection = {
-    ...place,
-    id: isSame ? before.id : randomLetters(c.random, ID_LETTERS),
-    version: randomLetters(c.random, ID_LETTERS),
+    ...target,
+    id: isSame ? before.id : randomLetters(c.random, ID_LENGTH),
+    version: randomLetters(c.random, ID_LENGTH),
     pluginVersion: wanted.pluginVersion,
     verifyConnection,
     allowedRoles: wanted.allowedRoles,
@@ -141,7 +147,7 @@ async function put(
     rotation,
     isOutsideOnly,
   };
-  const { result: policyDoubts } = await c.transact(async (storage) => {
+  const { result: policyWarnings } = await c.transact(async (storage) => {
     const at = { storage, mount };
     requireNoRole(at, name, login.username);
     const last = connections.read(at, name);
@@ -154,7 +160,7 @@ async function put(
     return warningsOfPolicy({ storage, namespace: c.namespace }, wanted.passwordPolicy);
   });
   databases.drop(mount, connection);
-  return { warnings: [...read.doubts, ...doubts, ...policyDoubts] };
+  return { warnings: [...read.warnings, ...warnings, ...policyWarnings] };
 }
 
 /**
@@ -204,13 +210,13 @@ function settingsOf(connection: Connection): MessageOf<typeof settings> {
 function changedDetails(
   kind: DatabaseKind,
   plugin: string,
-  asked: ConnectionRequest,
+  request: ConnectionRequest,
   before: Connection | undefined,
 ): Details {
   for (const field of Object.keys(details) as (keyof Details)[])
-    if (Boolean(asked[field]) && !kind.takes.includes(field))
+    if (Boolean(request[field]) && !kind.takes.includes(field))
       throw invalidRequest(`${plugin} has no ${shown(field)}`);
-  return changedFields(details, asked, before?.plugin === plugin ? before.details : undefined);
+  return changedFields(details, request, before?.plugin === plugin ? before.details : undefined);
 }
 
 function shown(field: string): string {
@@ -222,11 +228,11 @@ function shown(field: string): string {
  * fields.
  */
 function loginOf(
-  asked: ConnectionRequest,
+  request: ConnectionRequest,
   inAddress: Partial<Login>,
   before: Login | undefined,
 ): Login {
   const choose = (field: keyof Login) =>
-    asked[field] || (inAddress[field] ?? asked[field] ?? before?.[field] ?? '');
+    request[field] || (inAddress[field] ?? request[field] ?? before?.[field] ?? '');
   return { username: choose('username'), password: choose('password') };
 }

@@ -53,8 +53,8 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates a role for logins, or changes it',
       requestFields: changeOf(fields),
-      changed(c, asked, before, name) {
-        const role = checkCredential(changedFields(fields, asked, before));
+      changed(c, request, before, name) {
+        const role = checkCredential(changedFields(fields, request, before));
         if (role.dbName === '') throw invalidRequest('database name is required');
         if (role.defaultTtlMs !== 0 && role.maxTtlMs !== 0 && role.defaultTtlMs > role.maxTtlMs)
           throw invalidRequest('default_ttl is longer than max_ttl');

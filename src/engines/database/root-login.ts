@@ -12,7 +12,7 @@ import { type Connection, connections, requireConnection } from './connections.t
 import type { Databases } from './databases.ts';
 import { connectionField } from './names.ts';
 import { passwordServer } from './password-server.ts';
-import { USUAL_PASSWORD } from './passwords.ts';
+import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
 import { roots } from './records.ts';
 import { shareLogin, sharingConnections } from './shared-logins.ts';
 
@@ -35,7 +35,7 @@ export function databaseRootRotation(
       server: passwordServer(databases, { mount, name }, { connection, root }, statements),
       plan: connection.rotation,
       passwordPolicy: connection.passwordPolicy,
-      defaultPolicy: USUAL_PASSWORD,
+      defaultPolicy: DEFAULT_PASSWORD_POLICY,
       share: (transaction, account) => shareLogin(transaction, sharing, root.login, account),
       disconnect: () => databases.drop(mount, connection),
     };

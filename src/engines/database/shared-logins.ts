@@ -36,12 +36,12 @@ export async function sharingConnections(
   const found: SharingConnection[] = [];
   for await (const mount of mountsOf(storage, namespace, 'database')) {
     const at = { storage, mount };
-    const look = (one: Connection) => {
+    const addIfSharing = (one: Connection) => {
       if (one.id === connection.id || !databases.isSameServer(one, connection)) return;
       if (isSameLogin(roots.read(at, one.id)?.login, login)) found.push({ mount, id: one.id });
     };
-    for await (const [, one] of connections.all(at)) look(one);
-    for await (const one of retiredConnections(at)) look(one);
+    for await (const [, one] of connections.all(at)) addIfSharing(one);
+    for await (const one of retiredConnections(at)) addIfSharing(one);
   }
   return found;
 }
@@ -53,7 +53,7 @@ export async function sharingConnections(
 export async function withKnownPassword(
   databases: Databases,
   c: ProcedureContext,
-  place: Pick<Connection, 'plugin' | 'details'>,
+  target: Pick<Connection, 'plugin' | 'details'>,
   login: Login,
 ): Promise<Login> {
   const { result } = await c.transact(async (storage) => {
@@ -61,7 +61,7 @@ export async function withKnownPassword(
     const rights = new CallerRights(c);
     for await (const [name, one] of connections.all(at)) {
       const theirs = roots.read(at, one.id)?.login;
-      const isIt = theirs?.username === login.username && databases.isSameServer(one, place);
+      const isIt = theirs?.username === login.username && databases.isSameServer(one, target);
       if (isIt && rights.may(`${c.mount.path}/config/${name}`, 'update')) return theirs;
     }
     return login;
@@ -73,11 +73,11 @@ export async function withKnownPassword(
 export function shareLogin(
   storage: StorageTransaction,
   sharing: readonly SharingConnection[],
-  former: Login,
+  previous: Login,
   account: RotatingAccount,
 ): void {
   for (const { mount, id } of sharing) {
-    const changed = sharedLogin(roots.read({ storage, mount }, id), former, account);
+    const changed = sharedLogin(roots.read({ storage, mount }, id), previous, account);
     if (changed !== undefined) roots.write({ storage, mount }, [id], changed, wakeOf(changed));
   }
 }

@@ -16,7 +16,7 @@ import { type Connection, connections, requireConnection } from './connections.t
 import { type Databases, noRoot } from './databases.ts';
 import { isAllowed, notAllowed } from './logins.ts';
 import { passwordServer } from './password-server.ts';
-import { USUAL_PASSWORD } from './passwords.ts';
+import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
 import { roots } from './records.ts';
 import { type StaticRole, staticRoles } from './static-role-records.ts';
 
@@ -58,7 +58,7 @@ export function managedAccount(
   const { mount, namespace } = at;
   const access = accessOf(at, name, role);
   const policy = role.credentialConfig['password_policy'] ?? access.connection.passwordPolicy;
-  const fresh = newLogins({ namespace, random }, policy, USUAL_PASSWORD);
+  const fresh = newLogins({ namespace, random }, policy, DEFAULT_PASSWORD_POLICY);
   return {
     mount,
     key: name,

@@ -18,7 +18,7 @@ import { kinds, roots } from './records.ts';
 export function sweepLogins(databases: Databases): Operation {
   return sweepOperation('database', async (c, name) => {
     const { mount } = c;
-    const { result: asked } = await c.transact(async (storage) => {
+    const { result: request } = await c.transact(async (storage) => {
       const at = { storage, mount };
       if (name !== '') return [{ name, connection: requireConnection(at, name) }];
       const all: { readonly name: string; readonly connection: Connection }[] = [];
@@ -26,7 +26,7 @@ export function sweepLogins(databases: Databases): Operation {
         all.push({ name: one, connection });
       return all;
     });
-    return asked.map((one) => swept(databases, c, one));
+    return request.map((one) => swept(databases, c, one));
   });
 }
 

@@ -10,14 +10,14 @@ import {
   storedAccount,
 } from '../../accounts/index.ts';
 import { isSameSecret, type MountRef } from '../../vault/index.ts';
-import { type DirectoryAccess, requireReach, usualPassword } from './config/config.ts';
+import { type DirectoryAccess, defaultPasswordPolicy, requireAccess } from './config/config.ts';
 import { accountKey } from './names.ts';
 import { ownerOf } from './owners.ts';
 import type { Parts } from './parts.ts';
 import { passwordServer } from './password-server.ts';
 import { accounts } from './records.ts';
-import type { AccountPlace, Directory } from './server/directory.ts';
-import { untilLetIn } from './server/failures.ts';
+import type { AccountRef, Directory } from './server/directory.ts';
+import { unreachableIfLockedOut } from './server/failures.ts';
 import { staticRoles } from './static/static-role-records.ts';
 
 /** How long the previous password stays valid after a scheduled change, if the directory supports two. */
@@ -27,8 +27,8 @@ const GRACE_MS = 300_000;
 interface DirectoryAccount {
   readonly namespace: Uint8Array;
   readonly mount: MountRef;
-  readonly reach: DirectoryAccess;
-  readonly place: AccountPlace;
+  readonly access: DirectoryAccess;
+  readonly entry: AccountRef;
   /**
    * The account's static role. Undefined for the accounts of libraries, which are only rotated when they are added or
    * returned.
@@ -50,8 +50,8 @@ export function managedAccount(
   const entry: DirectoryAccount = {
     namespace,
     mount,
-    reach: requireReach(at),
-    place: { username: account.login.username, dn: role?.dn ?? '' },
+    access: requireAccess(at),
+    entry: { username: account.login.username, dn: role?.dn ?? '' },
     role: role && { name: owner.name, plan: planOf(role) },
   };
   return {
@@ -67,14 +67,14 @@ export function managedAccount(
  * @param hasGracePeriod the previous password stays valid for a while, if the directory supports that.
  */
 export function rotationOf(parts: Parts, at: DirectoryAccount, hasGracePeriod = false): RotationOf {
-  const { mount, reach, place, role } = at;
-  const { config } = reach;
+  const { mount, access, entry, role } = at;
+  const { config } = access;
   const plan = role?.plan;
-  const record = storedAccount(accounts, mount, accountKey(place.username));
+  const record = storedAccount(accounts, mount, accountKey(entry.username));
   // If the directory rejects the vault's own login, it counts as unreachable, because that says nothing about this
   // account's password.
   const use = <T>(work: (directory: Directory) => Promise<T>) =>
-    untilLetIn(parts.directories.use(mount, reach, work));
+    unreachableIfLockedOut(parts.directories.use(mount, access, work));
   const periodMs = plan?.periodMs || Number.MAX_SAFE_INTEGER;
   const graceMs = hasGracePeriod && config.schema !== 'racf' ? Math.min(GRACE_MS, periodMs / 2) : 0;
   let current = '';
@@ -86,19 +86,19 @@ export function rotationOf(parts: Parts, at: DirectoryAccount, hasGracePeriod = 
         // Adds a second password only if it is new and the current one is known.
         setPassword({ password }, signal) {
           const isAdded = graceMs > 0 && current !== '' && !isSameSecret(password, current);
-          return use((one) => one.setPassword(place, password, isAdded, signal));
+          return use((one) => one.setPassword(entry, password, isAdded, signal));
         },
-        tryLogin: ({ password }, signal) => use((one) => one.tryLogin(place, password, signal)),
+        tryLogin: ({ password }, signal) => use((one) => one.tryLogin(entry, password, signal)),
       }),
       ...(graceMs === 0
         ? {}
         : {
-            dropPassword: (former: Login, { password }: Login, signal: AbortSignal) =>
+            dropPassword: (previous: Login, { password }: Login, signal: AbortSignal) =>
               use(async (one) => {
                 // Nothing is left to do if the previous password is refused, because a directory with one password per
                 // account has already removed it.
-                if ((await one.tryLogin(place, former.password, signal)) === 'refused') return;
-                await one.setPassword(place, password, false, signal);
+                if ((await one.tryLogin(entry, previous.password, signal)) === 'refused') return;
+                await one.setPassword(entry, password, false, signal);
               }),
           }),
     },
@@ -110,7 +110,7 @@ export function rotationOf(parts: Parts, at: DirectoryAccount, hasGracePeriod = 
     fresh: newLogins(
       { namespace: at.namespace, random: parts.random },
       config.passwordPolicy,
-      usualPassword(config),
+      defaultPasswordPolicy(config),
     ),
     plan: (nowMs) => (plan === undefined ? 0 : nextRotationMs(plan, nowMs, nowMs)),
     windowMs: plan?.windowMs ?? 0,

@@ -46,7 +46,7 @@ export class Directories {
         'the directory is asked without TLS, or with insecure_tls: that takes the profile vault-compat',
       );
     const version = `${config.version} ${root.rotatedAtMs} ${root.next === undefined}`;
-    const open = async () => this.#directory(config, await this.#holding(config, root));
+    const open = async () => this.#directory(config, await this.#workingLogin(config, root));
     return await this.#open.use(hex(mount.uuid), version, open, work);
   }
 
@@ -64,16 +64,16 @@ export class Directories {
    * Connects with a configuration that is not stored yet, and returns the first of some entries that exists in its
    * directory.
    */
-  async taken(config: ReachedConfig, login: Login, places: readonly string[]) {
+  async taken(config: ReachedConfig, login: Login, dns: readonly string[]) {
     await using directory = this.#directory(config, login);
-    return await directory.taken(places, AbortSignal.timeout(CHECK_MS));
+    return await directory.taken(dns, AbortSignal.timeout(CHECK_MS));
   }
 
   /**
    * Finds out which of the vault's own passwords works. After an interrupted rotation, it may be the old or the new
    * one.
    */
-  async #holding(config: ReachedConfig, { login, next }: RotatingAccount): Promise<Login> {
+  async #workingLogin(config: ReachedConfig, { login, next }: RotatingAccount): Promise<Login> {
     if (next === undefined) return login;
     const isSet = await this.check(config, next).then(
       () => true,

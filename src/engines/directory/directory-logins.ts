@@ -11,12 +11,12 @@ export interface DirectoryLogins {
   /**
    * Updates a mount's stored login at each step of a rotation of its account. The pending password `next` may already
    * be valid.
-   * @param former the login before the change.
+   * @param previous the login before the change.
    */
   follow(
     storage: StorageTransaction,
     mount: MountRef,
-    former: RotatingAccount['login'],
+    previous: RotatingAccount['login'],
     account: RotatingAccount,
   ): void;
 }

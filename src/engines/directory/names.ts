@@ -10,6 +10,6 @@ export function accountKey(username: string): string {
 }
 
 /** Normalizes a distinguished name, which may also have spaces around its separators. */
-export function placeKey(dn: string): string {
+export function dnKey(dn: string): string {
   return accountKey(dn).replace(/\s*(?<!\\)([=,+])\s*/g, '$1');
 }

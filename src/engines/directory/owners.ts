@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { invalidRequest } from '../../lib/index.ts';
 import { MountRecords, type ReadsMount, type WritesMount } from '../../vault/index.ts';
-import { accountKey, placeKey } from './names.ts';
+import { accountKey, dnKey } from './names.ts';
 import { kinds } from './records.ts';
 
 /**
@@ -27,8 +27,8 @@ const owners = new MountRecords<Owner & { readonly account: string }>(kinds.owne
  * be too long for a record's name.
  */
 function pathsOf({ username, dn }: OwnedAccount): readonly (readonly string[])[] {
-  const place = createHash('sha256').update(placeKey(dn)).digest('hex');
-  return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', place]])];
+  const dnHash = createHash('sha256').update(dnKey(dn)).digest('hex');
+  return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', dnHash]])];
 }
 
 /**
@@ -42,7 +42,7 @@ export function claimAccount(
   root: string,
 ): void {
   const { username, dn } = account;
-  if ([username, dn].some((one) => one !== '' && placeKey(one) === placeKey(root)))
+  if ([username, dn].some((one) => one !== '' && dnKey(one) === dnKey(root)))
     throw invalidRequest(
       `${JSON.stringify(username)} is the vault's own account: rotate-root changes its password`,
     );

@@ -30,7 +30,7 @@ export const kinds = {
 } as const;
 
 /** The lease of each temporary account, by the account's name. */
-export const made = new MountRecords<{
+export const accountLeases = new MountRecords<{
   readonly lease: string;
   /** The distinguished name of the account's first LDIF entry. Older releases did not store it. */
   readonly dn?: string;

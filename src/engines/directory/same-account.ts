@@ -3,7 +3,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import { type MountRef, mountsOf, type StorageView } from '../../vault/index.ts';
 import { type DirectoryConfig, readConfig } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
-import { placeKey } from './names.ts';
+import { dnKey } from './names.ts';
 import { isClaimed, type OwnedAccount } from './owners.ts';
 
 /**
@@ -24,9 +24,9 @@ export async function requireOnlyOne(
       const theirs = known.read(storage, other);
       if (other.path === mount.path || theirs === undefined || theirs.binddn === '') continue;
       if (!isSameServer(theirs, config)) continue;
-      const own = placeKey(theirs.binddn);
+      const own = dnKey(theirs.binddn);
       const locked = accounts.find((one) =>
-        [one.username, one.dn].some((name) => placeKey(name) === own),
+        [one.username, one.dn].some((name) => dnKey(name) === own),
       );
       if (locked !== undefined)
         throw invalidRequest(
@@ -39,7 +39,7 @@ export async function requireOnlyOne(
     const theirs = readConfig(at);
     if (other.path === mount.path || theirs === undefined) continue;
     if (!isSameServer(theirs, config)) continue;
-    const isSameFolder = placeKey(theirs.userdn) === placeKey(config.userdn);
+    const isSameFolder = dnKey(theirs.userdn) === dnKey(config.userdn);
     for (const account of accounts) {
       const { username, dn } = account;
       // The message does not name the owner, because the caller may have no right to see it.

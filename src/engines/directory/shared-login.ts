@@ -3,7 +3,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import { isSameSecret, type MountRef, mountsOf, type StorageView } from '../../vault/index.ts';
 import { type DirectoryAccess, readConfig, readRoot, writeRoot } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
-import { placeKey } from './names.ts';
+import { dnKey } from './names.ts';
 import { isSameServer } from './same-account.ts';
 
 /** Gives access to the logins with which the directory engine's own mounts log in. */
@@ -14,7 +14,7 @@ export const engineLogins: DirectoryLogins = {
     const login = readRoot({ storage, mount })?.login;
     return config && login && { url: config.url, binddn: login.username, bindpass: login.password };
   },
-  follow(storage, mount, former, account) {
+  follow(storage, mount, previous, account) {
     const to = { storage, mount };
     const theirs = readRoot(to);
     if (theirs === undefined) return;
@@ -23,7 +23,10 @@ export const engineLogins: DirectoryLogins = {
       ...login,
       username: theirs.login.username,
     });
-    const changed = sharedLogin(theirs, named(former), { ...account, login: named(account.login) });
+    const changed = sharedLogin(theirs, named(previous), {
+      ...account,
+      login: named(account.login),
+    });
     if (changed !== undefined) writeRoot(to, changed, wakeOf(changed));
   },
 };
@@ -50,7 +53,7 @@ export async function sharingMounts(
       const theirs = logins.read(storage, mount);
       if (mount.path === at.mount.path || theirs === undefined) continue;
       if (!isSameSecret(theirs.bindpass, login.password) || !isSameServer(theirs, config)) continue;
-      if (placeKey(theirs.binddn) === placeKey(login.username)) found.push({ mount, logins });
+      if (dnKey(theirs.binddn) === dnKey(login.username)) found.push({ mount, logins });
       // A mount with the same password is ambiguous if one has a distinguished name and the other a login name, because
       // both may be the same account.
       else if (theirs.binddn.includes('=') !== login.username.includes('='))

@@ -70,8 +70,8 @@ export function configOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const config = changedFields(fields, asked, configs.read(c, ONLY));
+        handle(c, request) {
+          const config = changedFields(fields, request, configs.read(c, ONLY));
           check(config);
           const isOutsideOnly = c.caller.namespace.path !== '';
           configs.write(c, [ONLY], { ...config, isOutsideOnly });

@@ -47,8 +47,8 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates a role for tokens, or changes the given settings',
       requestFields: changeOf(fields),
-      changed(_, asked, before) {
-        const role = changedFields(fields, asked, before);
+      changed(_, request, before) {
+        const role = changedFields(fields, request, before);
         check(role);
         return role;
       },

@@ -25,14 +25,14 @@ export interface GithubParts {
   readonly outside: Reach;
 }
 
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 /** GitHub ends tokens after an hour. */
 const LIFE_MS = 3_600_000;
 /** The lifetime of the JWT with which the App logs in. GitHub accepts at most ten minutes. */
 const SIGNED_SECONDS = 540;
 /** The allowed difference between the clocks of GitHub and of this machine. */
 const DRIFT_SECONDS = 60;
-const KEY_LETTERS = 20;
+const KEY_LENGTH = 20;
 
 /**
  * The tokens that GitHub has issued for leases. A token that could not be stored was never returned, and expires within
@@ -65,7 +65,7 @@ export function tokenLease(parts: GithubParts): TypedLeaseKind<TokenLease> {
         accepts: [401],
       } as const;
       const what = 'Cannot revoke the token';
-      await apiOf(parts, config).ask(what, request, AbortSignal.timeout(LIMIT_MS));
+      await apiOf(parts, config).send(what, request, AbortSignal.timeout(TIMEOUT_MS));
     },
     forgotten: (storage, mount, { data }) => tokens.delete({ storage, mount }, data.key),
   };
@@ -100,7 +100,7 @@ export function issueToken(parts: GithubParts): Operation {
         const installation = role.installationId || config.installationId;
         if (installation === 0)
           throw invalidRequest('Set installation_id in the configuration or in the role');
-        const data: TokenLease = { key: randomLetters(c.random, KEY_LETTERS) };
+        const data: TokenLease = { key: randomLetters(c.random, KEY_LENGTH) };
         const grant = {
           kind: 'token',
           path: `creds/${name}`,
@@ -121,7 +121,7 @@ export function issueToken(parts: GithubParts): Operation {
         } as const;
         return await giveLease(c, grant, async (_, signal) => {
           const what = 'Cannot issue a token';
-          const { answer } = await apiOf(parts, config).ask(what, request, signal);
+          const { answer } = await apiOf(parts, config).send(what, request, signal);
           const { token, expires_at: end } = answer;
           if (typeof token !== 'string' || token === '')
             throw serverUnreachable(what, 'the answer of GitHub has none');

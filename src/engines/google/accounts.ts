@@ -65,8 +65,8 @@ export function accountOperations(): readonly Operation[] {
     impersonated.put({
       summary: 'Names a service account for which the vault issues access tokens',
       requestFields: changeOf(impersonatedFields),
-      changed(_, asked, before) {
-        const account = changedFields(impersonatedFields, asked, before);
+      changed(_, request, before) {
+        const account = changedFields(impersonatedFields, request, before);
         check(account);
         if (account.ttlMs > TOKEN_MS_MAX)
           throw invalidRequest('ttl is 12 hours at most, which is the limit of Google');
@@ -77,8 +77,10 @@ export function accountOperations(): readonly Operation[] {
     staticAccounts.put({
       summary: 'Names a service account for which the vault issues keys or access tokens',
       requestFields: changeOf(staticFields),
-      changed(_, asked, before) {
-        const account = changedFields(staticFields, asked, before, { secretType: 'access_token' });
+      changed(_, request, before) {
+        const account = changedFields(staticFields, request, before, {
+          secretType: 'access_token',
+        });
         check(account);
         if (!['access_token', 'service_account_key'].includes(account.secretType))
           throw invalidRequest('secret_type is "access_token" or "service_account_key"');

@@ -21,9 +21,9 @@ export function bindingsIn(text: string): Bindings {
       if (!isBlock(inside)) throw invalid('a resource has roles = [ … ]');
       const resource = fullName(name);
       const roles = found.get(resource) ?? new Set();
-      for (const { key: field, value: given } of inside.items) {
-        if (field !== 'roles' || !isTexts(given)) throw invalid('a resource has roles = [ … ]');
-        for (const role of given) {
+      for (const { key: field, value: content } of inside.items) {
+        if (field !== 'roles' || !isTexts(content)) throw invalid('a resource has roles = [ … ]');
+        for (const role of content) {
           if (!ROLE.test(role)) throw invalid('roles are such as "roles/viewer"');
           roles.add(role);
         }

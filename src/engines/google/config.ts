@@ -1,7 +1,7 @@
 import {
   checkPlan,
   type IssuedKey,
-  leftByChange,
+  orphanedKeyWarnings,
   planOf,
   type RotatingKey,
   wakeOfKey,
@@ -125,8 +125,8 @@ export function configOperations(): readonly Operation[] {
       response: { revision, warnings: warningsField },
       run: {
         kind: 'write',
-        async handle(c, { credentials, ...asked }) {
-          const config = changedFields(shownFields, asked, configs.read(c, ONLY));
+        async handle(c, { credentials, ...request }) {
+          const config = changedFields(shownFields, request, configs.read(c, ONLY));
           const stored = ownKeyAt(c);
           const key = credentials === '' ? stored?.key : issuedKeyIn(credentials);
           check(config, key, c.caller.namespace.path !== '');
@@ -138,7 +138,7 @@ export function configOperations(): readonly Operation[] {
           configs.write(c, [ONLY], config);
           ownKeys.write(c, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
           const lasts = { defaultTtlMs: config.ttlMs, maxTtlMs: config.maxTtlMs };
-          const left = own === stored ? [] : leftByChange(stored);
+          const left = own === stored ? [] : orphanedKeyWarnings(stored);
           return { warnings: [...lifeTimeWarnings(c.mount, lasts), ...left] };
         },
       },

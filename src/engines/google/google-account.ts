@@ -14,7 +14,7 @@ export interface GoogleParts {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-interface Asked {
+interface GoogleRequest {
   readonly json?: object;
   readonly isOnce?: boolean;
   readonly accepts?: readonly number[];
@@ -62,7 +62,7 @@ export class GoogleAccounts {
   /** Creates a service account. Succeeds if an earlier attempt created it and its response was lost. */
   async create(email: string, displayName: string, signal: AbortSignal): Promise<void> {
     const [, accountId, project] = /^([^@]+)@([^.]+)\./.exec(email) ?? [];
-    await this.#ask('POST', `/projects/${project}/serviceAccounts`, signal, {
+    await this.#send('POST', `/projects/${project}/serviceAccounts`, signal, {
       json: { accountId, serviceAccount: { displayName } },
       accepts: [409],
     });
@@ -70,7 +70,7 @@ export class GoogleAccounts {
 
   /** Deletes a service account, and succeeds if it doesn't exist. */
   async delete(email: string, signal: AbortSignal): Promise<void> {
-    await this.#ask('DELETE', `/${nameOf(email)}`, signal, { accepts: [404] });
+    await this.#send('DELETE', `/${nameOf(email)}`, signal, { accepts: [404] });
   }
 
   /** Lists the e-mail addresses of a project's service accounts. */
@@ -79,7 +79,7 @@ export class GoogleAccounts {
     for (let next = ''; ; ) {
       const query = new URLSearchParams({ pageSize: '100', pageToken: next }).toString();
       const path = `/projects/${project}/serviceAccounts?${query}`;
-      const { accounts = [], nextPageToken: more = '' } = await this.#ask('GET', path, signal);
+      const { accounts = [], nextPageToken: more = '' } = await this.#send('GET', path, signal);
       found.push(...(accounts as readonly Payload[]).map(({ email }) => String(email)));
       if (more === '' || more === next) return found;
       next = String(more);
@@ -87,7 +87,7 @@ export class GoogleAccounts {
   }
 
   async describe(email: string, signal: AbortSignal): Promise<Payload> {
-    return await this.#ask('GET', `/${nameOf(email)}`, signal);
+    return await this.#send('GET', `/${nameOf(email)}`, signal);
   }
 
   /**
@@ -98,13 +98,13 @@ export class GoogleAccounts {
   async addKey(email: string, certificate: string, signal: AbortSignal): Promise<string> {
     const publicKeyData = Buffer.from(certificate).toString('base64');
     const options = { json: { publicKeyData }, isOnce: true };
-    const { name } = await this.#ask('POST', `/${nameOf(email)}/keys:upload`, signal, options);
+    const { name } = await this.#send('POST', `/${nameOf(email)}/keys:upload`, signal, options);
     return idIn(name);
   }
 
   /** Lists the ids of a service account's user-managed keys, without those that Google uses itself. */
   async keyIds(email: string, signal: AbortSignal): Promise<readonly string[]> {
-    const { keys = [] } = await this.#ask(
+    const { keys = [] } = await this.#send(
       'GET',
       `/${nameOf(email)}/keys?keyTypes=USER_MANAGED`,
       signal,
@@ -115,13 +115,13 @@ export class GoogleAccounts {
   /** Returns the certificate of a service account's key, in PEM. */
   async certificateOf(email: string, id: string, signal: AbortSignal): Promise<string> {
     const path = `/${nameOf(email)}/keys/${id}?publicKeyType=TYPE_X509_PEM_FILE`;
-    const { publicKeyData } = await this.#ask('GET', path, signal, { accepts: [404] });
+    const { publicKeyData } = await this.#send('GET', path, signal, { accepts: [404] });
     return typeof publicKeyData === 'string' ? Buffer.from(publicKeyData, 'base64').toString() : '';
   }
 
   /** Deletes a service account's key, and succeeds if it doesn't exist. */
   async removeKey(email: string, id: string, signal: AbortSignal): Promise<void> {
-    await this.#ask('DELETE', `/${nameOf(email)}/keys/${id}`, signal, { accepts: [404] });
+    await this.#send('DELETE', `/${nameOf(email)}/keys/${id}`, signal, { accepts: [404] });
   }
 
   /** Whether Google issues tokens for a key, given as its JSON file. */
@@ -142,7 +142,7 @@ export class GoogleAccounts {
       list: (signal) => this.keyIds(email, signal),
       create: async (signal) => {
         const options = { json: {}, isOnce: true };
-        const answer = await this.#ask('POST', `/${nameOf(email)}/keys`, signal, options);
+        const answer = await this.#send('POST', `/${nameOf(email)}/keys`, signal, options);
         return issuedKeyIn(Buffer.from(String(answer['privateKeyData']), 'base64').toString());
       },
       isAccepted: ({ secret }) => this.isAccepted(secret),
@@ -156,28 +156,28 @@ export class GoogleAccounts {
     return await googleToken(key, SCOPES, { nowMs: clock.wallMs(), environment });
   }
 
-  async #ask(
+  async #send(
     method: 'GET' | 'POST' | 'DELETE',
     path: string,
     signal: AbortSignal,
-    options: Asked = {},
+    options: GoogleRequest = {},
   ): Promise<Payload> {
-    return (await this.ask('iam', method, `/v1${path}`, signal, options)).answer;
+    return (await this.send('iam', method, `/v1${path}`, signal, options)).answer;
   }
 
   /** Calls one of Google's services as the vault's own service account. */
-  async ask(
+  async send(
     service: string,
     method: 'GET' | 'POST' | 'PUT' | 'DELETE',
     path: string,
     signal: AbortSignal,
-    options: Asked = {},
+    options: GoogleRequest = {},
   ): Promise<{ readonly status: number; readonly answer: Payload }> {
     const { token } = await this.#own();
     const url = `${serverOf(this.#known.config, service)}${path}`;
     const request = { method, url, headers: { authorization: `Bearer ${token}` }, ...options };
     const api = service === 'iam' ? this.#api : this.#others;
-    return await api.ask(
+    return await api.send(
       `Cannot manage ${service === 'iam' ? 'the service account' : 'an IAM policy'}`,
       request,
       signal,

@@ -20,7 +20,7 @@ import { nameField, staticAccounts } from './accounts.ts';
 import { type KnownGoogle, kinds, knownGoogle } from './config.ts';
 import { GoogleAccounts, type GoogleParts } from './google-account.ts';
 
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 const SERIAL_BYTES = 16;
 /** The allowed difference between the clocks of Google and of this machine. */
 const DRIFT_MS = 60_000;
@@ -52,7 +52,7 @@ export function keyLease(parts: GoogleParts): TypedLeaseKind<KeyLease> {
         stored: ids.read({ storage, mount }, fingerprint),
       }));
       const accounts = new GoogleAccounts(parts, known);
-      const signal = AbortSignal.timeout(LIMIT_MS);
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
       const found = stored === undefined ? await findKeys(accounts, data, signal) : [stored.id];
       for (const id of found) await accounts.removeKey(email, id, signal);
     },
@@ -162,7 +162,7 @@ export function issuingKeys(
 async function issueKey(
   parts: GoogleParts,
   c: ProcedureContext,
-  asked: { readonly path: string; readonly ttlMs: number },
+  request: { readonly path: string; readonly ttlMs: number },
   find: (storage: StorageTransaction) => KeyAccount,
 ) {
   const { mount } = c;
@@ -180,9 +180,9 @@ async function issueKey(
   const data: KeyLease = { email, fingerprint: key.fingerprint };
   const grant = {
     kind: 'key',
-    path: asked.path,
+    path: request.path,
     data,
-    ttlMs: asked.ttlMs || known.config.ttlMs,
+    ttlMs: request.ttlMs || known.config.ttlMs,
     maxTtlMs: known.config.maxTtlMs,
   };
   return await giveLease(c, grant, async (_, signal) => {
@@ -201,14 +201,14 @@ export async function newKeyFile(
 ) {
   const { known, email, lastsMs } = of;
   const accounts = new GoogleAccounts(parts, known);
-  const { projectId, uniqueId } = await accounts.describe(email, AbortSignal.timeout(LIMIT_MS));
+  const { projectId, uniqueId } = await accounts.describe(email, AbortSignal.timeout(TIMEOUT_MS));
   const { privateKey, certificate } = await newKey(random, parts.clock.wallMs(), lastsMs);
   return {
     fingerprint: fingerprintOf(certificate),
     /** Uploads the key to Google, which makes it valid. @returns the JSON file that programs read. */
-    async add(signal: AbortSignal, noted?: (id: string) => Promise<unknown>): Promise<string> {
+    async add(signal: AbortSignal, storeId?: (id: string) => Promise<unknown>): Promise<string> {
       const id = await accounts.addKey(email, certificate, signal);
-      await noted?.(id);
+      await storeId?.(id);
       const file = JSON.stringify({
         type: 'service_account',
         project_id: projectId,

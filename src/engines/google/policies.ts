@@ -31,7 +31,7 @@ const VERSION = 3;
  * @throws StrongroomError `request.invalid` for a resource whose service is not supported.
  */
 export function checkResource(resource: string): void {
-  placeOf(resource);
+  policyAddressOf(resource);
 }
 
 /** Grants roles on a resource to a member. The bindings of all other members stay. */
@@ -44,12 +44,12 @@ export async function addMember(
   await changePolicy(accounts, resource, at, (bindings) => {
     const changed = [...bindings];
     for (const role of roles) {
-      const place = changed.findIndex((one) => one.role === role && one.condition === undefined);
-      const binding = changed[place] ?? { role };
+      const index = changed.findIndex((one) => one.role === role && one.condition === undefined);
+      const binding = changed[index] ?? { role };
       const { members = [] } = binding;
       if (members.includes(member)) continue;
       const added = { ...binding, members: [...members, member] };
-      changed.splice(place < 0 ? changed.length : place, 1, added);
+      changed.splice(index < 0 ? changed.length : index, 1, added);
     }
     return changed;
   });
@@ -81,14 +81,14 @@ async function changePolicy(
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
   change: (bindings: readonly Binding[]) => readonly Binding[],
 ): Promise<void> {
-  const { service, path, reading } = placeOf(resource);
+  const { service, path, reading } = policyAddressOf(resource);
   const isBucket = service === 'storage';
   const read = isBucket ? `${path}/iam` : `${path}getIamPolicy`;
   const options = { options: { requestedPolicyVersion: VERSION } };
   const isOlder = isBucket || service === 'compute';
   const query = isOlder ? 'optionsRequestedPolicyVersion' : 'options.requestedPolicyVersion';
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    const found = await accounts.ask(
+    const found = await accounts.send(
       service,
       reading,
       reading === 'POST' ? read : `${read}?${query}=${VERSION}`,
@@ -105,7 +105,7 @@ async function changePolicy(
     if (JSON.stringify(changed) === JSON.stringify(bindings)) return;
     const policy = { ...rest, bindings: changed, version: VERSION };
     // Google refuses the write if the policy's etag has changed since it was read.
-    const { status } = await accounts.ask(
+    const { status } = await accounts.send(
       service,
       isBucket ? 'PUT' : 'POST',
       isBucket ? `${path}/iam` : `${path}setIamPolicy`,
@@ -122,7 +122,7 @@ async function changePolicy(
 }
 
 /** @throws StrongroomError `request.invalid` */
-function placeOf(resource: string) {
+function policyAddressOf(resource: string) {
   const [, service = '', name = ''] =
     /^\/\/([a-z]+)\.googleapis\.com\/([\w.~%+@:/-]+)$/.exec(resource) ?? [];
   const way = Object.hasOwn(SERVICES, service) ? SERVICES[service] : undefined;

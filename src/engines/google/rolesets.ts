@@ -1,4 +1,4 @@
-import { onceKnown } from '../../accounts/index.ts';
+import { retryUntilKnown } from '../../accounts/index.ts';
 import { type Clock, invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
   changedFields,
@@ -25,10 +25,10 @@ import { issuingKeys, newKeyFile } from './keys.ts';
 import { addMember, checkResource, removeMember } from './policies.ts';
 import { issuingTokens } from './tokens.ts';
 
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 /** The HTTP statuses for a new service account that some of Google's servers don't know yet. */
 const UNKNOWN = ['400', '404'];
-const NAME_LETTERS = 16;
+const NAME_LENGTH = 16;
 /**
  * The lifetime of a roleset's own key. It can be long, because the key is deleted with its account, and the vault can
  * replace it at any time.
@@ -104,7 +104,7 @@ export function accountLease(parts: GoogleParts): TypedLeaseKind<AccountLease> {
       const known = await transact((storage) => knownGoogle({ storage, mount }));
       await removeAccount(new GoogleAccounts(parts, known), email, resources, {
         clock: parts.clock,
-        signal: AbortSignal.timeout(LIMIT_MS),
+        signal: AbortSignal.timeout(TIMEOUT_MS),
       });
     },
     forgotten: (storage, mount, { data }) => accountLeases.delete({ storage, mount }, data.email),
@@ -140,17 +140,19 @@ export function rolesetOperations(parts: GoogleParts): readonly Operation[] {
             'Its roles: resource "//pubsub.googleapis.com/projects/P/topics/T" { roles = ["roles/pubsub.publisher"] }. Other ones take a new account',
         },
       },
-      async put(c, { bindings: given, ...asked }, name) {
+      async put(c, { bindings: bindingsText, ...request }, name) {
         const { mount } = c;
         const { result: before } = await c.transact((storage) =>
           rolesets.read({ storage, mount }, name),
         );
-        const settings = changedFields(fields, asked, before, { secretType: 'access_token' });
+        const settings = changedFields(fields, request, before, { secretType: 'access_token' });
         check(settings, before);
-        if (given === undefined && before === undefined)
+        if (bindingsText === undefined && before === undefined)
           throw invalidRequest('A new roleset needs bindings');
         const bindings =
-          given === undefined ? (before?.bindings ?? '') : JSON.stringify(bindingsIn(given));
+          bindingsText === undefined
+            ? (before?.bindings ?? '')
+            : JSON.stringify(bindingsIn(bindingsText));
         for (const resource of Object.keys(JSON.parse(bindings) as Bindings))
           checkResource(resource);
         if (before?.bindings !== bindings)
@@ -238,7 +240,7 @@ async function useNewAccount(
 ): Promise<void> {
   const { mount } = c;
   const { result: known } = await c.transact((storage) => knownGoogle({ storage, mount }));
-  const id = PREFIX + randomLetters(c.random, NAME_LETTERS).toLowerCase();
+  const id = PREFIX + randomLetters(c.random, NAME_LENGTH).toLowerCase();
   const email = `${id}@${settings.project}.iam.gserviceaccount.com`;
   const bindings = JSON.parse(settings.bindings) as Bindings;
   const data: AccountLease = { email, resources: Object.keys(bindings) };
@@ -257,10 +259,10 @@ async function useNewAccount(
       await accounts.create(email, `Roleset ${name} of Strongroom`, signal);
       for (const [resource, roles] of Object.entries(bindings)) {
         const added = { member: `serviceAccount:${email}`, roles };
-        await onceKnown(() => addMember(accounts, resource, added, at), UNKNOWN, at);
+        await retryUntilKnown(() => addMember(accounts, resource, added, at), UNKNOWN, at);
       }
       if (settings.secretType !== 'access_token') return '';
-      const key = await onceKnown(
+      const key = await retryUntilKnown(
         () => newKeyFile(parts, c.random, { known, email, lastsMs: KEY_MS }),
         UNKNOWN,
         at,
@@ -280,18 +282,19 @@ async function replaceKey(
   parts: GoogleParts,
   c: ProcedureContext,
   name: string,
-  { file: former, serviceAccountEmail: email }: Roleset,
+  { file: previousFile, serviceAccountEmail: email }: Roleset,
 ): Promise<readonly string[]> {
-  if (former === '')
+  if (previousFile === '')
     throw invalidRequest('This roleset has no key: its secret_type is service_account_key');
   const { mount } = c;
   const { result: known } = await c.transact((storage) => knownGoogle({ storage, mount }));
-  const signal = AbortSignal.timeout(LIMIT_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const key = await newKeyFile(parts, c.random, { known, email, lastsMs: KEY_MS });
   const file = await key.add(signal);
   await c.transact((storage) => {
     const last = rolesets.require({ storage, mount }, name);
-    if (last.file !== former) throw invalidRequest('Somebody else has replaced the key meanwhile');
+    if (last.file !== previousFile)
+      throw invalidRequest('Somebody else has replaced the key meanwhile');
     rolesets.write({ storage, mount }, name, { ...last, file });
   });
   // All other keys of the account are deleted, including those from interrupted rotations, because only the vault has

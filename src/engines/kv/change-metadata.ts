@@ -62,18 +62,18 @@ export function changeMetadata(
 const CAS_OVERRULED =
   '"cas_required" set to false, but is mandated by backend config. This value will be ignored.';
 
-export function withSettings<T extends MountConfig>(before: T, asked: Settings): T {
-  if ((asked.maxVersions ?? 0) > MAX_VERSIONS_MAX) {
+export function withSettings<T extends MountConfig>(before: T, request: Settings): T {
+  if ((request.maxVersions ?? 0) > MAX_VERSIONS_MAX) {
     throw invalidRequest(
       `Cannot keep so many versions of a secret: maxVersions is at most ${MAX_VERSIONS_MAX}`,
     );
   }
-  if ((asked.deleteVersionAfterMs ?? 0) > DELETE_AFTER_MS_MAX) {
+  if ((request.deleteVersionAfterMs ?? 0) > DELETE_AFTER_MS_MAX) {
     throw invalidRequest(
       `Cannot keep versions so long: deleteVersionAfterMs is at most ${DELETE_AFTER_MS_MAX}, a hundred years; 0 is for ever`,
     );
   }
-  if ((asked.offlineTtlMs ?? 0) > OFFLINE_TTL_MS_MAX) {
+  if ((request.offlineTtlMs ?? 0) > OFFLINE_TTL_MS_MAX) {
     throw invalidRequest(
       `Cannot let copies be used for so long: offlineTtlMs is at most ${OFFLINE_TTL_MS_MAX}, a year; 0 is not at all`,
     );
@@ -81,9 +81,9 @@ export function withSettings<T extends MountConfig>(before: T, asked: Settings):
   return {
     ...before,
     offlineTtlMs:
-      asked.resetOfflineTtl === true ? undefined : (asked.offlineTtlMs ?? before.offlineTtlMs),
-    maxVersions: asked.maxVersions ?? before.maxVersions,
-    casRequired: asked.casRequired ?? before.casRequired,
-    deleteVersionAfterMs: asked.deleteVersionAfterMs ?? before.deleteVersionAfterMs,
+      request.resetOfflineTtl === true ? undefined : (request.offlineTtlMs ?? before.offlineTtlMs),
+    maxVersions: request.maxVersions ?? before.maxVersions,
+    casRequired: request.casRequired ?? before.casRequired,
+    deleteVersionAfterMs: request.deleteVersionAfterMs ?? before.deleteVersionAfterMs,
   };
 }

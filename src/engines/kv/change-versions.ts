@@ -22,7 +22,7 @@ export function softDelete(
 export function changeVersions(
   context: SecretContext,
   path: string,
-  asked: readonly number[],
+  requested: readonly number[],
   kind: SecretRecord['change'],
   make: Parameters<typeof changeSecret>[3],
 ): { readonly passedOver: readonly number[] } {
@@ -37,7 +37,7 @@ export function changeVersions(
     versions.some(
       (one) => one.version === wanted && !(kind === 'undelete' && isDeleted(one, context.nowMs)),
     );
-  return { passedOver: asked.filter((wanted) => !isThere(wanted)) };
+  return { passedOver: requested.filter((wanted) => !isThere(wanted)) };
 }
 
 /** Whether a version's data is stored. A version that was deleted before it was imported has none. */

@@ -18,7 +18,7 @@ const path = {
   max: 4096,
   about: 'The secret, such as "team/db"',
 } as const;
-const place = { mount, path } as const;
+const secretPath = { mount, path } as const;
 export const data = {
   type: 'bytes',
   sensitive: true,
@@ -48,7 +48,7 @@ export const version = message('KvVersion', {
   },
 });
 
-export const putRequest = { ...place, data, cas } as const satisfies MessageSpec;
+export const putRequest = { ...secretPath, data, cas } as const satisfies MessageSpec;
 export const putResponse = message('KvPutResponse', {
   revision,
   version: { type: { message: version }, about: 'The new version' },
@@ -63,7 +63,7 @@ const offlineTtlMs = {
 } as const;
 
 export const getRequest = {
-  ...place,
+  ...secretPath,
   version: { type: 'uint32', about: 'The version; 0: the current one' },
 } as const satisfies MessageSpec;
 export const getResponse = {
@@ -104,14 +104,14 @@ export const scanResponse = {
   names: { ...listResponse.names, about: 'Paths below the folder' },
 } as const satisfies MessageSpec;
 
-export const placeRequest = place satisfies MessageSpec;
-export const deleteRequest = message('KvDeleteRequest', place);
+export const pathRequest = secretPath satisfies MessageSpec;
+export const deleteRequest = message('KvDeleteRequest', secretPath);
 export const versionsRequest = message('KvVersionsRequest', {
-  ...place,
+  ...secretPath,
   versions: { type: { list: 'uint32' }, max: 1000, about: 'Versions; missing ones are ignored' },
 });
 export const rollbackRequest = {
-  ...place,
+  ...secretPath,
   version: { type: 'uint32', about: 'The version whose data is written again' },
 } as const satisfies MessageSpec;
 export const changeResponse = message('KvChangeResponse', {
@@ -170,7 +170,7 @@ const settings = {
 } as const satisfies MessageSpec;
 
 export const putMetadataRequest = message('KvPutMetadataRequest', {
-  ...place,
+  ...secretPath,
   ...settings,
   customMetadata: { type: { message: custom }, optional: true, about: 'Absent: unchanged' },
 });

@@ -55,7 +55,7 @@ export function writeVersion(
   const overMax = Math.max(0, base.versions.length + 1 - settings.maxVersions);
   const dropped = base.versions.slice(0, Math.min(overMax, PUT_DROPS_MAX));
   const [replaced, ...others] = dropped;
-  const made = {
+  const added = {
     version,
     createdAtMs: nowMs,
     deletedAtMs: endOfVersion(settings, nowMs),
@@ -63,8 +63,8 @@ export function writeVersion(
     place: replaced?.place ?? version,
   };
   for (const one of others) dropData(storage, mount, secret, one);
-  const versions = base.versions.slice(dropped.length).concat(made);
-  storage.put(mount.area(kinds.data), secret.dataPath(made), data);
+  const versions = base.versions.slice(dropped.length).concat(added);
+  storage.put(mount.area(kinds.data), secret.dataPath(added), data);
   const { caller } = context;
   const written = { version, name: caller === undefined ? '' : knownName(caller) };
   const record: SecretRecord = {
@@ -79,7 +79,7 @@ export function writeVersion(
   };
   writeRecord(storage, mount, secret, record);
   return {
-    version: { ...made, writtenBy: writerOf(record, version) },
+    version: { ...added, writtenBy: writerOf(record, version) },
     customMetadata: record.customMetadata,
   };
 }

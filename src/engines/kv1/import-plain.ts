@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { defineOperation, pathSegments, revision } from '../../vault/index.ts';
 import { Origins } from '../kv/import/origins.ts';
-import { placeRequest, putRequest } from '../kv/messages.ts';
+import { pathRequest, putRequest } from '../kv/messages.ts';
 import { checkData } from '../kv/secret.ts';
 import { ORIGIN, requireOpen, SECRET } from './plain-secret.ts';
 
@@ -19,7 +19,7 @@ export const importPlain = defineOperation({
   engine: 'kv1',
   addsData: true,
   request: {
-    ...placeRequest,
+    ...pathRequest,
     data: {
       ...putRequest.data,
       optional: true,

@@ -17,7 +17,7 @@ import {
 } from '../../vault/index.ts';
 import { plainCarryOperations } from '../kv/carry/carry-operations.ts';
 import { typeOption } from '../kv/kv-engine.ts';
-import { data, placeRequest as place, scanRequest, scanResponse } from '../kv/messages.ts';
+import { data, pathRequest as pathFields, scanRequest, scanResponse } from '../kv/messages.ts';
 import { valuesIn } from '../kv/recognised-values.ts';
 import { checkData } from '../kv/secret.ts';
 import { writeFirstVersion } from '../kv/write-version.ts';
@@ -84,15 +84,15 @@ function put(): Operation {
     capability: 'create-or-update',
     engine,
     addsData: true,
-    exists: (storage, at, asked) => read(storage, at, asked.path) !== undefined,
-    request: { ...place, data },
+    exists: (storage, at, request) => read(storage, at, request.path) !== undefined,
+    request: { ...pathFields, data },
     response: { revision },
     run: {
       kind: 'write',
-      handle({ storage, mount: at }, asked) {
+      handle({ storage, mount: at }, request) {
         requireOpen(storage, at);
-        checkData(asked.data);
-        storage.put(at.area(SECRET), pathSegments(asked.path, 'path'), asked.data);
+        checkData(request.data);
+        storage.put(at.area(SECRET), pathSegments(request.path, 'path'), request.data);
         return {};
       },
     },
@@ -106,7 +106,7 @@ function get(): Operation {
     pathTemplate: PATH,
     capability: 'read',
     engine,
-    request: place,
+    request: pathFields,
     response: {
       revision,
       data,
@@ -115,8 +115,8 @@ function get(): Operation {
     },
     run: {
       kind: 'read',
-      handle({ storage, mount: at }, asked) {
-        const found = read(storage, at, asked.path);
+      handle({ storage, mount: at }, request) {
+        const found = read(storage, at, request.path);
         const { defaultMs, maxMs } = lifeTimes(at.tuning ?? {});
         if (found !== undefined) return { data: found, defaultTtlMs: defaultMs, maxTtlMs: maxMs };
         throw new StrongroomError(
@@ -136,8 +136,8 @@ function list(): Operation {
     capability: 'list',
     engine,
     request: {
-      ...place,
-      path: { ...place.path, about: 'Folder: "" or "team/"' },
+      ...pathFields,
+      path: { ...pathFields.path, about: 'Folder: "" or "team/"' },
       ...pageFields,
       anyOrder,
     },
@@ -152,9 +152,9 @@ function list(): Operation {
     },
     run: {
       kind: 'read',
-      async handle({ storage, mount: at }, asked) {
-        const folder = folderSegments(asked.path, 'path');
-        const { names, more } = await storage.list(at.area(SECRET), folder, pageOf(asked));
+      async handle({ storage, mount: at }, request) {
+        const folder = folderSegments(request.path, 'path');
+        const { names, more } = await storage.list(at.area(SECRET), folder, pageOf(request));
         return { names, more };
       },
     },
@@ -173,13 +173,13 @@ function scan(): Operation {
     response: scanResponse,
     run: {
       kind: 'read',
-      async handle(c, asked) {
+      async handle(c, request) {
         const at = {
           area: c.mount.area(SECRET),
-          folder: folderSegments(asked.path, 'path'),
-          policyPath: `${c.mount.path}/${asked.path}`,
+          folder: folderSegments(request.path, 'path'),
+          policyPath: `${c.mount.path}/${request.path}`,
         };
-        const { names, more } = await scanBelow(c, at, asked);
+        const { names, more } = await scanBelow(c, at, request);
         return { names, more };
       },
     },
@@ -193,13 +193,13 @@ function remove(): Operation {
     pathTemplate: PATH,
     capability: 'delete',
     engine,
-    request: place,
+    request: pathFields,
     response: { revision },
     run: {
       kind: 'write',
-      handle({ storage, mount: at }, asked) {
+      handle({ storage, mount: at }, request) {
         requireOpen(storage, at);
-        storage.delete(at.area(SECRET), pathSegments(asked.path, 'path'));
+        storage.delete(at.area(SECRET), pathSegments(request.path, 'path'));
         return {};
       },
     },

@@ -5,7 +5,7 @@ import { refused } from './errors.ts';
 import { type Life, lifeOf, type RequestedLife } from './life.ts';
 import type { authorityFields } from './messages.ts';
 import { subjectOf } from './plan-certificate.ts';
-import { usualRole } from './role-fields.ts';
+import { roleDefaults } from './role-fields.ts';
 import { keyUsagesOf } from './usages.ts';
 
 export type RequestedAuthority = MessageOf<typeof authorityFields>;
@@ -14,31 +14,31 @@ export type RequestedAuthority = MessageOf<typeof authorityFields>;
  * Returns the requested names of a new authority. No role limits them, because the right to create an authority
  * includes the choice of its name.
  */
-export function authorityNames(asked: RequestedAuthority): {
+export function authorityNames(request: RequestedAuthority): {
   readonly subject: Buffer;
   readonly altNames: AltNames;
 } {
-  const { commonName, serialNumber, excludeCnFromSans } = asked;
-  const names = [...(excludeCnFromSans ? [] : [commonName]), ...asked.altNames];
+  const { commonName, serialNumber, excludeCnFromSans } = request;
+  const names = [...(excludeCnFromSans ? [] : [commonName]), ...request.altNames];
   const isEmail = (name: string) => name.includes('@');
   // The common name only becomes an alternative name if it looks like a host name, because an authority's is usually a
   // title.
   const isHost = (name: string) => /^[\w*-]+(?:\.[\w-]+)*$/.test(name);
-  const wrong = asked.altNames.find((name) => !isEmail(name) && !isHost(name));
+  const wrong = request.altNames.find((name) => !isEmail(name) && !isHost(name));
   if (wrong !== undefined) throw refused(`${shown(wrong)} in alt_names is no host name`);
-  for (const address of asked.ipSans) requireAddress(address);
+  for (const address of request.ipSans) requireAddress(address);
   return {
     subject: distinguishedName({
-      ...subjectOf(asked),
+      ...subjectOf(request),
       commonName: commonName === '' ? [] : [commonName],
       serialNumber: serialNumber === '' ? [] : [serialNumber],
     }),
     altNames: {
       dns: [...new Set(names.filter(isHost))],
       emails: [...new Set(names.filter(isEmail))],
-      ips: asked.ipSans,
-      uris: asked.uriSans,
-      others: asked.otherSans.map(otherNameOf),
+      ips: request.ipSans,
+      uris: request.uriSans,
+      others: request.otherSans.map(otherNameOf),
     },
   };
 }
@@ -51,15 +51,15 @@ function requireAddress(address: string): void {
   }
 }
 
-export function authorityLife(asked: RequestedAuthority, at: Parameters<typeof lifeOf>[2]): Life {
-  const life: RequestedLife = asked;
+export function authorityLife(request: RequestedAuthority, at: Parameters<typeof lifeOf>[2]): Life {
+  const life: RequestedLife = request;
   return lifeOf(
     {
       ttlMs: 0,
       maxTtlMs: 0,
       notBefore: '',
       notAfter: '',
-      notBeforeDurationMs: asked.notBeforeDurationMs ?? usualRole.notBeforeDurationMs ?? 0,
+      notBeforeDurationMs: request.notBeforeDurationMs ?? roleDefaults.notBeforeDurationMs ?? 0,
       notBeforeBound: 'permit',
       notAfterBound: 'permit',
     },
@@ -70,13 +70,13 @@ export function authorityLife(asked: RequestedAuthority, at: Parameters<typeof l
 
 /** The extensions that make the certificate that of an authority. */
 export function ofAuthority(
-  asked: Pick<RequestedAuthority, 'keyUsage' | 'permittedDnsDomains'>,
+  request: Pick<RequestedAuthority, 'keyUsage' | 'permittedDnsDomains'>,
   pathLength: number | undefined,
 ): readonly Buffer[] {
   return extensions.present([
-    extensions.keyUsage([...new Set([...AUTHORITY_USAGES, ...keyUsagesOf(asked.keyUsage)])]),
+    extensions.keyUsage([...new Set([...AUTHORITY_USAGES, ...keyUsagesOf(request.keyUsage)])]),
     extensions.ofAuthority(pathLength),
-    extensions.permittedDomains(asked.permittedDnsDomains),
+    extensions.permittedDomains(request.permittedDnsDomains),
   ]);
 }
 

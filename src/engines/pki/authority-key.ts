@@ -20,7 +20,7 @@ export interface AuthorityKey {
   /** Stores the key if it is new, and returns its id. */
   readonly store: (at: WriteIn) => Promise<string>;
   /** The response fields for the key. They are empty unless it is exported. */
-  readonly told: { readonly privateKey?: string; readonly privateKeyType?: string };
+  readonly exportedKey: { readonly privateKey?: string; readonly privateKeyType?: string };
 }
 
 /**
@@ -29,38 +29,40 @@ export interface AuthorityKey {
  */
 export async function authorityKey(
   c: ProcedureContext,
-  asked: AuthorityRequest,
+  request: AuthorityRequest,
 ): Promise<AuthorityKey> {
-  const { exported, keyName } = asked;
+  const { exported, keyName } = request;
   if (exported === 'existing') {
     const { mount } = c;
-    const { result } = await c.transact((storage) => requireKey({ storage, mount }, asked.keyRef));
+    const { result } = await c.transact((storage) =>
+      requireKey({ storage, mount }, request.keyRef),
+    );
     return {
       key: result.key,
       store: (at) => Promise.resolve(requireKey(at, result.id).id),
-      told: {},
+      exportedKey: {},
     };
   }
-  if (exported === 'kms') return await keyInHsm(c, asked);
+  if (exported === 'kms') return await keyInHsm(c, request);
   if (exported !== 'internal' && exported !== 'exported')
     throw refused(`cannot make a key as "${exported}": say internal, exported, existing or kms`);
-  const type = keyPairTypeFor({ keyType: asked.keyType || 'rsa', keyBits: asked.keyBits });
-  const made: NewKey = newKey(c.random, keyName, await newKeyPair(type, c.signal));
+  const type = keyPairTypeFor({ keyType: request.keyType || 'rsa', keyBits: request.keyBits });
+  const created: NewKey = newKey(c.random, keyName, await newKeyPair(type, c.signal));
   return {
-    key: softwareKey(made.pkcs8),
-    store: async (at) => (await putKey(at, made)).id,
-    told:
+    key: softwareKey(created.pkcs8),
+    store: async (at) => (await putKey(at, created)).id,
+    exportedKey:
       exported === 'exported'
         ? {
-            privateKey: privateKeyText(made.pkcs8, type, asked),
+            privateKey: privateKeyText(created.pkcs8, type, request),
             privateKeyType: choiceOf(type).keyType,
           }
         : {},
   };
 }
 
-async function keyInHsm(c: ProcedureContext, asked: AuthorityRequest): Promise<AuthorityKey> {
-  const named = asked.managedKeyId || asked.managedKeyName;
+async function keyInHsm(c: ProcedureContext, request: AuthorityRequest): Promise<AuthorityKey> {
+  const named = request.managedKeyId || request.managedKeyName;
   if (named === '') throw refused('managed_key_name or managed_key_id has to name the key');
   const { mount } = c;
   const { result: key } = await c.transact((storage) => mount.managedKey?.(storage, named));
@@ -70,10 +72,10 @@ async function keyInHsm(c: ProcedureContext, asked: AuthorityRequest): Promise<A
   return {
     key,
     async store(at) {
-      const keyId = await putManagedKey(at, { id, name: asked.keyName, key });
+      const keyId = await putManagedKey(at, { id, name: request.keyName, key });
       await adoptKey({ ...at, nowMs: c.nowMs }, keyId, key.publicKey);
       return keyId;
     },
-    told: {},
+    exportedKey: {},
   };
 }

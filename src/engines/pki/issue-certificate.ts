@@ -41,20 +41,20 @@ export interface IssuedCertificate {
  */
 export async function issueCertificate(
   c: IssuingContext,
-  asked: RequestedCertificate & { readonly role: NamedRole },
+  request: RequestedCertificate & { readonly role: NamedRole },
   answerOf?: (issued: IssuedCertificate) => Payload,
 ): Promise<IssuedCertificate> {
-  return await signPlanned(c, await planFor(c, asked), answerOf);
+  return await signPlanned(c, await planFor(c, request), answerOf);
 }
 
 /** Plans a certificate without changing anything. @throws StrongroomError like `issueCertificate` */
 export async function planFor(
   { transact, mount, nowMs, asker }: IssuingContext,
-  asked: RequestedCertificate & { readonly role: NamedRole },
+  request: RequestedCertificate & { readonly role: NamedRole },
 ): Promise<PlannedCertificate> {
   const { result } = await transact((storage) => {
     const at = { storage, mount, nowMs, asker };
-    return planCertificate(at, asked.role, asked);
+    return planCertificate(at, request.role, request);
   });
   return result;
 }

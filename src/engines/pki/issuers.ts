@@ -8,7 +8,7 @@ import {
   readPublicKey,
   type SignatureChoice,
 } from '../../x509/index.ts';
-import { askForCrl } from './crl/ask-for-crl.ts';
+import { scheduleCrl } from './crl/schedule-crl.ts';
 import { failure, type PkiError, refused } from './errors.ts';
 import { keyFor, readKey } from './keys.ts';
 import {
@@ -137,7 +137,7 @@ export async function putIssuer(
   if (config.defaultId === '' || config.followsLatest)
     writeRecord(at, 'config', ['issuers'], { ...config, defaultId: id });
   await linkChains(at);
-  askForCrl(at, record.crlId, at.nowMs, id);
+  scheduleCrl(at, record.crlId, at.nowMs, id);
   return { id, isNew: true };
 }
 
@@ -157,7 +157,7 @@ export async function adoptKey(
   for (const { id, record, certificate } of await allIssuers(at)) {
     if (record.keyId !== undefined || !equalBytes(certificate.publicKey, publicKey)) continue;
     writeRecord(at, 'issuer', [id], { ...record, keyId });
-    askForCrl(at, record.crlId, at.nowMs, keyId);
+    scheduleCrl(at, record.crlId, at.nowMs, keyId);
   }
 }
 

@@ -8,9 +8,9 @@ export interface KeyChoice {
   readonly keyBits: number;
 }
 
-const types: Readonly<Record<string, { readonly usual: number; readonly prefix: string }>> = {
-  rsa: { usual: 2048, prefix: 'rsa-' },
-  ec: { usual: 256, prefix: 'ecdsa-p' },
+const types: Readonly<Record<string, { readonly defaultBits: number; readonly prefix: string }>> = {
+  rsa: { defaultBits: 2048, prefix: 'rsa-' },
+  ec: { defaultBits: 256, prefix: 'ecdsa-p' },
 };
 
 /**
@@ -24,7 +24,9 @@ export function keyPairTypeFor({ keyType, keyBits }: KeyChoice): KeyPairType {
     throw invalidRequest(
       `There is no kind of key called ${JSON.stringify(keyType)}: write rsa, ec or ed25519`,
     );
-  const found = keyPairTypes.find((type) => type === `${kind.prefix}${keyBits || kind.usual}`);
+  const found = keyPairTypes.find(
+    (type) => type === `${kind.prefix}${keyBits || kind.defaultBits}`,
+  );
   if (found === undefined)
     throw invalidRequest(`No ${keyType} key of ${keyBits} bits is made here`);
   return found;
@@ -60,7 +62,8 @@ export function requireFitting({ keyType, keyBits }: KeyChoice, key: KeyObject):
     kind === 'rsa'
       ? (asymmetricKeyDetails?.modulusLength ?? 0)
       : (bitsOfCurve[asymmetricKeyDetails?.namedCurve ?? ''] ?? 0);
-  const bitsMin = keyType === 'any' ? { rsa: 2048, ec: 224 }[kind] : keyBits || types[kind]?.usual;
+  const bitsMin =
+    keyType === 'any' ? { rsa: 2048, ec: 224 }[kind] : keyBits || types[kind]?.defaultBits;
   if (bits < (bitsMin ?? 0))
     throw invalidRequest(`The key has ${bits} bits, and the role wants ${bitsMin} at least`);
 }

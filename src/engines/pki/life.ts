@@ -40,15 +40,15 @@ type Rules = Pick<
  */
 export function lifeOf(
   role: Rules,
-  asked: RequestedLife,
+  request: RequestedLife,
   at: {
     readonly mount: Pick<MountRef, 'tuning'>;
     readonly nowMs: number;
     readonly issuer?: Pick<Issuer, 'certificate' | 'record'> | undefined;
   },
 ): Life {
-  const notBeforeMs = beginOf(role, asked, at.nowMs);
-  const { endMs, isUsual, warnings } = endOf(role, asked, at);
+  const notBeforeMs = beginOf(role, request, at.nowMs);
+  const { endMs, isUsual, warnings } = endOf(role, request, at);
   const limited = withinIssuer(endMs, isUsual, at);
   if (limited.endMs <= notBeforeMs || limited.endMs <= at.nowMs)
     throw refused(`The certificate would have ended already, at ${rfc3339(limited.endMs)}`);
@@ -60,42 +60,42 @@ export function lifeOf(
 }
 
 function beginOf(role: Rules, { notBefore }: RequestedLife, nowMs: number): number {
-  const usualMs = nowMs - role.notBeforeDurationMs;
+  const defaultStartMs = nowMs - role.notBeforeDurationMs;
   if (role.notBefore !== '') return moment(role.notBefore, 'notBefore');
-  if (notBefore === '') return usualMs;
+  if (notBefore === '') return defaultStartMs;
   if (role.notBeforeBound === 'forbid')
     throw refused('The role does not let requests set not_before');
   const beginMs = moment(notBefore, 'notBefore');
-  if (role.notBeforeBound === 'duration' && beginMs < usualMs)
-    throw refused(`The role lets no certificate begin before ${rfc3339(usualMs)}`);
+  if (role.notBeforeBound === 'duration' && beginMs < defaultStartMs)
+    throw refused(`The role lets no certificate begin before ${rfc3339(defaultStartMs)}`);
   return beginMs;
 }
 
 function endOf(
   role: Rules,
-  asked: RequestedLife,
+  request: RequestedLife,
   { mount, nowMs }: { readonly mount: Pick<MountRef, 'tuning'>; readonly nowMs: number },
 ) {
-  if (role.notAfterBound === 'forbid' && asked.notAfter !== '')
+  if (role.notAfterBound === 'forbid' && request.notAfter !== '')
     throw refused('The role does not let requests set not_after');
-  const notAfter = role.notAfter || asked.notAfter;
-  if (asked.ttlMs > 0 && notAfter !== '')
+  const notAfter = role.notAfter || request.notAfter;
+  if (request.ttlMs > 0 && notAfter !== '')
     throw refused('Say how long the certificate lasts by ttl or by not_after, not by both');
   const { defaultMs, maxMs: mountMaxMs } = lifeTimes(mount.tuning ?? {});
-  const wantedMs = asked.ttlMs || role.ttlMs || defaultMs;
+  const wantedMs = request.ttlMs || role.ttlMs || defaultMs;
   const maxMs = role.maxTtlMs || mountMaxMs;
   const ttlEndMs = nowMs + Math.min(wantedMs, maxMs);
   const wantedEndMs = notAfter === '' ? nowMs + wantedMs : moment(notAfter, 'notAfter');
   // As in Vault, the mount's limit applies to durations but not to dates, because roots are created with later dates.
   // The date of a role is its administrator's decision, but a request must not exceed max_ttl by naming a date.
   const isLate = notAfter !== '' && role.notAfter === '' && role.maxTtlMs > 0;
-  const isLimited = notAfter === '' || (isLate && asked.mayExceedMaxTtl !== true);
+  const isLimited = notAfter === '' || (isLate && request.mayExceedMaxTtl !== true);
   const lastMs = isLimited ? nowMs + maxMs : Infinity;
   const endMs = Math.min(wantedEndMs, lastMs);
   requireWithinBound(role.notAfterBound, notAfter === '' ? endMs : wantedEndMs, ttlEndMs);
   return {
     endMs,
-    isUsual: asked.ttlMs === 0 && role.ttlMs === 0 && notAfter === '',
+    isUsual: request.ttlMs === 0 && role.ttlMs === 0 && notAfter === '',
     warnings: [
       ...(wantedEndMs > endMs
         ? [
@@ -125,14 +125,14 @@ function requireWithinBound(bound: string, endMs: number, ttlEndMs: number): voi
  */
 function withinIssuer(
   endMs: number,
-  isUsual: boolean,
+  isDefault: boolean,
   { issuer }: { readonly issuer?: Pick<Issuer, 'certificate' | 'record'> | undefined },
 ): { readonly endMs: number; readonly warnings: readonly string[] } {
   const issuerEndMs = issuer?.certificate.notAfterMs ?? Infinity;
   const behavior = issuer?.record.leafNotAfter ?? 'permit';
   if (endMs <= issuerEndMs || behavior === 'permit') return { endMs, warnings: [] };
   if (behavior === 'truncate') return { endMs: issuerEndMs, warnings: [] };
-  if (isUsual)
+  if (isDefault)
     return {
       endMs: issuerEndMs,
       warnings: [`The certificate ends with its issuer, at ${rfc3339(issuerEndMs)}`],

@@ -18,13 +18,13 @@ export type WriteIn = In<StorageTransaction>;
 
 type Kind = keyof typeof kinds;
 
-export function readRecord<Kept>(
+export function readRecord<Stored>(
   { storage, mount }: ReadIn,
   kind: Kind,
   path: readonly string[],
-): Kept | undefined {
+): Stored | undefined {
   const bytes = storage.get(mount.area(kinds[kind]), path);
-  return bytes === undefined ? undefined : decodeRecord<Kept>(bytes);
+  return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
 }
 
 export function writeRecord(

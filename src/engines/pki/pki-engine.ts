@@ -1,8 +1,8 @@
 import { decodeRecord, type ManagedKeys, type Plugin } from '../../vault/index.ts';
 import { type AcmeOptions, acmeParts } from './acme/acme-parts.ts';
 import { certificateLease } from './certificate-lease.ts';
-import { makeDueCrl } from './crl/crl-duty.ts';
 import { CrlFiles } from './crl/crl-files.ts';
+import { makeDueCrl } from './crl/crl-job.ts';
 import { errors } from './errors.ts';
 import { ocspOperations } from './ocsp/ocsp-operations.ts';
 import {

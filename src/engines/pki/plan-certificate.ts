@@ -58,11 +58,11 @@ export type PlanningContext = Omit<ReadIn, 'mount'> & {
 export function planCertificate(
   c: PlanningContext & { readonly asker: Requester },
   role: Role & { readonly name: string },
-  asked: RequestedCertificate,
+  request: RequestedCertificate,
 ): PlannedCertificate {
-  const issuer = requireSigning(c, asked.issuerRef ?? role.issuerRef, 'issuing-certificates');
-  const { commonName, altNames } = allowNames(role, asked.names, c.asker);
-  const { serialNumber = '', userIds = [] } = asked;
+  const issuer = requireSigning(c, request.issuerRef ?? role.issuerRef, 'issuing-certificates');
+  const { commonName, altNames } = allowNames(role, request.names, c.asker);
+  const { serialNumber = '', userIds = [] } = request;
   if (serialNumber !== '' && !isListed(role.allowedSerialNumbers, serialNumber))
     throw refused(
       `The role does not allow the serial number ${shown(serialNumber)} in the subject`,
@@ -83,14 +83,14 @@ export function planCertificate(
     signature: { bits: role.signatureBits, isPss: role.usePss },
     isStored: !role.noStore,
     role: role.name,
-    life: lifeOf(role, asked.life ?? anyLife, { ...c, issuer }),
-    publicKey: asked.publicKey,
+    life: lifeOf(role, request.life ?? anyLife, { ...c, issuer }),
+    publicKey: request.publicKey,
     subject,
     extensions: extensions.present([
       extensions.keyUsage(keyUsagesOf(role.keyUsage)),
       extensions.extendedKeyUsage(purposesOf(role)),
       role.basicConstraintsValidForNonCa ? extensions.ofNoAuthority() : undefined,
-      ...ofIssuer(c, issuer, asked.publicKey),
+      ...ofIssuer(c, issuer, request.publicKey),
       extensions.altNames(altNames, subject.length > EMPTY_NAME_BYTES),
       extensions.certificatePolicies(role.policyIdentifiers.map(policyIn)),
     ]),

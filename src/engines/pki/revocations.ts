@@ -1,5 +1,5 @@
-import { askForCrl } from './crl/ask-for-crl.ts';
 import { crlConfig } from './crl/crl-config.ts';
+import { scheduleCrl } from './crl/schedule-crl.ts';
 import { type ReadIn, readRecord, type WriteIn, writeRecord } from './mount-records.ts';
 import type { RevocationRecord } from './records.ts';
 import { pathOfSerial } from './serial-number.ts';
@@ -29,6 +29,6 @@ export function revoke(
   writeRecord(at, 'revocation', pathOfSerial(serial), record);
   writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs: at.nowMs, ...reason });
   // A revocation only triggers a new list without `autoRebuild`. With it, lists are built on a schedule.
-  if (!crlConfig(at).autoRebuild) askForCrl(at, crlId, at.nowMs, serial);
+  if (!crlConfig(at).autoRebuild) scheduleCrl(at, crlId, at.nowMs, serial);
   return record;
 }

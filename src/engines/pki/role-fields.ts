@@ -108,7 +108,7 @@ export const roleFields = {
 export type Role = MessageOf<typeof roleFields>;
 
 /** Defaults of a new role, where they are not "", 0, false or an empty list. */
-export const usualRole: Partial<Role> = {
+export const roleDefaults: Partial<Role> = {
   issuerRef: 'default',
   allowLocalhost: true,
   allowWildcardCertificates: true,

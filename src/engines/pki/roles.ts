@@ -18,7 +18,7 @@ import { moment } from './life.ts';
 import { mount, warnings } from './messages.ts';
 import type { ReadIn } from './mount-records.ts';
 import { kinds } from './records.ts';
-import { type Role, roleFields, usualRole } from './role-fields.ts';
+import { type Role, roleDefaults, roleFields } from './role-fields.ts';
 import { unknownUsages } from './usages.ts';
 
 const name = { type: 'string', max: 128, about: 'The role' } as const;
@@ -45,14 +45,14 @@ const request = { mount, name, ...changeOf(roleFields) };
 const response = { revision, ...roleFields, warnings };
 
 /** Stores a role. @returns the complete role, with warnings. */
-function store(c: WriteContext, asked: string, wanted: Role) {
+function store(c: WriteContext, requested: string, wanted: Role) {
   const role = checkRole(wanted);
-  roles.write(c, asked, role);
-  const doubts = unknownUsages(role).map(
+  roles.write(c, requested, role);
+  const usageWarnings = unknownUsages(role).map(
     (usage) => `The usage "${usage}" is not known, and has no effect`,
   );
   const isBoth = wanted.noStore && wanted.generateLease;
-  return { ...role, warnings: isBoth ? [...doubts, NO_LEASES] : doubts };
+  return { ...role, warnings: isBoth ? [...usageWarnings, NO_LEASES] : usageWarnings };
 }
 
 const NO_LEASES = 'no_store and generate_lease exclude each other; there will be no leases';
@@ -66,13 +66,14 @@ export const roleOperations: readonly Operation[] = [
     isCreatedByEither: true,
     engine: 'pki',
     addsData: true,
-    exists: (storage, at, asked) => roles.read({ storage, mount: at }, asked.name) !== undefined,
+    exists: (storage, at, request) =>
+      roles.read({ storage, mount: at }, request.name) !== undefined,
     request,
     response,
     run: {
       kind: 'write',
-      handle: (c, asked) =>
-        store(c, asked.name, changedFields(roleFields, asked, undefined, usualRole)),
+      handle: (c, request) =>
+        store(c, request.name, changedFields(roleFields, request, undefined, roleDefaults)),
     },
   }),
   defineOperation({
@@ -85,8 +86,8 @@ export const roleOperations: readonly Operation[] = [
     response,
     run: {
       kind: 'write',
-      handle: (c, asked) =>
-        store(c, asked.name, changedFields(roleFields, asked, roles.require(c, asked.name))),
+      handle: (c, request) =>
+        store(c, request.name, changedFields(roleFields, request, roles.require(c, request.name))),
     },
   }),
   ...roles.others(),
@@ -95,8 +96,8 @@ export const roleOperations: readonly Operation[] = [
 const cnKinds = ['email', 'hostname', 'disabled'];
 
 /** @throws StrongroomError `request.invalid` */
-export function checkRole(given: Role): Role {
-  const role = withoutEmptyTexts(given);
+export function checkRole(input: Role): Role {
+  const role = withoutEmptyTexts(input);
   if (role.maxTtlMs > 0 && role.ttlMs > role.maxTtlMs) throw refused('ttl is longer than max_ttl');
   if (role.keyType !== 'any') keyPairTypeFor(role);
   if (![0, 256, 384, 512].includes(role.signatureBits))
@@ -118,7 +119,7 @@ export function checkRole(given: Role): Role {
   const unknown = cnValidations.find((kind) => !cnKinds.includes(kind));
   if (unknown !== undefined || (cnValidations.includes('disabled') && cnValidations.length > 1))
     throw refused('cn_validations may be "email" and "hostname", or "disabled" alone');
-  const { keyBits } = role.keyType === 'any' ? role : { keyBits: usualBits(role) };
+  const { keyBits } = role.keyType === 'any' ? role : { keyBits: keyBitsOf(role) };
   return {
     ...role,
     cnValidations,
@@ -130,7 +131,7 @@ export function checkRole(given: Role): Role {
 }
 
 /** Returns a role's key length with the default in place of 0, so that readers don't need to know the default. */
-const usualBits = ({ keyType, keyBits }: Role) => keyBits || ({ rsa: 2048, ec: 256 }[keyType] ?? 0);
+const keyBitsOf = ({ keyType, keyBits }: Role) => keyBits || ({ rsa: 2048, ec: 256 }[keyType] ?? 0);
 
 /**
  * Parses a certificate policy: "1.2.3", or JSON with an oid, a notice and a link.

@@ -59,22 +59,22 @@ export const urlFields = {
 } as const satisfies MessageSpec;
 
 /** Validates the addresses of an issuer; returns undefined if none is set. @throws StrongroomError `request.invalid` */
-export function requireUrls(given: UrlsConfig): UrlsConfig | undefined {
+export function requireUrls(input: UrlsConfig): UrlsConfig | undefined {
   for (const field of Object.keys(urlFields) as (keyof typeof urlFields)[]) {
-    const wrong = given[field].find((url) => !isAddress(url, given.isTemplate));
+    const wrong = input[field].find((url) => !isAddress(url, input.isTemplate));
     if (wrong !== undefined)
       throw refused(`${wrong} in ${field} is no address: write http://example.com/ca`);
   }
   const { issuingCertificates, crlDistributionPoints, deltaCrlDistributionPoints, ocspServers } =
-    given;
+    input;
   const urls = {
     issuingCertificates,
     crlDistributionPoints,
     deltaCrlDistributionPoints,
     ocspServers,
   };
-  const isSet = given.isTemplate || Object.values(urls).some(({ length }) => length > 0);
-  return isSet ? { ...urls, isTemplate: given.isTemplate } : undefined;
+  const isSet = input.isTemplate || Object.values(urls).some(({ length }) => length > 0);
+  return isSet ? { ...urls, isTemplate: input.isTemplate } : undefined;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { givesAccount, nameTaken } from '../../accounts/index.ts';
+import { issueAccountOperation, nameTaken } from '../../accounts/index.ts';
 import type { Random } from '../../lib/index.ts';
 import {
   defineOperation,
@@ -10,13 +10,13 @@ import {
 import { mountField, roleField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import type { Brokers } from './brokers.ts';
-import { USUAL_PASSWORD, userNames } from './names-and-passwords.ts';
+import { DEFAULT_PASSWORD_POLICY, userNames } from './names-and-passwords.ts';
 import { deletePreviousBroker, kinds, knownBroker, loginLeases, TIMES, times } from './records.ts';
 import { rightsOf } from './roles.ts';
 import { notConfigured } from './root-login.ts';
 
 /** The timeout for creating or removing one login. A slower broker counts as unreachable. */
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /** The data that a lease stores about its login. */
 interface LoginLease {
@@ -42,7 +42,7 @@ export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
       // The login is removed at the current or the previous broker, because a new address may lead to the same broker.
       for (const known of [current, former]) {
         if (known === undefined) continue;
-        const signal = AbortSignal.timeout(LIMIT_MS);
+        const signal = AbortSignal.timeout(TIMEOUT_MS);
         if (await brokers.use(mount, known, (one) => one.dropUser(username, signal))) break;
       }
     },
@@ -57,7 +57,7 @@ export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
 export function issueLogin(brokers: Brokers, random: Random): Operation {
   return defineOperation({
     name: 'rabbitmq.login',
-    ...givesAccount,
+    ...issueAccountOperation,
     engine: 'rabbitmq',
     request: { mount: mountField, name: roleField },
     run: {
@@ -73,7 +73,7 @@ export function issueLogin(brokers: Brokers, random: Random): Operation {
         // Default names are unique. A name from a custom template may belong to an existing login, which the vault must
         // not remove.
         const isOwnName = broker.usernameTemplate !== '';
-        const signal = AbortSignal.timeout(LIMIT_MS);
+        const signal = AbortSignal.timeout(TIMEOUT_MS);
         if (isOwnName && (await brokers.use(mount, known, (one) => one.hasUser(username, signal))))
           throw nameTaken(username);
         const data: LoginLease = { brokerId: broker.id, username };
@@ -112,7 +112,11 @@ async function planned(c: ProcedureContext, name: string) {
     const rights = rightsOf(at, name);
     const known = knownBroker(at);
     if (known === undefined) throw notConfigured();
-    const password = newPassword({ ...c, storage }, known.broker.passwordPolicy, USUAL_PASSWORD);
+    const password = newPassword(
+      { ...c, storage },
+      known.broker.passwordPolicy,
+      DEFAULT_PASSWORD_POLICY,
+    );
     return { known, rights, password, lasts: times.read(at, TIMES) ?? { ttlMs: 0, maxTtlMs: 0 } };
   });
   return result;

@@ -13,9 +13,9 @@ import {
   type Reach,
   whyNoAnswer,
 } from '../../lib/index.ts';
-import { ask } from './ask.ts';
 import type { Permissions, TopicPermissions } from './permissions.ts';
 import type { Broker } from './records.ts';
+import { send } from './send.ts';
 
 /** The rights of a RabbitMQ login. */
 export interface UserRights {
@@ -82,7 +82,7 @@ export class Management implements PasswordServer, AsyncDisposable {
 
   async hasUser(username: string, signal: AbortSignal): Promise<boolean> {
     const what = 'Cannot look for the login at RabbitMQ';
-    const answer = await this.#ask(what, 'GET', userPath(username), signal);
+    const answer = await this.#send(what, 'GET', userPath(username), signal);
     if (isAbsent(answer)) return false;
     throwUnlessDone(what, answer);
     return true;
@@ -116,7 +116,7 @@ export class Management implements PasswordServer, AsyncDisposable {
   /** Deletes a login, whereupon the broker closes its connections. @returns false if the login does not exist. */
   async dropUser(username: string, signal: AbortSignal): Promise<boolean> {
     const what = 'Cannot remove the login at RabbitMQ';
-    const answer = await this.#ask(what, 'DELETE', userPath(username), signal);
+    const answer = await this.#send(what, 'DELETE', userPath(username), signal);
     if (isAbsent(answer)) return false;
     throwUnlessDone(what, answer);
     return true;
@@ -132,7 +132,7 @@ export class Management implements PasswordServer, AsyncDisposable {
 
   async tryLogin(login: Login, signal: AbortSignal): Promise<LoginAnswer> {
     const what = 'Cannot try a login at RabbitMQ';
-    const answer = await this.#ask(what, 'GET', '/api/whoami', signal, undefined, login);
+    const answer = await this.#send(what, 'GET', '/api/whoami', signal, undefined, login);
     if (answer.status !== 401) {
       throwUnlessDone(what, answer);
       return 'accepted';
@@ -164,13 +164,13 @@ export class Management implements PasswordServer, AsyncDisposable {
     signal: AbortSignal,
     body?: object,
   ): Promise<Answer> {
-    const answer = await this.#ask(what, method, path, signal, body);
+    const answer = await this.#send(what, method, path, signal, body);
     throwUnlessDone(what, answer);
     return answer;
   }
 
   /** @throws StrongroomError `account.server-unreachable` */
-  async #ask(
+  async #send(
     what: string,
     method: 'GET' | 'PUT' | 'DELETE',
     path: string,
@@ -180,7 +180,7 @@ export class Management implements PasswordServer, AsyncDisposable {
   ): Promise<Answer> {
     const credentials = Buffer.from(`${username}:${password}`).toString('base64');
     try {
-      const { status, text } = await ask(new URL(this.#broker.uri + path), {
+      const { status, text } = await send(new URL(this.#broker.uri + path), {
         method,
         headers: {
           authorization: `Basic ${credentials}`,

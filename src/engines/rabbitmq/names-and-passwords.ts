@@ -6,7 +6,7 @@ const TEMPLATE = '{{ printf "%s-%s" (.DisplayName) (uuid) }}';
 const NAME_BYTES_MAX = 255;
 
 /** The default password policy. */
-export const USUAL_PASSWORD = `
+export const DEFAULT_PASSWORD_POLICY = `
 length = 36
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789" min-chars = 1 }
 `;

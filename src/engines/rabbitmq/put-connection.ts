@@ -1,12 +1,12 @@
 import {
   checkPlan,
-  holdingLogin,
   type Login,
   nextRotationMs,
   ownLogin,
   planOf,
-  unlessOwnHolds,
+  unlessOwnWorks,
   wakeOf,
+  workingLogin,
 } from '../../accounts/index.ts';
 import { invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
@@ -31,7 +31,7 @@ import {
   roots,
 } from './records.ts';
 
-const ID_LETTERS = 16;
+const ID_LENGTH = 16;
 export const CONNECTION_PATH = '{mount}/config/connection';
 
 /** The fields of a broker's connection that callers can read back. */
@@ -76,44 +76,44 @@ export function putConnection(known: Brokers): Operation {
     engine: 'rabbitmq',
     request,
     response: { revision, warnings: warningsField },
-    run: { kind: 'procedure', handle: (c, asked) => put(known, c, asked) },
+    run: { kind: 'procedure', handle: (c, request) => put(known, c, request) },
   });
 }
 
-async function put(connected: Brokers, c: ProcedureContext, asked: MessageOf<typeof request>) {
+async function put(connected: Brokers, c: ProcedureContext, input: MessageOf<typeof request>) {
   const { mount } = c;
-  const uri = addressIn(asked.connectionUri);
-  if (asked.username === '') throw invalidRequest('missing username');
+  const uri = addressIn(input.connectionUri);
+  if (input.username === '') throw invalidRequest('missing username');
   // A user name can't contain a colon, because basic authentication uses it to separate name and password (RFC 7617).
-  if (asked.username.includes(':'))
+  if (input.username.includes(':'))
     throw invalidRequest('username has a ":", which cannot log in by HTTP');
-  userNames(asked.usernameTemplate, c.random, c.nowMs);
+  userNames(input.usernameTemplate, c.random, c.nowMs);
   const { result: before } = await c.transact((storage) => knownBroker({ storage, mount }));
   const isSame = before?.broker.uri === uri;
   // The password can be left out for the same broker and user, because only the vault may know the current one.
-  const known = isSame && before.root.login.username === asked.username ? before.root.login : asked;
-  const wanted = { username: asked.username, password: asked.password || known.password };
+  const known = isSame && before.root.login.username === input.username ? before.root.login : input;
+  const wanted = { username: input.username, password: input.password || known.password };
   if (wanted.password === '') throw invalidRequest('missing password');
-  const rotation = { ...planOf(asked), isOff: asked.disableAutomatedRotation };
+  const rotation = { ...planOf(input), isOff: input.disableAutomatedRotation };
   await checkPlan(rotation);
   const broker: Broker = {
-    id: isSame ? before.broker.id : randomLetters(c.random, ID_LETTERS),
-    version: randomLetters(c.random, ID_LETTERS),
+    id: isSame ? before.broker.id : randomLetters(c.random, ID_LENGTH),
+    version: randomLetters(c.random, ID_LENGTH),
     uri,
-    tlsCa: asked.tlsCa,
-    verifyConnection: asked.verifyConnection ?? true,
-    usernameTemplate: asked.usernameTemplate,
-    passwordPolicy: asked.passwordPolicy,
+    tlsCa: input.tlsCa,
+    verifyConnection: input.verifyConnection ?? true,
+    usernameTemplate: input.usernameTemplate,
+    passwordPolicy: input.passwordPolicy,
     rotation,
     isOutsideOnly: c.caller.namespace.path !== '',
   };
   const own = isSame ? before.root : undefined;
   const check = (login: Login) => connected.check(broker, login);
-  const { login, doubts } = broker.verifyConnection
-    ? await holdingLogin(check, wanted, own)
-    : await unlessOwnHolds(check, wanted, own);
+  const { login, warnings } = broker.verifyConnection
+    ? await workingLogin(check, wanted, own)
+    : await unlessOwnWorks(check, wanted, own);
   const dueAtMs = await nextRotationMs(rotation, c.nowMs, c.nowMs);
-  const { result: policyDoubts } = await c.transact(async (storage) => {
+  const { result: policyWarnings } = await c.transact(async (storage) => {
     const at = { storage, mount };
     const last = knownBroker(at);
     if (last !== undefined && last.broker.id !== broker.id) await retire(at, last);
@@ -124,7 +124,7 @@ async function put(connected: Brokers, c: ProcedureContext, asked: MessageOf<typ
     return warningsOfPolicy({ storage, namespace: c.namespace }, broker.passwordPolicy);
   });
   connected.drop(mount, broker);
-  return { warnings: [...warningsOf(broker), ...doubts, ...policyDoubts] };
+  return { warnings: [...warningsOf(broker), ...warnings, ...policyWarnings] };
 }
 
 /** Keeps the previous broker until its last login has ended. */

@@ -11,7 +11,7 @@ import { invalidRequest, type Random } from '../../lib/index.ts';
 import { type MountRef, mountsOf, type StorageView } from '../../vault/index.ts';
 import { mountField } from '../common-fields.ts';
 import type { Brokers } from './brokers.ts';
-import { USUAL_PASSWORD } from './names-and-passwords.ts';
+import { DEFAULT_PASSWORD_POLICY } from './names-and-passwords.ts';
 import { type KnownBroker, knownBroker, roots } from './records.ts';
 
 /** Rotates the vault's own login at the broker. */
@@ -77,7 +77,7 @@ function rootLogin(
     },
     plan: broker.rotation,
     passwordPolicy: broker.passwordPolicy,
-    defaultPolicy: USUAL_PASSWORD,
+    defaultPolicy: DEFAULT_PASSWORD_POLICY,
     share(storage, account) {
       for (const other of sharing) {
         const at = { storage, mount: other };

@@ -50,50 +50,50 @@ export class ClusterApi {
     const [ca, token] = isOwn
       ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file)))
       : [];
-    const holds = config.serviceAccountJwt || token;
-    if (holds === undefined)
+    const bearer = config.serviceAccountJwt || token;
+    if (bearer === undefined)
       throw invalidRequest('service_account_jwt is not set, and the pod has none for this address');
     const reach = config.isOutsideOnly === true ? outside : undefined;
     return new ClusterApi(
       host.replace(/\/$/, ''),
       config.kubernetesCaCert || ca,
-      holds.trim(),
+      bearer.trim(),
       reach,
     );
   }
 
   /** @throws StrongroomError `account.refused`, `account.server-unreachable` */
   async make(what: string, path: string, object: Payload, signal: AbortSignal): Promise<Payload> {
-    const { status, answer } = await this.#ask(what, 'POST', path, signal, object);
+    const { status, answer } = await this.#send(what, 'POST', path, signal, object);
     if (status !== 200 && status !== 201) throw serverRefused(what, String(status), HINTS[status]);
     return answer;
   }
 
   /** Whether an object exists in the cluster. Also false if the vault may not read it. */
   async has(what: string, path: string, signal: AbortSignal): Promise<boolean> {
-    return (await this.#ask(what, 'GET', path, signal)).status === 200;
+    return (await this.#send(what, 'GET', path, signal)).status === 200;
   }
 
   async read(what: string, path: string, signal: AbortSignal): Promise<Payload> {
-    const { status, answer } = await this.#ask(what, 'GET', path, signal);
+    const { status, answer } = await this.#send(what, 'GET', path, signal);
     if (status !== 200) throw serverRefused(what, String(status), HINTS[status]);
     return answer;
   }
 
   /** Deletes an object in the cluster, and succeeds if it doesn't exist. */
   async remove(what: string, path: string, signal: AbortSignal): Promise<void> {
-    const { status } = await this.#ask(what, 'DELETE', path, signal);
+    const { status } = await this.#send(what, 'DELETE', path, signal);
     if (!DELETED.includes(status)) throw serverRefused(what, String(status), HINTS[status]);
   }
 
-  async #ask(
+  async #send(
     what: string,
     method: 'GET' | 'POST' | 'DELETE',
     path: string,
     signal: AbortSignal,
     body?: Payload,
   ): Promise<{ readonly status: number; readonly answer: Payload }> {
-    const question = {
+    const request = {
       method,
       headers: {
         accept: 'application/json',
@@ -105,7 +105,7 @@ export class ClusterApi {
       reach: this.#reach,
       signal,
     };
-    const found = await askOutside(new URL(`${this.#host}${path}`), question).catch(
+    const found = await askOutside(new URL(`${this.#host}${path}`), request).catch(
       (error: unknown) => {
         throw serverUnreachable(what, whyNoAnswer(error));
       },

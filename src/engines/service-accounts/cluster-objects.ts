@@ -4,7 +4,7 @@ import type { Role } from './roles.ts';
 const RBAC = 'rbac.authorization.k8s.io';
 
 /** The objects that a lease has created in a cluster. They all have the same name. */
-export interface MadeObjects {
+export interface CreatedObjects {
   /** The cluster's id. Leases of older releases have none. */
   readonly cluster?: string;
   readonly namespace: string;
@@ -39,7 +39,7 @@ export function folderOf(kind: ObjectKind, namespace: string): string {
 /** The request body that creates an object. */
 export function objectOf(
   kind: ObjectKind,
-  { namespace, name }: Pick<MadeObjects, 'namespace' | 'name'>,
+  { namespace, name }: Pick<CreatedObjects, 'namespace' | 'name'>,
   role: Role,
   rules: readonly Payload[],
 ): Payload {

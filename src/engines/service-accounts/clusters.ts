@@ -6,7 +6,7 @@ import {
   type ReadsMount,
   type WritesMount,
 } from '../../vault/index.ts';
-import type { MadeObjects } from './cluster-objects.ts';
+import type { CreatedObjects } from './cluster-objects.ts';
 import type { fields } from './config-fields.ts';
 import { kinds } from './records.ts';
 
@@ -18,7 +18,7 @@ export type ClusterConfig = MessageOf<typeof fields> & {
 /** The configurations of clusters: the current one under a fixed name, and previous ones by id. */
 const clusters = new MountRecords<ClusterConfig>(kinds.config);
 const CURRENT = 'config';
-const allMade = new MountRecords(kinds.made);
+const createdObjects = new MountRecords(kinds.made);
 /** The configuration of a mount that has none stored. In a pod, these defaults are enough. */
 const NOTHING_SET: ClusterConfig = {
   kubernetesHost: '',
@@ -65,15 +65,15 @@ export async function replaceConfig(
  * Records the objects that a lease is about to create.
  * @throws StrongroomError `request.invalid` if another lease has objects with this name.
  */
-export function noteMade(c: WritesMount, made: MadeObjects): void {
-  if (allMade.read(c, ...pathOf(made)) !== undefined) throw taken(made.name);
-  allMade.write(c, pathOf(made), {});
+export function recordObjects(c: WritesMount, objects: CreatedObjects): void {
+  if (createdObjects.read(c, ...pathOf(objects)) !== undefined) throw taken(objects.name);
+  createdObjects.write(c, pathOf(objects), {});
 }
 
 /** Deletes the record of a lease's objects, and the configuration of a previous cluster after its last object. */
-export async function forgetMade(c: WritesMount, made: MadeObjects): Promise<void> {
-  allMade.delete(c, ...pathOf(made));
-  const { cluster } = made;
+export async function forgetObjects(c: WritesMount, objects: CreatedObjects): Promise<void> {
+  createdObjects.delete(c, ...pathOf(objects));
+  const { cluster } = objects;
   if (cluster === undefined || clusters.read(c, cluster) === undefined) return;
   if (!(await isAnyIn(c, cluster))) clusters.delete(c, cluster);
 }
@@ -84,7 +84,7 @@ export function taken(name: string) {
   );
 }
 
-function pathOf({ cluster = '-', namespace, name }: MadeObjects): readonly string[] {
+function pathOf({ cluster = '-', namespace, name }: CreatedObjects): readonly string[] {
   return [cluster, namespace, name];
 }
 

@@ -25,8 +25,8 @@ export function configOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        async handle(c, asked) {
-          const config = changedFields(fields, asked, configOf(c));
+        async handle(c, request) {
+          const config = changedFields(fields, request, configOf(c));
           check(config);
           await replaceConfig(c, { ...config, isOutsideOnly: c.caller.namespace.path !== '' });
           return {};

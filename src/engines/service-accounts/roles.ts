@@ -59,8 +59,8 @@ export function roleOperations(random: Random): readonly Operation[] {
     roles.put({
       summary: 'Creates a role for tokens, or changes it',
       requestFields: changeOf(fields),
-      async changed(c, asked, before) {
-        const role = changedFields(fields, asked, before);
+      async changed(c, request, before) {
+        const role = changedFields(fields, request, before);
         const type = kindOfRole(role.kubernetesRoleType || 'Role', 'kubernetes_role_type');
         const ref = kindOfRole(role.kubernetesRoleRefType || type, 'kubernetes_role_ref_type');
         const stored: Role = {
@@ -84,12 +84,12 @@ export function roleOperations(random: Random): readonly Operation[] {
 }
 
 /** The default template for the names of Kubernetes objects, which have to be valid host names. */
-const USUAL_NAME =
+const DEFAULT_NAME_TEMPLATE =
   '{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (unix_time) (random 24) | truncate 62 | lowercase }}';
 
 /** @throws StrongroomError `request.invalid` */
 export function namesOf({ nameTemplate }: Role, random: Random, nowMs: number): AccountNames {
-  return new AccountNames(nameTemplate || USUAL_NAME, random, 63, () => nowMs);
+  return new AccountNames(nameTemplate || DEFAULT_NAME_TEMPLATE, random, 63, () => nowMs);
 }
 
 /**
@@ -128,9 +128,9 @@ async function check(role: Role): Promise<void> {
   if (selector !== '') await readSelector(selector);
 }
 
-function kindOfRole(given: string, field: string): 'Role' | 'ClusterRole' {
+function kindOfRole(text: string, field: string): 'Role' | 'ClusterRole' {
   const kind = (['Role', 'ClusterRole'] as const).find(
-    (one) => one.toLowerCase() === given.toLowerCase(),
+    (one) => one.toLowerCase() === text.toLowerCase(),
   );
   if (kind !== undefined) return kind;
   throw invalidRequest(`${field} must be either 'Role' or 'ClusterRole'`);

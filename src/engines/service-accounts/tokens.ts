@@ -12,14 +12,14 @@ import {
 import { mountField, warningsField } from '../common-fields.ts';
 import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { ClusterApi } from './cluster-api.ts';
-import { folderOf, type MadeObjects, type ObjectKind, objectOf } from './cluster-objects.ts';
-import { clusterOf, forgetMade, idOf, noteMade, taken } from './clusters.ts';
+import { type CreatedObjects, folderOf, type ObjectKind, objectOf } from './cluster-objects.ts';
+import { clusterOf, forgetObjects, idOf, recordObjects, taken } from './clusters.ts';
 import { roleField } from './names.ts';
 import { kinds as recordKinds } from './records.ts';
 import { namesOf, type Role, roles, rulesOf } from './roles.ts';
 import { isSelected, readSelector } from './selector.ts';
 
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 /** The shortest lifetime that Kubernetes allows for a token. */
 const TOKEN_MIN_MS = 600_000;
 
@@ -27,7 +27,7 @@ const TOKEN_MIN_MS = 600_000;
  * The lease of a Kubernetes token. Revoking it deletes the service account that was created for it, which invalidates
  * the token.
  */
-export const tokenLease = (outside: Reach): TypedLeaseKind<MadeObjects> => ({
+export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
   server: (data) => data.cluster ?? 'cluster',
   needs: [recordKinds.config, recordKinds.made],
   async revoke(c, { data }) {
@@ -40,11 +40,11 @@ export const tokenLease = (outside: Reach): TypedLeaseKind<MadeObjects> => ({
     );
     for (const kind of kinds.toReversed()) {
       const path = `${folderOf(kind, namespace)}/${encodeURIComponent(name)}`;
-      await api.remove(`Cannot remove the ${kind}`, path, AbortSignal.timeout(LIMIT_MS));
+      await api.remove(`Cannot remove the ${kind}`, path, AbortSignal.timeout(TIMEOUT_MS));
     }
   },
-  async forgotten(storage, mount, { data: made }) {
-    if (made.kinds.length > 0) await forgetMade({ storage, mount }, made);
+  async forgotten(storage, mount, { data: objects }) {
+    if (objects.kinds.length > 0) await forgetObjects({ storage, mount }, objects);
   },
 });
 
@@ -75,57 +75,63 @@ export function makeToken(random: Random, outside: Reach): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { mount } = c;
         const { result: found } = await c.transact((storage) => ({
-          role: roles.read({ storage, mount }, asked.name),
+          role: roles.read({ storage, mount }, request.name),
           config: clusterOf({ storage, mount }),
         }));
         const { role, config } = found;
-        if (role === undefined) throw invalidRequest(`role '${asked.name}' does not exist`);
-        const namespace = asked.kubernetesNamespace || onlyNamespace(role);
+        if (role === undefined) throw invalidRequest(`role '${request.name}' does not exist`);
+        const namespace = request.kubernetesNamespace || onlyNamespace(role);
         if (namespace === undefined) throw invalidRequest("'kubernetes_namespace' is required");
         if (!/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(namespace))
           throw invalidRequest('kubernetes_namespace is no name of a namespace');
-        if (asked.clusterRoleBinding && role.kubernetesRoleRefType === 'Role')
+        if (request.clusterRoleBinding && role.kubernetesRoleRefType === 'Role')
           throw invalidRequest('a ClusterRoleBinding cannot ref a Role');
         const api = await ClusterApi.of(config, outside);
         await requireAllowed(api, role, namespace);
         const { displayName } = c.caller.record;
-        const made: MadeObjects = {
+        const objects: CreatedObjects = {
           cluster: idOf(config),
           namespace,
           name:
             role.serviceAccountName ||
-            namesOf(role, random, c.nowMs).make({ displayName, roleName: asked.name }),
-          kinds: kindsFor(role, asked.clusterRoleBinding),
+            namesOf(role, random, c.nowMs).make({ displayName, roleName: request.name }),
+          kinds: kindsFor(role, request.clusterRoleBinding),
         };
-        const audiences = asked.audiences.length > 0 ? asked.audiences : role.tokenDefaultAudiences;
-        const ttlMs = lifeOf(c, role, asked.ttlMs);
+        const audiences =
+          request.audiences.length > 0 ? request.audiences : role.tokenDefaultAudiences;
+        const ttlMs = lifeOf(c, role, request.ttlMs);
         const rules = role.generatedRoleRules === '' ? [] : await rulesOf(role);
         const grant = {
           kind: 'token',
-          path: `creds/${asked.name}`,
-          data: made,
+          path: `creds/${request.name}`,
+          data: objects,
           ttlMs,
           maxTtlMs: role.tokenMaxTtlMs,
           renewable: false,
-          noted(storage: Parameters<typeof noteMade>[0]['storage']) {
-            if (made.kinds.length > 0) noteMade({ storage, mount }, made);
+          noted(storage: Parameters<typeof recordObjects>[0]['storage']) {
+            if (objects.kinds.length > 0) recordObjects({ storage, mount }, objects);
           },
         };
-        await requireNew(api, role, made);
+        await requireNew(api, role, objects);
         // Tests the address before a lease is stored. With a wrong one, the lease could never be revoked.
-        await api.has('Cannot ask the cluster', '/version', AbortSignal.timeout(LIMIT_MS));
+        await api.has('Cannot ask the cluster', '/version', AbortSignal.timeout(TIMEOUT_MS));
         return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
-          for (const kind of made.kinds) {
-            const object = objectOf(kind, made, role, rules);
+          for (const kind of objects.kinds) {
+            const object = objectOf(kind, objects, role, rules);
             await api.make(`Cannot make the ${kind}`, folderOf(kind, namespace), object, signal);
           }
-          const token = await tokenFor(api, made, { audiences, ttlMs: endsAtMs - c.nowMs }, signal);
+          const token = await tokenFor(
+            api,
+            objects,
+            { audiences, ttlMs: endsAtMs - c.nowMs },
+            signal,
+          );
           return {
             serviceAccountNamespace: namespace,
-            serviceAccountName: made.name,
+            serviceAccountName: objects.name,
             serviceAccountToken: token,
             warnings: endsOtherwise(token, endsAtMs - c.nowMs),
           };
@@ -140,12 +146,12 @@ export function makeToken(random: Random, outside: Reach): Operation {
  * Default names are unique.
  * @throws StrongroomError `request.invalid`
  */
-async function requireNew(api: ClusterApi, role: Role, made: MadeObjects): Promise<void> {
-  const { kinds, namespace, name } = made;
+async function requireNew(api: ClusterApi, role: Role, objects: CreatedObjects): Promise<void> {
+  const { kinds, namespace, name } = objects;
   if (role.nameTemplate === '') return;
   for (const kind of kinds) {
     const path = `${folderOf(kind, namespace)}/${encodeURIComponent(name)}`;
-    const signal = AbortSignal.timeout(LIMIT_MS);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     if (await api.has(`Cannot look for the ${kind}`, path, signal)) throw taken(name);
   }
 }
@@ -170,7 +176,7 @@ async function requireAllowed(api: ClusterApi, role: Role, namespace: string): P
   if (all.includes('*') || all.includes(namespace)) return;
   if (selector !== '') {
     const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}`;
-    const signal = AbortSignal.timeout(LIMIT_MS);
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     const { metadata } = await api.read('Cannot read the labels of the namespace', path, signal);
     const { labels = {} } = (metadata ?? {}) as { readonly labels?: Record<string, string> };
     if (isSelected(await readSelector(selector), labels)) return;
@@ -180,15 +186,15 @@ async function requireAllowed(api: ClusterApi, role: Role, namespace: string): P
   );
 }
 
-function lifeOf(c: ProcedureContext, role: Role, askedMs: number): number {
+function lifeOf(c: ProcedureContext, role: Role, requestedMs: number): number {
   const { defaultMs, maxMs } = lifeTimes(c.mount.tuning ?? {});
-  const wantedMs = askedMs || role.tokenDefaultTtlMs || defaultMs;
+  const wantedMs = requestedMs || role.tokenDefaultTtlMs || defaultMs;
   return Math.min(wantedMs, role.tokenMaxTtlMs || maxMs, maxMs);
 }
 
 async function tokenFor(
   api: ClusterApi,
-  { namespace, name }: MadeObjects,
+  { namespace, name }: CreatedObjects,
   wanted: { readonly audiences: readonly string[]; readonly ttlMs: number },
   signal: AbortSignal,
 ): Promise<string> {

@@ -14,7 +14,7 @@ import { principalsFor } from './principals.ts';
 import { lengthsIn, type Role } from './role-fields.ts';
 
 /** The fields of an SSH certificate that a request may set. */
-export const wishes = {
+export const certificateFields = {
   ttlMs: { type: 'uint64', about: 'Lifetime of the certificate; 0: as set for the role' },
   validPrincipals: {
     type: 'string',
@@ -26,7 +26,7 @@ export const wishes = {
   criticalOptions: { type: 'map', about: 'Critical options, such as "force-command"' },
   extensions: { type: 'map', about: 'Extensions, such as "permit-pty"' },
 } as const satisfies MessageSpec;
-type Wishes = MessageOf<typeof wishes>;
+type CertificateRequest = MessageOf<typeof certificateFields>;
 
 /**
  * Checks a request against its role, before there has to be a key. The returned function makes the certificate's
@@ -36,55 +36,56 @@ type Wishes = MessageOf<typeof wishes>;
 export function certificateFor(
   c: ReadContext,
   { role, name }: { readonly role: Role; readonly name: string },
-  asked: Wishes,
+  request: CertificateRequest,
 ): (key: SshPublicKey) => CertificateContent & { readonly warnings: readonly string[] } {
-  const kind = kindOf(role, asked.certType);
-  const { extensions, warnings } = extensionsFor(c, role, asked.extensions);
-  const keyIdOf = keyIdFor(c, { role, name }, asked.keyId);
+  const kind = kindOf(role, request.certType);
+  const { extensions, warnings } = extensionsFor(c, role, request.extensions);
+  const keyIdOf = keyIdFor(c, { role, name }, request.keyId);
   const content = {
     kind,
     nonce: c.random.bytes(32),
     serial: c.random.bytes(8),
-    principals: principalsFor(kind, role, asked.validPrincipals, c.caller.identity),
+    principals: principalsFor(kind, role, request.validPrincipals, c.caller.identity),
     // The start is at least 0, which means no start date, because SSH has no dates before 1970.
     validAfterMs: Math.max(0, c.nowMs - (role.notBeforeDurationMs ?? 0)),
-    validBeforeMs: c.nowMs + ttlFor(c, role, asked.ttlMs),
-    criticalOptions: criticalOptionsFor(role, asked.criticalOptions),
+    validBeforeMs: c.nowMs + ttlFor(c, role, request.ttlMs),
+    criticalOptions: criticalOptionsFor(role, request.criticalOptions),
     extensions,
     warnings,
   };
   return (key) => ({ ...content, key, keyId: keyIdOf(key) });
 }
 
-function kindOf(role: Role, asked: string): 'user' | 'host' {
-  const kind = asked || 'user';
+function kindOf(role: Role, requested: string): 'user' | 'host' {
+  const kind = requested || 'user';
   if (kind !== 'user' && kind !== 'host') throw invalidRequest('cert_type is "user" or "host"');
   const isAllowed = kind === 'user' ? role.allowUserCertificates : role.allowHostCertificates;
   if (!isAllowed) throw invalidRequest(`The role signs no certificates for a ${kind}`);
   return kind;
 }
 
-function ttlFor({ mount }: ReadContext, role: Role, asked: number): number {
+function ttlFor({ mount }: ReadContext, role: Role, requested: number): number {
   const { defaultMs, maxMs } = lifeTimes(mount.tuning ?? {});
   const most = role.maxTtlMs || maxMs;
-  if (asked > most) throw invalidRequest(`The role allows a ttl of ${most / 1000} seconds at most`);
-  return Math.min(asked || role.ttlMs || defaultMs, most);
+  if (requested > most)
+    throw invalidRequest(`The role allows a ttl of ${most / 1000} seconds at most`);
+  return Math.min(requested || role.ttlMs || defaultMs, most);
 }
 
 function keyIdFor(
   { caller }: ReadContext,
   { role, name }: { readonly role: Role; readonly name: string },
-  asked: string,
+  requested: string,
 ): (key: SshPublicKey) => string {
-  if (asked !== '') {
+  if (requested !== '') {
     if (!role.allowUserKeyIds) throw invalidRequest('The role chooses the key_id itself');
     // Control characters in the key id are rejected, because `sshd` writes the id into its log, where a line break
     // would begin a forged line.
-    if (/\p{Cc}/u.test(asked)) throw invalidRequest('key_id has control characters');
-    return () => asked;
+    if (/\p{Cc}/u.test(requested)) throw invalidRequest('key_id has control characters');
+    return () => requested;
   }
   const { displayName } = caller.record;
-  const usual =
+  const defaults =
     displayName === ''
       ? 'vault-{{public_key_hash}}'
       : 'vault-{{token_display_name}}-{{public_key_hash}}';
@@ -94,7 +95,7 @@ function keyIdFor(
       ['role_name', name],
       ['public_key_hash', createHash('sha256').update(blob).digest('hex')],
     ]);
-    const format = role.keyIdFormat || usual;
+    const format = role.keyIdFormat || defaults;
     return format.replace(/\{\{(\w+)\}\}/g, (all, word: string) => values.get(word) ?? all);
   };
 }
@@ -105,25 +106,25 @@ type Options = Readonly<Record<string, string>>;
  * Merges the critical options of role and request. The role's defaults, such as a forced command, apply unless the
  * request sets the same option and may do so.
  */
-function criticalOptionsFor(role: Role, asked: Options): Options {
-  const { defaultCriticalOptions: usual } = role;
+function criticalOptionsFor(role: Role, requested: Options): Options {
+  const { defaultCriticalOptions: defaults } = role;
   const allowed = partsOf(role.allowedCriticalOptions);
   const maySet = (name: string) => allowed.length === 0 || allowed.includes(name);
-  const refused = Object.keys(asked).filter((name) => !maySet(name));
+  const refused = Object.keys(requested).filter((name) => !maySet(name));
   if (refused.length > 0)
     throw invalidRequest(`The role does not allow these critical options: ${refused.join(', ')}`);
-  return { ...usual, ...asked };
+  return { ...defaults, ...requested };
 }
 
-function extensionsFor({ caller }: ReadContext, role: Role, asked: Options) {
-  const names = Object.keys(asked);
+function extensionsFor({ caller }: ReadContext, role: Role, requested: Options) {
+  const names = Object.keys(requested);
   if (names.length > 0) {
     const allowed = partsOf(role.allowedExtensions);
     const isAny = role.allowedExtensions.trim() === '*';
     const refused = names.filter((name) => !isAny && !allowed.includes(name));
     if (refused.length > 0)
       throw invalidRequest(`The role does not allow these extensions: ${refused.join(', ')}`);
-    return { extensions: asked, warnings: [] };
+    return { extensions: requested, warnings: [] };
   }
   if (!role.defaultExtensionsTemplate) return { extensions: role.defaultExtensions, warnings: [] };
   const filled = Object.entries(role.defaultExtensions).map(

@@ -87,7 +87,7 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
       response: { revision, ...shown },
       run: {
         kind: 'procedure',
-        handle: (c, asked) => submit(c, asked, { managed, name: '', isDefault: true }),
+        handle: (c, request) => submit(c, request, { managed, name: '', isDefault: true }),
       },
     }),
     defineOperation({
@@ -131,8 +131,8 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
       response: { revision, ...shown },
       run: {
         kind: 'procedure',
-        handle: (c, asked) =>
-          submit(c, asked, { managed, name: asked.issuerName, isDefault: asked.setDefault }),
+        handle: (c, request) =>
+          submit(c, request, { managed, name: request.issuerName, isDefault: request.setDefault }),
       },
     }),
   ];
@@ -140,7 +140,7 @@ function authorityOperations(managed: ManagedKeys): readonly Operation[] {
 
 async function submit(
   c: ProcedureContext,
-  asked: MessageOf<typeof keyFields>,
+  request: MessageOf<typeof keyFields>,
   {
     managed,
     name,
@@ -148,15 +148,16 @@ async function submit(
   }: { readonly managed: ManagedKeys; readonly name: string; readonly isDefault: boolean },
 ) {
   const { mount: at, nowMs } = c;
-  const named = asked.managedKeyId || asked.managedKeyName;
-  const made =
+  const named = request.managedKeyId || request.managedKeyName;
+  const created =
     named === ''
-      ? newIssuer(await submittedKey(c, asked), name, nowMs, asked.publicKey)
+      ? newIssuer(await submittedKey(c, request), name, nowMs, request.publicKey)
       : undefined;
   const { result } = await c.transact(
     (storage) => {
       const issuer =
-        made ?? newIssuer(bindManagedKey(c, managed.find(storage, at, named), 'sign'), name, nowMs);
+        created ??
+        newIssuer(bindManagedKey(c, managed.find(storage, at, named), 'sign'), name, nowMs);
       return report(addIssuer({ storage, mount: at }, issuer, isDefault));
     },
     { answer: (shown) => shown },
@@ -167,14 +168,14 @@ async function submit(
 /** @throws StrongroomError `request.invalid` */
 async function submittedKey(
   { signal }: ProcedureContext,
-  asked: MessageOf<typeof keyFields>,
+  request: MessageOf<typeof keyFields>,
 ): Promise<Uint8Array> {
-  const { privateKey, publicKey, generateSigningKey } = asked;
-  const isGiven = privateKey !== '' || publicKey !== '';
-  if (generateSigningKey === true && isGiven)
+  const { privateKey, publicKey, generateSigningKey } = request;
+  const isProvided = privateKey !== '' || publicKey !== '';
+  if (generateSigningKey === true && isProvided)
     throw invalidRequest('Give either keys of your own or generate_signing_key');
-  if (!isGiven && generateSigningKey !== false)
-    return await newKeyPair(keyTypeOf(asked, 'rsa-4096'), signal);
+  if (!isProvided && generateSigningKey !== false)
+    return await newKeyPair(keyTypeOf(request, 'rsa-4096'), signal);
   if (privateKey === '')
     throw invalidRequest('Give private_key, or have a key made with generate_signing_key');
   const pkcs8 = readPrivateKey(privateKey);
@@ -234,7 +235,7 @@ function eachIssuer(): readonly Operation[] {
       summary: 'Shows an issuer',
       capability: 'read',
       response: { revision, ...shown },
-      run: { kind: 'read', handle: (c, asked) => report(requireIssuer(c, asked.issuerRef)) },
+      run: { kind: 'read', handle: (c, request) => report(requireIssuer(c, request.issuerRef)) },
     }),
     defineOperation({
       ...one,
@@ -245,9 +246,9 @@ function eachIssuer(): readonly Operation[] {
       response: { revision, ...shown },
       run: {
         kind: 'write',
-        handle(c, asked) {
-          if (asked.issuerName === '') throw invalidRequest('issuer_name is missing');
-          return report(renameIssuer(c, requireIssuer(c, asked.issuerRef), asked.issuerName));
+        handle(c, request) {
+          if (request.issuerName === '') throw invalidRequest('issuer_name is missing');
+          return report(renameIssuer(c, requireIssuer(c, request.issuerRef), request.issuerName));
         },
       },
     }),
@@ -259,8 +260,8 @@ function eachIssuer(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const id = issuerIdOf(c, asked.issuerRef);
+        handle(c, request) {
+          const id = issuerIdOf(c, request.issuerRef);
           if (id !== undefined) deleteIssuer(c, id);
           return {};
         },
@@ -295,10 +296,10 @@ function defaultIssuer(): readonly Operation[] {
       response: { revision, default: field },
       run: {
         kind: 'write',
-        handle(c, asked) {
-          if (asked.default === '' || asked.default === 'default')
+        handle(c, request) {
+          if (request.default === '' || request.default === 'default')
             throw invalidRequest('Name the issuer by its own name or id');
-          const { id } = requireIssuer(c, asked.default);
+          const { id } = requireIssuer(c, request.default);
           setDefault(c, id);
           return { default: id };
         },
@@ -341,7 +342,7 @@ function publicKeys(): readonly Operation[] {
       request: { mount, issuerRef },
       run: {
         kind: 'read',
-        handle: (c, asked) => ({ publicKey: requireIssuer(c, asked.issuerRef).publicKey }),
+        handle: (c, request) => ({ publicKey: requireIssuer(c, request.issuerRef).publicKey }),
       },
     }),
   ];

@@ -23,14 +23,14 @@ const names = new Map<string, { readonly kind: string; readonly bits?: number }>
 
 /**
  * Converts a request's key type and length to a type of key pair.
- * @param usual the type if the request names none.
+ * @param defaults the type if the request names none.
  * @throws StrongroomError `request.invalid`
  */
 export function keyTypeOf(
   { keyType, keyBits }: MessageOf<typeof newKeyFields>,
-  usual: KeyPairType,
+  defaults: KeyPairType,
 ): KeyPairType {
-  if (keyType === '' && keyBits === 0) return usual;
+  if (keyType === '' && keyBits === 0) return defaults;
   const named = names.get(keyType || 'rsa');
   const bits = named?.bits ?? keyBits;
   const found =

@@ -76,32 +76,37 @@ function create(): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const found = await c.transact((storage) => {
           const at = { storage, mount: c.mount };
-          const stored = roles.read(at, asked.role);
-          if (stored === undefined) throw invalidRequest(`There is no role ${asked.role}`);
+          const stored = roles.read(at, request.role);
+          if (stored === undefined) throw invalidRequest(`There is no role ${request.role}`);
           if (stored.keyType !== 'otp')
             throw invalidRequest(
-              `Role ${asked.role} signs certificates at sign/, and gives no passwords`,
+              `Role ${request.role} signs certificates at sign/, and gives no passwords`,
             );
-          requireHost(stored, zeroAddressRoles(at).includes(asked.role), asked.ip);
-          return { ...stored, user: userFor(stored, asked.username) };
+          requireHost(stored, zeroAddressRoles(at).includes(request.role), request.ip);
+          return { ...stored, user: userFor(stored, request.username) };
         });
         const { user, port } = found.result;
         const key = randomUUID();
         const grant = {
           kind: 'password',
-          path: `creds/${asked.role}`,
+          path: `creds/${request.role}`,
           data: { hash: hashOf(key) },
           renewable: false,
         };
         return giveLease(c, grant, async ({ endsAtMs }) => {
-          const password: Password = { username: user, ip: asked.ip, role: asked.role, endsAtMs };
+          const password: Password = {
+            username: user,
+            ip: request.ip,
+            role: request.role,
+            endsAtMs,
+          };
           await c.transact((storage) =>
             storage.put(c.mount.area(kinds.password), [hashOf(key)], encodeRecord(password)),
           );
-          return { keyType: 'otp', key, username: user, ip: asked.ip, port };
+          return { keyType: 'otp', key, username: user, ip: request.ip, port };
         });
       },
     },
@@ -109,8 +114,8 @@ function create(): Operation {
 }
 
 /** @throws StrongroomError `request.invalid` */
-function userFor({ allowedUsers, defaultUser }: Role, asked: string): string {
-  const user = asked || defaultUser;
+function userFor({ allowedUsers, defaultUser }: Role, requested: string): string {
+  const user = requested || defaultUser;
   if (user === defaultUser || allowedUsers.trim() === '*' || partsOf(allowedUsers).includes(user))
     return user;
   throw invalidRequest(
@@ -128,10 +133,10 @@ function requireHost(found: Role, isAnywhere: boolean, address: string): void {
 }
 
 /** @throws StrongroomError `request.invalid` */
-function requireAddress(given: string): void {
-  if (isIP(given) !== 0) return;
+function requireAddress(address: string): void {
+  if (isIP(address) !== 0) return;
   throw invalidRequest(
-    given === '' ? 'Give the address of the host in ip' : `ip is no address: ${given}`,
+    address === '' ? 'Give the address of the host in ip' : `ip is no address: ${address}`,
   );
 }
 
@@ -190,9 +195,9 @@ function lookup(): Operation {
     response: { revision, roles: { type: { list: 'string' }, about: 'Their names' } },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        requireAddress(asked.ip);
-        return { roles: await rolesFor(c, asked.ip) };
+      async handle(c, request) {
+        requireAddress(request.ip);
+        return { roles: await rolesFor(c, request.ip) };
       },
     },
   });

@@ -11,21 +11,21 @@ const PRINCIPALS_MAX = 256;
 
 /**
  * The users or hosts that a certificate is valid for. The role has to allow each of them.
- * @param asked separated by commas; "": the role's default user.
+ * @param requested separated by commas; "": the role's default user.
  * @throws StrongroomError `request.invalid` naming the first one that is not allowed.
  */
 export function principalsFor(
   kind: CertificateKind,
   role: Role,
-  asked: string,
+  requested: string,
   identity: Identity,
 ): readonly string[] {
   const fill = (text: string, isTemplate: boolean) =>
     isTemplate ? filledParts(text, role, identity) : partsOf(text);
   const isUser = kind === 'user';
-  const usual = isUser ? fill(role.defaultUser, role.defaultUserTemplate) : [];
-  const given = partsOf(asked);
-  const wanted = (given.length > 0 ? [...given] : [...usual]).sort();
+  const defaults = isUser ? fill(role.defaultUser, role.defaultUserTemplate) : [];
+  const names = partsOf(requested);
+  const wanted = (names.length > 0 ? [...names] : [...defaults]).sort();
   if (wanted.length === 0) {
     if (role.allowEmptyPrincipals) return [];
     throw invalidRequest(
@@ -43,7 +43,7 @@ export function principalsFor(
     isUser ? role.allowedUsersTemplate : role.allowedDomainsTemplate,
   );
   // A role without a list allows only its default user.
-  const allowed = isUser && allowedText.trim() === '' ? usual : listed;
+  const allowed = isUser && allowedText.trim() === '' ? defaults : listed;
   if (allowed.length === 0) throw invalidRequest('Cannot sign: the role lists nobody');
   const isAllowed = isUser
     ? (name: string) => allowed.includes(name)

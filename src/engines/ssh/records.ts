@@ -34,19 +34,19 @@ export const roles = new NamedRecords<Role>({
 });
 
 /** One stored setting of an SSH mount. */
-export class Config<Kept extends object> {
+export class Config<Stored extends object> {
   readonly #path: readonly string[];
 
   constructor(name: string) {
     this.#path = [name];
   }
 
-  read({ storage, mount }: ReadsMount): Kept | undefined {
+  read({ storage, mount }: ReadsMount): Stored | undefined {
     const bytes = storage.get(mount.area(kinds.config), this.#path);
-    return bytes === undefined ? undefined : decodeRecord<Kept>(bytes);
+    return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
   }
 
-  write({ storage, mount }: WritesMount, stored: Kept): void {
+  write({ storage, mount }: WritesMount, stored: Stored): void {
     storage.put(mount.area(kinds.config), this.#path, encodeRecord(stored));
   }
 

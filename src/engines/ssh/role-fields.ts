@@ -100,10 +100,10 @@ export const listedRole = message('SshListedRole', {
 
 /** Converts `allowed_user_key_lengths` from an HTTP request, where each length is a number or a list of numbers. */
 function lengthsSent(sent: unknown): unknown {
-  const given = typeof sent === 'string' && sent.trim().startsWith('{') ? parsed(sent) : sent;
-  if (typeof given !== 'object' || given === null || Array.isArray(given)) return given ?? {};
+  const input = typeof sent === 'string' && sent.trim().startsWith('{') ? parsed(sent) : sent;
+  if (typeof input !== 'object' || input === null || Array.isArray(input)) return input ?? {};
   return Object.fromEntries(
-    Object.entries(given).map(([type, lengths]) => [type, String(lengths)]),
+    Object.entries(input).map(([type, lengths]) => [type, String(lengths)]),
   );
 }
 

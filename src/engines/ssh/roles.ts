@@ -10,7 +10,7 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates or replaces a role; omitted fields get their defaults',
       requestFields: roleFields,
-      changed: (_, asked) => newRole(asked),
+      changed: (_, request) => newRole(request),
     }),
     ...roles.others({
       dropped: dropZeroAddress,
@@ -24,8 +24,8 @@ const PORT = 22;
 const NOT_BEFORE_MS = 30_000;
 
 /** @throws StrongroomError `request.invalid` */
-function newRole(asked: MessageOf<typeof roleFields>): Role {
-  const role = changedFields(roleFields, asked, undefined);
+function newRole(request: MessageOf<typeof roleFields>): Role {
+  const role = changedFields(roleFields, request, undefined);
   const keyType = role.keyType.toLowerCase();
   if (keyType === 'otp') return { ...passwordRole(role), keyType };
   if (keyType === 'ca') return { ...certificateRole(role), keyType };

@@ -10,7 +10,7 @@ import {
   revision,
 } from '../../vault/index.ts';
 import { mountField as mount, roleField as role, warningsField } from '../common-fields.ts';
-import { certificateFor, requireKeyAllowed, wishes } from './certificate-request.ts';
+import { certificateFields, certificateFor, requireKeyAllowed } from './certificate-request.ts';
 import { requireIssuer, signerOf } from './issuers.ts';
 import { keyTypeOf, newKeyFields, sshKindOf } from './key-choice.ts';
 import { type RsaAlgorithm, signedCertificate } from './openssh/certificate.ts';
@@ -47,16 +47,16 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
         mount,
         role,
         publicKey: { type: 'string', max: 65_536, about: 'The public key, as in id_ed25519.pub' },
-        ...wishes,
+        ...certificateFields,
       },
       response: shown,
       run: {
         kind: 'read',
-        handle(c, asked) {
-          const found = requireRole(c, asked.role);
-          if (asked.publicKey === '') throw invalidRequest('Give the key to sign in public_key');
-          const key = readPublicKey(asked.publicKey);
-          return signing(c, { role: found, managed }, asked, key)(key);
+        handle(c, request) {
+          const found = requireRole(c, request.role);
+          if (request.publicKey === '') throw invalidRequest('Give the key to sign in public_key');
+          const key = readPublicKey(request.publicKey);
+          return signing(c, { role: found, managed }, request, key)(key);
         },
       },
     }),
@@ -66,7 +66,7 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
       pathTemplate: '{mount}/issue/{role}',
       engine: 'ssh',
       capability: 'update',
-      request: { mount, role, ...newKeyFields, ...wishes },
+      request: { mount, role, ...newKeyFields, ...certificateFields },
       response: {
         ...shown,
         privateKey: {
@@ -78,14 +78,14 @@ export function signOperations(managed: ManagedKeys): readonly Operation[] {
       },
       run: {
         kind: 'read',
-        async handle(c, asked) {
-          const found = requireRole(c, asked.role);
-          const type = keyTypeOf(asked, 'rsa-4096');
-          const sign = signing(c, { role: found, managed }, asked, sshKindOf(type));
+        async handle(c, request) {
+          const found = requireRole(c, request.role);
+          const type = keyTypeOf(request, 'rsa-4096');
+          const sign = signing(c, { role: found, managed }, request, sshKindOf(type));
           const pkcs8 = await newKeyPair(type, c.signal);
           const answer = await sign(publicKeyOf(softwareKey(pkcs8).publicKey));
           const privateKey = privateKeyText(pkcs8);
-          return { ...answer, privateKey, privateKeyType: asked.keyType || 'rsa' };
+          return { ...answer, privateKey, privateKeyType: request.keyType || 'rsa' };
         },
       },
     }),
@@ -107,11 +107,11 @@ function requireRole(c: ReadContext, name: string): Role {
 function signing(
   c: ReadContext,
   { role: found, managed }: { readonly role: Role; readonly managed: ManagedKeys },
-  asked: MessageOf<typeof wishes> & { readonly role: string },
+  request: MessageOf<typeof certificateFields> & { readonly role: string },
   kind: SshKeyKind,
 ) {
   requireKeyAllowed(found, kind);
-  const contentFor = certificateFor(c, { role: found, name: asked.role }, asked);
+  const contentFor = certificateFor(c, { role: found, name: request.role }, request);
   const issuer = requireIssuer(c, found.issuerRef);
   const authority = signerOf(c, issuer, managed);
   const { algorithmSigner } = found;

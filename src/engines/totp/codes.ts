@@ -24,8 +24,8 @@ export function makeCode(): Operation {
     },
     run: {
       kind: 'read',
-      handle(c, { name: given }) {
-        const { key, form: own } = requireKey(keys.read(c, given), given);
+      handle(c, { name: keyName }) {
+        const { key, form: own } = requireKey(keys.read(c, keyName), keyName);
         const step = Math.floor(c.nowMs / own.periodMs);
         return {
           code: codeOfStep(Buffer.from(key, 'base64'), step, own),
@@ -49,8 +49,8 @@ export function checkCode(): Operation {
     response: { revision, valid: { type: 'bool', about: 'Whether the code is valid' } },
     run: {
       kind: 'write',
-      handle(c, { name: given, code }) {
-        const stored = requireKey(keys.read(c, given), given);
+      handle(c, { name: keyName, code }) {
+        const stored = requireKey(keys.read(c, keyName), keyName);
         const { form: own, skew, usedUntilMs } = stored;
         if (code === '') throw invalidRequest('code is missing');
         if (!/^\d+$/.test(code) || code.length !== own.digits)
@@ -62,20 +62,20 @@ export function checkCode(): Operation {
         const step = stepOfCode(Buffer.from(stored.key, 'base64'), code, own, at);
         if (step === undefined) {
           const wrongSinceMs = isRested ? c.nowMs : stored.wrongSinceMs;
-          keys.write(c, given, { ...stored, wrong: wrong + 1, wrongSinceMs });
+          keys.write(c, keyName, { ...stored, wrong: wrong + 1, wrongSinceMs });
           return { valid: false };
         }
         if (step * own.periodMs < usedUntilMs)
           throw invalidRequest('This code was used already: wait for the next one');
-        keys.write(c, given, { ...stored, usedUntilMs: (step + 1) * own.periodMs, wrong: 0 });
+        keys.write(c, keyName, { ...stored, usedUntilMs: (step + 1) * own.periodMs, wrong: 0 });
         return { valid: true };
       },
     },
   });
 }
 
-function requireKey(stored: StoredKey | undefined, given: string): StoredKey {
-  if (stored === undefined) throw invalidRequest(`There is no key ${given}`);
+function requireKey(stored: StoredKey | undefined, keyName: string): StoredKey {
+  if (stored === undefined) throw invalidRequest(`There is no key ${keyName}`);
   return stored;
 }
 

@@ -54,8 +54,8 @@ export function putKey(): Operation {
     engine: 'totp',
     capability: 'create-or-update',
     isCreatedByEither: true,
-    exists: (storage, at, { name: given }) =>
-      keys.read({ storage, mount: at }, given) !== undefined,
+    exists: (storage, at, { name: request }) =>
+      keys.read({ storage, mount: at }, request) !== undefined,
     request: { mount, name, ...keyRequestFields },
     response: {
       revision,
@@ -74,15 +74,15 @@ export function putKey(): Operation {
     },
     run: {
       kind: 'write',
-      handle(c, given) {
-        const stored = given.generate ? newKey(c, given) : importedKey(given);
-        const before = keys.read(c, given.name);
+      handle(c, request) {
+        const stored = request.generate ? newKey(c, request) : importedKey(request);
+        const before = keys.read(c, request.name);
         // Writing the same key again must not make a used code valid again.
         const usedUntilMs = before?.key === stored.key ? before.usedUntilMs : 0;
-        keys.write(c, given.name, { ...stored, usedUntilMs });
-        if (!given.generate || given.exported === false) return {};
+        keys.write(c, request.name, { ...stored, usedUntilMs });
+        if (!request.generate || request.exported === false) return {};
         const url = urlOfKey({ ...stored, key: Buffer.from(stored.key, 'base64') });
-        const pixels = given.qrSize ?? QR_PIXELS;
+        const pixels = request.qrSize ?? QR_PIXELS;
         return pixels === 0 ? { url } : { url, barcode: pictureOf(url, pixels) };
       },
     },
@@ -98,41 +98,41 @@ function pictureOf(url: string, pixels: number): Uint8Array {
   return pngOf(qrCodeOf(url), pixels);
 }
 
-function newKey({ random }: WriteContext, given: KeyRequest): StoredKey {
-  if (given.key !== '')
+function newKey({ random }: WriteContext, request: KeyRequest): StoredKey {
+  if (request.key !== '')
     throw invalidRequest('Cannot make a key and take yours: leave out key or generate');
-  if (given.url !== '')
+  if (request.url !== '')
     throw invalidRequest('Cannot make a key and take yours: leave out url or generate');
-  if (given.accountName === '') throw invalidRequest('A new key needs an account_name');
-  if (given.issuer === '') throw invalidRequest('A new key needs an issuer');
-  const size = given.keySize ?? KEY_BYTES;
+  if (request.accountName === '') throw invalidRequest('A new key needs an account_name');
+  if (request.issuer === '') throw invalidRequest('A new key needs an issuer');
+  const size = request.keySize ?? KEY_BYTES;
   if (size === 0) throw invalidRequest('key_size is at least 1');
-  return storedKey(random.bytes(size), given);
+  return storedKey(random.bytes(size), request);
 }
 
-function importedKey(given: KeyRequest): StoredKey {
-  const parts = given.url === '' ? undefined : partsOfUrl(given.url);
-  if (given.url !== '' && parts === undefined)
+function importedKey(request: KeyRequest): StoredKey {
+  const parts = request.url === '' ? undefined : partsOfUrl(request.url);
+  if (request.url !== '' && parts === undefined)
     throw invalidRequest('Cannot read url: it begins with "otpauth://totp/"');
-  const { secret = given.key, period, digits, algorithm, issuer, accountName } = parts ?? {};
+  const { secret = request.key, period, digits, algorithm, issuer, accountName } = parts ?? {};
   if (secret === '') throw invalidRequest('Give a key or a url, or have one made with generate');
   const key = keyOfText(secret);
   if (key === undefined)
     throw invalidRequest('Cannot read key: it is base 32, the letters A-Z and 2-7');
   return storedKey(key, {
-    ...given,
-    issuer: issuer || given.issuer,
-    accountName: accountName || given.accountName,
-    periodMs: period === undefined ? given.periodMs : Number(period) * 1000,
-    digits: digits === undefined ? given.digits : Number(digits),
-    algorithm: algorithm || given.algorithm,
+    ...request,
+    issuer: issuer || request.issuer,
+    accountName: accountName || request.accountName,
+    periodMs: period === undefined ? request.periodMs : Number(period) * 1000,
+    digits: digits === undefined ? request.digits : Number(digits),
+    algorithm: algorithm || request.algorithm,
   });
 }
 
 /** @throws StrongroomError `request.invalid` */
-function storedKey(key: Uint8Array, given: KeyRequest): StoredKey {
-  const { issuer, accountName, periodMs = PERIOD_MS, digits = 6, skew = 1 } = given;
-  const algorithm = given.algorithm || 'SHA1';
+function storedKey(key: Uint8Array, request: KeyRequest): StoredKey {
+  const { issuer, accountName, periodMs = PERIOD_MS, digits = 6, skew = 1 } = request;
+  const algorithm = request.algorithm || 'SHA1';
   if (digits !== 6 && digits !== 8) throw invalidRequest('digits is 6 or 8');
   if (algorithm !== 'SHA1' && algorithm !== 'SHA256' && algorithm !== 'SHA512')
     throw invalidRequest('algorithm is SHA1, SHA256 or SHA512');

@@ -101,23 +101,23 @@ export async function resultsOfItems<Each extends Item, Result extends object>(
   run: (item: Each) => Result | Promise<Result>,
 ): Promise<readonly ResultOf<Result>[]> {
   const results: ResultOf<Result>[] = [];
-  let sinceTurn = 0;
+  let sinceYield = 0;
   for (let at = 0; at < items.length; at += together) {
-    if (sinceTurn >= atOnce) {
+    if (sinceYield >= atOnce) {
       await nextTurn();
-      sinceTurn = 0;
+      sinceYield = 0;
     }
     throwIfAborted(signal);
     const some = items.slice(at, at + together);
-    sinceTurn += some.length;
+    sinceYield += some.length;
     const [first] = some;
     if (together > 1)
       results.push(...(await Promise.all(some.map(async (one) => await resultOf(one, run)))));
     else if (first !== undefined) {
       // A result is only awaited if it is a promise, because most are available at once, and a promise for each would
       // cost as much as encrypting a small message.
-      const made = resultOf(first, run);
-      results.push(made instanceof Promise ? await made : made);
+      const outcome = resultOf(first, run);
+      results.push(outcome instanceof Promise ? await outcome : outcome);
     }
   }
   return results;
@@ -130,9 +130,9 @@ function resultOf<Each extends Item, Result extends object>(
   const { reference, unreadable } = item;
   try {
     if (unreadable !== '') throw invalid(unreadable);
-    const made = run(item);
-    if (!(made instanceof Promise)) return Object.assign(made, { reference });
-    return made.then(
+    const outcome = run(item);
+    if (!(outcome instanceof Promise)) return Object.assign(outcome, { reference });
+    return outcome.then(
       (one) => Object.assign(one, { reference }),
       (error: unknown) => failed(reference, error),
     );

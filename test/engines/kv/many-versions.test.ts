@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { kvEngine } from '../../../src/engines/index.ts';
-import { placeRequest } from '../../../src/engines/kv/messages.ts';
+import { pathRequest } from '../../../src/engines/kv/messages.ts';
 import {
   kinds,
   MAX_VERSIONS_MAX,
@@ -18,7 +18,7 @@ const fill = defineOperation({
   pathTemplate: '{mount}/fill/{path}',
   capability: 'update',
   engine: 'kv',
-  request: placeRequest,
+  request: pathRequest,
   response: {},
   run: {
     kind: 'procedure',

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { allowNames } from '../../../src/engines/pki/allowed-names.ts';
-import { type Role, roleFields, usualRole } from '../../../src/engines/pki/role-fields.ts';
+import { type Role, roleDefaults, roleFields } from '../../../src/engines/pki/role-fields.ts';
 import { changedFields } from '../../../src/vault/index.ts';
 import { noAltNames } from '../../../src/x509/alt-names.ts';
 import '../../harness/seeded-properties.ts';
@@ -9,7 +9,7 @@ import '../../harness/seeded-properties.ts';
 const asker = { displayName: 'userpass-ann', identity: undefined };
 
 function roleOf(given: Partial<Role>): Role {
-  return { ...changedFields(roleFields, {}, undefined, usualRole), requireCn: false, ...given };
+  return { ...changedFields(roleFields, {}, undefined, roleDefaults), requireCn: false, ...given };
 }
 
 /** The names in a certificate for these host names or addresses; undefined for a refusal. */

@@ -2,7 +2,7 @@ import { isRefusal, serverRefused, serverUnreachable } from '../../../accounts/i
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
 /** MySQL's error numbers for a server that is starting, stopping or overloaded. */
-const PASSING: ReadonlySet<number> = new Set([1040, 1053, 1129, 1203, 1205, 1927, 3032, 3169]);
+const TEMPORARY: ReadonlySet<number> = new Set([1040, 1053, 1129, 1203, 1205, 1927, 3032, 3169]);
 /** MySQL's error number for a client that lacks an authentication method. */
 const UNKNOWN_METHOD = 1251;
 const HINTS: Readonly<Record<number, string>> = {
@@ -55,7 +55,7 @@ export function failureOf(what: string, error: unknown): StrongroomError {
     }
     return serverUnreachable(what, whyNoAnswer(error));
   }
-  if (PASSING.has(number)) return serverUnreachable(what, `it cannot do it now (${number})`);
+  if (TEMPORARY.has(number)) return serverUnreachable(what, `it cannot do it now (${number})`);
   return serverRefused(what, String(number), HINTS[number]);
 }
 

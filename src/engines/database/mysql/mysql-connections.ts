@@ -97,7 +97,7 @@ export class MysqlConnections implements AsyncDisposable {
   async tryLogin(login: Login): Promise<number | undefined> {
     try {
       // Logs in without a database, because an account may have no right to any.
-      await this.#first((host) => this.#reach(host, login, ''));
+      await this.#first((host) => this.#probe(host, login, ''));
       return undefined;
     } catch (error) {
       const failure = failureOf(this.#at('Cannot try a login'), error);
@@ -165,14 +165,14 @@ export class MysqlConnections implements AsyncDisposable {
     for (;;) {
       signal.throwIfAborted();
       const connection = await pool.getConnection();
-      const isKept = used.has(connection.connection);
+      const isReused = used.has(connection.connection);
       used.add(connection.connection);
       try {
         await connection.query({ sql: this.#prelude(), timeout: STILL_THERE_MS });
         return connection;
       } catch (error) {
         connection.destroy();
-        if (!isKept || failureOf('', error).code === 'account.refused') throw error;
+        if (!isReused || failureOf('', error).code === 'account.refused') throw error;
       }
     }
   }
@@ -211,7 +211,7 @@ export class MysqlConnections implements AsyncDisposable {
     const { default: driver } = await import('mysql2/promise');
     const { login, details } = this.#settings;
     const { options, host: inUse } = await this.#first(async (host) => {
-      const reached = await this.#reach(host, login);
+      const reached = await this.#probe(host, login);
       if (this.#hosts.length > 1) await requireWritable(reached);
       return { options: reached, host };
     });
@@ -235,11 +235,11 @@ export class MysqlConnections implements AsyncDisposable {
    * Tries the servers in order, and uses the first that works. It stops if one rejects the login, because the others
    * would too.
    */
-  async #first<T>(ask: (host: MysqlHost) => Promise<T>): Promise<T> {
+  async #first<T>(attempt: (host: MysqlHost) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const host of this.#hosts) {
       try {
-        return await ask(host);
+        return await attempt(host);
       } catch (error) {
         failure = error;
         const refusal = failureOf('', error);
@@ -251,7 +251,7 @@ export class MysqlConnections implements AsyncDisposable {
   }
 
   /** Logs in and out again. @returns the options that worked. @throws the driver's error. */
-  async #reach(
+  async #probe(
     host: MysqlHost,
     login: Login,
     database = this.#address.database,
@@ -275,7 +275,7 @@ export class MysqlConnections implements AsyncDisposable {
   }
 
   #options(
-    place: MysqlHost,
+    target: MysqlHost,
     { username, password }: Login,
     ssl: SslOptions | undefined,
     database: string,
@@ -293,11 +293,11 @@ export class MysqlConnections implements AsyncDisposable {
       ...(ssl === undefined ? { allowPublicKeyRetrieval: true } : { ssl }),
     };
     const { reach } = this.#settings;
-    if ('socketPath' in place) {
-      reach?.require(place.socketPath);
-      return { ...common, socketPath: place.socketPath };
+    if ('socketPath' in target) {
+      reach?.require(target.socketPath);
+      return { ...common, socketPath: target.socketPath };
     }
-    const { host, port } = place;
+    const { host, port } = target;
     reach?.require(host);
     return {
       ...common,
@@ -310,10 +310,10 @@ export class MysqlConnections implements AsyncDisposable {
 
   #tls(): SslOptions | undefined {
     const { tlsCa, tlsCertificateKey, tlsSkipVerify } = this.#settings.details;
-    const isGiven = tlsCa !== '' || tlsCertificateKey !== '';
+    const hasCertificates = tlsCa !== '' || tlsCertificateKey !== '';
     const { tls } = this.#address;
-    if (tls === 'false' && !isGiven) return undefined;
-    const isVerified = !tlsSkipVerify && (isGiven || tls === 'true');
+    if (tls === 'false' && !hasCertificates) return undefined;
+    const isVerified = !tlsSkipVerify && (hasCertificates || tls === 'true');
     return {
       rejectUnauthorized: isVerified,
       verifyIdentity: isVerified,

@@ -15,7 +15,7 @@ import { readAddress, withoutPassword } from './address.ts';
 import { hasNumber, NOT_UNDERSTOOD } from './failures.ts';
 import { MysqlConnections } from './mysql-connections.ts';
 import { removeLogin } from './remove-login.ts';
-import { keepsTwoPasswords } from './server-version.ts';
+import { supportsTwoPasswords } from './server-version.ts';
 
 const RULES = {
   hasBackslashes: true,
@@ -64,7 +64,7 @@ export const mysql: DatabaseKind = {
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login,
-      doubts: [
+      warnings: [
         ...(login.password === undefined
           ? []
           : [
@@ -76,7 +76,7 @@ export const mysql: DatabaseKind = {
       ],
     };
   },
-  places: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
+  endpoints: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
     readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '').hosts.map((one) =>
       'socketPath' in one ? one.socketPath : `${one.host}:${one.port}`,
     ),
@@ -97,7 +97,7 @@ class MysqlDatabase implements Database {
   readonly #connections: MysqlConnections;
   /** The user name of the vault's own login. */
   readonly #own: string;
-  #keepsTwo: boolean | undefined;
+  #supportsTwo: boolean | undefined;
 
   constructor(settings: DatabaseSettings) {
     this.#connections = new MysqlConnections(settings);
@@ -157,24 +157,25 @@ class MysqlDatabase implements Database {
     if (statements.length > 0) return await this.#runEach(what, filled(statements, login), signal);
     const host = await this.#hostToChange(login, signal);
     const account = accountOf(login.username, host);
-    const keepsTwo = await this.#keepsTwoPasswords(signal);
+    const supportsTwo = await this.#supportsTwoPasswords(signal);
     const method = await this.#methodOf(login.username, host, signal);
     const password = quoted(login.password);
     const change = `ALTER USER ${account} IDENTIFIED ${
       method === undefined ? `BY ${password}` : `VIA ${method} USING PASSWORD(${password})`
     }`;
-    const isKept = keepsTwo && former !== undefined;
-    const discard = keepsTwo && !isKept ? [`ALTER USER ${account} DISCARD OLD PASSWORD`] : [];
-    const changes = [isKept ? `${change} RETAIN CURRENT PASSWORD` : change, ...discard];
+    const retainsPrevious = supportsTwo && former !== undefined;
+    const discard =
+      supportsTwo && !retainsPrevious ? [`ALTER USER ${account} DISCARD OLD PASSWORD`] : [];
+    const changes = [retainsPrevious ? `${change} RETAIN CURRENT PASSWORD` : change, ...discard];
     await this.#runEach(what, changes, signal);
   }
 
   keepsFormer(signal: AbortSignal): Promise<boolean> {
-    return this.#keepsTwoPasswords(signal);
+    return this.#supportsTwoPasswords(signal);
   }
 
   async dropPassword(_: Login, current: Login, signal: AbortSignal): Promise<void> {
-    if (!(await this.#keepsTwoPasswords(signal))) return;
+    if (!(await this.#supportsTwoPasswords(signal))) return;
     const account = accountOf(current.username, await this.#hostToChange(current, signal));
     const what = 'Cannot end the former password';
     await this.#run(what, `ALTER USER ${account} DISCARD OLD PASSWORD`, signal).catch(
@@ -284,13 +285,13 @@ class MysqlDatabase implements Database {
    * Whether the server supports two passwords per account. The feature is tested, because compatible servers may report
    * a MySQL version without having all of its features.
    */
-  async #keepsTwoPasswords(signal: AbortSignal): Promise<boolean> {
-    if (this.#keepsTwo === undefined) {
+  async #supportsTwoPasswords(signal: AbortSignal): Promise<boolean> {
+    if (this.#supportsTwo === undefined) {
       const what = 'Cannot ask for the version';
       const text = 'SELECT VERSION() AS version';
       const [row] = await this.#connections.query(what, text, signal);
-      this.#keepsTwo =
-        keepsTwoPasswords(String(row?.['version'])) &&
+      this.#supportsTwo =
+        supportsTwoPasswords(String(row?.['version'])) &&
         (await this.#run(what, TRY_TWO_PASSWORDS, signal).then(
           () => true,
           (error: unknown) => {
@@ -299,7 +300,7 @@ class MysqlDatabase implements Database {
           },
         ));
     }
-    return this.#keepsTwo;
+    return this.#supportsTwo;
   }
 }
 

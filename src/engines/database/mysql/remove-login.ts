@@ -27,13 +27,13 @@ export async function removeLogin(
   const accounts = found ?? [accountOf(username)];
   const login = { username, accounts };
   if (statements.length === 0) {
-    await shutOut(connections, login, signal);
+    await lockOut(connections, login, signal);
     const drops = accounts.map((account) => `DROP USER IF EXISTS ${account}`);
     return await connections.run(REMOVE, drops, signal);
   }
   // A refusal to lock the login is not final, because the role's statements may have more rights than the vault's
   // account, for example through an administrator's procedure.
-  const refusal = await refusalOf(shutOut(connections, login, signal));
+  const refusal = await refusalOf(lockOut(connections, login, signal));
   await connections.run(REMOVE, statements, signal).catch((error: unknown) => {
     // An account that may not read `mysql.user` learns only here that the login is gone.
     if (found !== undefined || !isAbsent(error)) throw error;
@@ -46,7 +46,7 @@ interface LoginAccounts {
   readonly accounts: readonly string[];
 }
 
-async function shutOut(
+async function lockOut(
   connections: MysqlConnections,
   login: LoginAccounts,
   signal: AbortSignal,

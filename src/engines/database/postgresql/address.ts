@@ -44,7 +44,7 @@ const IGNORED: ReadonlySet<string> = new Set(
  */
 export function readAddress(text: string, isEscaped = true): PostgresAddress {
   if (text.trim() === '') throw invalidRequest('connection_url is missing');
-  const given = /^postgres(?:ql)?:\/\//.test(text.trim())
+  const parsed = /^postgres(?:ql)?:\/\//.test(text.trim())
     ? fromUri(text.trim(), isEscaped)
     : fromKeywords(text);
   const {
@@ -58,7 +58,7 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     application_name: applicationName = 'strongroom',
     channel_binding: channelBinding = 'prefer',
     ...rest
-  } = given;
+  } = parsed;
   const file = Object.keys(rest).find((name) => FILES.includes(name));
   if (file !== undefined)
     throw invalidRequest(
@@ -100,8 +100,8 @@ export function withoutPassword(text: string): string {
       (all, before: string, value: string) => hidden(all, before, value.replace(/^'|'$/g, '')),
     );
   const login = userinfo?.replace(/^([^:]*:)(.*)$/s, hidden);
-  const place = rest.replace(/([?&]password=)([^&]*)/g, hidden);
-  return `${scheme}${login === undefined ? '' : `${login}@`}${place}`;
+  const location = rest.replace(/([?&]password=)([^&]*)/g, hidden);
+  return `${scheme}${login === undefined ? '' : `${login}@`}${location}`;
 }
 
 /** Splits a PostgreSQL URI. The login ends at the last "@", because the password may contain others. */
@@ -114,9 +114,9 @@ function isOwn(value: string | undefined, name: string): value is string {
 type Settings = Readonly<Record<string, string>>;
 
 function fromUri(text: string, isEscaped: boolean): Settings {
-  const [, , userinfo, place = ''] = URI.exec(text) ?? [];
+  const [, , userinfo, location = ''] = URI.exec(text) ?? [];
   const [, hosts = '', database = '', query = ''] =
-    /^([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(place) ?? [];
+    /^([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(location) ?? [];
   const decoded = (part: string) => {
     try {
       return isEscaped ? decodeURIComponent(part) : part;
@@ -131,11 +131,11 @@ function fromUri(text: string, isEscaped: boolean): Settings {
     settings[pair.slice(0, at)] = decoded(pair.slice(at + 1));
   }
   if (hosts !== '') {
-    const places = hosts.split(',').map((one) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(one));
-    if (places.some((one) => one === null))
+    const endpoints = hosts.split(',').map((one) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(one));
+    if (endpoints.some((one) => one === null))
       throw invalidRequest('connection_url has a host that is none');
-    settings['host'] = places.map((one) => (one?.[1] ?? '').replace(/^\[|\]$/g, '')).join(',');
-    settings['port'] = places.map((one) => one?.[2] ?? '').join(',');
+    settings['host'] = endpoints.map((one) => (one?.[1] ?? '').replace(/^\[|\]$/g, '')).join(',');
+    settings['port'] = endpoints.map((one) => one?.[2] ?? '').join(',');
   }
   if (database !== '') settings['dbname'] = decoded(database);
   if (userinfo !== undefined) {

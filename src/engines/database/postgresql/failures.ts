@@ -2,7 +2,7 @@ import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
 /** The SQLSTATE classes of a server that is starting, stopping or overloaded. */
-const PASSING = /^(?:08|57P|53)/;
+const TEMPORARY = /^(?:08|57P|53)/;
 /** Matches a PostgreSQL error code (SQLSTATE). None begins with E, unlike the operating system's EPIPE and EPERM. */
 const SQLSTATE = /^[0-9A-DF-Z][0-9A-Z]{4}$/;
 /** The SQLSTATE with which a read-only server, such as a standby, rejects a write. */
@@ -24,7 +24,7 @@ const HINTS: Readonly<Record<string, string>> = {
 export function failureOf(what: string, error: unknown): StrongroomError {
   if (error instanceof StrongroomError) return error;
   const code = codeOf(error);
-  if (code === undefined || !SQLSTATE.test(code) || PASSING.test(code))
+  if (code === undefined || !SQLSTATE.test(code) || TEMPORARY.test(code))
     return serverUnreachable(what, whyNoAnswer(error));
   return serverRefused(what, code, HINTS[code]);
 }

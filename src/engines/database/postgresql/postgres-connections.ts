@@ -72,13 +72,13 @@ export class PostgresConnections implements AsyncDisposable {
         throw failure(error);
       }
       // A connection stays usable after a refusal, unless the server closed it.
-      let isSpoilt = false;
+      let isBroken = false;
       const query: Query = async (text, values) => {
         try {
           return await queried(client, text, signal, values);
         } catch (error) {
           const why = failure(error);
-          isSpoilt = why.code !== 'account.refused';
+          isBroken = why.code !== 'account.refused';
           // A read-only error means that another server became the primary, so the pool is closed.
           if (why.details['code'] === READ_ONLY) this.#close(pool);
           throw why;
@@ -87,7 +87,7 @@ export class PostgresConnections implements AsyncDisposable {
       try {
         return await work(query);
       } finally {
-        client.release(isSpoilt);
+        client.release(isBroken);
       }
     });
   }
@@ -181,11 +181,11 @@ export class PostgresConnections implements AsyncDisposable {
    * Tries the servers in order, and uses the first that works. It stops if one rejects the login, because the others
    * would too.
    */
-  async #first<T>(ask: (host: Target) => Promise<T>): Promise<T> {
+  async #first<T>(attempt: (host: Target) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const host of this.#hosts) {
       try {
-        return await ask(host);
+        return await attempt(host);
       } catch (error) {
         failure = error;
         if (/^(?:28|3D|42)/.test(codeOf(error) ?? '')) throw error;

@@ -13,7 +13,7 @@ import { eachStatement, filledStatement, requireCreation } from '../statements.t
 import { readAddress, withoutPassword } from './address.ts';
 import { PostgresConnections } from './postgres-connections.ts';
 import { GRANT_LOCK, removeLoginBy, removeLogins } from './remove-logins.ts';
-import { scramVerifier, USUAL_ITERATIONS } from './scram.ts';
+import { DEFAULT_ITERATIONS, scramVerifier } from './scram.ts';
 import { type TakenPasswords, takenPasswords } from './taken-passwords.ts';
 
 const RULES = {
@@ -64,7 +64,7 @@ export const postgresql: DatabaseKind = {
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login: address.login,
-      doubts: [
+      warnings: [
         ...(address.login.password === undefined
           ? []
           : [
@@ -78,7 +78,7 @@ export const postgresql: DatabaseKind = {
       ],
     };
   },
-  places: ({ connectionUrl, disableEscaping }) =>
+  endpoints: ({ connectionUrl, disableEscaping }) =>
     readAddress(connectionUrl, !disableEscaping).hosts.map(({ host, port }) => `${host}:${port}`),
   open: (settings) => Promise.resolve(new PostgresDatabase(settings)),
 };
@@ -88,7 +88,7 @@ class PostgresDatabase implements Database {
   readonly #passwordAuthentication: string;
   readonly #random = new SystemRandom();
   /** Logins are created in batches, because grants wait for each other and for the disk anyway. */
-  readonly #made: Together<string>;
+  readonly #creations: Together<string>;
   readonly #removed: Together<string>;
   #taken: TakenPasswords | undefined;
 
@@ -96,7 +96,7 @@ class PostgresDatabase implements Database {
     const connections = new PostgresConnections(settings);
     this.#connections = connections;
     this.#passwordAuthentication = settings.details.passwordAuthentication;
-    this.#made = new Together(
+    this.#creations = new Together(
       async (texts) => {
         const text = [GRANT_LOCK, ...texts].join(NEXT);
         await connections.query(MAKE, text, AbortSignal.timeout(TOGETHER_MS));
@@ -115,7 +115,7 @@ class PostgresDatabase implements Database {
     const text =
       'SELECT rolsuper OR rolcreaterole AS may FROM pg_roles WHERE rolname = current_user';
     await this.#connections.query('Cannot log in', 'SELECT 1', signal);
-    const [row] = await this.#askIfKnown(text, signal);
+    const [row] = await this.#queryIfSupported(text, signal);
     return row?.['may'] === false
       ? ['The login of the connection may make no others: give it CREATEROLE']
       : [];
@@ -131,7 +131,7 @@ class PostgresDatabase implements Database {
     const isHarmless = creation.every((one) =>
       eachStatement(one, RULES).every((statement) => HARMLESS.test(statement)),
     );
-    if (isHarmless) await this.#made.do(text, signal);
+    if (isHarmless) await this.#creations.do(text, signal);
     else await this.#connections.query(MAKE, GRANT_LOCK + NEXT + text, signal);
   }
 
@@ -140,8 +140,11 @@ class PostgresDatabase implements Database {
     statements: readonly string[],
     signal: AbortSignal,
   ): Promise<void> {
-    const usual = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
-    const text = await this.#filled(statements.length === 0 ? usual : statements, login);
+    const defaultStatements = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
+    const text = await this.#filled(
+      statements.length === 0 ? defaultStatements : statements,
+      login,
+    );
     await this.#connections.query('Cannot renew the login', text, signal);
   }
 
@@ -150,8 +153,11 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
     { statements }: PasswordChange,
   ): Promise<void> {
-    const usual = [`ALTER ROLE "{{name}}" WITH PASSWORD '{{password}}'`];
-    const text = await this.#filled(statements.length === 0 ? usual : statements, login);
+    const defaultStatements = [`ALTER ROLE "{{name}}" WITH PASSWORD '{{password}}'`];
+    const text = await this.#filled(
+      statements.length === 0 ? defaultStatements : statements,
+      login,
+    );
     try {
       await this.#connections.query('Cannot change the password', text, signal);
     } catch (error) {
@@ -190,7 +196,7 @@ class PostgresDatabase implements Database {
   }
 
   /** Runs a query that PostgreSQL-compatible servers may not support, and returns no rows if the server refuses it. */
-  async #askIfKnown(text: string, signal: AbortSignal) {
+  async #queryIfSupported(text: string, signal: AbortSignal) {
     try {
       return await this.#connections.query('Cannot log in', text, signal);
     } catch (error) {
@@ -203,12 +209,12 @@ class PostgresDatabase implements Database {
   async #passwordForm(): Promise<TakenPasswords> {
     if (this.#passwordAuthentication === 'password') return { form: 'plain' };
     this.#taken ??= await takenPasswords(async (text) => {
-      const [row] = await this.#askIfKnown(text, AbortSignal.timeout(TOGETHER_MS));
+      const [row] = await this.#queryIfSupported(text, AbortSignal.timeout(TOGETHER_MS));
       return row;
     });
     const isWanted = this.#passwordAuthentication === 'scram-sha-256';
     return isWanted && this.#taken.form === 'plain'
-      ? { form: 'verifier', iterations: USUAL_ITERATIONS }
+      ? { form: 'verifier', iterations: DEFAULT_ITERATIONS }
       : this.#taken;
   }
 

@@ -56,7 +56,7 @@ export async function removeLoginBy(
   await connections.use(WHAT, signal, async (query) => {
     const [found] = await find(query, [name]);
     if (found === undefined) return;
-    const refusal = await refusalOf(shutOut(query, found));
+    const refusal = await refusalOf(lockOut(query, found));
     const text = await filled();
     if (refusal === undefined) {
       await query(text);
@@ -117,7 +117,7 @@ async function stepByStep(
   signal: AbortSignal,
 ): Promise<void> {
   const { name, here } = login;
-  await shutOut(query, login);
+  await lockOut(query, login);
   // The login is looked up again, because it may have created objects until its sessions ended.
   const [found] = await find(query, [name]);
   if (found === undefined) return;
@@ -133,7 +133,7 @@ async function stepByStep(
  * Refuses new sessions, and ends the open ones. After `SET ROLE` a session keeps the rights of the other role even if
  * its login is dropped.
  */
-async function shutOut(query: Query, login: FoundLogin): Promise<void> {
+async function lockOut(query: Query, login: FoundLogin): Promise<void> {
   const refusal = await refusalOf(query(`ALTER ROLE ${quotedName(login.name)} NOLOGIN`));
   // A refused membership is ignored, because the vault's account may have another right to end sessions.
   if (!login.isOurs) await refusalOf(query(grant([login.name])));

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import type { Random } from '../../../lib/index.ts';
 
 /** The default number of SCRAM iterations, which is the fewest that Java clients accept (RFC 7677 4). */
-export const USUAL_ITERATIONS = 4096;
+export const DEFAULT_ITERATIONS = 4096;
 const derive = promisify(pbkdf2);
 
 /**
@@ -15,7 +15,7 @@ const derive = promisify(pbkdf2);
 export async function scramVerifier(
   password: string,
   random: Random,
-  iterations = USUAL_ITERATIONS,
+  iterations = DEFAULT_ITERATIONS,
 ): Promise<string> {
   const salt = random.bytes(16);
   const text = password.normalize('NFKC');

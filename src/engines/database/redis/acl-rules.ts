@@ -2,7 +2,7 @@ import { invalidRequest } from '../../../lib/index.ts';
 import { statementsIn } from '../statement-fields.ts';
 
 /** The default ACL rules, which allow reading all keys. Vault uses the same for a role without rules. */
-const USUAL = ['~*', '+@read'];
+const DEFAULT_RULES = ['~*', '+@read'];
 /**
  * ACL rules that a role may not contain, because only the vault sets passwords and switches logins on or off. `nopass`
  * would admit anybody.
@@ -18,7 +18,7 @@ export function aclRules(creation: readonly string[], username: string): readonl
   const rules = statementsIn(creation)
     .flatMap((text) => text.split(/\s+(?![^{]*\}\})/))
     .filter((rule) => rule !== '');
-  if (rules.length === 0) return USUAL;
+  if (rules.length === 0) return DEFAULT_RULES;
   return rules.map((rule) => {
     if (ABOUT_LOGINS.test(rule))
       throw invalidRequest(

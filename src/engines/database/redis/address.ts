@@ -49,9 +49,9 @@ export function withoutPassword(url: string): string {
   return password === undefined ? url : url.replace(/^(\w+:\/\/[^:]*:).*@/s, '$1*****@');
 }
 
-function nodeOf(text: string, usualPort: number): RedisNode {
+function nodeOf(text: string, defaultPort: number): RedisNode {
   const [, host = '', port = ''] = /^(\[[^\]]+\]|[^:[\]\s]+)(?::(\d+))?$/.exec(text) ?? [];
-  const number = Number(port || usualPort);
+  const number = Number(port || defaultPort);
   if (host === '' || number < 1 || number > 65_535)
     throw invalidRequest(
       'host is one such as "a.example", or several: "a.example:6379,b.example:6379"',
@@ -62,12 +62,12 @@ function nodeOf(text: string, usualPort: number): RedisNode {
 function loginOf(text: string): Partial<Login> {
   const [, username = '', password = ''] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
   return {
-    ...(isGiven(username, 'username') ? { username: decoded(username) } : {}),
-    ...(isGiven(password, 'password') ? { password: decoded(password) } : {}),
+    ...(isSpecified(username, 'username') ? { username: decoded(username) } : {}),
+    ...(isSpecified(password, 'password') ? { password: decoded(password) } : {}),
   };
 }
 
-function isGiven(text: string, name: string): boolean {
+function isSpecified(text: string, name: string): boolean {
   return text !== '' && text.replace(/\s/g, '') !== `{{${name}}}`;
 }
 

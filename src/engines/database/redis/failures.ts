@@ -2,7 +2,7 @@ import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
 /** Redis' error codes for a server that is starting, or whose cluster is in trouble. */
-const PASSING = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|ERR max number of clients)/;
+const TEMPORARY = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|ERR max number of clients)/;
 const HINTS: Readonly<Record<string, string>> = {
   WRONGPASS: 'the password of the connection does not hold',
   NOAUTH: 'it wants a username and a password',
@@ -22,7 +22,7 @@ export function failureOf(
   const code = codeOf(error);
   if (code === undefined) return serverUnreachable(what, whyNoAnswer(error));
   const { message } = error as Error;
-  if (PASSING.test(message)) return serverUnreachable(what, `it cannot do it now (${code})`);
+  if (TEMPORARY.test(message)) return serverUnreachable(what, `it cannot do it now (${code})`);
   const meant = words.find((word) => message.includes(`'${word}'`));
   const hint = meant === undefined ? HINTS[code] : `it does not take ${JSON.stringify(meant)}`;
   return serverRefused(what, code, hint);

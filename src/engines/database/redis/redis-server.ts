@@ -115,11 +115,11 @@ export class RedisServer implements Disposable {
     client.on('error', () => {});
     // A separate timer covers the login, because the driver's own timeout ends once it is connected, and some servers
     // then never answer.
-    const late = setTimeout(() => client.destroy(), CONNECT_MS);
+    const timer = setTimeout(() => client.destroy(), CONNECT_MS);
     try {
       await client.connect();
     } finally {
-      clearTimeout(late);
+      clearTimeout(timer);
     }
     return client as unknown as Client;
   }

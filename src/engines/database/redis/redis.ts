@@ -18,8 +18,8 @@ import {
   type DatabaseSettings,
   type LoginStatements,
   type NewLogin,
-  PARTLY_AWAY,
   type PasswordChange,
+  UNREACHABLE_SERVERS,
 } from '../database-kind.ts';
 import { aclRules } from './acl-rules.ts';
 import { readAddress, withoutPassword } from './address.ts';
@@ -55,7 +55,7 @@ export const redis: DatabaseKind = {
     return {
       details: { ...details, connectionUrl: withoutPassword(details.connectionUrl) },
       login,
-      doubts: [
+      warnings: [
         ...(login.password === undefined
           ? []
           : [
@@ -68,7 +68,7 @@ export const redis: DatabaseKind = {
       ],
     };
   },
-  places: (details) => readAddress(details).nodes.map(({ host, port }) => `${host}:${port}`),
+  endpoints: (details) => readAddress(details).nodes.map(({ host, port }) => `${host}:${port}`),
   open: (settings) => Promise.resolve(new RedisDatabase(settings)),
 };
 
@@ -90,11 +90,11 @@ class RedisDatabase implements Database {
   async check(signal: AbortSignal): Promise<readonly string[]> {
     const what = this.#at('Cannot log in');
     // The check runs an ACL command, which needs the right to manage accounts.
-    const away = await this.#onMost(what, async (server) => {
+    const unreachable = await this.#onMost(what, async (server) => {
       await server.send(what, ['ACL', 'USERS'], signal);
     });
     return [
-      ...(away.length === 0 ? [] : [`${away.join(', ')} does not answer`]),
+      ...(unreachable.length === 0 ? [] : [`${unreachable.join(', ')} does not answer`]),
       ...(await this.restartWarnings(signal)),
     ];
   }
@@ -246,7 +246,7 @@ class RedisDatabase implements Database {
     if (away.length === 0) return;
     if (done === 0) throw serverUnreachable(what, why);
     // Unreachable servers are reported as a refusal, so that the servers that answer stay in use.
-    throw refused(what, why, { [PARTLY_AWAY]: away.join(', ') });
+    throw refused(what, why, { [UNREACHABLE_SERVERS]: away.join(', ') });
   }
 
   /**

@@ -78,7 +78,7 @@ export interface DirectoryConfig extends ReachedConfig {
   readonly version: string;
 }
 
-export const USUAL: Partial<ConfigFields> = {
+export const CONFIG_DEFAULTS: Partial<ConfigFields> = {
   url: 'ldap://127.0.0.1',
   schema: 'openldap',
   credentialType: 'password',
@@ -118,7 +118,7 @@ export interface DirectoryAccess {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function requireReach(c: ReadsMount): DirectoryAccess {
+export function requireAccess(c: ReadsMount): DirectoryAccess {
   const config = readConfig(c);
   const root = readRoot(c);
   if (config === undefined || root === undefined)
@@ -150,7 +150,7 @@ const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 /**
  * The default password policy. RACF passwords have eight characters, and not every system accepts lowercase letters.
  */
-export function usualPassword({ schema, credentialType, length }: ConfigFields): string {
+export function defaultPasswordPolicy({ schema, credentialType, length }: ConfigFields): string {
   const isShort = schema === 'racf' && credentialType !== 'phrase';
   // Active Directory requires three kinds of characters.
   const sets = [LETTERS, ...(isShort ? [] : [LETTERS.toLowerCase()]), '0123456789'];

@@ -2,7 +2,7 @@ import { invalidRequest } from '../../../lib/index.ts';
 import { defineOperation, type Operation, pluginError, revision } from '../../../vault/index.ts';
 import { mountField } from '../../common-fields.ts';
 import type { Directories } from '../directories.ts';
-import { accounts, made } from '../records.ts';
+import { accountLeases, accounts } from '../records.ts';
 import { configFields, dropConfig, readConfig, readRoot } from './config.ts';
 
 export function getConfig(): Operation {
@@ -61,7 +61,7 @@ export function deleteConfig(directories: Directories): Operation {
     run: {
       kind: 'write',
       async handle(c) {
-        if (await made.isAny(c))
+        if (await accountLeases.isAny(c))
           throw invalidRequest(
             'Cannot delete the configuration: accounts that the vault has made are still there. Revoke their leases first',
           );

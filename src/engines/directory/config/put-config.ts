@@ -6,7 +6,7 @@ import {
   ownLogin,
   planOf,
   type RotatingAccount,
-  unlessOwnHolds,
+  unlessOwnWorks,
   wakeOf,
 } from '../../../accounts/index.ts';
 import { checkSettings, warningsOfSettings } from '../../../ldap/index.ts';
@@ -26,12 +26,14 @@ import {
 import { mountField, warningsField } from '../../common-fields.ts';
 import type { Directories } from '../directories.ts';
 import { requireUnmanaged } from '../owners.ts';
-import { kinds, made } from '../records.ts';
+import { accountLeases, kinds } from '../records.ts';
 import { isSameServer } from '../same-account.ts';
 import {
+  CONFIG_DEFAULTS,
   type ConfigFields,
   configFields,
   type DirectoryConfig,
+  defaultPasswordPolicy,
   NAME_ATTRIBUTES,
   type ReachedConfig,
   readConfig,
@@ -39,13 +41,11 @@ import {
   rootPlanOf,
   secretFields,
   settingsOf,
-  USUAL,
-  usualPassword,
   writeConfig,
   writeRoot,
 } from './config.ts';
 
-const VERSION_LETTERS = 16;
+const VERSION_LENGTH = 16;
 const fields = { ...configFields, ...secretFields } as const;
 
 const request = {
@@ -75,11 +75,11 @@ export function putConfig(directories: Directories): Operation {
     exists: (storage, mount) => readConfig({ storage, mount }) !== undefined,
     request,
     response: { revision, warnings: warningsField },
-    run: { kind: 'procedure', handle: (c, asked) => put(directories, c, asked) },
+    run: { kind: 'procedure', handle: (c, request) => put(directories, c, request) },
   });
 }
 
-async function put(directories: Directories, c: ProcedureContext, asked: ConfigRequest) {
+async function put(directories: Directories, c: ProcedureContext, request: ConfigRequest) {
   const { mount } = c;
   const { result: known } = await c.transact((storage) => ({
     before: readConfig({ storage, mount }),
@@ -87,36 +87,36 @@ async function put(directories: Directories, c: ProcedureContext, asked: ConfigR
   }));
   const wanted = {
     ...withNameAttribute(
-      changedFields(fields, asked, beforeNewPlan(known.before, asked), USUAL),
-      asked,
+      changedFields(fields, request, beforeNewPlan(known.before, request), CONFIG_DEFAULTS),
+      request,
       known.before,
     ),
     isOutsideOnly: c.caller.namespace.path !== '',
   };
   const login = {
     username: wanted.binddn,
-    password: asked.bindpass ?? known.own?.login.password ?? '',
+    password: request.bindpass ?? known.own?.login.password ?? '',
   };
   await check(wanted, login, directories.isLenient);
   const stored =
-    asked.verifyConnection === false
-      ? await unlessOwnHolds((one) => directories.check(wanted, one), login, known.own)
-      : await holdingLogin((one) => directories.check(wanted, one), login, known.own);
-  const isElsewhere = known.before !== undefined && !isSameServer(known.before, wanted);
-  if (isElsewhere && asked.verifyConnection !== false)
-    await requireMadeAccounts(directories, c, wanted, stored.login);
+    request.verifyConnection === false
+      ? await unlessOwnWorks((one) => directories.check(wanted, one), login, known.own)
+      : await workingLogin((one) => directories.check(wanted, one), login, known.own);
+  const isOtherServer = known.before !== undefined && !isSameServer(known.before, wanted);
+  if (isOtherServer && request.verifyConnection !== false)
+    await requireIssuedAccounts(directories, c, wanted, stored.login);
   const dueAtMs = await nextRotationMs(rootPlanOf(wanted), c.nowMs, c.nowMs);
   await c.transact((storage) => {
     const at = { storage, mount };
     // Generates a password as a test, so that a missing password policy is reported now.
-    newPassword({ ...c, storage }, wanted.passwordPolicy, usualPassword(wanted));
-    writeConfig(at, { ...wanted, version: randomLetters(c.random, VERSION_LETTERS) });
+    newPassword({ ...c, storage }, wanted.passwordPolicy, defaultPasswordPolicy(wanted));
+    writeConfig(at, { ...wanted, version: randomLetters(c.random, VERSION_LENGTH) });
     requireUnmanaged(at, wanted.binddn);
     const root = { ...ownLogin(stored.login, known.own, readRoot(at)), dueAtMs };
     writeRoot(at, root, wakeOf(root));
   });
   directories.drop(mount);
-  return { warnings: [...warningsOfSettings(settingsOf(wanted, login)), ...stored.doubts] };
+  return { warnings: [...warningsOfSettings(settingsOf(wanted, login)), ...stored.warnings] };
 }
 
 /**
@@ -130,19 +130,19 @@ const LOOKUPS_MAX = 20;
  * their leases end, but stay usable in the previous directory.
  * @throws StrongroomError `request.invalid`
  */
-async function requireMadeAccounts(
+async function requireIssuedAccounts(
   directories: Directories,
   context: ProcedureContext,
   wanted: ReachedConfig,
   login: Login,
 ): Promise<void> {
   const { mount } = context;
-  const { result: places } = await context.transact(async (storage) => {
+  const { result: dns } = await context.transact(async (storage) => {
     const { names } = await storage.list(mount.area(kinds.made), [], { limit: LOOKUPS_MAX });
-    return names.flatMap((name) => made.read({ storage, mount }, name)?.dn ?? []);
+    return names.flatMap((name) => accountLeases.read({ storage, mount }, name)?.dn ?? []);
   });
-  if (places.length === 0) return;
-  const found = await directories.taken(wanted, login, places).catch(() => undefined);
+  if (dns.length === 0) return;
+  const found = await directories.taken(wanted, login, dns).catch(() => undefined);
   if (found === undefined)
     throw invalidRequest(
       `Cannot find the accounts that the vault has made, at the new address: revoke their leases first, below ${mount.path}/creds`,
@@ -152,11 +152,11 @@ async function requireMadeAccounts(
 /** Sets the default attribute for names, which depends on the schema. */
 function withNameAttribute(
   wanted: ConfigFields,
-  asked: ConfigRequest,
+  request: ConfigRequest,
   before: DirectoryConfig | undefined,
 ): ConfigFields {
-  const isKept = Boolean(asked.userattr) || before?.schema === wanted.schema;
-  if (isKept && wanted.userattr !== '') return wanted;
+  const isUnchanged = Boolean(request.userattr) || before?.schema === wanted.schema;
+  if (isUnchanged && wanted.userattr !== '') return wanted;
   const userattr = Object.entries(NAME_ATTRIBUTES).find(([schema]) => schema === wanted.schema);
   return { ...wanted, userattr: userattr?.[1] ?? '' };
 }
@@ -190,11 +190,11 @@ async function check(wanted: ConfigFields, login: Login, isLenient: boolean): Pr
  * @throws StrongroomError `request.invalid` if neither works, `account.server-unreachable` if the directory does not
  * answer.
  */
-async function holdingLogin(
-  ask: (login: Login) => Promise<void>,
+async function workingLogin(
+  testLogin: (login: Login) => Promise<void>,
   wanted: Login,
   stored: RotatingAccount | undefined,
-): Promise<{ readonly login: Login; readonly doubts: readonly string[] }> {
+): Promise<{ readonly login: Login; readonly warnings: readonly string[] }> {
   const own = stored?.login;
   const isChanged =
     stored !== undefined &&
@@ -202,22 +202,22 @@ async function holdingLogin(
     own?.username === wanted.username &&
     !isSameSecret(own.password, wanted.password);
   try {
-    await ask(wanted);
-    return { login: wanted, doubts: [] };
+    await testLogin(wanted);
+    return { login: wanted, warnings: [] };
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
     const isRefused = hasCode(error, 'account.refused');
     if (!isRefused && !isChanged)
       return {
         login: wanted,
-        doubts: [`${error.message}: the configuration is kept all the same`],
+        warnings: [`${error.message}: the configuration is kept all the same`],
       };
     if (!isRefused) throw error;
-    const holds = isChanged && (await ask(stored.login).then(yes, no));
-    if (!holds) throw invalidRequest(`the directory does not let the vault in: ${error.message}`);
+    const works = isChanged && (await testLogin(stored.login).then(yes, no));
+    if (!works) throw invalidRequest(`the directory does not let the vault in: ${error.message}`);
     return {
       login: stored.login,
-      doubts: ['bindpass does not hold any more: the one that the vault has set since is kept'],
+      warnings: ['bindpass does not hold any more: the one that the vault has set since is kept'],
     };
   }
 }

@@ -4,17 +4,17 @@ import { mountField } from '../../common-fields.ts';
 import type { Parts } from '../parts.ts';
 import { passwordServer } from '../password-server.ts';
 import type { Directory } from '../server/directory.ts';
-import { untilLetIn } from '../server/failures.ts';
+import { unreachableIfLockedOut } from '../server/failures.ts';
 import { sharingMounts } from '../shared-login.ts';
 import {
   CONFIG_KEY,
   type DirectoryAccess,
+  defaultPasswordPolicy,
   readConfig,
   readRoot,
-  requireReach,
+  requireAccess,
   rootPlanOf,
   roots,
-  usualPassword,
 } from './config.ts';
 
 /** Rotates the password of the vault's own account in the directory. */
@@ -26,7 +26,7 @@ export function directoryRootRotation(parts: Parts) {
     pathTemplate: '{mount}/rotate-root',
     request: { mount: mountField },
     roots,
-    requested: (at) => rootLogin(parts, at, requireReach(at)),
+    requested: (at) => rootLogin(parts, at, requireAccess(at)),
     async due(at) {
       const config = readConfig(at);
       const root = readRoot(at);
@@ -46,7 +46,7 @@ async function rootLogin(
   // The connection may be lost after the change. The previous password then fails, so the error must not make the
   // vault discard the new one.
   const use = <T>(work: (directory: Directory) => Promise<T>) =>
-    untilLetIn(directories.use(mount, access, work));
+    unreachableIfLockedOut(directories.use(mount, access, work));
   // A login name such as vault@shop.example is no distinguished name, so its entry has to be looked up first.
   const entryOf = (username: string) => ({ username, dn: username.includes('=') ? username : '' });
   return {
@@ -60,7 +60,7 @@ async function rootLogin(
     }),
     plan: rootPlanOf(config),
     passwordPolicy: config.passwordPolicy,
-    defaultPolicy: usualPassword(config),
+    defaultPolicy: defaultPasswordPolicy(config),
     share(storage, account) {
       for (const other of sharing) other.logins.follow(storage, other.mount, root.login, account);
     },

@@ -1,4 +1,4 @@
-import { givenAccount, givesAccount } from '../../../accounts/index.ts';
+import { issueAccountOperation, issuedAccountFields } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   defineOperation,
@@ -9,16 +9,16 @@ import {
 } from '../../../vault/index.ts';
 import { mountField } from '../../common-fields.ts';
 import { type TypedLeaseKind } from '../../typed-lease-kind.ts';
-import { requireReach, usualPassword } from '../config/config.ts';
+import { defaultPasswordPolicy, requireAccess } from '../config/config.ts';
 import { type LdifData, LdifTemplate } from '../ldif/ldif-template.ts';
 import { roleField } from '../names.ts';
 import type { Parts } from '../parts.ts';
-import { kinds, made } from '../records.ts';
-import { untilLetIn } from '../server/failures.ts';
+import { accountLeases, kinds } from '../records.ts';
+import { unreachableIfLockedOut } from '../server/failures.ts';
 import { accountNames, deletionOf, roles } from './roles.ts';
 
 /** The timeout for creating or removing one account. A slower directory counts as unreachable. */
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /** The data that a lease stores about its account, for the template that removes it. */
 interface AccountLease extends Omit<LdifData, 'password'> {
@@ -34,7 +34,7 @@ export function accountLease({ directories, random }: Parts): TypedLeaseKind<Acc
     async revoke(c, { data: account }) {
       const { mount } = c;
       const found = await c.transact((storage) => ({
-        reach: requireReach({ storage, mount }),
+        access: requireAccess({ storage, mount }),
         text: deletionOf({ storage, mount }, account.deletionId),
       }));
       if (found.text === undefined)
@@ -46,26 +46,27 @@ export function accountLease({ directories, random }: Parts): TypedLeaseKind<Acc
         () => account.issuedAtMs,
       );
       const records = template.fill(account);
-      const signal = AbortSignal.timeout(LIMIT_MS);
-      await untilLetIn(
-        directories.use(mount, found.reach, (directory) =>
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
+      await unreachableIfLockedOut(
+        directories.use(mount, found.access, (directory) =>
           directory.apply('Cannot remove the account', records, { all: true }, signal),
         ),
       );
     },
-    forgotten: (storage, mount, { data }) => made.delete({ storage, mount }, data.username),
+    forgotten: (storage, mount, { data }) =>
+      accountLeases.delete({ storage, mount }, data.username),
   };
 }
 
 export function makeAccount({ directories, random }: Parts): Operation {
   return defineOperation({
     name: 'directory.makeAccount',
-    ...givesAccount,
+    ...issueAccountOperation,
     summary: 'Creates an account, and returns its lifetime',
     engine: 'directory',
     request: { mount: mountField, name: roleField },
     response: {
-      ...givenAccount,
+      ...issuedAccountFields,
       distinguishedNames: {
         type: { list: 'string' },
         about: 'The entries that were created or changed, one for each record of the LDIF',
@@ -79,16 +80,16 @@ export function makeAccount({ directories, random }: Parts): Operation {
           const role = roles.read({ storage, mount }, name);
           if (role === undefined)
             throw pluginError('directory.not-found', `Cannot find the role: unknown role: ${name}`);
-          const reach = requireReach({ storage, mount });
-          const { config } = reach;
+          const access = requireAccess({ storage, mount });
+          const { config } = access;
           const password = newPassword(
             { storage, namespace: c.namespace, random },
             config.passwordPolicy,
-            usualPassword(config),
+            defaultPasswordPolicy(config),
           );
-          return { role, reach, password };
+          return { role, access, password };
         });
-        const { role, reach, password } = plan;
+        const { role, access, password } = plan;
         const { displayName } = c.caller.record;
         const roleName = name.toLowerCase();
         const username = accountNames(role, random, nowMs).make({ displayName, roleName });
@@ -109,24 +110,27 @@ export function makeAccount({ directories, random }: Parts): Operation {
         const [dn, ...more] = fill('creation_ldif', role.creationLdif, data.expiresAtMs)
           .filter(({ kind }) => kind === 'add')
           .map((record) => record.dn);
-        const places = dn === undefined ? [] : [dn, ...more];
+        const dns = dn === undefined ? [] : [dn, ...more];
         const grant = {
           kind: 'account',
           path: `creds/${roleName}`,
           data,
           ttlMs: role.defaultTtlMs,
           maxTtlMs: role.maxTtlMs,
-          noted(storage: Parameters<typeof made.write>[0]['storage'], { id }: { id: string }) {
+          noted(
+            storage: Parameters<typeof accountLeases.write>[0]['storage'],
+            { id }: { id: string },
+          ) {
             const at = { storage, mount };
-            if (made.read(at, username) !== undefined) throw taken(username);
-            made.write(at, [username], { lease: id, ...(dn === undefined ? {} : { dn }) });
+            if (accountLeases.read(at, username) !== undefined) throw taken(username);
+            accountLeases.write(at, [username], { lease: id, ...(dn === undefined ? {} : { dn }) });
           },
         };
         // A directory that is known to be unreachable fails here, before a lease is stored that would have to be
         // revoked.
-        return await directories.use(mount, reach, async (directory) => {
+        return await directories.use(mount, access, async (directory) => {
           // An existing entry must not be used, because it would be removed with the lease.
-          const known = await directory.taken(places, AbortSignal.timeout(LIMIT_MS));
+          const known = await directory.taken(dns, AbortSignal.timeout(TIMEOUT_MS));
           if (known !== undefined) throw taken(known);
           return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
             const creation = fill('creation_ldif', role.creationLdif, endsAtMs);

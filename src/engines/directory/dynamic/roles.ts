@@ -56,7 +56,7 @@ export const roles = new NamedRecords<Role>({
 });
 
 /** The default template for account names, the same as in Vault. */
-const USUAL_NAME =
+const DEFAULT_NAME_TEMPLATE =
   '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (random 10) (unix_time) }}';
 /** The maximum length of an account name, which is the limit of `cn` in most directories. */
 const NAME_BYTES_MAX = 64;
@@ -66,7 +66,12 @@ export function accountNames(
   random: Random,
   nowMs: number,
 ): AccountNames {
-  return new AccountNames(usernameTemplate || USUAL_NAME, random, NAME_BYTES_MAX, () => nowMs);
+  return new AccountNames(
+    usernameTemplate || DEFAULT_NAME_TEMPLATE,
+    random,
+    NAME_BYTES_MAX,
+    () => nowMs,
+  );
 }
 
 /** The operations for directory roles. A write keeps the values of settings that it leaves out. */
@@ -75,10 +80,10 @@ export function roleOperations(random: Random): readonly Operation[] {
     roles.put({
       summary: 'Creates a role for accounts, or changes it',
       requestFields: changeOf(fields),
-      changed(c, asked, before, name) {
-        const role = changedFields(fields, asked, before);
+      changed(c, request, before, name) {
+        const role = changedFields(fields, request, before);
         check(role, random, c.nowMs, name);
-        return { ...role, deletionId: keepDeletion(c, role.deletionLdif) };
+        return { ...role, deletionId: storeDeletion(c, role.deletionLdif) };
       },
       warnings: ({ mount }, role) => lifeTimeWarnings(mount, role),
     }),
@@ -124,7 +129,7 @@ const deletions = new MountRecords<{ readonly ldif: string }>(kinds.deletion);
  * Stores LDIF for as long as the mount exists, each text once. Accounts are removed as their role said when they were
  * created.
  */
-function keepDeletion(c: WritesMount, text: string): string {
+function storeDeletion(c: WritesMount, text: string): string {
   const id = createHash('sha256').update(text).digest('hex').slice(0, 32);
   if (deletions.read(c, id) === undefined) deletions.write(c, [id], { ldif: text });
   return id;

@@ -92,8 +92,8 @@ function recordOf([first, ...others]: readonly Line[]): LdifRecord {
 function attributesIn(lines: readonly Line[], at: number): readonly LdifAttribute[] {
   if (lines.length === 0) throw new LdifError('an entry has no attributes', at);
   const found = new Map<string, { readonly name: string; readonly values: Buffer[] }>();
-  for (const { name, value, at: place } of lines) {
-    if (name === '-') throw new LdifError('"-" stands between changes, and this adds', place);
+  for (const { name, value, at: lineNumber } of lines) {
+    if (name === '-') throw new LdifError('"-" stands between changes, and this adds', lineNumber);
     const known = found.get(name.toLowerCase());
     if (known === undefined) found.set(name.toLowerCase(), { name, values: [value.asBytes()] });
     else known.values.push(value.asBytes());
@@ -104,17 +104,17 @@ function attributesIn(lines: readonly Line[], at: number): readonly LdifAttribut
 function changesIn(lines: readonly Line[], at: number): readonly LdifChange[] {
   const changes: (LdifChange & { readonly values: Buffer[] })[] = [];
   let isOpen = false;
-  for (const { name, value, at: place } of lines) {
+  for (const { name, value, at: lineNumber } of lines) {
     const last = changes.at(-1);
     if (name === '-') isOpen = false;
     else if (isOpen && last !== undefined) {
       if (name.toLowerCase() !== last.name.toLowerCase())
-        throw new LdifError(`"${last.name}" is changed there, and not "${name}"`, place);
+        throw new LdifError(`"${last.name}" is changed there, and not "${name}"`, lineNumber);
       last.values.push(value.asBytes());
     } else {
       const operation = OPERATIONS.find((one) => one === name.toLowerCase());
       if (operation === undefined)
-        throw new LdifError('a change begins with "add:", "delete:" or "replace:"', place);
+        throw new LdifError('a change begins with "add:", "delete:" or "replace:"', lineNumber);
       changes.push({ operation, name: value.asText().trim(), values: [] });
       isOpen = true;
     }

@@ -44,7 +44,7 @@ export function checkIn(parts: Parts, isForced: boolean): Operation {
         const { result: lent } = await c.transact((storage) =>
           chosen(c, { storage, mount }, name, serviceAccountNames, isForced),
         );
-        for (const one of lent) await bringBack(parts, c, one);
+        for (const one of lent) await returnAccount(parts, c, one);
         return { checkIns: lent.map(({ username }) => username) };
       },
     },
@@ -69,10 +69,10 @@ function chosen(
     const checkOut = checkOuts.read(at, accountKey(username));
     return checkOut === undefined ? [] : [{ username, checkOut }];
   });
-  const mayBring = ({ checkOut }: Lent) =>
+  const mayReturn = ({ checkOut }: Lent) =>
     isForced || set.disableCheckInEnforcement || hasIt(c, checkOut);
   if (named.length === 0) {
-    const own = lent.filter(mayBring);
+    const own = lent.filter(mayReturn);
     if (own.length > 1)
       throw invalidRequest(
         'when multiple service accounts are checked out, the "service_account_names" to check in must be provided',
@@ -81,11 +81,11 @@ function chosen(
   }
   const known = new Set(set.serviceAccountNames.map(accountKey));
   const wanted = new Set(named.map(accountKey));
-  const stranger = named.find((one) => !known.has(accountKey(one)));
-  if (stranger !== undefined)
-    throw invalidRequest(`${JSON.stringify(stranger)} is no account of the library`);
+  const unknown = named.find((one) => !known.has(accountKey(one)));
+  if (unknown !== undefined)
+    throw invalidRequest(`${JSON.stringify(unknown)} is no account of the library`);
   const found = lent.filter(({ username }) => wanted.has(accountKey(username)));
-  const others = found.find((one) => !mayBring(one));
+  const others = found.find((one) => !mayReturn(one));
   if (others !== undefined)
     throw invalidRequest(
       `${JSON.stringify(others.username)} can't be checked in because it wasn't checked out by the caller`,
@@ -101,7 +101,7 @@ function hasIt({ caller }: ProcedureContext, { entityId, token }: CheckOut): boo
  * Returns one borrowed account. It becomes available only after its password has changed, so that the last borrower
  * doesn't know it.
  */
-async function bringBack(
+async function returnAccount(
   parts: Parts,
   c: ProcedureContext,
   { username, checkOut }: Lent,

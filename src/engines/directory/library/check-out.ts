@@ -15,7 +15,7 @@ import { managedAccount } from '../account-rotation.ts';
 import { accountKey, setField } from '../names.ts';
 import type { Parts } from '../parts.ts';
 import { accounts, kinds } from '../records.ts';
-import { untilLetIn } from '../server/failures.ts';
+import { unreachableIfLockedOut } from '../server/failures.ts';
 import {
   checkOuts,
   freeAccount,
@@ -30,7 +30,7 @@ interface CheckedOutAccount {
   readonly username: string;
 }
 
-export function lettersOf({ id }: Pick<IssuedLease, 'id'>): string {
+export function leaseKeyOf({ id }: Pick<IssuedLease, 'id'>): string {
   return id.slice(id.lastIndexOf('/') + 1);
 }
 
@@ -55,13 +55,13 @@ export function checkOutLease(parts: Parts): TypedLeaseKind<CheckedOutAccount> {
         const at = { storage, mount };
         const lent = checkOuts.read(at, key);
         // The account was returned already, and may have another borrower.
-        if (lent?.lease !== lettersOf(lease)) return undefined;
+        if (lent?.lease !== leaseKeyOf(lease)) return undefined;
         const account = accounts.read(at, key);
         const isKnown = account !== undefined && isKnownTo(account, lent);
         return isKnown ? managedAccount(parts, { ...at, namespace }, key) : undefined;
       });
       if (found !== undefined)
-        await untilLetIn(parts.rotator.rotate(c, found.rotation('requested')));
+        await unreachableIfLockedOut(parts.rotator.rotate(c, found.rotation('requested')));
     },
     async renew(c, lease) {
       const { mount } = c;
@@ -69,7 +69,7 @@ export function checkOutLease(parts: Parts): TypedLeaseKind<CheckedOutAccount> {
       const lent = await c.transact((storage) =>
         checkOuts.read({ storage, mount }, accountKey(username)),
       );
-      if (lent?.lease !== lettersOf(lease))
+      if (lent?.lease !== leaseKeyOf(lease))
         throw invalidRequest(
           `${username} is already checked in, please call check-out to regain it`,
         );
@@ -78,7 +78,7 @@ export function checkOutLease(parts: Parts): TypedLeaseKind<CheckedOutAccount> {
       const at = { storage, mount };
       const key = accountKey(lease.data.username);
       const lent = checkOuts.read(at, key);
-      if (lent?.lease !== lettersOf(lease)) return;
+      if (lent?.lease !== leaseKeyOf(lease)) return;
       checkOuts.delete(at, key);
       const account = accounts.read(at, key);
       if (account === undefined || !isKnownTo(account, lent)) return;
@@ -144,7 +144,7 @@ export function checkOut(): Operation {
 
 async function lend(
   c: ProcedureContext,
-  asked: {
+  request: {
     readonly username: string;
     readonly path: string;
     readonly ttlMs: number;
@@ -152,7 +152,7 @@ async function lend(
   },
 ) {
   const { mount, caller } = c;
-  const { username, ...times } = asked;
+  const { username, ...times } = request;
   const key = accountKey(username);
   const data: CheckedOutAccount = { username };
   const grant = {
@@ -165,7 +165,7 @@ async function lend(
       const account = freeAccount({ storage, mount }, username);
       if (account === undefined) throw new Taken();
       checkOuts.write({ storage, mount }, [key], {
-        lease: lettersOf(lease),
+        lease: leaseKeyOf(lease),
         entityId: caller.identity?.id ?? '',
         token: caller.hash,
         accessor: caller.record.accessor,

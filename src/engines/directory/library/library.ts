@@ -13,8 +13,8 @@ export function libraryOperations(parts: Parts): readonly Operation[] {
     ...sets.others({
       delete: 'Deletes a library whose accounts are all free; the accounts stay',
       shown(set) {
-        const { foundAt: _, ...told } = set;
-        return told;
+        const { foundAt: _, ...settings } = set;
+        return settings;
       },
       dropped(c, _name, set) {
         for (const username of set.serviceAccountNames) dropAccount(c, username, set);

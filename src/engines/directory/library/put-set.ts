@@ -1,4 +1,4 @@
-import { firstAccount, goesOn, isUnchangedAfter } from '../../../accounts/index.ts';
+import { firstAccount, isUnchangedAfter, rotationContinues } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   asDuty,
@@ -13,7 +13,7 @@ import {
 } from '../../../vault/index.ts';
 import { mountField } from '../../common-fields.ts';
 import { rotationOf } from '../account-rotation.ts';
-import { type DirectoryAccess, requireReach } from '../config/config.ts';
+import { type DirectoryAccess, requireAccess } from '../config/config.ts';
 import { accountKey, setField } from '../names.ts';
 import { claimAccount, releaseAccount } from '../owners.ts';
 import type { Parts } from '../parts.ts';
@@ -22,7 +22,7 @@ import { requireOnlyOne } from '../same-account.ts';
 import { type AccountSet, checkOuts, setFields, sets } from './set-records.ts';
 
 const DAY_MS = 86_400_000;
-const LOOK_MS = 10_000;
+const LOOKUP_TIMEOUT_MS = 10_000;
 /** How many passwords of a library are rotated at the same time, after the first one has succeeded. */
 const AT_ONCE = 8;
 
@@ -43,27 +43,27 @@ export function putSet(parts: Parts): Operation {
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
-        const name = sets.spelled(asked.name);
+      async handle(c, request) {
+        const name = sets.spelled(request.name);
         const { mount } = c;
         const { result: known } = await c.transact((storage) => ({
           before: sets.read({ storage, mount }, name),
-          reach: requireReach({ storage, mount }),
+          access: requireAccess({ storage, mount }),
         }));
-        const { before, reach } = known;
-        const usual = { ttlMs: DAY_MS, maxTtlMs: DAY_MS };
-        const wanted = changedFields(setFields, asked, before, usual);
+        const { before, access } = known;
+        const defaults = { ttlMs: DAY_MS, maxTtlMs: DAY_MS };
+        const wanted = changedFields(setFields, request, before, defaults);
         check(wanted);
         const had = new Set(before?.serviceAccountNames.map(accountKey));
         const added = wanted.serviceAccountNames.filter((one) => !had.has(accountKey(one)));
-        const foundAt = await find(parts, c, reach, added);
+        const foundAt = await find(parts, c, access, added);
         const joining = added.map((username) => ({
           username,
           dn: foundAt[accountKey(username)] ?? '',
         }));
         const at = { namespace: c.namespace.uuid, mount };
         await c.transact((storage) =>
-          requireOnlyOne(storage, at, reach.config, joining, parts.logins),
+          requireOnlyOne(storage, at, access.config, joining, parts.logins),
         );
         await c.transact((storage) => {
           const to = { storage, mount };
@@ -78,17 +78,18 @@ export function putSet(parts: Parts): Operation {
           for (const username of added) {
             const dn = foundAt[accountKey(username)] ?? '';
             const owner = { kind: 'library', name } as const;
-            claimAccount(to, { username, dn }, owner, reach.root.login.username);
+            claimAccount(to, { username, dn }, owner, access.root.login.username);
             accounts.write(to, [accountKey(username)], firstAccount(username, ''));
           }
           sets.write(to, name, { ...wanted, foundAt: { ...before?.foundAt, ...foundAt } });
         });
         try {
-          await changeAll(parts, c, reach, added);
+          await changeAll(parts, c, access, added);
         } catch (error) {
           // The new accounts stay if the directory may have accepted a new password, because the vault has the only
           // copy.
-          if (!isUnchangedAfter(error)) throw goesOn(`Library ${JSON.stringify(name)}`, error);
+          if (!isUnchangedAfter(error))
+            throw rotationContinues(`Library ${JSON.stringify(name)}`, error);
           // Removes the new accounts again, because their passwords are unknown and nobody could check them out.
           await c.transact((storage) => {
             const from = { storage, mount };
@@ -156,13 +157,13 @@ function check({ serviceAccountNames, ttlMs, maxTtlMs }: MessageOf<typeof setFie
 async function find(
   parts: Parts,
   c: ProcedureContext,
-  reach: DirectoryAccess,
+  access: DirectoryAccess,
   usernames: readonly string[],
 ): Promise<Readonly<Record<string, string>>> {
   const found: Record<string, string> = {};
   for (const username of usernames)
-    found[accountKey(username)] = await parts.directories.use(c.mount, reach, (directory) =>
-      directory.find({ username, dn: '' }, AbortSignal.timeout(LOOK_MS)),
+    found[accountKey(username)] = await parts.directories.use(c.mount, access, (directory) =>
+      directory.find({ username, dn: '' }, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)),
     );
   return found;
 }
@@ -174,7 +175,7 @@ async function find(
 async function changeAll(
   parts: Parts,
   c: ProcedureContext,
-  reach: DirectoryAccess,
+  access: DirectoryAccess,
   usernames: readonly string[],
 ): Promise<void> {
   const { mount } = c;
@@ -184,8 +185,8 @@ async function changeAll(
       rotationOf(parts, {
         namespace: c.namespace.uuid,
         mount,
-        reach,
-        place: { username, dn: '' },
+        access,
+        entry: { username, dn: '' },
       }),
     );
   for (let at = 0; at < usernames.length; ) {

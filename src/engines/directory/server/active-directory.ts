@@ -16,10 +16,10 @@ export async function resetPassword(
   client: Client,
   dn: string,
   password: string,
-  endsFormer: boolean,
+  endsPrevious: boolean,
 ): Promise<void> {
   await change(client, dn, [['replace', password]]);
-  if (!endsFormer) return;
+  if (!endsPrevious) return;
   try {
     await change(client, dn, [['replace', password]]);
   } catch (error) {
@@ -35,14 +35,14 @@ export async function resetOwnPassword(
   client: Client,
   dn: string,
   password: string,
-  former: string,
+  previous: string,
 ): Promise<void> {
   try {
     await resetPassword(client, dn, password, true);
   } catch (error) {
     if (causeCodeOf(error) !== resultCodes.insufficientAccessRights) throw error;
     await change(client, dn, [
-      ['delete', former],
+      ['delete', previous],
       ['add', password],
     ]);
   }
@@ -52,7 +52,7 @@ export async function resetOwnPassword(
  * Finds the entry of a login name such as NAME@DOMAIN or DOMAIN\NAME, which may be anywhere in the domain.
  * @returns "" if the directory does not reveal it.
  */
-export async function placeOfLogin(client: Client, login: string): Promise<string> {
+export async function dnOfLogin(client: Client, login: string): Promise<string> {
   const { EqualityFilter } = await import('ldapts');
   const [root] = (await client.search('', { scope: 'base', attributes: ['defaultNamingContext'] }))
     .searchEntries;

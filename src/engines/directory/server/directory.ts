@@ -10,8 +10,8 @@ import {
 import type { Random } from '../../../lib/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import type { LdifRecord } from '../ldif/ldif.ts';
-import { placeKey } from '../names.ts';
-import { placeOfLogin, resetOwnPassword } from './active-directory.ts';
+import { dnKey } from '../names.ts';
+import { dnOfLogin, resetOwnPassword } from './active-directory.ts';
 import { applyRecords } from './apply-records.ts';
 import { failureOf } from './failures.ts';
 import { addPassword, type PasswordForm, replacePassword } from './password-change.ts';
@@ -27,7 +27,7 @@ export interface AccountForm extends PasswordForm {
 }
 
 /** An account by its name, or by its distinguished name if that is configured. */
-export interface AccountPlace {
+export interface AccountRef {
   readonly username: string;
   readonly dn: string;
 }
@@ -54,7 +54,7 @@ export class Directory implements AsyncDisposable {
   readonly #random: Random;
   #client: Promise<Client> | undefined;
   /** The distinguished name of the vault's own account, after the first lookup. */
-  #ownPlace = '';
+  #ownDn = '';
 
   constructor(settings: DirectorySettings, form: AccountForm, random: Random) {
     this.#settings = settings;
@@ -64,23 +64,23 @@ export class Directory implements AsyncDisposable {
 
   /** Tests that the directory answers and accepts the vault's own account. */
   async check(signal: AbortSignal): Promise<void> {
-    await this.#ask('Cannot log in', signal, () => Promise.resolve());
+    await this.#send('Cannot log in', signal, () => Promise.resolve());
   }
 
   /**
    * Looks up the distinguished name of an account.
    * @throws StrongroomError `request.invalid` if there is none with this name, or several.
    */
-  async find(place: AccountPlace, signal: AbortSignal): Promise<string> {
-    return await this.#ask('Cannot look for the account', signal, (client) =>
-      this.#find(client, place),
+  async find(account: AccountRef, signal: AbortSignal): Promise<string> {
+    return await this.#send('Cannot look for the account', signal, (client) =>
+      this.#find(client, account),
     );
   }
 
   /** Returns the first of some distinguished names whose entry exists. */
-  async taken(places: readonly string[], signal: AbortSignal): Promise<string | undefined> {
-    return await this.#ask('Cannot look for an entry', signal, async (client) => {
-      for (const dn of places) if (await isThere(client, dn)) return dn;
+  async taken(dns: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+    return await this.#send('Cannot look for an entry', signal, async (client) => {
+      for (const dn of dns) if (await isThere(client, dn)) return dn;
       return undefined;
     });
   }
@@ -91,7 +91,7 @@ export class Directory implements AsyncDisposable {
    * @returns how the server answered the login; undefined if it did not.
    */
   async setPassword(
-    place: AccountPlace,
+    account: AccountRef,
     password: string,
     isAdded: boolean,
     signal: AbortSignal,
@@ -104,7 +104,7 @@ export class Directory implements AsyncDisposable {
       throw failureOf(what, error);
     }
     try {
-      const dn = await within(signal, this.#changePassword(client, place, password, isAdded));
+      const dn = await within(signal, this.#changePassword(client, account, password, isAdded));
       return await within(signal, client.bind(dn, password)).then(() => 'accepted', answerOf);
     } catch (error) {
       throw failureOf(what, error);
@@ -116,18 +116,18 @@ export class Directory implements AsyncDisposable {
   /** Sets an account's password, and returns the account's distinguished name. */
   async #changePassword(
     client: Client,
-    place: AccountPlace,
+    account: AccountRef,
     password: string,
     isAdded: boolean,
   ): Promise<string> {
     const { binddn, bindpass } = this.#settings;
     const own = await this.#own(client);
-    const isOwn = place.username === binddn;
-    const dn = (isOwn && own) || (await this.#find(client, place));
+    const isOwn = account.username === binddn;
+    const dn = (isOwn && own) || (await this.#find(client, account));
     // Rejects the vault's own account under another name, because changing its password here would lock the vault out.
-    if (!isOwn && placeKey(dn) === placeKey(own))
+    if (!isOwn && dnKey(dn) === dnKey(own))
       throw invalidRequest(
-        `${JSON.stringify(place.username)} is the vault's own account: rotate-root changes its password`,
+        `${JSON.stringify(account.username)} is the vault's own account: rotate-root changes its password`,
       );
     if (isOwn && this.#form.schema === 'ad') await resetOwnPassword(client, dn, password, bindpass);
     else if (isAdded) await addPassword(client, this.#form, dn, password, this.#random);
@@ -136,10 +136,10 @@ export class Directory implements AsyncDisposable {
   }
 
   /** Tests a password by logging in once, over a new connection. */
-  async tryLogin(place: AccountPlace, password: string, signal: AbortSignal): Promise<LoginAnswer> {
+  async tryLogin(account: AccountRef, password: string, signal: AbortSignal): Promise<LoginAnswer> {
     // An empty password counts as refused, because directories would accept it as an anonymous login (RFC 4513 5.1.2).
     if (password === '') return 'refused';
-    const binddn = place.dn || (await this.find(place, signal));
+    const binddn = account.dn || (await this.find(account, signal));
     let failure: unknown;
     // The first server that answers decides, because another attempt could lock the account.
     for (const url of urlsOf(this.#settings)) {
@@ -167,7 +167,7 @@ export class Directory implements AsyncDisposable {
     how: { readonly password?: string; readonly all?: boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    await this.#ask(what, signal, (client) =>
+    await this.#send(what, signal, (client) =>
       applyRecords(client, this.#form, records, { ...how, random: this.#random }),
     );
   }
@@ -177,7 +177,7 @@ export class Directory implements AsyncDisposable {
     await client?.unbind().catch(() => {});
   }
 
-  async #ask<T>(
+  async #send<T>(
     what: string,
     signal: AbortSignal,
     work: (client: Client) => Promise<T>,
@@ -209,11 +209,11 @@ export class Directory implements AsyncDisposable {
   async #own(client: Client): Promise<string> {
     const { binddn } = this.#settings;
     if (binddn.includes('=') || this.#form.schema !== 'ad') return binddn;
-    this.#ownPlace ||= await placeOfLogin(client, binddn);
-    return this.#ownPlace;
+    this.#ownDn ||= await dnOfLogin(client, binddn);
+    return this.#ownDn;
   }
 
-  async #find(client: Client, { username, dn }: AccountPlace): Promise<string> {
+  async #find(client: Client, { username, dn }: AccountRef): Promise<string> {
     if (dn !== '') return dn;
     const { userdn, userattr, upndomain } = this.#form;
     const { EqualityFilter } = await import('ldapts');
@@ -244,13 +244,13 @@ async function isThere(client: Client, dn: string): Promise<boolean> {
 }
 
 function one([entry, ...others]: readonly Entry[], what: string, where: string): string {
-  const place = `${JSON.stringify(what)} below ${JSON.stringify(where)}`;
+  const account = `${JSON.stringify(what)} below ${JSON.stringify(where)}`;
   if (entry === undefined)
     throw invalidRequest(
-      `the directory has no entry ${place}: look at userdn and userattr, or give "dn"`,
+      `the directory has no entry ${account}: look at userdn and userattr, or give "dn"`,
     );
   if (others.length > 0)
-    throw invalidRequest(`the directory has several entries ${place}: give "dn"`);
+    throw invalidRequest(`the directory has several entries ${account}: give "dn"`);
   return entry.dn;
 }
 
@@ -273,13 +273,13 @@ function isRestricted(error: unknown): boolean {
 async function within<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   work.catch(() => {});
   let stop = () => {};
-  const late = new Promise<never>((_, reject) => {
+  const aborted = new Promise<never>((_, reject) => {
     stop = () => reject(new Error('The directory takes too long'));
     if (signal.aborted) stop();
     else signal.addEventListener('abort', stop, { once: true });
   });
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, aborted]);
   } finally {
     signal.removeEventListener('abort', stop);
   }

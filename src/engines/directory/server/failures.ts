@@ -44,7 +44,7 @@ export function failureOf(what: string, error: unknown): StrongroomError {
  * Reports a directory that rejects the vault's own login as unreachable, so that the work is retried later.
  * @throws StrongroomError `account.server-unreachable`, or what `work` throws.
  */
-export async function untilLetIn<T>(work: Promise<T>): Promise<T> {
+export async function unreachableIfLockedOut<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {

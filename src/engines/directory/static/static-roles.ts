@@ -1,7 +1,7 @@
 import { hasCanary, staticRoleSupport } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import { managedAccount } from '../account-rotation.ts';
-import { requireReach } from '../config/config.ts';
+import { requireAccess } from '../config/config.ts';
 import { accountKey } from '../names.ts';
 import { claimAccount, type OwnedAccount, releaseAccount } from '../owners.ts';
 import type { Parts } from '../parts.ts';
@@ -49,13 +49,13 @@ export function directoryStaticRoles(parts: Parts) {
     }),
     account: (at, key) => managedAccount(parts, at, key),
     check(at, { settings, before }, isScheduled): StaticSettings {
-      requireReach(at);
+      requireAccess(at);
       check(settings, before, isScheduled);
       return settings;
     },
     async prepare(c, { settings, before }, skipsRotation) {
       const { mount } = c;
-      const { result: access } = await c.transact((storage) => requireReach({ storage, mount }));
+      const { result: access } = await c.transact((storage) => requireAccess({ storage, mount }));
       const { config } = access;
       if (hasCanary(settings) && config.schema !== 'openldap')
         throw invalidRequest(
@@ -80,7 +80,7 @@ export function directoryStaticRoles(parts: Parts) {
         throw invalidRequest(
           'Cannot write the static role: somebody else has written it meanwhile',
         );
-      const { root } = requireReach(at);
+      const { root } = requireAccess(at);
       claimAccount(at, entryOf(role), { kind: 'static role', name }, root.login.username);
     },
     release: (at, role) => releaseAccount(at, entryOf(role)),

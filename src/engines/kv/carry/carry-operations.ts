@@ -13,7 +13,7 @@ import {
   type StorageTransaction,
 } from '../../../vault/index.ts';
 import { SECRET } from '../../kv1/plain-secret.ts';
-import { placeRequest } from '../messages.ts';
+import { pathRequest } from '../messages.ts';
 import { moveRotation } from '../rotation/move-rotation.ts';
 import { kinds } from '../secret.ts';
 import { type Carrying, requireCarrying } from './carry-rights.ts';
@@ -38,8 +38,8 @@ const ABOUT_ONE = [
 const wholePath = { type: 'string', sensitive: true, approversRead: true, max: 4096 } as const;
 
 const carryRequest = message('KvCarryRequest', {
-  ...placeRequest,
-  path: { ...placeRequest.path, about: 'The secret, or with a final "/" a folder' },
+  ...pathRequest,
+  path: { ...pathRequest.path, about: 'The secret, or with a final "/" a folder' },
   to: { ...wholePath, about: 'The new path, such as "secret/new/db"; a folder ends with "/"' },
   after: { ...wholePath, about: 'For a folder: the `after` of the previous answer' },
 });
@@ -113,17 +113,17 @@ function carryOperation(
     response: carryResponse,
     run: {
       kind: 'procedure',
-      async handle(context, asked) {
-        const to = await targetOf(context, asked.to);
-        const from = { mount: context.mount, path: asked.path };
-        const isFolder = asked.path === '' || asked.path.endsWith('/');
+      async handle(context, request) {
+        const to = await targetOf(context, request.to);
+        const from = { mount: context.mount, path: request.path };
+        const isFolder = request.path === '' || request.path.endsWith('/');
         if (isFolder !== (to.path === '' || to.path.endsWith('/'))) {
           throw invalidRequest(
             'Cannot tell what is meant: a folder, with a final "/", goes to a folder, and a secret to a name of its own',
           );
         }
         const carrying = { how, order };
-        if (isFolder) return await carryFolder(context, carrying, from, to, asked.after);
+        if (isFolder) return await carryFolder(context, carrying, from, to, request.after);
         const rights = new CallerRights(context);
         await carryOne(context, rights, carrying, { from, to }, () => ({ carried: 1 }));
         return { carried: 1 };
@@ -198,24 +198,25 @@ async function carryFolder(
   refuseInside(from, to);
   const area = from.mount.area(isVersioned(from) ? kinds.metadata : SECRET);
   const folder = folderSegments(from.path, 'path');
-  const look = async <T>(read: Parameters<Parameters<typeof secretsBelow>[0]>[0]) =>
+  const inTransaction = async <T>(read: Parameters<Parameters<typeof secretsBelow>[0]>[0]) =>
     (await context.transact(read)).result as T;
   const passed: { readonly path: string; readonly code: string }[] = [];
   const until = performance.now() + STEP_MS;
   let carried = 0;
   let after = start;
-  for await (const name of secretsBelow(look, area, folder, start)) {
+  for await (const name of secretsBelow(inTransaction, area, folder, start)) {
     if (carried + passed.length >= SECRETS_A_STEP || performance.now() > until)
       return { carried, passedOver: passed, more: true, after };
     const path = from.path + name;
-    const place = to.path + name;
+    const targetPath = to.path + name;
     try {
       // A target inside the source folder is rejected, because the moved secret would be found again and moved deeper
       // each time.
-      if (to.mount.path === from.mount.path && place.startsWith(from.path)) throw alreadyInside();
+      if (to.mount.path === from.mount.path && targetPath.startsWith(from.path))
+        throw alreadyInside();
       await carryOne(context, rights, carrying, {
         from: { mount: from.mount, path },
-        to: { mount: to.mount, path: place },
+        to: { mount: to.mount, path: targetPath },
       });
       carried++;
     } catch (error) {

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import type { CallerRights } from '../../../vault/index.ts';
 
-export interface SecretPlace {
+export interface SecretPath {
   readonly mount: string;
   readonly path: string;
   /** Whether the mount has versions. Otherwise, a single path is used for a secret's data and metadata. */
@@ -23,8 +23,8 @@ export type Carrying = 'move' | 'copy';
 export function requireCarrying(
   rights: CallerRights,
   how: Carrying,
-  from: SecretPlace,
-  to: SecretPlace,
+  from: SecretPath,
+  to: SecretPath,
 ): void {
   // Mounts without versions have no separate path for moving and copying, so these always need the right to read.
   if (!from.isVersioned) rights.demand(at(from, 'data'), 'read');
@@ -50,13 +50,13 @@ export function requireCarrying(
  * Whether the caller could see a secret's metadata at the new path. A write counts too, because it returns the custom
  * metadata.
  */
-function wouldSeeMetadata(rights: CallerRights, to: SecretPlace): boolean {
+function wouldSeeMetadata(rights: CallerRights, to: SecretPath): boolean {
   return (
     rights.could(at(to, 'metadata'), 'read') ||
     (['update', 'patch'] as const).some((one) => rights.could(at(to, 'data'), one))
   );
 }
 
-function at({ mount, path, isVersioned }: SecretPlace, what: 'data' | 'metadata'): string {
+function at({ mount, path, isVersioned }: SecretPath, what: 'data' | 'metadata'): string {
   return isVersioned ? `${mount}/${what}/${path}` : `${mount}/${path}`;
 }

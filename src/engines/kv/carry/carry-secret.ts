@@ -43,20 +43,20 @@ interface CarryRequest {
  * @throws StrongroomError `kv.not-found`, `kv.already-there`
  */
 export async function carrySecret(
-  asked: CarryRequest,
+  request: CarryRequest,
   transact: Transact,
   answer?: () => Payload,
 ): Promise<void> {
-  const brought = new Set<string>();
+  const staged = new Set<string>();
   for (;;) {
     try {
-      await transact((storage) => finish(storage, asked, brought), answer && { answer });
+      await transact((storage) => finish(storage, request, staged), answer && { answer });
       return;
     } catch (error) {
       if (!(error instanceof TooMuchAtOnce)) throw error;
     }
-    const { result } = await transact((storage) => bring(storage, asked, brought));
-    for (const version of result) brought.add(version);
+    const { result } = await transact((storage) => stage(storage, request, staged));
+    for (const version of result) staged.add(version);
   }
 }
 
@@ -68,10 +68,10 @@ class TooMuchAtOnce extends Error {}
 
 function finish(
   storage: StorageTransaction,
-  asked: CarryRequest,
-  brought: ReadonlySet<string>,
+  request: CarryRequest,
+  staged: ReadonlySet<string>,
 ): void {
-  const { from, to, how, id } = asked;
+  const { from, to, how, id } = request;
   const source = new Secret(storage, from.mount, from.path);
   const target = new Secret(storage, to.mount, to.path);
   const record = source.requireRecord();
@@ -80,19 +80,19 @@ function finish(
     if (how === 'copy' && isCopy(target, source, record)) return;
     throw alreadyThere();
   }
-  if (brought.size > 0) requireOwnStage(storage, to, id);
-  const missing = record.versions.filter((one) => !isBrought(target, storage, to, one, brought));
-  const rest = bringWithin(storage, asked, missing);
+  if (staged.size > 0) requireOwnStage(storage, to, id);
+  const missing = record.versions.filter((one) => !isStaged(target, storage, to, one, staged));
+  const rest = stageWithin(storage, request, missing);
   if (rest.length < missing.length) throw new TooMuchAtOnce();
   writeRecord(storage, to.mount, target, {
     ...record,
     change: record.currentVersion === 0 ? 'metadata' : 'put',
     changedVersions: [record.currentVersion],
   });
-  if (brought.size > 0) settleStaged(storage, to);
+  if (staged.size > 0) settleStaged(storage, to);
   if (how === 'copy') return;
   if (rotations.read({ storage, mount: from.mount }, from.path) !== undefined)
-    asked.moveRotation(storage);
+    request.moveRotation(storage);
   const version = record.currentVersion;
   moveLeak(storage, { ...from, version }, { ...to, version });
   moveCopies(storage, from, to);
@@ -101,27 +101,27 @@ function finish(
 }
 
 /** Copies data to the new path, where it is still invisible. @returns the copied versions. */
-function bring(
+function stage(
   storage: StorageTransaction,
-  asked: CarryRequest,
-  brought: ReadonlySet<string>,
+  request: CarryRequest,
+  staged: ReadonlySet<string>,
 ): readonly string[] {
-  const { from, to } = asked;
+  const { from, to } = request;
   const record = new Secret(storage, from.mount, from.path).requireRecord();
   const target = new Secret(storage, to.mount, to.path);
   if (target.isThere()) throw alreadyThere();
   noteStaged(
     storage,
     to,
-    { id: asked.id, places: record.versions.map(({ place }) => place) },
-    asked.nowMs,
+    { id: request.id, places: record.versions.map(({ place }) => place) },
+    request.nowMs,
   );
-  const missing = record.versions.filter((one) => !isBrought(target, storage, to, one, brought));
-  return bringWithin(storage, asked, missing).map(nameOf);
+  const missing = record.versions.filter((one) => !isStaged(target, storage, to, one, staged));
+  return stageWithin(storage, request, missing).map(nameOf);
 }
 
 /** Encrypts data for its new path, as much as fits into one transaction. @returns the copied versions. */
-function bringWithin(
+function stageWithin(
   storage: StorageTransaction,
   { from, to }: CarryRequest,
   versions: readonly StoredVersion[],
@@ -151,14 +151,14 @@ function bringWithin(
  * Whether a version's data has already been copied to the target. It may be gone again, if another secret was created
  * and deleted there meanwhile.
  */
-function isBrought(
+function isStaged(
   target: Secret<StorageTransaction>,
   storage: StorageTransaction,
   to: SecretLocation,
   version: StoredVersion,
-  brought: ReadonlySet<string>,
+  staged: ReadonlySet<string>,
 ): boolean {
-  if (!brought.has(nameOf(version))) return false;
+  if (!staged.has(nameOf(version))) return false;
   return version.destroyed || storage.has(to.mount.area(kinds.data), target.dataPath(version));
 }
 

@@ -38,9 +38,9 @@ export function carryValue(
     data.fill(0);
   }
   if (how !== 'move') return;
-  const versionAt = (place: SecretLocation) =>
-    isVersioned(place)
-      ? new Secret(storage, place.mount, place.path).requireRecord().currentVersion
+  const versionAt = (location: SecretLocation) =>
+    isVersioned(location)
+      ? new Secret(storage, location.mount, location.path).requireRecord().currentVersion
       : 0;
   moveLeak(storage, { ...from, version: versionAt(from) }, { ...to, version: versionAt(to) });
   remove(storage, from);

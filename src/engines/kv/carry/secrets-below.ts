@@ -9,7 +9,7 @@ const PAGE_NAMES = 1_000;
  * @param after a path within the folder; "" for the beginning.
  */
 export async function* secretsBelow(
-  list: <T>(look: (storage: StorageView) => Promise<T>) => Promise<T>,
+  list: <T>(read: (storage: StorageView) => Promise<T>) => Promise<T>,
   area: RecordArea,
   folder: readonly string[],
   after: string,

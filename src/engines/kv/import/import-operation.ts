@@ -1,5 +1,5 @@
 import { defineOperation, message } from '../../../vault/index.ts';
-import { metadataResponse, placeRequest, putRequest, version } from '../messages.ts';
+import { metadataResponse, pathRequest, putRequest, version } from '../messages.ts';
 import { MAX_VERSIONS_MAX } from '../secret.ts';
 import { importSecret, removeImported } from './import-secret.ts';
 
@@ -19,7 +19,7 @@ const { createdAtMs, updatedAtMs, maxVersions, casRequired, deleteVersionAfterMs
 
 /** The request that imports a secret as it is in the other vault, with its original version numbers and times. */
 const request = message('KvImportRequest', {
-  ...placeRequest,
+  ...pathRequest,
   createdAtMs,
   updatedAtMs,
   maxVersions,
@@ -52,9 +52,9 @@ export const importOperation = defineOperation({
   response: message('KvImportResponse', { revision: metadataResponse.revision }),
   run: {
     kind: 'write',
-    handle(context, asked) {
-      if (asked.isGone) removeImported(context, asked);
-      else importSecret(context, asked);
+    handle(context, request) {
+      if (request.isGone) removeImported(context, request);
+      else importSecret(context, request);
       return {};
     },
   },

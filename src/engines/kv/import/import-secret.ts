@@ -47,14 +47,14 @@ type Target = Secret<StorageTransaction>;
  * Imports a secret, so that it equals the one in the other vault.
  * @throws StrongroomError `kv.changed-here`, `request.invalid`
  */
-export function importSecret(context: WriteContext, asked: ImportedSecret): void {
+export function importSecret(context: WriteContext, request: ImportedSecret): void {
   const { storage, mount } = context;
-  const { path, versions, customMetadata } = asked;
-  checkHistory(asked);
+  const { path, versions, customMetadata } = request;
+  checkHistory(request);
   checkCustomMetadata(customMetadata);
   const secret = new Secret(storage, mount, path);
   const before = secret.record();
-  if (!asked.overwrite || before?.isChanging === true) requireUntouched(context, path, before);
+  if (!request.overwrite || before?.isChanging === true) requireUntouched(context, path, before);
   const places = new Places(before, versions);
   const stored = versions.map(({ data, ...one }) => {
     const place = places.of(one.version);
@@ -68,9 +68,9 @@ export function importSecret(context: WriteContext, asked: ImportedSecret): void
   const changed = stored.filter((one) => !isSame(one, versionHere(before, one)));
   const currentVersion = versions.at(-1)?.version ?? 0;
   const record: SecretRecord = {
-    ...withSettings(before ?? newRecord(asked.createdAtMs), asked),
-    createdAtMs: asked.createdAtMs,
-    updatedAtMs: asked.updatedAtMs,
+    ...withSettings(before ?? newRecord(request.createdAtMs), request),
+    createdAtMs: request.createdAtMs,
+    updatedAtMs: request.updatedAtMs,
     currentVersion,
     customMetadata,
     versions: stored,

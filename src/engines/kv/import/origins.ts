@@ -7,7 +7,7 @@ import {
   type WriteContext,
 } from '../../../vault/index.ts';
 
-type Place = Pick<WriteContext, 'storage' | 'mount'>;
+type MountContext = Pick<WriteContext, 'storage' | 'mount'>;
 interface Origin {
   readonly mark: string;
 }
@@ -39,16 +39,16 @@ export class Origins {
    * @param mark the hash of the secret's current state; undefined if it does not exist.
    * @throws StrongroomError `kv.changed-here`
    */
-  requireSame(c: Place, path: string, mark: string | undefined): void {
+  requireSame(c: MountContext, path: string, mark: string | undefined): void {
     const origin = this.#records.read(c, ...pathSegments(path, 'path'));
     if (origin?.mark !== mark) throw changedHere(mark === undefined);
   }
 
-  note(c: Place & Pick<WriteContext, 'nowMs'>, path: string, mark: string): void {
+  note(c: MountContext & Pick<WriteContext, 'nowMs'>, path: string, mark: string): void {
     this.#records.write(c, pathSegments(path, 'path'), { mark }, c.nowMs + RETENTION_MS);
   }
 
-  forget(c: Place, path: string): void {
+  forget(c: MountContext, path: string): void {
     this.#records.delete(c, ...pathSegments(path, 'path'));
   }
 }

@@ -1,4 +1,4 @@
-import { leftBehind, type RotationOrder, requesterIn } from '../../../accounts/index.ts';
+import { followerWarnings, type RotationOrder, requesterIn } from '../../../accounts/index.ts';
 import { defineOperation, type Operation, type StorageTransaction } from '../../../vault/index.ts';
 import * as messages from '../messages.ts';
 import { forgetRotation } from '../rotation/move-rotation.ts';
@@ -42,13 +42,13 @@ export const deleteMetadata = (order: RotationOrder): Operation =>
           for (const version of record.versions) dropData(storage, mount, secret, version);
           storage.delete(mount.area(kinds.metadata), secret.metadataPath);
           if (!storage.has(mount.area(kinds.rotation), secret.metadataPath)) return {};
-          const asking = requesterIn(context, storage);
-          const warnings = await leftBehind(order, asking, { mount, name: path });
+          const requester = requesterIn(context, storage);
+          const warnings = await followerWarnings(order, requester, { mount, name: path });
           forgetRotation(order, storage, { mount, path });
           return { warnings };
         };
         while ((await context.transact(dropOldest)).result);
-        return (await context.transact(removeAll, { answer: (said) => said })).result;
+        return (await context.transact(removeAll, { answer: (response) => response })).result;
       },
     },
   });

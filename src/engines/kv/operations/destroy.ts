@@ -27,7 +27,7 @@ export const destroy = defineOperation({
       for (; versions.length - at > DROPS_MAX; at += DROPS_MAX)
         await context.transact(destroy(versions.slice(at, at + DROPS_MAX)));
       const { result } = await context.transact(destroy(versions.slice(at)), {
-        answer: (said) => said,
+        answer: (response) => response,
       });
       return result;
     },

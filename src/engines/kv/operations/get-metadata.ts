@@ -9,7 +9,7 @@ export const getMetadata = defineOperation({
   pathTemplate: '{mount}/metadata/{path}',
   capability: 'read',
   engine: 'kv',
-  request: messages.placeRequest,
+  request: messages.pathRequest,
   response: messages.metadataResponse,
   run: {
     kind: 'read',

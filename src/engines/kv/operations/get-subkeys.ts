@@ -21,10 +21,10 @@ export const getSubkeys = defineOperation({
   response: messages.getResponse,
   run: {
     kind: 'read',
-    handle({ storage, mount, nowMs }, { path, version: asked, depth }) {
+    handle({ storage, mount, nowMs }, { path, version: request, depth }) {
       const secret = new Secret(storage, mount, path);
       const record = secret.requireRecord();
-      const wanted = asked === 0 ? record.currentVersion : asked;
+      const wanted = request === 0 ? record.currentVersion : request;
       const version = versionOf(record, wanted);
       if (version === undefined) throw wanted === 0 ? secretNotFound() : versionNotFound();
       const data = isDeleted(version, nowMs) ? undefined : secret.data(version);

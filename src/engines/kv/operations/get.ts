@@ -40,9 +40,9 @@ export function getSecret(rotator: PasswordRotator): Operation {
       async procedure(c, request) {
         const { mount, nowMs, consumer } = c;
         await rotator.settled(rotationId(mount, request.path));
-        const look = (storage: ReadContext['storage']) =>
+        const readIn = (storage: ReadContext['storage']) =>
           read({ storage, mount, nowMs, consumer }, request, true);
-        return (await c.transact(look)).result ?? {};
+        return (await c.transact(readIn)).result ?? {};
       },
     },
   });
@@ -51,13 +51,13 @@ export function getSecret(rotator: PasswordRotator): Operation {
 /** Reads the version of a secret that the caller gets; undefined while a rotation is replacing the value. */
 function read(
   c: Parameters<typeof versionFor>[0],
-  { path, version: asked }: GetRequest,
+  { path, version: request }: GetRequest,
   hasWaited = false,
 ) {
   const secret = new Secret(c.storage, c.mount, path);
   const record = secret.requireRecord();
-  let wanted = asked === 0 ? record.currentVersion : asked;
-  if (record.isChanging && asked === 0) {
+  let wanted = request === 0 ? record.currentVersion : request;
+  if (record.isChanging && request === 0) {
     const theirs = versionFor(c, path, record);
     if (theirs !== NEEDS_WRITE) wanted = theirs;
     else if (!hasWaited) return undefined;

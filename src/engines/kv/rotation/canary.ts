@@ -82,8 +82,8 @@ export function promote(
   changeForAll(storage, { mount, path }, canary.version, valuesOf(state.login), nowMs);
   const untilMs = nowMs + Math.max(1_000, rotation.graceMs);
   const hasHook = rotation.hookUrl !== '' || rotation.hookProgram !== '';
-  const former = hasHook ? { former: { ...canary.former, untilMs } } : {};
-  const wakeAtMs = firstOf(state.dueAtMs, former.former?.untilMs);
-  states.write(at, path, { ...state, ...former }, wakeAtMs);
+  const previous = hasHook ? { former: { ...canary.former, untilMs } } : {};
+  const wakeAtMs = firstOf(state.dueAtMs, previous.former?.untilMs);
+  states.write(at, path, { ...state, ...previous }, wakeAtMs);
   order.passOn(storage, { mount, name: path }, nowMs);
 }

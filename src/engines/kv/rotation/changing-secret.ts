@@ -5,7 +5,7 @@ import { isDeleted, Secret, versionOf, writeRecord } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
 import type { RotatedValues } from './rotation-records.ts';
 
-export interface SecretPlace {
+export interface SecretRef {
   readonly mount: MountRef;
   readonly path: string;
 }
@@ -13,7 +13,7 @@ export interface SecretPlace {
 /** The current data of a secret, as JSON text; undefined if it is deleted or never existed. */
 export function dataNow(
   storage: StorageView,
-  { mount, path }: SecretPlace,
+  { mount, path }: SecretRef,
   nowMs: number,
 ): string | undefined {
   const secret = new Secret(storage, mount, path);
@@ -42,14 +42,14 @@ export function withValues(data: string, { values }: RotatedValues): string {
  */
 export function publish(
   storage: StorageTransaction,
-  place: SecretPlace,
+  location: SecretRef,
   values: RotatedValues,
   { nowMs, isChanging = false }: { readonly nowMs: number; readonly isChanging?: boolean },
 ): { readonly version: number; readonly formerVersion: number } {
-  const { mount, path } = place;
+  const { mount, path } = location;
   const record = new Secret(storage, mount, path).record();
   // A deleted secret is restored by this, because the new version is the only copy of the value that works.
-  const data = withValues(dataNow(storage, place, nowMs) ?? '{}', values);
+  const data = withValues(dataNow(storage, location, nowMs) ?? '{}', values);
   const formerVersion = record?.currentVersion ?? 0;
   const c = { storage, nowMs, mount };
   const { version } = writeVersion(c, path, utf8Bytes(data), formerVersion, isChanging);
@@ -62,17 +62,17 @@ export function publish(
  */
 export function changeForAll(
   storage: StorageTransaction,
-  place: SecretPlace,
+  location: SecretRef,
   version: number,
   values: RotatedValues,
   nowMs: number,
 ): void {
-  const { mount, path } = place;
+  const { mount, path } = location;
   const secret = new Secret(storage, mount, path);
   const record = secret.record();
   if (record === undefined) return;
   const isNewest = record.currentVersion === version && record.isChanging;
-  if (!isNewest) return void publish(storage, place, values, { nowMs });
+  if (!isNewest) return void publish(storage, location, values, { nowMs });
   const changed = { change: 'put', changedVersions: [version] } as const;
   writeRecord(storage, mount, secret, { ...record, ...changed, isChanging: false });
 }
@@ -80,7 +80,7 @@ export function changeForAll(
 /** Sets the flag that makes readers of a secret consult its rotation for the version that they get. */
 export function markChanging(
   storage: StorageTransaction,
-  { mount, path }: SecretPlace,
+  { mount, path }: SecretRef,
   isChanging: boolean,
 ): void {
   const secret = new Secret(storage, mount, path);

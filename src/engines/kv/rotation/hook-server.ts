@@ -22,7 +22,7 @@ const FAILED = {
 } as const;
 
 interface HookParts {
-  readonly ask: Hook;
+  readonly hook: Hook;
   readonly random: Random;
 }
 
@@ -49,7 +49,7 @@ export class HookServer implements PasswordServer {
     // The request restores the previous value if it is not for the pending one. The rotator does that when a new value
     // doesn't work.
     const isBack = next !== undefined && valuesOf(next).id !== valuesOf(login).id;
-    const answer = await this.#ask('set', login, isBack ? next : state.login, state);
+    const answer = await this.#send('set', login, isBack ? next : state.login, state);
     if (answer.kind === 'silent') throw unreachable(this.why);
     if (answer.kind === 'refused') {
       // After a refusal, the value is tested: an earlier attempt may have set it without a response, and a value that
@@ -60,7 +60,7 @@ export class HookServer implements PasswordServer {
       throw refused(why);
     }
     if (isBack) await this.#end(next, login, state);
-    else await this.#keepAnswered(valuesOf(login).id, answer);
+    else await this.#storeReturned(valuesOf(login).id, answer);
   }
 
   async tryLogin(login: Login): Promise<'accepted' | 'refused'> {
@@ -71,17 +71,17 @@ export class HookServer implements PasswordServer {
       this.why ||= `the hook answers no value for ${JSON.stringify(missing)}`;
       return 'refused';
     }
-    const answer = await this.#ask('test', login, state.login, state);
+    const answer = await this.#send('test', login, state.login, state);
     if (answer.kind === 'silent') throw unreachable(this.why);
     return answer.kind === 'done' ? 'accepted' : 'refused';
   }
 
-  async dropPassword(former: Login, current: Login): Promise<void> {
-    await this.#end(former, current, await this.#state());
+  async dropPassword(previous: Login, current: Login): Promise<void> {
+    await this.#end(previous, current, await this.#state());
   }
 
   async #end(login: Login, current: Login, state: RotationState): Promise<void> {
-    const answer = await this.#ask('retire', login, current, state);
+    const answer = await this.#send('retire', login, current, state);
     if (answer.kind === 'silent') throw unreachable(this.why);
     if (answer.kind !== 'refused') return;
     // After a refusal, the value is tested, because an earlier attempt may have retired it without a response.
@@ -95,11 +95,11 @@ export class HookServer implements PasswordServer {
     return state ?? { login: loginOf({ id: '', values: {} }), rotatedAtMs: 0, dueAtMs: 0 };
   }
 
-  async #keepAnswered(id: string, { values }: Extract<HookAnswer, { kind: 'done' }>) {
+  async #storeReturned(id: string, { values }: Extract<HookAnswer, { kind: 'done' }>) {
     const { hookFields } = this.#rotation;
     if (hookFields.length === 0) return;
-    const given = Object.entries(values).filter(([field]) => hookFields.includes(field));
-    const answered = { id, values: Object.fromEntries(given) };
+    const returned = Object.entries(values).filter(([field]) => hookFields.includes(field));
+    const answered = { id, values: Object.fromEntries(returned) };
     const { mount } = this.#c;
     await this.#c.transact((storage) => {
       const at = { storage, mount };
@@ -110,16 +110,16 @@ export class HookServer implements PasswordServer {
   }
 
   /** Sends one request to the secret's hook. @param current the value that applications use, or have used until now. */
-  async #ask(
+  async #send(
     action: HookAction,
     login: Login,
     current: Login,
     state: RotationState,
   ): Promise<HookAnswer> {
     const { mount, nowMs } = this.#c;
-    const place = { mount, path: this.#path };
+    const location = { mount, path: this.#path };
     const data =
-      (await this.#c.transact((storage) => dataNow(storage, place, nowMs))) ?? EMPTY_SECRET;
+      (await this.#c.transact((storage) => dataNow(storage, location, nowMs))) ?? EMPTY_SECRET;
     const wanted = answeredOf(state, login);
     const other = answeredOf(state, current);
     // Hooks may answer a repeated id from a cache, so each test has a new one.
@@ -138,7 +138,7 @@ export class HookServer implements PasswordServer {
     // The secret's data is inserted as JSON text, because parsing could change numbers.
     const secrets = `"data":${withValues(data, wanted)},"current":${withValues(data, other)}`;
     const body = `${JSON.stringify(about).slice(0, -1)},${secrets}}`;
-    const answer = await this.#hook.ask({
+    const answer = await this.#hook.hook({
       action,
       id,
       body,

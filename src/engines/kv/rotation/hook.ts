@@ -4,7 +4,7 @@ import type { Payload } from '../../../lib/index.ts';
 export type HookAction = 'set' | 'test' | 'retire';
 
 /** A request to a hook, which changes a secret in the system that uses it. */
-export interface HookQuestion {
+export interface HookRequest {
   readonly action: HookAction;
   /** The request's id, which is the same for all retries. */
   readonly id: string;
@@ -21,7 +21,7 @@ export type HookAnswer =
   | { readonly kind: 'silent'; readonly why: string };
 
 /** Changes a value in the system that uses it. Never throws. */
-export type Hook = (question: HookQuestion) => Promise<HookAnswer>;
+export type Hook = (request: HookRequest) => Promise<HookAnswer>;
 
 export const ANSWER_BYTES_MAX = 64 * 1024;
 
@@ -34,7 +34,7 @@ interface HookReply {
 }
 
 /** Parses a hook's response; undefined if it is invalid. An empty response is valid. */
-export function readReply(text: string, question: HookQuestion): HookReply | undefined {
+export function readReply(text: string, request: HookRequest): HookReply | undefined {
   if (text.trim() === '') return { values: {}, code: '' };
   let reply: unknown;
   try {
@@ -48,6 +48,6 @@ export function readReply(text: string, question: HookQuestion): HookReply | und
   return {
     values: typeof values === 'object' && values !== null ? (values as Payload) : {},
     // An error code that also occurs in the request is dropped, because it may be a secret.
-    code: isCode && !question.body.includes(code) ? code : '',
+    code: isCode && !request.body.includes(code) ? code : '',
   };
 }

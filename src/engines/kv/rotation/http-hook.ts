@@ -30,25 +30,25 @@ export interface HttpHookOptions {
  */
 export function httpHook(options: HttpHookOptions): Hook {
   const { timeoutMs, allowAddresses } = options;
-  const mayAsk = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
+  const mayConnect = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
   const url = new URL(options.url);
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
-  return async (question) => {
-    if (!mayAsk(host)) return { kind: 'silent', why: NOT_ALLOWED };
+  return async (request) => {
+    if (!mayConnect(host)) return { kind: 'silent', why: NOT_ALLOWED };
     const signal = AbortSignal.timeout(timeoutMs);
-    const ask = async (): Promise<HookAnswer> => {
+    const send = async (): Promise<HookAnswer> => {
       try {
         const { status, bytes } = await askOutside(url, {
           method: 'POST',
-          headers: signedHeaders(question.id, question.body, options.key),
-          body: question.body,
+          headers: signedHeaders(request.id, request.body, options.key),
+          body: request.body,
           ca: options.ca,
           answerBytesMax: ANSWER_BYTES_MAX,
-          lookup: lookUpOnly(mayAsk),
+          lookup: lookUpOnly(mayConnect),
           mayUseProxy: true,
           signal,
         });
-        const reply = readReply(Buffer.from(bytes).toString(), question);
+        const reply = readReply(Buffer.from(bytes).toString(), request);
         const isDone = status >= 200 && status < 300;
         if (isDone && reply !== undefined) return { kind: 'done', values: reply.values };
         if (isDone) return { kind: 'silent', why: 'its answer is no JSON' };
@@ -61,13 +61,13 @@ export function httpHook(options: HttpHookOptions): Hook {
       }
     };
     for (const pauseMs of PAUSES_MS) {
-      const answer = await ask();
+      const answer = await send();
       const isFinal = answer.kind !== 'silent' || answer.why === NOT_ALLOWED;
       if (isFinal || signal.aborted) return answer;
       await sleep(systemClock, pauseMs);
-      if (!(await question.isWanted())) return answer;
+      if (!(await request.isWanted())) return answer;
     }
-    return await ask();
+    return await send();
   };
 }
 

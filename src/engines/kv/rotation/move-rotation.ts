@@ -1,14 +1,14 @@
 import type { RotationOrder } from '../../../accounts/index.ts';
 import type { StorageTransaction } from '../../../vault/index.ts';
-import type { SecretPlace } from './changing-secret.ts';
+import type { SecretRef } from './changing-secret.ts';
 import { firstOf, rotations, states } from './rotation-records.ts';
 
 /** Moves a rotation together with its secret, even during a change or to another mount. */
 export function moveRotation(
   order: RotationOrder,
   storage: StorageTransaction,
-  from: SecretPlace,
-  to: SecretPlace,
+  from: SecretRef,
+  to: SecretRef,
 ): void {
   const [before, behind] = [
     { storage, mount: from.mount },
@@ -30,7 +30,7 @@ export function moveRotation(
 export function forgetRotation(
   order: RotationOrder,
   storage: StorageTransaction,
-  { mount, path }: SecretPlace,
+  { mount, path }: SecretRef,
 ): void {
   order.forget(storage, { mount, name: path });
   rotations.delete({ storage, mount }, path);

@@ -10,7 +10,7 @@ export const orderedSecrets: OrderedRotations = {
   kind: kinds.rotationFollowers,
   segments: (path) => pathSegments(path, 'path'),
   seenBy: (path) => [`rotation/${path}`, `rotate/${path}`],
-  look(at, path) {
+  stateOf(at, path) {
     const rotation = rotations.read(at, path);
     const account = states.read(at, path);
     if (rotation === undefined || account === undefined) return undefined;

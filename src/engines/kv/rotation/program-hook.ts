@@ -24,10 +24,10 @@ interface Ended {
  * arguments and environments.
  */
 export function programHook(path: string, timeoutMs: number): Hook {
-  return async (question) => {
-    const { status, output, stopped } = await run(path, `${question.body}\n`, timeoutMs);
+  return async (request) => {
+    const { status, output, stopped } = await run(path, `${request.body}\n`, timeoutMs);
     if (stopped !== '') return { kind: 'silent', why: stopped };
-    const reply = readReply(output, question);
+    const reply = readReply(output, request);
     if (status === 0 && reply !== undefined) return { kind: 'done', values: reply.values };
     if (status === 0) return { kind: 'silent', why: 'its output is no JSON' };
     const code = reply?.code ?? '';

@@ -34,7 +34,7 @@ async function rotateWhenDue(
   c: SecretRotationContext,
   path: string,
 ): Promise<void> {
-  const found = await look(c, path);
+  const found = await readRotation(c, path);
   if (found === undefined) return;
   const { rotation, state } = found;
   if (state.canary !== undefined && state.canary.why === undefined) {
@@ -62,7 +62,7 @@ async function goOn(
   c: SecretRotationContext,
   account: SecretAccount,
 ): Promise<void> {
-  await account.retireFormer();
+  await account.retirePrevious();
   await parts.rotator.rotateWhenDue(c, account);
 }
 
@@ -77,20 +77,20 @@ export async function rotateNow(
   path: string,
   isLeaked = false,
 ): Promise<void> {
-  const found = await look(c, path);
+  const found = await readRotation(c, path);
   if (found === undefined) return;
   const { state } = found;
   await c.transact((storage) => {
     const { canary } = state;
     if (canary !== undefined && (!isLeaked || canary.why !== undefined)) throw isTried();
-    if (isLeaked) noteLeak(storage, parts, c, path);
+    if (isLeaked) recordLeak(storage, parts, c, path);
   });
-  const { rotation } = (await look(c, path)) ?? found;
+  const { rotation } = (await readRotation(c, path)) ?? found;
   const account = new SecretAccount(parts, c, path, rotation);
-  const lookAgain = async () => (await look(c, path))?.state ?? state;
+  const rereadState = async () => (await readRotation(c, path))?.state ?? state;
   await c.transact((storage) => retireSoon(storage, c, path));
   await worked(parts, c, path, state, () => goOn(parts, c, account));
-  const after = await lookAgain();
+  const after = await rereadState();
   if (isRotated(state, after)) return;
   if (state.next !== undefined) throw notYet(after);
   await worked(parts, c, path, after, async () => {
@@ -98,7 +98,7 @@ export async function rotateNow(
       await parts.rotator.rotate(c, account);
     } catch (error) {
       if (!hasCode(error, ...FAILURES)) throw error;
-      throw notYet(await lookAgain());
+      throw notYet(await rereadState());
     }
   });
 }
@@ -136,7 +136,7 @@ function notYet({ next, why = 'Cannot change the secret' }: RotationState): Stro
   return new StrongroomError(FAILURES[next === undefined ? 0 : 1], why);
 }
 
-function look(c: SecretRotationContext, path: string) {
+function readRotation(c: SecretRotationContext, path: string) {
   return c.transact((storage) => {
     const at = { storage, mount: c.mount };
     const [rotation, state] = [rotations.read(at, path), states.read(at, path)];
@@ -152,7 +152,7 @@ const atOnce = { graceMs: 0, canaryConsumers: [], canaryPercent: 0 } as const;
  * Marks a secret as leaked and its rotation as due now, so that a new leader would continue it. If there is a trial,
  * everybody gets its value first.
  */
-function noteLeak(
+function recordLeak(
   storage: StorageTransaction,
   { order }: RotationParts,
   c: SecretRotationContext,
@@ -181,10 +181,10 @@ async function worked(
   } catch (error) {
     if (!hasCode(error, ...FAILURES)) throw error;
     // This records a previous value that could not be retired. The rotator stores failed changes itself.
-    await c.transact((storage) => noteStuck(storage, c, path, error.message));
+    await c.transact((storage) => recordStuck(storage, c, path, error.message));
     throw error;
   } finally {
-    const { state: after } = (await look(c, path)) ?? {};
+    const { state: after } = (await readRotation(c, path)) ?? {};
     const isFailed = (after?.failures ?? 0) > (before.failures ?? 0);
     // A rotation with a trial is only counted when the trial has ended.
     const isDone = after !== undefined && isRotated(before, after) && after.canary === undefined;
@@ -267,7 +267,7 @@ function retireSoon(
   states.write(at, path, { ...state, former: { ...state.former, untilMs: nowMs } }, nowMs);
 }
 
-function noteStuck(
+function recordStuck(
   storage: StorageTransaction,
   { mount, nowMs, log }: SecretRotationContext,
   path: string,

@@ -1,12 +1,12 @@
 import {
   beforeNewPlan,
+  followerWarnings,
   hasCanary,
-  leftBehind,
   namedAfter,
   putAfter,
   requesterIn,
   requirePredecessorsRotated,
-  shownStanding,
+  rotationStatus,
 } from '../../../accounts/index.ts';
 import { StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import {
@@ -46,9 +46,9 @@ import {
 } from './rotation-fields.ts';
 import { firstOf, type RotationState, rotations, states, valuesOf } from './rotation-records.ts';
 import { shownState, stateFields } from './rotation-state.ts';
-import { usualPassword } from './secret-account.ts';
+import { defaultPasswordPolicy } from './secret-account.ts';
 
-const place = messages.placeRequest;
+const location = messages.pathRequest;
 const ROTATION = '{mount}/rotation/{path}';
 /**
  * The path that runs a rotation. It differs from that of the settings, so that a policy can allow the one without the
@@ -85,7 +85,7 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
     engine: 'kv',
     exists: (storage, mount, { path }) => rotations.read({ storage, mount }, path) !== undefined,
     request: {
-      ...place,
+      ...location,
       ...changeOf(rotationFields),
       hookKey: {
         type: 'string',
@@ -105,32 +105,32 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
     },
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const { path, hookKey } = asked;
+      async handle(c, request) {
+        const { path, hookKey } = request;
         const rights = new CallerRights(c);
         for (const capability of ['read', 'update'] as const)
           rights.demand(`${c.mount.path}/data/${path}`, capability);
         const before = rotations.read(c, path);
-        const given = changedFields(rotationFields, asked, beforeNewPlan(before, asked));
-        const isUsual = given.fields.length === 0 && given.hookFields.length === 0;
-        const settings = isUsual ? { ...given, fields: ['password'] } : given;
+        const merged = changedFields(rotationFields, request, beforeNewPlan(before, request));
+        const usesDefaultField = merged.fields.length === 0 && merged.hookFields.length === 0;
+        const settings = usesDefaultField ? { ...merged, fields: ['password'] } : merged;
         await checkSettings(settings);
         hooks.requireProgram(settings.hookProgram);
         if (hookKey !== '') checkKey(hookKey);
         // Generates a password as a test, so that a missing policy is reported now and not when the secret has to
         // change.
-        newPassword(c, settings.passwordPolicy, usualPassword(settings.length));
+        newPassword(c, settings.passwordPolicy, defaultPasswordPolicy(settings.length));
         if (dataNow(c.storage, { mount: c.mount, path }, c.nowMs) === undefined)
           throw secretNotFound();
         if (hasCanary(settings)) requireTwoVersions(c, path);
         const own = { mount: c.mount, name: path };
-        const isOrdered = asked.after !== undefined;
-        await putAfter(order, c, own, asked.after?.items);
+        const isOrdered = request.after !== undefined;
+        await putAfter(order, c, own, request.after?.items);
         const isKeyNeeded = settings.hookUrl !== '';
         const known = hookKey || before?.hookKey || '';
-        const isMade = isKeyNeeded && known === '';
-        const made = isMade ? newKey(random.bytes(KEY_BYTES)) : '';
-        const key = isKeyNeeded ? known || made : '';
+        const isGenerated = isKeyNeeded && known === '';
+        const generatedKey = isGenerated ? newKey(random.bytes(KEY_BYTES)) : '';
+        const key = isKeyNeeded ? known || generatedKey : '';
         rotations.write(c, path, {
           ...settings,
           after: isOrdered ? [] : settings.after,
@@ -144,7 +144,7 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
         const isBegun = state.next !== undefined || state.canary !== undefined;
         const wakeAtMs = isBegun ? 1 : firstOf(dueAtMs, state.former?.untilMs);
         states.write(c, path, { ...state, dueAtMs }, wakeAtMs);
-        return { hookKey: made };
+        return { hookKey: generatedKey };
       },
     },
   });
@@ -171,16 +171,16 @@ const getRotation = ({ order }: RotationParts): Operation =>
     pathTemplate: ROTATION,
     capability: 'read',
     engine: 'kv',
-    request: place,
+    request: location,
     response: { revision, ...rotationFields },
     run: {
       kind: 'read',
       async handle(c, { path }) {
         const found = rotations.read(c, path);
         if (found === undefined) throw rotationNotFound();
-        const { hookKey: _, namespacePath: __, asked: ___, ...told } = found;
+        const { hookKey: _, namespacePath: __, asked: ___, ...settings } = found;
         const after = await namedAfter(order, c.storage, { mount: c.mount, name: path });
-        return { ...told, after: after.map(({ name }) => name) };
+        return { ...settings, after: after.map(({ name }) => name) };
       },
     },
   });
@@ -193,7 +193,7 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
     capability: 'delete',
     engine: 'kv',
     request: {
-      ...place,
+      ...location,
       force: {
         type: 'bool',
         about:
@@ -212,8 +212,8 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
             'Cannot delete the rotation: two values of the secret may work, and nobody would retire the other one; wait for that, or use force and do it yourself',
           );
         markChanging(c.storage, { mount: c.mount, path }, false);
-        if (state?.next !== undefined) keepUnsure(c, path, state);
-        const warnings = await leftBehind(order, c, { mount: c.mount, name: path });
+        if (state?.next !== undefined) storePendingValue(c, path, state);
+        const warnings = await followerWarnings(order, c, { mount: c.mount, name: path });
         forgetRotation(order, c.storage, { mount: c.mount, path });
         return { warnings };
       },
@@ -224,13 +224,13 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
  * Stores the pending value of an interrupted rotation as the secret's previous version, because it is unknown which
  * value works and only the vault has the new one.
  */
-function keepUnsure(c: WriteContext, path: string, { next, answered }: RotationState): void {
-  const place = { mount: c.mount, path };
-  const before = dataNow(c.storage, place, c.nowMs);
+function storePendingValue(c: WriteContext, path: string, { next, answered }: RotationState): void {
+  const location = { mount: c.mount, path };
+  const before = dataNow(c.storage, location, c.nowMs);
   if (before === undefined || next === undefined) return;
   const { id, values } = valuesOf(next);
   const shown = answered?.id === id ? answered.values : {};
-  const { version } = publish(c.storage, place, { id, values: { ...values, ...shown } }, c);
+  const { version } = publish(c.storage, location, { id, values: { ...values, ...shown } }, c);
   writeVersion(c, path, utf8Bytes(before), version);
 }
 
@@ -287,7 +287,7 @@ function takeBackRotation(parts: RotationParts): Operation {
     capability: 'delete',
     engine: 'kv',
     makesNew: true,
-    request: place,
+    request: location,
     response: { revision, ...stateFields },
     run: {
       kind: 'procedure',
@@ -315,7 +315,7 @@ function runRotation(parts: RotationParts): Operation {
     // Marked as `makesNew`, so that writes to the secret don't have to wait for the hook, which may be slow.
     makesNew: true,
     request: {
-      ...place,
+      ...location,
       leaked: {
         type: 'bool',
         about: 'The value has leaked: give everybody the new one at once, then end the old one',
@@ -352,7 +352,7 @@ const getState = (parts: RotationParts): Operation =>
     pathTemplate: ROTATE,
     capability: 'read',
     engine: 'kv',
-    request: place,
+    request: location,
     response: { revision, ...stateFields },
     run: {
       kind: 'read',
@@ -365,11 +365,11 @@ const getState = (parts: RotationParts): Operation =>
 
 async function stateAt(
   { order }: RotationParts,
-  c: Parameters<typeof shownStanding>[1] & ReadsMount & { readonly mount: MountRef },
+  c: Parameters<typeof rotationStatus>[1] & ReadsMount & { readonly mount: MountRef },
   path: string,
 ) {
-  const standing = await shownStanding(order, c, { mount: c.mount, name: path });
-  return shownState(states.read(c, path) ?? never, standing);
+  const status = await rotationStatus(order, c, { mount: c.mount, name: path });
+  return shownState(states.read(c, path) ?? never, status);
 }
 
 function notYet(why: string): StrongroomError {

@@ -53,19 +53,19 @@ export interface RotationState extends RotatingAccount {
 }
 
 /** Records with the same path as their secret. */
-class BesideSecrets<Kept extends object> {
-  readonly #records: MountRecords<Kept>;
+class BesideSecrets<Stored extends object> {
+  readonly #records: MountRecords<Stored>;
 
   constructor(kind: number) {
     this.#records = new MountRecords(kind);
   }
 
-  read(c: ReadsMount, path: string): Kept | undefined {
+  read(c: ReadsMount, path: string): Stored | undefined {
     return this.#records.read(c, ...pathSegments(path, 'path'));
   }
 
   /** Stores the record for a secret's path. @param dueAtMs 0 for no deadline. */
-  write(c: WritesMount, path: string, stored: Kept, dueAtMs = 0): void {
+  write(c: WritesMount, path: string, stored: Stored, dueAtMs = 0): void {
     this.#records.write(c, pathSegments(path, 'path'), stored, dueAtMs);
   }
 

@@ -1,8 +1,8 @@
-import { type ShownStanding, standingFields } from '../../../accounts/index.ts';
+import { type RotationStatus, statusFields } from '../../../accounts/index.ts';
 import type { MessageSpec } from '../../../vault/index.ts';
 import type { RotationState } from './rotation-records.ts';
 
-const { phase, why, waitsFor, remedy } = standingFields;
+const { phase, why, waitsFor, remedy } = statusFields;
 
 /** The state of a rotation in a response. */
 export const stateFields = {
@@ -18,10 +18,10 @@ export const stateFields = {
 
 export function shownState(
   { former, failures = 0, rotatedAtMs, dueAtMs }: RotationState,
-  standing: ShownStanding,
+  status: RotationStatus,
 ) {
   return {
-    ...standing,
+    ...status,
     lastRotationAtMs: rotatedAtMs,
     nextRotationAtMs: dueAtMs,
     formerUntilMs: former?.untilMs ?? 0,

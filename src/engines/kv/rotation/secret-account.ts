@@ -54,8 +54,8 @@ export class SecretAccount implements RotationOf {
   readonly #fields: readonly string[];
 
   constructor(parts: RotationParts, c: SecretRotationContext, path: string, rotation: Rotation) {
-    const ask = parts.hooks.of(rotation);
-    this.#hook = ask && new HookServer(c, path, rotation, { ask, random: parts.random });
+    const hook = parts.hooks.of(rotation);
+    this.#hook = hook && new HookServer(c, path, rotation, { hook, random: parts.random });
     this.id = rotationId(c.mount, path);
     this.graceMs = Math.max(GRACE_MS_MIN, rotation.graceMs);
     this.windowMs = rotation.rotationWindowMs;
@@ -83,14 +83,14 @@ export class SecretAccount implements RotationOf {
     const { mount } = this.#c;
     const before = states.read({ storage, mount }, this.#path);
     if (isPublished(before, account)) this.#publish(storage, account, before, wakeAtMs);
-    else this.#note(storage, account, before, wakeAtMs);
+    else this.#recordChange(storage, account, before, wakeAtMs);
   }
 
   /**
    * Retires the previous value before the secret changes again, so that at most two values work.
    * @throws StrongroomError `account.refused`, `account.server-unreachable`
    */
-  async retireFormer(): Promise<void> {
+  async retirePrevious(): Promise<void> {
     const { mount, nowMs } = this.#c;
     const found = await this.#c.transact((storage) => {
       const state = states.read({ storage, mount }, this.#path);
@@ -114,9 +114,9 @@ export class SecretAccount implements RotationOf {
     const { random } = this.#parts;
     const { fields, length, passwordPolicy } = this.#rotation;
     const from = { storage, namespace: { uuid: this.#c.namespace }, random };
-    const usual = usualPassword(length);
-    const made = () => newPassword(from, passwordPolicy, usual);
-    const values = fields.map((field): [string, string] => [field, made()]);
+    const defaultPolicy = defaultPasswordPolicy(length);
+    const generate = () => newPassword(from, passwordPolicy, defaultPolicy);
+    const values = fields.map((field): [string, string] => [field, generate()]);
     return loginOf({ id: hex(random.bytes(12)), values: Object.fromEntries(values) });
   }
 
@@ -124,8 +124,8 @@ export class SecretAccount implements RotationOf {
   isHeldUp(storage: StorageTransaction, nowMs: number): boolean {
     const at = { storage, mount: this.#c.mount };
     if (states.read(at, this.#path)?.isLeaked === true) return false;
-    const place = { mount: this.#c.mount, name: this.#path };
-    return this.#parts.order.obstacleOf(storage, place, nowMs) !== undefined;
+    const ref = { mount: this.#c.mount, name: this.#path };
+    return this.#parts.order.obstacleOf(storage, ref, nowMs) !== undefined;
   }
 
   plan(atMs: number): Promise<number> {
@@ -133,7 +133,7 @@ export class SecretAccount implements RotationOf {
   }
 
   /** Records that a change has begun or failed. */
-  #note(
+  #recordChange(
     storage: StorageTransaction,
     account: RotatingAccount,
     before: RotationState | undefined,
@@ -223,7 +223,7 @@ function withReason(account: RotatingAccount, why: string): RotatingAccount {
 }
 
 /** Returns the default password policy for rotated secrets. @param length 0 for the default. */
-export function usualPassword(length: number): string {
+export function defaultPasswordPolicy(length: number): string {
   return `
 length = ${length || LENGTH}
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyz" min-chars = 1 }

@@ -39,8 +39,8 @@ const RSA_BITS = { min: 2048, max: 4096 };
 const EXPONENT_CHARACTERS_MAX = 6;
 
 /** Parses and validates the JWK of an ACME client. @throws AcmeProblem `badPublicKey` */
-export function readAccountKey(given: unknown): AccountKey {
-  const jwk = (typeof given === 'object' && given !== null ? given : {}) as Jwk;
+export function readAccountKey(input: unknown): AccountKey {
+  const jwk = (typeof input === 'object' && input !== null ? input : {}) as Jwk;
   const names = members[String(jwk['kty'])];
   if (names === undefined) throw refused('The key is neither EC, OKP nor RSA');
   const own = Object.fromEntries(names.map((name) => [name, jwk[name]]));

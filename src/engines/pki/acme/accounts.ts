@@ -34,7 +34,7 @@ export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
     if (known !== undefined) return shown(directory, known);
     if (fields['onlyReturnExisting'] === true)
       throw new AcmeProblem('accountDoesNotExist', 'No account has this key');
-    const binding = useBinding(at, directory, { given: fields['externalAccountBinding'], key });
+    const binding = useBinding(at, directory, { binding: fields['externalAccountBinding'], key });
     if (!isCounted) {
       r.allowances.take(`account ${r.place} ${r.address}`, fromOneAddress, nowMs);
       r.allowances.take(`account ${r.place}`, fromAll, nowMs);
@@ -65,7 +65,7 @@ export function writeAccount(at: WriteIn, { id, record }: Account): void {
 }
 
 /** Extends the life of an account beyond that of its latest certificate. */
-export function keepAccount(
+export function extendAccount(
   at: WriteIn,
   { id, record }: Account,
   certificateEndsAtMs: number,
@@ -146,12 +146,12 @@ function shown(directory: Directory, { id, record }: Account): AcmeReply {
 }
 
 /** Validates the contact addresses of an ACME account. @throws AcmeProblem */
-function contactsIn(given: unknown): readonly string[] | undefined {
-  if (given === undefined) return undefined;
-  const isList = Array.isArray(given) && given.length <= CONTACTS_MAX;
-  if (!isList || !given.every((one) => typeof one === 'string'))
+function contactsIn(input: unknown): readonly string[] | undefined {
+  if (input === undefined) return undefined;
+  const isList = Array.isArray(input) && input.length <= CONTACTS_MAX;
+  if (!isList || !input.every((one) => typeof one === 'string'))
     throw malformed(`"contact" has to be a list of up to ${CONTACTS_MAX} texts`);
-  for (const one of given as readonly string[]) {
+  for (const one of input as readonly string[]) {
     if (!one.startsWith('mailto:'))
       throw new AcmeProblem(
         'unsupportedContact',
@@ -160,5 +160,5 @@ function contactsIn(given: unknown): readonly string[] | undefined {
     if (!/^mailto:[^\s,?@]{1,64}@[\w.-]{1,255}$/.test(one))
       throw new AcmeProblem('invalidContact', 'A contact is no single address of e-mail');
   }
-  return given as readonly string[];
+  return input as readonly string[];
 }

@@ -36,7 +36,7 @@ const fields = {
 
 export type AcmeConfig = MessageOf<typeof fields>;
 
-const usual: AcmeConfig = {
+const defaults: AcmeConfig = {
   enabled: false,
   allowedIssuers: ['*'],
   allowedRoles: ['*'],
@@ -52,7 +52,7 @@ interface StoredConfig extends AcmeConfig {
 }
 
 export function acmeConfig(at: ReadIn): StoredConfig {
-  return readRecord<StoredConfig>(at, 'config', ['acme']) ?? { ...usual, nonceKey: '' };
+  return readRecord<StoredConfig>(at, 'config', ['acme']) ?? { ...defaults, nonceKey: '' };
 }
 
 export const acmeConfigOperations: readonly Operation[] = [
@@ -76,9 +76,9 @@ export const acmeConfigOperations: readonly Operation[] = [
     response: { revision, ...fields },
     run: {
       kind: 'write',
-      handle(c, asked) {
+      handle(c, request) {
         const before = acmeConfig(c);
-        const config = changedFields(fields, asked, before);
+        const config = changedFields(fields, request, before);
         requireFitting(c, config);
         const nonceKey = before.nonceKey || Buffer.from(c.random.bytes(32)).toString('base64');
         writeRecord(c, 'config', ['acme'], { ...config, nonceKey } satisfies StoredConfig);

@@ -10,12 +10,12 @@ import { finalize } from './finalize.ts';
 import { getOrder, listOrders, newOrder } from './orders.ts';
 import { AcmeProblem, problemText } from './problem.ts';
 import {
-  type AcmeQuestion,
+  type AcmeReadRequest,
   type AcmeReply,
   type AcmeRequest,
   answerAnybody,
   answerOf,
-  answerQuestion,
+  answerRead,
   answerRequest,
   type Memory,
 } from './serve.ts';
@@ -62,12 +62,13 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
       request: { mount, ...directoryFields, ...named, jws },
       run: {
         kind: 'procedure',
-        handle: (c, asked) => answerRequest(c, asked, { below: filled(below, asked), memory }, run),
+        handle: (c, request) =>
+          answerRequest(c, request, { below: filled(below, request), memory }, run),
       },
     });
-  const question = (
+  const readOperation = (
     [name, below, summary]: Face,
-    run: (question: AcmeQuestion) => AcmeReply | Promise<AcmeReply>,
+    run: (readOperation: AcmeReadRequest) => AcmeReply | Promise<AcmeReply>,
   ): Operation =>
     defineOperation({
       ...shared,
@@ -78,7 +79,7 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
       request: { mount, ...directoryFields, ...named, jws },
       run: {
         kind: 'read',
-        handle: (c, asked) => answerQuestion(c, asked, filled(below, asked), run),
+        handle: (c, request) => answerRead(c, request, filled(below, request), run),
       },
     });
   return [
@@ -89,22 +90,25 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
     request(['acmeNewAccount', 'new-account', 'Creates an ACME account'], newAccount),
     request(['acmeAccount', 'account/{id}', 'Shows or changes an ACME account'], changeAccount),
     request(['acmeKeyChange', 'key-change', 'Gives an ACME account another key'], changeKey),
-    question(
+    readOperation(
       ['acmeOrders', 'account/{id}/orders', 'Lists the orders of an ACME account'],
       listOrders,
     ),
-    question(
+    readOperation(
       ['acmeMoreOrders', 'account/{id}/orders/{part}', 'Lists more orders of an ACME account'],
       listOrders,
     ),
     request(['acmeNewOrder', 'new-order', 'Orders a certificate by ACME'], newOrder),
-    question(['acmeOrder', 'order/{id}', 'Shows an order'], getOrder),
+    readOperation(['acmeOrder', 'order/{id}', 'Shows an order'], getOrder),
     request(
       ['acmeFinalize', 'order/{id}/finalize', 'Requests the certificate of an order'],
       finalize,
     ),
-    question(['acmeCertificate', 'order/{id}/cert', 'Fetches the certificate'], getCertificate),
-    question(
+    readOperation(
+      ['acmeCertificate', 'order/{id}/cert', 'Fetches the certificate'],
+      getCertificate,
+    ),
+    readOperation(
       ['acmeOtherChain', 'order/{id}/cert/{part}', 'The same with the chain of another issuer'],
       getCertificate,
     ),
@@ -134,7 +138,7 @@ const POSTED = [
   'revoke-cert',
 ] as const;
 
-const { told: notAllowed } = new AcmeProblem('malformed', 'Send a signed message by POST', {
+const { document: notAllowed } = new AcmeProblem('malformed', 'Send a signed message by POST', {
   status: 405,
 });
 
@@ -173,8 +177,8 @@ const openOperations: readonly Operation[] = [
     request: { mount, ...directoryFields },
     run: {
       kind: 'read',
-      handle: (c, asked) =>
-        answerAnybody(c, asked, ({ base, config }) => ({
+      handle: (c, request) =>
+        answerAnybody(c, request, ({ base, config }) => ({
           json: {
             newNonce: `${base}new-nonce`,
             newAccount: `${base}new-account`,
@@ -200,7 +204,7 @@ const openOperations: readonly Operation[] = [
     summary: 'Gives an ACME client a nonce for its next message',
     capability: 'read',
     request: { mount, ...directoryFields },
-    run: { kind: 'read', handle: (c, asked) => answerAnybody(c, asked, () => ({})) },
+    run: { kind: 'read', handle: (c, request) => answerAnybody(c, request, () => ({})) },
   }),
   defineOperation({
     ...shared,
@@ -215,7 +219,7 @@ const openOperations: readonly Operation[] = [
     },
     run: {
       kind: 'read',
-      handle: (c, asked) => answerAnybody(c, asked, () => renewalInfo(c, asked.name)),
+      handle: (c, request) => answerAnybody(c, request, () => renewalInfo(c, request.name)),
     },
   }),
 ];

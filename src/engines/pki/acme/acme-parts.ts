@@ -9,7 +9,7 @@ import type { AccountKeyRecord, AccountRecord, OrderRecord } from './acme-record
 import { Allowances } from './allowances.ts';
 import { UsedNonces } from './nonces.ts';
 import { deleteOrder } from './orders.ts';
-import { Outside, type OutsideOptions, usualOutside } from './outside.ts';
+import { Outside, type OutsideOptions, outsideDefaults } from './outside.ts';
 import { validate } from './validation.ts';
 
 export interface AcmeOptions {
@@ -21,7 +21,7 @@ export interface AcmeOptions {
 /** Operations, records and background jobs for ACME clients. */
 export function acmeParts({
   clock = systemClock,
-  outside = usualOutside,
+  outside = outsideDefaults,
   allowances = new Allowances(),
 }: AcmeOptions): {
   readonly operations: readonly Operation[];

@@ -35,7 +35,7 @@ export class Allowances {
   }
 
   /** Gives one write back to a rate limit, after the record that it created was deleted. */
-  giveBack(who: string, { atOnce }: Allowance): void {
+  refund(who: string, { atOnce }: Allowance): void {
     const known = this.#left.get(who);
     if (known !== undefined) known.left = Math.min(atOnce, known.left + 1);
   }

@@ -34,12 +34,12 @@ export function requireAuthorization(
 export async function authorization(r: AcmeRequest): Promise<AcmeReply> {
   const { id, sender, directory, nowMs } = r;
   const { id: accountId } = accountOf(sender);
-  const isGivenUp = sender.fields?.['status'] === 'deactivated';
-  if (sender.fields !== undefined && !isGivenUp)
+  const isDeactivation = sender.fields?.['status'] === 'deactivated';
+  if (sender.fields !== undefined && !isDeactivation)
     throw malformed('An authorization can only be "deactivated"');
   return await r.transact((at) => {
     const found = requireAuthorization(at, accountId, id);
-    if (!isGivenUp) return shownAuthorization(directory, id, found, nowMs);
+    if (!isDeactivation) return shownAuthorization(directory, id, found, nowMs);
     const changed: AuthorizationRecord = { ...found, status: 'deactivated' };
     writeRecord(at, 'acmeAuthorization', [accountId, id], changed);
     return shownAuthorization(directory, id, changed, nowMs);
@@ -104,7 +104,7 @@ function reply(
 ): AcmeReply {
   return {
     json: shownChallenge(directory, id, record, type),
-    headers: { link: `<${directory.base}authorization/${id}>;rel="up"`, ...soon(record) },
+    headers: { link: `<${directory.base}authorization/${id}>;rel="up"`, ...retryHeaders(record) },
   };
 }
 
@@ -119,7 +119,7 @@ function shownAuthorization(
   // Once an authorization is decided, only the challenge that decided it is returned (RFC 8555 7.1.4).
   const types = status === 'pending' || chosen === undefined ? typesFor(record) : [chosen];
   return {
-    headers: soon(record),
+    headers: retryHeaders(record),
     json: {
       identifier,
       status: isOver ? 'invalid' : status,
@@ -131,7 +131,7 @@ function shownAuthorization(
 }
 
 /** Adds a Retry-After header while a challenge is being validated, so that the client polls again. */
-const soon = ({ status, chosen }: AuthorizationRecord): Readonly<Record<string, string>> =>
+const retryHeaders = ({ status, chosen }: AuthorizationRecord): Readonly<Record<string, string>> =>
   status === 'pending' && chosen !== undefined ? { 'retry-after': '1' } : {};
 
 function shownChallenge(

@@ -56,18 +56,18 @@ export const bindingOperations: readonly Operation[] = [
     },
     run: {
       kind: 'write',
-      handle(c, asked) {
+      handle(c, request) {
         const key = Buffer.concat([KEY_START, c.random.bytes(32)]).toString('base64url');
-        const made = newUuid(c.random);
+        const newId = newUuid(c.random);
         const record: BindingRecord = {
           key,
-          directory: directoryId(asked),
-          directoryPath: directoryPath(asked),
+          directory: directoryId(request),
+          directoryPath: directoryPath(request),
           createdAtMs: c.nowMs,
           ...(c.caller.identity === undefined ? {} : { madeBy: c.caller.identity.id }),
         };
-        writeRecord(c, 'acmeBinding', [made], record);
-        return { id: made, key, ...shownOf(record) };
+        writeRecord(c, 'acmeBinding', [newId], record);
+        return { id: newId, key, ...shownOf(record) };
       },
     },
   }),
@@ -93,11 +93,11 @@ export const bindingOperations: readonly Operation[] = [
     },
     run: {
       kind: 'read',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { names, more } = await c.storage.list(
           c.mount.area(kinds.acmeBinding),
           [],
-          pageOf(asked),
+          pageOf(request),
         );
         const items = names.flatMap((one) => {
           const found = readRecord<BindingRecord>(c, 'acmeBinding', [one]);
@@ -117,10 +117,10 @@ export const bindingOperations: readonly Operation[] = [
     response: { revision, warnings },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        if (readRecord(c, 'acmeBinding', [asked.id]) === undefined)
-          return { warnings: [`There was no external account ${asked.id} to delete`] };
-        deleteRecord(c, 'acmeBinding', [asked.id]);
+      handle(c, request) {
+        if (readRecord(c, 'acmeBinding', [request.id]) === undefined)
+          return { warnings: [`There was no external account ${request.id} to delete`] };
+        deleteRecord(c, 'acmeBinding', [request.id]);
         return {};
       },
     },

@@ -21,16 +21,16 @@ const digests: Readonly<Record<string, string>> = {
 export function useBinding(
   at: WriteIn,
   directory: Directory,
-  { given, key }: { readonly given: unknown; readonly key: AccountKey },
+  { binding, key }: { readonly binding: unknown; readonly key: AccountKey },
 ): Pick<AccountRecord, 'bindingId' | 'madeBy'> | undefined {
-  if (given === undefined) {
+  if (binding === undefined) {
     if (directory.config.eabPolicy === 'not-required') return undefined;
     throw new AcmeProblem(
       'externalAccountRequired',
       'A new account needs an external one here: ask the operator of this server for its id and key',
     );
   }
-  const message = signedMessageOf(given);
+  const message = signedMessageOf(binding);
   const id = message.kid ?? '';
   const digest = digests[message.algorithm];
   const found = /^[\w-]{1,64}$/.test(id)

@@ -1,6 +1,6 @@
 import { equalBytes, hex } from '../../../lib/index.ts';
 import { certificatePem, type ReadCertificate, readCertificate } from '../../../x509/index.ts';
-import { refreshCrl } from '../crl/crl-duty.ts';
+import { refreshCrl } from '../crl/crl-job.ts';
 import { allIssuers } from '../issuers.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
 import { chainOf } from '../plan-certificate.ts';
@@ -10,13 +10,13 @@ import { pathOfSerial } from '../serial-number.ts';
 import { holderOf, requireOrder } from './orders.ts';
 import { AcmeProblem, malformed } from './problem.ts';
 import { accountOf } from './sender.ts';
-import type { AcmeQuestion, AcmeReply, AcmeRequest } from './serve.ts';
+import type { AcmeReadRequest, AcmeReply, AcmeRequest } from './serve.ts';
 import { bytesOf } from './signed-message.ts';
 
 /**
  * The certificate of an order, with its chain. If there are several chains, the request chooses one (RFC 8555 7.4.2).
  */
-export async function getCertificate(q: AcmeQuestion): Promise<AcmeReply> {
+export async function getCertificate(q: AcmeReadRequest): Promise<AcmeReply> {
   const { at, directory, sender, id, part } = q;
   const { order } = requireOrder(at, accountOf(sender).id, id);
   const { serial = '', issuerId = '' } = order;
@@ -56,8 +56,8 @@ const REASONS = [0, 1, 3, 4, 5, 9] as const;
 export async function revoke(r: AcmeRequest): Promise<AcmeReply> {
   const { sender, nowMs } = r;
   const fields = sender.fields ?? {};
-  const given = certificateIn(bytesOf(fields['certificate']));
-  if (given.notAfterMs <= nowMs) throw malformed('The certificate has ended by itself');
+  const presented = certificateIn(bytesOf(fields['certificate']));
+  if (presented.notAfterMs <= nowMs) throw malformed('The certificate has ended by itself');
   const { reason = 0 } = fields;
   const code = REASONS.find((one) => one === reason);
   if (code === undefined)
@@ -66,12 +66,12 @@ export async function revoke(r: AcmeRequest): Promise<AcmeReply> {
       `The reason can be ${REASONS.join(', ')}, as RFC 5280 5.3.1 numbers them`,
     );
   const { crlId } = await r.transact((at) => {
-    const found = stored(at, given.serial);
-    if (found === undefined || !equalBytes(found.der, given.der))
+    const found = stored(at, presented.serial);
+    if (found === undefined || !equalBytes(found.der, presented.der))
       throw malformed('The certificate was not issued here');
     const isOwn =
       sender.account === undefined
-        ? equalBytes(sender.key.key.export({ format: 'der', type: 'spki' }), given.publicKey)
+        ? equalBytes(sender.key.key.export({ format: 'der', type: 'spki' }), presented.publicKey)
         : found.holder === holderOf(sender.account.id);
     if (!isOwn)
       throw new AcmeProblem(
@@ -79,9 +79,9 @@ export async function revoke(r: AcmeRequest): Promise<AcmeReply> {
         'The certificate is neither of this account nor of this key',
         { status: 403 },
       );
-    if (revocationOf(at, given.serial) !== undefined)
+    if (revocationOf(at, presented.serial) !== undefined)
       throw new AcmeProblem('alreadyRevoked', 'The certificate was revoked before');
-    const { serial, notAfterMs } = given;
+    const { serial, notAfterMs } = presented;
     const { crlId: listId } = found;
     return putRevocation({ ...at, nowMs }, { serial, notAfterMs, crlId: listId, reason: code });
   });

@@ -21,13 +21,13 @@ export function inEachDirectory(below: string, http: NonNullable<OperationFace['
   return {
     pathTemplate: `{mount}/acme/${below}`,
     alsoInPath: ['issuerRef', 'role'] as const,
-    policyPath: (asked: DirectoryRequest) =>
-      `${asked.mount}/${directoryPath(asked)}/${filled(below, asked)}`,
+    policyPath: (request: DirectoryRequest) =>
+      `${request.mount}/${directoryPath(request)}/${filled(below, request)}`,
     http: { ...http, alsoAt: others.map((one) => `{mount}/${one}/acme/${below}`) },
   };
 }
 
 /** Fills in the fields of a path: "order/{id}" becomes "order/7". */
-export function filled(below: string, asked: Readonly<Record<string, unknown>>): string {
-  return below.replace(/\{(\w+)\}/g, (_, field: string) => String(asked[field]));
+export function filled(below: string, request: Readonly<Record<string, unknown>>): string {
+  return below.replace(/\{(\w+)\}/g, (_, field: string) => String(request[field]));
 }

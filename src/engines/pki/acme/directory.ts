@@ -3,7 +3,7 @@ import { changedFields } from '../../../vault/index.ts';
 import { failure } from '../errors.ts';
 import { findIssuer, type Issuer, requireIssuer } from '../issuers.ts';
 import type { ReadIn } from '../mount-records.ts';
-import { type Role, roleFields, usualRole } from '../role-fields.ts';
+import { type Role, roleDefaults, roleFields } from '../role-fields.ts';
 import { requireRole } from '../roles.ts';
 import { clusterConfig } from '../urls.ts';
 import { type AcmeConfig, acmeConfig, allowsAll, defaultRoleOf } from './acme-config.ts';
@@ -91,7 +91,7 @@ function rulesOf(at: ReadIn, config: AcmeConfig, name: string): Role & { readonl
 
 /** The default rules: a client gets a certificate for any name that it has proven control of. */
 const anyName: Role = {
-  ...changedFields(roleFields, {}, undefined, usualRole),
+  ...changedFields(roleFields, {}, undefined, roleDefaults),
   allowAnyName: true,
   keyType: 'any',
   keyBits: 0,

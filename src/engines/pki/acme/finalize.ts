@@ -8,7 +8,7 @@ import { moment } from '../life.ts';
 import { planCertificate } from '../plan-certificate.ts';
 import type { Role } from '../role-fields.ts';
 import { newSerial } from '../serial-number.ts';
-import { keepAccount } from './accounts.ts';
+import { extendAccount } from './accounts.ts';
 import { plainAddress } from './identifiers.ts';
 import {
   holderOf,
@@ -68,12 +68,12 @@ export async function finalize(r: AcmeRequest): Promise<AcmeReply> {
         const { order } = requireOrder(at, account.id, id);
         const endsAtMs = nowMs + FETCHED_MS;
         writeOrder(at, account.id, id, { ...order, serial, issuerId: issuer.id, endsAtMs });
-        keepAccount(at, requireAccount(at, directory, account.id), plan.life.notAfterMs);
+        extendAccount(at, requireAccount(at, directory, account.id), plan.life.notAfterMs);
         return await run(storage);
       }, options);
     const asker = { ...nobody, displayName: holderOf(account.id) };
     await signPlanned({ transact, nowMs, random, mount, asker }, plan, undefined, serial);
-    r.allowances.giveBack(openOrdersOf(account.id), openOrders);
+    r.allowances.refund(openOrdersOf(account.id), openOrders);
   }
   return await r.transact((at) =>
     shown(at, directory, { ...requireOrder(at, account.id, id), nowMs }),
@@ -106,12 +106,12 @@ function namesFor(request: ReadRequest, { order }: KnownOrder, role: Role): Want
   const [commonName = '', ...more] = subjectParts.commonName ?? [];
   const others = [...altNames.emails, ...altNames.uris, ...altNames.others, ...more];
   const ordered = order.identifiers.map(({ value }) => value);
-  const asked = new Set([
+  const requested = new Set([
     ...altNames.dns.map((name) => name.toLowerCase()),
     ...altNames.ips.map(plainAddress),
     ...(commonName === '' ? [] : [commonName.toLowerCase()]),
   ]);
-  const isSame = asked.size === ordered.length && ordered.every((name) => asked.has(name));
+  const isSame = requested.size === ordered.length && ordered.every((name) => requested.has(name));
   if (!isSame || others.length > 0)
     throw badCsr(
       `The request has to be for the names of the order and no others: ${ordered.join()}`,

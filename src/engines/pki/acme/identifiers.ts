@@ -8,11 +8,11 @@ const HOST =
   /^(?:\*\.)?(?:[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9])?\.)*[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
 /** Parses and validates the names in an ACME order. @throws AcmeProblem */
-export function identifiersIn(given: unknown): readonly Identifier[] {
-  if (!Array.isArray(given) || given.length === 0 || given.length > IDENTIFIERS_MAX)
+export function identifiersIn(input: unknown): readonly Identifier[] {
+  if (!Array.isArray(input) || input.length === 0 || input.length > IDENTIFIERS_MAX)
     throw malformed(`"identifiers" has to be a list of 1 to ${IDENTIFIERS_MAX}`);
   const found = new Map<string, Identifier>();
-  for (const one of given as readonly unknown[]) {
+  for (const one of input as readonly unknown[]) {
     const identifier = identifierOf((one ?? {}) as Readonly<Record<string, unknown>>);
     found.set(identifier.value, identifier);
   }

@@ -16,7 +16,7 @@ import type { Directory } from './directory.ts';
 import { identifiersIn } from './identifiers.ts';
 import { AcmeProblem, malformed } from './problem.ts';
 import { accountOf, accountUrl } from './sender.ts';
-import type { AcmeQuestion, AcmeReply, AcmeRequest } from './serve.ts';
+import type { AcmeReadRequest, AcmeReply, AcmeRequest } from './serve.ts';
 
 const ORDER_MS = 86_400_000;
 const fromOneAccount = { atOnce: 1_000, perHour: 1_000 };
@@ -88,7 +88,7 @@ function requireAllowed(rules: Role, identifiers: readonly Identifier[]): void {
       return [];
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;
-      return [{ ...new AcmeProblem('rejectedIdentifier', error.message).told, identifier }];
+      return [{ ...new AcmeProblem('rejectedIdentifier', error.message).document, identifier }];
     }
   });
   const [first] = problems;
@@ -158,14 +158,14 @@ export function shown(
   };
 }
 
-export function getOrder({ at, directory, sender, id, nowMs }: AcmeQuestion): AcmeReply {
+export function getOrder({ at, directory, sender, id, nowMs }: AcmeReadRequest): AcmeReply {
   return shown(at, directory, { ...requireOrder(at, accountOf(sender).id, id), nowMs });
 }
 
 const PAGE_ORDERS = 100;
 
 /** Lists the orders of an account (RFC 8555 7.1.2.1). */
-export async function listOrders(q: AcmeQuestion): Promise<AcmeReply> {
+export async function listOrders(q: AcmeReadRequest): Promise<AcmeReply> {
   const { at, directory, sender, id, part } = q;
   const own = accountOf(sender);
   if (own.id !== id) throw new AcmeProblem('unauthorized', 'This account is another one');

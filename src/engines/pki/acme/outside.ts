@@ -12,7 +12,7 @@ export interface OutsideOptions {
   readonly tlsPort: number;
 }
 
-export const usualOutside: OutsideOptions = { allowAddresses: [], httpPort: 80, tlsPort: 443 };
+export const outsideDefaults: OutsideOptions = { allowAddresses: [], httpPort: 80, tlsPort: 443 };
 
 const LOOK_UP_MS = 5_000;
 
@@ -79,14 +79,14 @@ async function queryDns<T>(
   resolver: string,
   signal: Cancellation,
   name: string,
-  ask: (server: Resolver) => Promise<T>,
+  query: (server: Resolver) => Promise<T>,
 ): Promise<T> {
   const server = new Resolver({ timeout: LOOK_UP_MS / 2, tries: 2 });
   if (resolver !== '') server.setServers([resolver]);
   const cancel = () => server.cancel();
   signal.addEventListener('abort', cancel, { once: true });
   try {
-    return await ask(server);
+    return await query(server);
   } catch (error) {
     throw unknownName(name, error);
   } finally {

@@ -42,7 +42,7 @@ export interface ProblemOptions {
 
 /** An error response for an ACME client. */
 export class AcmeProblem extends Error {
-  readonly told: ShownProblem;
+  readonly document: ShownProblem;
   readonly members: Readonly<Record<string, unknown>>;
   readonly headers: Readonly<Record<string, string>>;
 
@@ -50,7 +50,7 @@ export class AcmeProblem extends Error {
     super(detail);
     this.name = 'AcmeProblem';
     const { status = statuses[kind], members = {}, headers = {} } = options;
-    this.told = { type: `urn:ietf:params:acme:error:${kind}`, detail, status };
+    this.document = { type: `urn:ietf:params:acme:error:${kind}`, detail, status };
     this.members = members;
     this.headers = headers;
   }

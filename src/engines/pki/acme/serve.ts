@@ -43,7 +43,7 @@ interface SignedRequest {
 }
 
 /** A signed ACME request that only reads, so any node can answer it. */
-export interface AcmeQuestion extends SignedRequest {
+export interface AcmeReadRequest extends SignedRequest {
   readonly at: ReadContext & ReadIn;
 }
 
@@ -74,46 +74,46 @@ type Answer = { status: number; type: string; headers: Record<string, string>; b
  * Verifies and answers a signed ACME request that only reads.
  * @param below the rest of the URL, after the directory's.
  */
-export async function answerQuestion(
+export async function answerRead(
   c: ReadContext,
-  asked: AsSent,
+  request: AsSent,
   below: string,
-  answer: (question: AcmeQuestion) => AcmeReply | Promise<AcmeReply>,
+  answer: (request: AcmeReadRequest) => AcmeReply | Promise<AcmeReply>,
 ): Promise<Answer> {
   return await shown(c, (at) => {
-    const directory = openDirectory(c, asked);
+    const directory = openDirectory(c, request);
     at.directory = directory;
     const url = directory.base + below;
-    const sender = senderOf(c, readSignedMessage(asked.jws), { directory, url, nowMs: c.nowMs });
+    const sender = senderOf(c, readSignedMessage(request.jws), { directory, url, nowMs: c.nowMs });
     if (sender.fields !== undefined)
       throw new AcmeProblem('malformed', 'Nothing can be changed here: send an empty payload');
-    return answer({ ...asked, directory, sender, url, nowMs: c.nowMs, at: c });
+    return answer({ ...request, directory, sender, url, nowMs: c.nowMs, at: c });
   });
 }
 
 /** Answers an ACME request that needs no signed message. */
 export async function answerAnybody(
   c: ReadContext,
-  asked: DirectoryRef,
+  request: DirectoryRef,
   answer: (directory: Directory) => AcmeReply,
 ): Promise<Answer> {
   return await shown(c, (at) => {
-    at.directory = openDirectory(c, asked);
+    at.directory = openDirectory(c, request);
     return answer(at.directory);
   });
 }
 
 export async function answerRequest(
   c: ProcedureContext,
-  asked: AsSent,
+  input: AsSent,
   { below, memory }: { readonly below: string; readonly memory: Memory },
   answer: (request: AcmeRequest) => Promise<AcmeReply>,
 ): Promise<Answer> {
   const { mount, nowMs, random } = c;
   return await shown(c, async (at) => {
-    const message = readSignedMessage(asked.jws);
+    const message = readSignedMessage(input.jws);
     const { result } = await c.transact((storage) => {
-      const directory = openDirectory({ storage, mount }, asked);
+      const directory = openDirectory({ storage, mount }, input);
       at.directory = directory;
       const url = directory.base + below;
       return {
@@ -129,8 +129,8 @@ export async function answerRequest(
       directory,
       url,
       sender,
-      id: asked.id,
-      part: asked.part,
+      id: input.id,
+      part: input.part,
       nowMs,
       mount,
       random,
@@ -167,8 +167,8 @@ async function shown(
     const problem = problemOf(error);
     if (problem === undefined) throw error;
     reply = {
-      status: problem.told.status,
-      text: problemText(problem.told, problem.members),
+      status: problem.document.status,
+      text: problemText(problem.document, problem.members),
       headers: problem.headers,
     };
   }

@@ -60,7 +60,7 @@ export async function validate(
     const decided: AuthorizationRecord =
       problem === undefined
         ? { ...found, status: 'valid', validatedAtMs: nowMs }
-        : { ...found, status: 'invalid', error: problem.told };
+        : { ...found, status: 'invalid', error: problem.document };
     writeRecord(at, 'acmeAuthorization', path, decided);
   });
 }

@@ -85,8 +85,8 @@ function wantedList(
   const { complete, delta, series } = state;
   const isOld = complete !== undefined && renewalOf(complete, config) <= nowMs;
   const isOther = complete?.series !== series.number;
-  const hasNews = complete !== undefined && complete.to !== series.bytes && !config.disable;
-  if (forced === 'complete' || isOld || isOther || (hasNews && !config.autoRebuild))
+  const hasNewEntries = complete !== undefined && complete.to !== series.bytes && !config.disable;
+  if (forced === 'complete' || isOld || isOther || (hasNewEntries && !config.autoRebuild))
     return 'complete';
   if (!config.enableDelta || !config.autoRebuild) return undefined;
   const isLate = delta === undefined || delta.thisUpdateMs + config.deltaRebuildIntervalMs <= nowMs;

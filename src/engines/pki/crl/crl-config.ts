@@ -42,7 +42,7 @@ export const crlConfigFields = {
 
 export type CrlConfig = MessageOf<typeof crlConfigFields>;
 
-export const usualCrlConfig: CrlConfig = {
+export const crlDefaults: CrlConfig = {
   expiryMs: 72 * HOUR_MS,
   disable: false,
   autoRebuild: false,
@@ -55,4 +55,4 @@ export const usualCrlConfig: CrlConfig = {
 };
 
 export const crlConfig = (at: ReadIn): CrlConfig =>
-  readRecord<CrlConfig>(at, 'config', ['crl']) ?? usualCrlConfig;
+  readRecord<CrlConfig>(at, 'config', ['crl']) ?? crlDefaults;

@@ -18,12 +18,12 @@ function rawAnswer(
   { method }: { readonly method: string },
 ) {
   const refusal = refusalIn(body);
-  const isKept = refusal === undefined && method === 'GET';
+  const isCacheable = refusal === undefined && method === 'GET';
   return {
     status: refusal === undefined ? 200 : statuses[refusal],
     type: 'application/ocsp-response',
     body,
-    headers: isKept ? { 'cache-control': `public, max-age=${CACHED_SECONDS}` } : {},
+    headers: isCacheable ? { 'cache-control': `public, max-age=${CACHED_SECONDS}` } : {},
   };
 }
 
@@ -45,7 +45,7 @@ export function ocspOperations(): readonly Operation[] {
       request: { mount, request },
       run: {
         kind: 'read',
-        handle: async (c, asked) => ({ response: await responder.answer(c, asked.request) }),
+        handle: async (c, request) => ({ response: await responder.answer(c, request.request) }),
       },
     }),
     defineOperation({
@@ -53,13 +53,13 @@ export function ocspOperations(): readonly Operation[] {
       name: 'pki.readOcsp',
       summary: 'The same for clients that use GET',
       pathTemplate: '{mount}/ocsp/{request}',
-      policyPath: (asked) => `${asked.mount}/ocsp`,
+      policyPath: (request) => `${request.mount}/ocsp`,
       capability: 'read',
       http: { rawAnswer },
       request: { mount, request },
       run: {
         kind: 'read',
-        handle: async (c, asked) => ({ response: await responder.answer(c, asked.request) }),
+        handle: async (c, request) => ({ response: await responder.answer(c, request.request) }),
       },
     }),
   ];

@@ -40,14 +40,14 @@ export class OcspResponder {
   async answer(c: StatusContext, request: Uint8Array): Promise<Uint8Array> {
     const { ocspDisable, ocspExpiryMs } = crlConfig(c);
     if (ocspDisable) return refusedResponse('unauthorized');
-    let asked: OcspRequest;
+    let requested: OcspRequest;
     try {
-      asked = readOcspRequest(request);
+      requested = readOcspRequest(request);
     } catch (error) {
       if (error instanceof RangeError) return refusedResponse('malformed');
       throw error;
     }
-    const [first] = asked.certificates;
+    const [first] = requested.certificates;
     const issuer = first && (await this.#issuerOf(c, first));
     // For an unknown issuer, the default issuer signs the status "unknown".
     const signer = issuer ?? issuerOfId(c, issuersConfig(c).defaultId);
@@ -55,7 +55,7 @@ export class OcspResponder {
     const key = keyId === undefined ? undefined : readKey(c, keyId)?.key;
     if (key === undefined || !usages.includes('ocsp-signing'))
       return refusedResponse('unauthorized');
-    const states = asked.certificates.map((id) => ({
+    const states = requested.certificates.map((id) => ({
       id: id.whole,
       state: stateOf(c, issuer, id),
     }));
@@ -66,12 +66,12 @@ export class OcspResponder {
           states,
           nowMs,
           nextUpdateMs: ocspExpiryMs === 0 ? undefined : nowMs + ocspExpiryMs,
-          nonce: asked.nonce,
+          nonce: requested.nonce,
         },
         key,
         signatureNamed(crlSignature),
       );
-    if (asked.nonce !== undefined) return await sign();
+    if (requested.nonce !== undefined) return await sign();
     const says = [hex(key.publicKey), crlSignature, ocspExpiryMs, ...states.map(shown)].join(' ');
     const stored = this.#answers.get(says);
     const reuseMs = Math.min(ocspExpiryMs === 0 ? REUSE_MS_MAX : ocspExpiryMs / 2, REUSE_MS_MAX);

@@ -7,10 +7,10 @@ import {
   revision,
 } from '../../../vault/index.ts';
 import { type HandlerResponseOf } from '../../../wire/index.ts';
-import { askForCrl } from '../crl/ask-for-crl.ts';
 import { buildCrl, type ListKind } from '../crl/build-crl.ts';
 import { type CrlConfig, crlConfig, crlConfigFields } from '../crl/crl-config.ts';
 import type { CrlFiles } from '../crl/crl-files.ts';
+import { scheduleCrl } from '../crl/schedule-crl.ts';
 import { failure, refused } from '../errors.ts';
 import { allIssuers, issuersConfig, requireIssuer } from '../issuers.ts';
 import { issuerRef, mount } from '../messages.ts';
@@ -37,11 +37,11 @@ export const putCrlConfig: Operation = defineOperation({
   response: { revision, ...crlConfigFields },
   run: {
     kind: 'write',
-    async handle(c, asked) {
-      const config = changedFields(crlConfigFields, asked, crlConfig(c));
+    async handle(c, request) {
+      const config = changedFields(crlConfigFields, request, crlConfig(c));
       requireSound(config);
       writeRecord(c, 'config', ['crl'], config);
-      await askForAll(c, c.nowMs);
+      await scheduleAll(c, c.nowMs);
       return config;
     },
   },
@@ -62,9 +62,9 @@ function requireSound(config: CrlConfig): void {
     throw refused('delta_rebuild_interval has to be from one second to less than expiry');
 }
 
-async function askForAll(at: WriteIn, nowMs: number): Promise<void> {
+async function scheduleAll(at: WriteIn, nowMs: number): Promise<void> {
   const crlIds = new Set((await allIssuers(at)).map(({ record }) => record.crlId));
-  for (const crlId of crlIds) askForCrl(at, crlId, nowMs, `config ${nowMs}`);
+  for (const crlId of crlIds) scheduleCrl(at, crlId, nowMs, `config ${nowMs}`);
 }
 
 const rotate = (kind: ListKind, about: Pick<Operation, 'name' | 'pathTemplate' | 'summary'>) =>
@@ -132,13 +132,13 @@ export function readCrlFile(files: CrlFiles): Operation {
     },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const form = FORMS[asked.format];
+      async handle(c, request) {
+        const form = FORMS[request.format];
         if (form === undefined)
           throw failure('pki.not-found', 'Cannot find the file: there is no such form of a list');
-        const isDefault = asked.issuerRef === '' || asked.issuerRef === 'default';
+        const isDefault = request.issuerRef === '' || request.issuerRef === 'default';
         if (isDefault && issuersConfig(c).defaultId === '') return {};
-        const { crlId } = requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer').record;
+        const { crlId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
         const kind = form.isDelta ? 'delta' : 'complete';
         const file = await (form.isPem
           ? files.readPem(c, crlId, kind)
@@ -170,8 +170,8 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       response: { revision, crl: { type: 'string', about: 'In PEM; empty: there is none' } },
       run: {
         kind: 'read',
-        async handle(c, asked) {
-          const { crlId } = requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer').record;
+        async handle(c, request) {
+          const { crlId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
           return { crl: (await files.readPem(c, crlId, kind))?.toString('latin1') ?? '' };
         },
       },

@@ -19,7 +19,7 @@ const WITHIN_MS = 30 * 86_400_000;
  * The most certificates that one request for expiring certificates reads. Most of them were renewed and are not
  * returned, and other requests have to wait meanwhile.
  */
-const LOOKED_AT = 500;
+const READS_MAX = 500;
 
 const endingCertificate = message('PkiEndingCertificate', {
   serial: { type: 'string', httpName: 'serial_number', about: 'Serial number' },
@@ -48,11 +48,11 @@ export const listEnding: Operation = defineOperation({
   },
   run: {
     kind: 'read',
-    async handle(c, asked) {
-      const untilMs = c.nowMs + (asked.withinMs || WITHIN_MS);
+    async handle(c, request) {
+      const untilMs = c.nowMs + (request.withinMs || WITHIN_MS);
       const last = folderOfHour(untilMs);
-      const after = asked.after || folderOfHour(c.nowMs);
-      const page = { after, limit: LOOKED_AT, last };
+      const after = request.after || folderOfHour(c.nowMs);
+      const page = { after, limit: READS_MAX, last };
       const { names, more } = await endingSerials(c, 'certificate', page);
       const due = names.filter((serial) => pathOfSerial(serial)[0] <= last);
       const certificates = due
@@ -76,7 +76,7 @@ export const endingCertificates: Endings = async function* (at, untilMs) {
   const last = folderOfHour(untilMs);
   for (let after = folderOfHour(at.nowMs); ; ) {
     at.signal.throwIfAborted();
-    const page = { after, limit: LOOKED_AT, last };
+    const page = { after, limit: READS_MAX, last };
     const { names, more } = await endingSerials(at, 'certificate', page);
     for (const serial of names) {
       const found = endingOne(at, serial);

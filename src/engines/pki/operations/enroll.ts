@@ -11,7 +11,7 @@ import {
   readRequestPem,
 } from '../../../x509/index.ts';
 import { certificateNames } from '../certificate-names.ts';
-import { refreshCrl } from '../crl/crl-duty.ts';
+import { refreshCrl } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
 import { issueCertificate } from '../issue-certificate.ts';
 import { issuersConfig, requireIssuer } from '../issuers.ts';
@@ -28,7 +28,7 @@ import { folderOfHour, pathOfSerial, serialIn, shownSerial } from '../serial-num
 import { issuing } from './issue.ts';
 
 /** The most certificates that one transaction reads while it searches for those of a device. */
-const LOOKED_AT = 500;
+const READS_MAX = 500;
 
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
 const role = { type: 'string', max: 128, about: 'The role' } as const;
@@ -55,8 +55,8 @@ export const enroll: Operation = defineOperation({
   },
   run: {
     kind: 'procedure',
-    async handle(c, asked) {
-      const request = readRequestPem(asked.csr);
+    async handle(c, input) {
+      const request = readRequestPem(input.csr);
       const [commonName = ''] = request.subjectParts.commonName ?? [];
       const { dns, emails, ips, uris, others } = request.altNames;
       if (others.length > 0)
@@ -69,7 +69,7 @@ export const enroll: Operation = defineOperation({
           return run(storage);
         }, options);
       const { result: rules } = await transact((storage) =>
-        requireRole({ storage, mount: c.mount }, asked.role),
+        requireRole({ storage, mount: c.mount }, input.role),
       );
       requireFitting(rules, request.key);
       const wanted = {
@@ -176,7 +176,7 @@ export const revokeDevice: Operation = defineOperation({
       for (let after = folderOfHour(c.nowMs); after !== ''; ) {
         const { result } = await c.transact(async (storage) => {
           const at = { storage, mount: c.mount, nowMs: c.nowMs };
-          const page = { after, limit: LOOKED_AT, last: folderOfHour(Number.MAX_SAFE_INTEGER) };
+          const page = { after, limit: READS_MAX, last: folderOfHour(Number.MAX_SAFE_INTEGER) };
           const { names, more } = await endingSerials(at, 'certificate', page);
           const found = names.flatMap((serial) => {
             const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));

@@ -9,7 +9,7 @@ import {
 } from '../../../x509/index.ts';
 import { authorityLife, authorityNames, ofAuthority } from '../authority-certificate.ts';
 import { authorityKey } from '../authority-key.ts';
-import { refreshCrl } from '../crl/crl-duty.ts';
+import { refreshCrl } from '../crl/crl-job.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { storeCertificate } from '../issue-certificate.ts';
 import { crlIdOf, putIssuer } from '../issuers.ts';
@@ -35,7 +35,7 @@ const exported = {
   about:
     '"internal": the key never leaves the vault; "exported": it is returned once; "existing": see keyRef; "kms": it is in an HSM, see managedKeyName',
 } as const;
-const { caChain: _, beginsAtMs: __, ...told } = certificateFields;
+const { caChain: _, beginsAtMs: __, ...rootFields } = certificateFields;
 
 export const generateRoot: Operation = defineOperation({
   name: 'pki.generateRoot',
@@ -54,7 +54,7 @@ export const generateRoot: Operation = defineOperation({
   },
   response: {
     revision,
-    ...told,
+    ...rootFields,
     certificate: certificateWithKey,
     ...issuerFields,
     ...privateKeyFields,
@@ -63,15 +63,15 @@ export const generateRoot: Operation = defineOperation({
   run: {
     kind: 'procedure',
     async handle(c, request) {
-      const asked = withoutEmptyTexts(request);
-      requireForm(asked);
-      const { subject, altNames } = authorityNames(asked);
-      const life = authorityLife(asked, c);
-      const { key, store, told: ofKey } = await authorityKey(c, asked);
+      const requested = withoutEmptyTexts(request);
+      requireForm(requested);
+      const { subject, altNames } = authorityNames(requested);
+      const life = authorityLife(requested, c);
+      const { key, store, exportedKey: ofKey } = await authorityKey(c, requested);
       const { result: urls } = await c.transact((storage) =>
         urlsConfig({ storage, mount: c.mount }),
       );
-      const signature = { bits: asked.signatureBits, isPss: asked.usePss };
+      const signature = { bits: requested.signatureBits, isPss: requested.usePss };
       const serial = newSerial(c.random, life.notAfterMs);
       const certificate = await signCertificate(
         {
@@ -80,7 +80,7 @@ export const generateRoot: Operation = defineOperation({
           publicKey: key.publicKey,
           ...life,
           extensions: extensions.present([
-            ...ofAuthority(asked, asked.maxPathLength),
+            ...ofAuthority(requested, requested.maxPathLength),
             extensions.subjectKeyId(keyIdOf(key.publicKey)),
             extensions.authorityKeyId(keyIdOf(key.publicKey)),
             // URLs that are templates are left out of a new root, because it has no issuer id to fill in yet.
@@ -93,12 +93,12 @@ export const generateRoot: Operation = defineOperation({
       const id = newUuid(c.random);
       const hasUrls = urls.ocspServers.length + urls.issuingCertificates.length > 0;
       const answer = (keyId: string, keyName: string) => ({
-        certificate: withKey(inForm(certificate, asked), asked, ofKey),
-        issuingCa: inForm(certificate, asked),
+        certificate: withKey(inForm(certificate, requested), requested, ofKey),
+        issuingCa: inForm(certificate, requested),
         serial: shownSerial(serial),
         endsAtMs: life.notAfterMs,
         issuerId: id,
-        issuerName: asked.issuerName,
+        issuerName: requested.issuerName,
         keyId,
         keyName,
         ...ofKey,
@@ -115,7 +115,7 @@ export const generateRoot: Operation = defineOperation({
           const read = readCertificate(certificate);
           await putIssuer(at, {
             id,
-            name: asked.issuerName,
+            name: requested.issuerName,
             certificate: read,
             signature: algorithmOf(key.type, signature).name,
           });
@@ -126,7 +126,7 @@ export const generateRoot: Operation = defineOperation({
           });
           return answer(keyId, readKey(at, keyId)?.record.name ?? '');
         },
-        { answer: (made) => made },
+        { answer: (response) => response },
       );
       await refreshCrl(c, crlIdOf(readCertificate(certificate)));
       return result;

@@ -36,13 +36,13 @@ function importing(
     response,
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
-        if (asked.pemBundle !== '' && asked.certificate !== '')
+      async handle(c, request) {
+        if (request.pemBundle !== '' && request.certificate !== '')
           throw refused('Send pem_bundle or certificate, not both');
-        const text = asked.pemBundle || asked.certificate;
+        const text = request.pemBundle || request.certificate;
         if (text === '')
           throw refused('There is nothing to import: send pem_bundle or certificate');
-        const bundle = readBundle(text, c.random, mayHaveKeys && asked.certificate === '');
+        const bundle = readBundle(text, c.random, mayHaveKeys && request.certificate === '');
         const { result } = await c.transact(
           async (storage) => {
             const shown = await storeBundle({ storage, mount: c.mount, nowMs: c.nowMs }, bundle);

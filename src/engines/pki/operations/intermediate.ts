@@ -68,7 +68,7 @@ export const generateIntermediate: Operation = defineOperation({
     ...privateKeyFields,
     warnings,
   },
-  run: { kind: 'procedure', handle: (c, asked) => requestFor(c, asked) },
+  run: { kind: 'procedure', handle: (c, request) => requestFor(c, request) },
 });
 
 export const crossSign: Operation = defineOperation({
@@ -107,20 +107,25 @@ type IntermediateRequest = MessageOf<typeof requestFields & typeof newKeyFields>
 };
 
 async function requestFor(c: ProcedureContext, fields: IntermediateRequest) {
-  const asked = withoutEmptyTexts(fields);
-  requireForm(asked);
-  const { subject, altNames } = authorityNames({ ...asked, ttlMs: 0, notBefore: '', notAfter: '' });
-  const { key, store, told } = await authorityKey(c, asked);
+  const requested = withoutEmptyTexts(fields);
+  requireForm(requested);
+  const { subject, altNames } = authorityNames({
+    ...requested,
+    ttlMs: 0,
+    notBefore: '',
+    notAfter: '',
+  });
+  const { key, store, exportedKey } = await authorityKey(c, requested);
   const wanted = extensions.present([
     extensions.altNames(altNames, true),
-    asked.addBasicConstraints ? extensions.ofAuthority(undefined) : undefined,
+    requested.addBasicConstraints ? extensions.ofAuthority(undefined) : undefined,
   ]);
-  const signature = { bits: asked.signatureBits, isPss: asked.usePss };
+  const signature = { bits: requested.signatureBits, isPss: requested.usePss };
   const request = await signRequest({ subject, extensions: wanted }, key, signature);
   const answer = (keyId: string) => ({
-    csr: withKey(inForm(request, asked, 'CERTIFICATE REQUEST'), asked, told),
+    csr: withKey(inForm(request, requested, 'CERTIFICATE REQUEST'), requested, exportedKey),
     keyId,
-    ...told,
+    ...exportedKey,
   });
   const { result } = await c.transact((storage) => store({ storage, mount: c.mount }), { answer });
   return answer(result);
@@ -152,37 +157,37 @@ export const signIntermediate: Operation = defineOperation({
   run: {
     kind: 'procedure',
     async handle(c, fields) {
-      const asked = withoutEmptyTexts(fields);
-      requireForm(asked);
-      const request = readRequestPem(asked.csr);
+      const requested = withoutEmptyTexts(fields);
+      requireForm(requested);
+      const request = readRequestPem(requested.csr);
       requireFitting({ keyType: 'any', keyBits: 0 }, request.key);
-      const commonName = asked.commonName || (request.subjectParts.commonName?.[0] ?? '');
-      const own = authorityNames({ ...asked, commonName });
-      const names = asked.useCsrValues
+      const commonName = requested.commonName || (request.subjectParts.commonName?.[0] ?? '');
+      const own = authorityNames({ ...requested, commonName });
+      const names = requested.useCsrValues
         ? { subject: request.subject, altNames: request.altNames }
         : own;
       const { result: plan } = await c.transact((storage) => {
         const at = { storage, mount: c.mount };
-        const issuer = requireSigning(at, asked.issuerRef, 'issuing-certificates');
-        const life = authorityLife(asked, { ...c, mount: c.mount });
+        const issuer = requireSigning(at, requested.issuerRef, 'issuing-certificates');
+        const life = authorityLife(requested, { ...c, mount: c.mount });
         const isLonger = life.notAfterMs > issuer.certificate.notAfterMs;
         return {
           issuer,
           chain: chainOf(at, issuer),
-          signature: { bits: asked.signatureBits, isPss: asked.usePss },
+          signature: { bits: requested.signatureBits, isPss: requested.usePss },
           isStored: true,
           role: '',
           life: { ...life, warnings: [...life.warnings, ...(isLonger ? [LONGER] : [])] },
           publicKey: request.publicKey,
           subject: names.subject,
           extensions: extensions.present([
-            ...ofAuthority(asked, pathLengthBelow(issuer, asked.maxPathLength)),
+            ...ofAuthority(requested, pathLengthBelow(issuer, requested.maxPathLength)),
             ...ofIssuer(at, issuer, request.publicKey),
             extensions.altNames(names.altNames, names.subject.length > EMPTY_NAME_BYTES),
           ]),
         };
       });
-      const answer = shownAs(asked);
+      const answer = shownAs(requested);
       return answer(await signPlanned(issuing(c), plan, answer));
     },
   },
@@ -195,11 +200,11 @@ const LONGER =
  * Returns the path length for an intermediate authority, which is at most one less than its issuer's.
  * @throws StrongroomError `request.invalid`
  */
-function pathLengthBelow(issuer: Issuer, asked: number | undefined): number | undefined {
+function pathLengthBelow(issuer: Issuer, requested: number | undefined): number | undefined {
   const limit = authorityIn(issuer.certificate.extensions)?.pathLength;
-  if (limit === undefined) return asked;
+  if (limit === undefined) return requested;
   if (limit === 0) throw refused('This issuer cannot sign another authority: its path length is 0');
-  return Math.min(asked ?? limit - 1, limit - 1);
+  return Math.min(requested ?? limit - 1, limit - 1);
 }
 
 /** The response with a certificate for another authority. */
@@ -252,19 +257,19 @@ export const signSelfIssued: Operation = defineOperation({
   },
   run: {
     kind: 'procedure',
-    async handle(c, asked) {
-      const old = firstCertificate(asked.certificate);
+    async handle(c, request) {
+      const old = firstCertificate(request.certificate);
       if (authorityIn(old.extensions) === undefined)
         throw refused('This certificate is not one of an authority');
       if (!equalBytes(old.subject, old.issuer))
         throw refused('This certificate names another issuer than its own subject');
       const { result: plan } = await c.transact((storage) => {
         const at = { storage, mount: c.mount };
-        const issuer = requireSigning(at, asked.issuerRef, 'issuing-certificates');
+        const issuer = requireSigning(at, request.issuerRef, 'issuing-certificates');
         const isOther =
           readPublicKey(old.publicKey).asymmetricKeyType !==
           readPublicKey(issuer.key.publicKey).asymmetricKeyType;
-        if (asked.requireMatchingCertificateAlgorithms && isOther)
+        if (request.requireMatchingCertificateAlgorithms && isOther)
           throw refused("the certificate's key is of another kind than that of the issuer");
         const ofOthers = [extensionIds.authorityKeyId, extensionIds.subjectKeyId] as const;
         const stored = [...old.extensions].filter(

@@ -30,26 +30,30 @@ import { type NamedRole, requireRole, roles } from '../roles.ts';
 import { newSerial, shownSerial } from '../serial-number.ts';
 
 const role = { type: 'string', max: 128, about: 'The role' } as const;
-type Wanted = MessageOf<typeof leafFields>;
+type LeafRequest = MessageOf<typeof leafFields>;
 
 /**
  * Returns the policy path of an issuing request. If the request names an issuer, it is the path that Vault has for that
  * issuer.
  */
 function pathBy(step: string) {
-  return (asked: { readonly mount: string; readonly issuerRef: string; readonly role: string }) =>
-    asked.issuerRef === ''
-      ? `${asked.mount}/${step}/${asked.role}`
-      : `${asked.mount}/issuer/${asked.issuerRef}/${step}/${asked.role}`;
+  return (request: {
+    readonly mount: string;
+    readonly issuerRef: string;
+    readonly role: string;
+  }) =>
+    request.issuerRef === ''
+      ? `${request.mount}/${step}/${request.role}`
+      : `${request.mount}/issuer/${request.issuerRef}/${step}/${request.role}`;
 }
 
 /** The issuer that the role uses, if the request names none. */
 export function issuerOfRole(
-  asked: { readonly issuerRef: string; readonly role: string },
+  request: { readonly issuerRef: string; readonly role: string },
   { storage, mount: at }: { readonly storage: StorageView; readonly mount: MountRef | undefined },
 ) {
-  if (asked.issuerRef !== '' || at === undefined) return {};
-  const role = asked.role === '' ? undefined : roles.read({ storage, mount: at }, asked.role);
+  if (request.issuerRef !== '' || at === undefined) return {};
+  const role = request.role === '' ? undefined : roles.read({ storage, mount: at }, request.role);
   return { issuerRef: role?.issuerRef || 'default' };
 }
 
@@ -71,21 +75,21 @@ export const issue = (isLenient = false): Operation =>
     run: {
       kind: 'procedure',
       async handle(c, request) {
-        const asked = withoutEmptyTexts(request);
-        requireForm(asked);
-        const rules = await roleOf(c, asked.role);
+        const requested = withoutEmptyTexts(request);
+        requireForm(requested);
+        const rules = await roleOf(c, requested.role);
         const isAny = rules.keyType === 'any';
-        if (isAny && asked.keyType === '')
+        if (isAny && requested.keyType === '')
           throw refused('The role leaves the kind of key to you: send key_type');
-        const type = keyPairTypeFor(isAny ? asked : rules);
+        const type = keyPairTypeFor(isAny ? requested : rules);
         const pkcs8 = await newKeyPair(type, c.signal);
-        const isIgnored = !isAny && (asked.keyType !== '' || asked.keyBits !== 0);
-        const answer = answerWith(asked, isIgnored ? [IGNORED] : [], { pkcs8, type });
+        const isIgnored = !isAny && (requested.keyType !== '' || requested.keyBits !== 0);
+        const answer = answerWith(requested, isIgnored ? [IGNORED] : [], { pkcs8, type });
         const wanted = {
-          ...chosen(asked, isLenient),
+          ...chosen(requested, isLenient),
           role: rules,
           publicKey: publicHalfOf(pkcs8),
-          names: namesRequested(asked),
+          names: namesRequested(requested),
         };
         return await issueTo(c, wanted, answer);
       },
@@ -112,20 +116,20 @@ export const sign = (isLenient = false): Operation =>
     run: {
       kind: 'procedure',
       async handle(c, fields) {
-        const asked = withoutEmptyTexts(fields);
-        requireForm(asked);
-        const rules = await roleOf(c, asked.role);
-        const request = readRequestPem(asked.csr);
+        const requested = withoutEmptyTexts(fields);
+        requireForm(requested);
+        const rules = await roleOf(c, requested.role);
+        const request = readRequestPem(requested.csr);
         requireFitting(rules, request.key);
-        const answer = answerWith(asked, unusedIn(asked, rules));
+        const answer = answerWith(requested, unusedIn(requested, rules));
         const { serialNumber = [], userId = [] } = request.subjectParts;
         const wanted = {
-          ...chosen(asked, isLenient),
+          ...chosen(requested, isLenient),
           role: rules,
           publicKey: request.publicKey,
-          names: namesOf(request, asked, rules),
-          serialNumber: asked.serialNumber || (serialNumber[0] ?? ''),
-          userIds: asked.userIds.length > 0 ? asked.userIds : userId,
+          names: namesOf(request, requested, rules),
+          serialNumber: requested.serialNumber || (serialNumber[0] ?? ''),
+          userIds: requested.userIds.length > 0 ? requested.userIds : userId,
         };
         return await issueTo(c, wanted, answer);
       },
@@ -162,65 +166,76 @@ export function issuing(c: ProcedureContext): IssuingContext {
   return { transact: c.transact.bind(c), mount: at, nowMs, random, asker };
 }
 
-function chosen(asked: Wanted & { readonly issuerRef: string }, mayExceedMaxTtl: boolean) {
-  const { issuerRef: ref, serialNumber, userIds, ttlMs, notBefore, notAfter } = asked;
+function chosen(request: LeafRequest & { readonly issuerRef: string }, mayExceedMaxTtl: boolean) {
+  const { issuerRef: ref, serialNumber, userIds, ttlMs, notBefore, notAfter } = request;
   const life = { ttlMs, notBefore, notAfter, mayExceedMaxTtl };
   return { serialNumber, userIds, life, ...(ref === '' ? {} : { issuerRef: ref }) };
 }
 
-function namesRequested(asked: Wanted): WantedNames {
+function namesRequested(request: LeafRequest): WantedNames {
   const isEmail = (name: string) => name.includes('@');
   return {
-    commonName: asked.commonName,
-    isCommonNameAlt: asked.commonName !== '' && !asked.excludeCnFromSans,
+    commonName: request.commonName,
+    isCommonNameAlt: request.commonName !== '' && !request.excludeCnFromSans,
     altNames: {
-      dns: asked.altNames.filter((name) => !isEmail(name)),
-      emails: asked.altNames.filter(isEmail),
-      ips: asked.ipSans,
-      uris: asked.uriSans,
-      others: asked.otherSans.map(otherNameOf),
+      dns: request.altNames.filter((name) => !isEmail(name)),
+      emails: request.altNames.filter(isEmail),
+      ips: request.ipSans,
+      uris: request.uriSans,
+      others: request.otherSans.map(otherNameOf),
     },
   };
 }
 
 /** Takes the names from the signing request if the role says so, and all others from the request's fields. */
-function namesOf({ subjectParts, altNames }: ReadRequest, asked: Wanted, rules: Role): WantedNames {
+function namesOf(
+  { subjectParts, altNames }: ReadRequest,
+  request: LeafRequest,
+  rules: Role,
+): WantedNames {
   const own = rules.useCsrCommonName ? (subjectParts.commonName?.[0] ?? '') : '';
-  const names = namesRequested({ ...asked, commonName: own || asked.commonName });
+  const names = namesRequested({ ...request, commonName: own || request.commonName });
   return rules.useCsrSans ? { ...names, altNames } : names;
 }
 
-function unusedIn(asked: Wanted, rules: Role): readonly string[] {
+function unusedIn(request: LeafRequest, rules: Role): readonly string[] {
   const unused = (field: string, flag: string) =>
     `${field} had no effect: by ${flag} of the role it comes from the signing request`;
   return [
-    ...(rules.useCsrCommonName && asked.commonName !== ''
+    ...(rules.useCsrCommonName && request.commonName !== ''
       ? [unused('common_name', 'use_csr_common_name')]
       : []),
-    ...(rules.useCsrSans && asked.altNames.length > 0 ? [unused('alt_names', 'use_csr_sans')] : []),
+    ...(rules.useCsrSans && request.altNames.length > 0
+      ? [unused('alt_names', 'use_csr_sans')]
+      : []),
   ];
 }
 
 /** The response with a certificate, and with its private key if that was created here. */
 export function answerWith(
-  asked: Pick<Wanted, 'format' | 'privateKeyFormat' | 'removeRootsFromChain'>,
+  request: Pick<LeafRequest, 'format' | 'privateKeyFormat' | 'removeRootsFromChain'>,
   warnings: readonly string[],
-  made?: { readonly pkcs8: Uint8Array; readonly type: KeyPairType },
+  generatedKey?: { readonly pkcs8: Uint8Array; readonly type: KeyPairType },
 ) {
   return (issued: IssuedCertificate) => {
-    const chain = asked.removeRootsFromChain ? issued.chain.filter(isNoRoot) : issued.chain;
-    const caChain = chain.map((one) => inForm(one, asked));
-    const certificate = inForm(issued.certificate, asked);
-    const privateKey = made === undefined ? '' : privateKeyText(made.pkcs8, made.type, asked);
+    const chain = request.removeRootsFromChain ? issued.chain.filter(isNoRoot) : issued.chain;
+    const caChain = chain.map((one) => inForm(one, request));
+    const certificate = inForm(issued.certificate, request);
+    const privateKey =
+      generatedKey === undefined
+        ? ''
+        : privateKeyText(generatedKey.pkcs8, generatedKey.type, request);
     const bundle = [privateKey, certificate, ...caChain].filter((one) => one !== '');
     return {
-      certificate: asked.format === 'pem_bundle' ? bundle.join('\n') : certificate,
-      issuingCa: inForm(issued.chain[0] ?? issued.certificate, asked),
+      certificate: request.format === 'pem_bundle' ? bundle.join('\n') : certificate,
+      issuingCa: inForm(issued.chain[0] ?? issued.certificate, request),
       caChain,
       serial: shownSerial(issued.serial),
       beginsAtMs: issued.notBeforeMs,
       endsAtMs: issued.notAfterMs,
-      ...(made === undefined ? {} : { privateKey, privateKeyType: choiceOf(made.type).keyType }),
+      ...(generatedKey === undefined
+        ? {}
+        : { privateKey, privateKeyType: choiceOf(generatedKey.type).keyType }),
       warnings: [...warnings, ...issued.warnings],
     };
   };

@@ -14,7 +14,7 @@ import {
   type WriteContext,
 } from '../../../vault/index.ts';
 import { certificatePem, commonNamesIn } from '../../../x509/index.ts';
-import { askForCrl } from '../crl/ask-for-crl.ts';
+import { scheduleCrl } from '../crl/schedule-crl.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
 import {
@@ -64,9 +64,9 @@ export const listIssuers: Operation = defineOperation({
   },
   run: {
     kind: 'read',
-    async handle(c, asked) {
+    async handle(c, request) {
       const { defaultId } = issuersConfig(c);
-      const { names, more } = await c.storage.list(c.mount.area(kinds.issuer), [], pageOf(asked));
+      const { names, more } = await c.storage.list(c.mount.area(kinds.issuer), [], pageOf(request));
       const issuers = names.flatMap((id) => {
         const issuer = readIssuer(c, id);
         if (issuer === undefined) return [];
@@ -110,7 +110,7 @@ const settings = {
   },
 } as const satisfies MessageSpec;
 
-const usual = { leafNotAfterBehavior: 'err', usage: issuerUsages };
+const defaults = { leafNotAfterBehavior: 'err', usage: issuerUsages };
 
 const issuerAnswer = message(
   'PkiIssuer',
@@ -165,7 +165,7 @@ export const getIssuer: Operation = defineOperation({
   response: issuerAnswer,
   run: {
     kind: 'read',
-    handle: (c, asked) => shown(c, requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer')),
+    handle: (c, request) => shown(c, requireIssuer(c, request.issuerRef, 'pki.unknown-issuer')),
   },
 });
 
@@ -176,7 +176,7 @@ export const putIssuerSettings: Operation = defineOperation({
   capability: 'update',
   request: { mount, issuerRef, ...changes },
   response: issuerAnswer,
-  run: { kind: 'write', handle: (c, asked) => change(c, asked.issuerRef, asked, undefined) },
+  run: { kind: 'write', handle: (c, request) => change(c, request.issuerRef, request, undefined) },
 });
 
 export const patchIssuer: Operation = defineOperation({
@@ -186,7 +186,7 @@ export const patchIssuer: Operation = defineOperation({
   capability: 'patch',
   request: { mount, issuerRef, ...changes },
   response: issuerAnswer,
-  run: { kind: 'write', handle: (c, asked) => change(c, asked.issuerRef, asked, settingsOf) },
+  run: { kind: 'write', handle: (c, request) => change(c, request.issuerRef, request, settingsOf) },
 });
 
 const LEAF_BEHAVIOR = ['err', 'truncate', 'permit'] as const;
@@ -194,11 +194,11 @@ const LEAF_BEHAVIOR = ['err', 'truncate', 'permit'] as const;
 async function change(
   c: WriteContext,
   ref: string,
-  asked: MessageOf<typeof changes>,
+  request: MessageOf<typeof changes>,
   before: typeof settingsOf | undefined,
 ) {
   const { id, record } = requireIssuer(c, ref);
-  const wanted = withoutEmptyTexts(changedFields(settings, asked, before?.(record), usual));
+  const wanted = withoutEmptyTexts(changedFields(settings, request, before?.(record), defaults));
   const leafNotAfter = LEAF_BEHAVIOR.find((one) => one === wanted.leafNotAfterBehavior);
   if (leafNotAfter === undefined)
     throw refused('leaf_not_after_behavior can be err, truncate or permit');
@@ -226,7 +226,7 @@ async function change(
     ...(urls === undefined ? {} : { urls }),
   });
   await linkChains(c);
-  askForCrl(c, record.crlId, c.nowMs, `issuer ${c.nowMs}`);
+  scheduleCrl(c, record.crlId, c.nowMs, `issuer ${c.nowMs}`);
   return shown(c, requireIssuer(c, id));
 }
 
@@ -239,8 +239,8 @@ export const deleteIssuer: Operation = defineOperation({
   response: { revision, warnings },
   run: {
     kind: 'write',
-    async handle(c, asked) {
-      const found = findIssuer(c, asked.issuerRef);
+    async handle(c, request) {
+      const found = findIssuer(c, request.issuerRef);
       if (found === undefined) return {};
       const { id, record } = found;
       deleteRecord(c, 'issuer', [id]);
@@ -273,10 +273,10 @@ export const readIssuerJson: Operation = defineOperation({
   },
   run: {
     kind: 'read',
-    handle(c, asked) {
+    handle(c, request) {
       const { certificate, caChain, issuerId, issuerName } = shown(
         c,
-        requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer'),
+        requireIssuer(c, request.issuerRef, 'pki.unknown-issuer'),
       );
       return { certificate, caChain, issuerId, issuerName };
     },

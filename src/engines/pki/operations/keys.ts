@@ -54,9 +54,9 @@ export const keyOperations: readonly Operation[] = [
     },
     run: {
       kind: 'read',
-      async handle(c, asked) {
+      async handle(c, request) {
         const defaultId = readRecord<KeysConfig>(c, 'config', ['keys'])?.defaultId;
-        const { names, more } = await c.storage.list(c.mount.area(kinds.key), [], pageOf(asked));
+        const { names, more } = await c.storage.list(c.mount.area(kinds.key), [], pageOf(request));
         const keys = names.map((id) => ({
           keyId: id,
           keyName: readKey(c, id)?.record.name ?? '',
@@ -80,8 +80,8 @@ export const keyOperations: readonly Operation[] = [
     },
     run: {
       kind: 'read',
-      handle(c, asked) {
-        const { id, record, key } = requireKey(c, asked.keyRef, 'pki.unknown-key');
+      handle(c, request) {
+        const { id, record, key } = requireKey(c, request.keyRef, 'pki.unknown-key');
         const subjectKeyId = keyIdOf(key.publicKey)
           .toString('hex')
           .replace(/..(?=.)/g, '$&:');
@@ -104,14 +104,14 @@ export const keyOperations: readonly Operation[] = [
     response: { revision, ...keyFields },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const { id, record } = requireKey(c, asked.keyRef);
-        if (asked.keyName !== record.name) {
-          requireFreeName(c, 'key', asked.keyName, id);
+      handle(c, request) {
+        const { id, record } = requireKey(c, request.keyRef);
+        if (request.keyName !== record.name) {
+          requireFreeName(c, 'key', request.keyName, id);
           freeName(c, 'key', record.name);
-          writeRecord(c, 'key', [id], { ...record, name: asked.keyName });
+          writeRecord(c, 'key', [id], { ...record, name: request.keyName });
         }
-        return { keyId: id, keyName: asked.keyName, keyType: choiceOf(record.type).keyType };
+        return { keyId: id, keyName: request.keyName, keyType: choiceOf(record.type).keyType };
       },
     },
   }),
@@ -125,8 +125,8 @@ export const keyOperations: readonly Operation[] = [
     response: { revision },
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const { id, record } = requireKey(c, asked.keyRef);
+      async handle(c, request) {
+        const { id, record } = requireKey(c, request.keyRef);
         const user = (await allIssuers(c)).find((one) => one.record.keyId === id);
         if (user !== undefined)
           throw refused(`cannot delete the key: the issuer ${user.id} uses it; delete that first`);
@@ -154,15 +154,15 @@ export const keyOperations: readonly Operation[] = [
     response: { revision, ...keyFields, privateKey: privateKeyFields.privateKey },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
-        if (asked.exported === 'existing')
+      async handle(c, request) {
+        if (request.exported === 'existing')
           throw refused('Say whether the key is internal, exported or kms');
-        const { key, store, told } = await authorityKey(c, asked);
+        const { key, store, exportedKey } = await authorityKey(c, request);
         const answer = (keyId: string) => ({
           keyId,
-          keyName: asked.keyName,
+          keyName: request.keyName,
           keyType: choiceOf(key.type).keyType,
-          ...(told.privateKey === undefined ? {} : { privateKey: told.privateKey }),
+          ...(exportedKey.privateKey === undefined ? {} : { privateKey: exportedKey.privateKey }),
         });
         const { result } = await c.transact((storage) => store({ storage, mount: c.mount }), {
           answer,
@@ -186,12 +186,12 @@ export const keyOperations: readonly Operation[] = [
     response: { revision, ...keyFields },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
-        const made = importKey(asked.pemBundle, newUuid(c.random), asked.keyName);
+      async handle(c, request) {
+        const imported = importKey(request.pemBundle, newUuid(c.random), request.keyName);
         const { result } = await c.transact(
           async (storage) => {
             const at = { storage, mount: c.mount, nowMs: c.nowMs };
-            const { id } = await putKey(at, made);
+            const { id } = await putKey(at, imported);
             const { record, key } = requireKey(at, id);
             await adoptKey(at, id, key.publicKey);
             return { keyId: id, keyName: record.name, keyType: choiceOf(record.type).keyType };

@@ -60,10 +60,10 @@ export function getCertificate(files: CrlFiles): Operation {
     response: certificateAnswer,
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const ofDefault = await ofDefaultIssuer(c, asked.serial, files);
+      async handle(c, request) {
+        const ofDefault = await ofDefaultIssuer(c, request.serial, files);
         if (ofDefault !== undefined) return ofDefault;
-        const { number, der } = requireCertificate(c, asked.serial);
+        const { number, der } = requireCertificate(c, request.serial);
         return {
           certificate: certificatePem(der),
           revokedAtMs: revocationOf(c, number)?.revokedAtMs ?? 0,
@@ -123,9 +123,9 @@ export const readCertificateFile: Operation = defineOperation({
   response: file,
   run: {
     kind: 'read',
-    handle(c, asked) {
-      if (asked.serial === 'ca') return issuerFile(c, 'default', asked.format);
-      return certificateFile(requireCertificate(c, asked.serial).der, asked.format);
+    handle(c, request) {
+      if (request.serial === 'ca') return issuerFile(c, 'default', request.format);
+      return certificateFile(requireCertificate(c, request.serial).der, request.format);
     },
   },
 });
@@ -147,7 +147,7 @@ export const readAuthorityFile: Operation = defineOperation({
     format,
   },
   response: file,
-  run: { kind: 'read', handle: (c, asked) => issuerFile(c, asked.issuerRef, asked.format) },
+  run: { kind: 'read', handle: (c, request) => issuerFile(c, request.issuerRef, request.format) },
 });
 
 export const readChainFile: Operation = defineOperation({
@@ -221,9 +221,9 @@ function listing(
     },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const after = asked.after === '' ? '' : (serialIn(asked.after) ?? asked.after);
-        const { names, more } = await listedSerials(c, kind, pageOf({ ...asked, after }));
+      async handle(c, request) {
+        const after = request.after === '' ? '' : (serialIn(request.after) ?? request.after);
+        const { names, more } = await listedSerials(c, kind, pageOf({ ...request, after }));
         return { keys: names.map(shownSerial), more };
       },
     },

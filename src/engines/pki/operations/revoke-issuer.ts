@@ -1,5 +1,5 @@
 import { defineOperation, type Operation, revision } from '../../../vault/index.ts';
-import { refreshCrl } from '../crl/crl-duty.ts';
+import { refreshCrl } from '../crl/crl-job.ts';
 import { allIssuers, hasSigned, requireIssuer } from '../issuers.ts';
 import { issuerRef, mount } from '../messages.ts';
 import { writeRecord } from '../mount-records.ts';
@@ -25,11 +25,11 @@ export const revokeIssuer: Operation = defineOperation({
   },
   run: {
     kind: 'procedure',
-    async handle(c, asked) {
+    async handle(c, request) {
       const { result } = await c.transact(
         async (storage) => {
           const at = { storage, mount: c.mount, nowMs: c.nowMs };
-          const issuer = requireIssuer(at, asked.issuerRef);
+          const issuer = requireIssuer(at, request.issuerRef);
           const { serial, notAfterMs } = issuer.certificate;
           const above = (await allIssuers(at)).find(
             (one) => one.record.crlId !== issuer.record.crlId && hasSigned(one, issuer),
@@ -45,9 +45,9 @@ export const revokeIssuer: Operation = defineOperation({
         },
         { answer: ({ issuerId, revokedAtMs }) => ({ issuerId, revokedAtMs }) },
       );
-      const { crlId, ...told } = result;
+      const { crlId, ...response } = result;
       if (crlId !== undefined) await refreshCrl(c, crlId);
-      return told;
+      return response;
     },
   },
 });

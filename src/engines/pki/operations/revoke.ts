@@ -10,7 +10,7 @@ import {
 import { type ReadCertificate, readCertificate } from '../../../x509/index.ts';
 import { shown } from '../allowed-names.ts';
 import { crlConfig } from '../crl/crl-config.ts';
-import { refreshCrl } from '../crl/crl-duty.ts';
+import { refreshCrl } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
 import { firstCertificate } from '../import-bundle.ts';
 import { storeCertificate } from '../issue-certificate.ts';
@@ -56,7 +56,7 @@ export const revokeCertificate: Operation = defineOperation({
   makesNew: true,
   request,
   response: revocation,
-  run: { kind: 'procedure', handle: (c, asked) => revokeRequested(c, asked) },
+  run: { kind: 'procedure', handle: (c, request) => revokeRequested(c, request) },
 });
 
 export const revokeWithKey: Operation = defineOperation({
@@ -78,22 +78,22 @@ export const revokeWithKey: Operation = defineOperation({
   response: revocation,
   run: {
     kind: 'procedure',
-    handle: (c, asked) => revokeRequested(c, asked, publicKeyOf(asked.privateKey)),
+    handle: (c, request) => revokeRequested(c, request, publicKeyOf(request.privateKey)),
   },
 });
 
 async function revokeRequested(
   c: ProcedureContext,
-  asked: { readonly serial: string; readonly certificate: string },
+  request: { readonly serial: string; readonly certificate: string },
   /** The public key of the private key that the caller sent, which proves that they hold the certificate. */
   publicKey?: Uint8Array,
 ) {
-  const { serial, certificate } = asked;
+  const { serial, certificate } = request;
   if (serial === '' && certificate === '')
     throw refused('Say which certificate to revoke: send serial_number or certificate');
   if (serial !== '' && certificate !== '')
     throw refused('Name the certificate by serial_number or send it, not both');
-  const given = certificate === '' ? undefined : firstCertificate(certificate);
+  const provided = certificate === '' ? undefined : firstCertificate(certificate);
   const answerOf = (record: RevocationRecord | undefined) =>
     record === undefined
       ? { warnings: [EXPIRED] }
@@ -101,7 +101,7 @@ async function revokeRequested(
   const { result } = await c.transact(
     async (storage) => {
       const at = { storage, mount: c.mount, nowMs: c.nowMs };
-      const found = given === undefined ? storedOne(at, serial) : await ownOne(at, given);
+      const found = provided === undefined ? storedOne(at, serial) : await ownOne(at, provided);
       if (publicKey !== undefined && !equalBytes(publicKey, found.read.publicKey))
         throw refused('This private key is not that of the certificate');
       const { notAfterMs } = found.read;

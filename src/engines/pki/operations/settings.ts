@@ -84,10 +84,10 @@ export const settingOperations: readonly Operation[] = [
     response: { revision, ...urls, warnings },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const wanted = withoutEmptyTexts(changedFields(urls, asked, urlsNow(c)));
-        const { enableTemplating, ...given } = wanted;
-        const config = requireUrls({ ...given, isTemplate: enableTemplating }) ?? noUrls;
+      handle(c, request) {
+        const wanted = withoutEmptyTexts(changedFields(urls, request, urlsNow(c)));
+        const { enableTemplating, ...addresses } = wanted;
+        const config = requireUrls({ ...addresses, isTemplate: enableTemplating }) ?? noUrls;
         writeRecord(c, 'config', ['urls'], config);
         return { ...urlsNow(c), warnings: httpsWarnings(config) };
       },
@@ -111,8 +111,8 @@ export const settingOperations: readonly Operation[] = [
     response: { revision, ...clusterFields },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const config = changedFields(clusterFields, asked, clusterConfig(c));
+      handle(c, request) {
+        const config = changedFields(clusterFields, request, clusterConfig(c));
         for (const address of [config.path, config.aiaPath])
           if (address !== '' && !isAddress(address))
             throw refused(`${address} is no address: write https://vault.example.com/v1/pki`);
@@ -140,8 +140,8 @@ export const settingOperations: readonly Operation[] = [
     response: { revision, ...issuersFields },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const wanted = changedFields(issuersFields, asked, issuersNow(c));
+      handle(c, request) {
+        const wanted = changedFields(issuersFields, request, issuersNow(c));
         if (wanted.default === '' || wanted.default === 'default')
           throw refused('Name the issuer by its id or name: "default" is what you are choosing');
         const id = findIssuer(c, wanted.default)?.id;
@@ -170,10 +170,10 @@ export const settingOperations: readonly Operation[] = [
     response: { revision, ...keysFields },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        if (asked.default === '' || asked.default === 'default')
+      handle(c, request) {
+        if (request.default === '' || request.default === 'default')
           throw refused('Name the key by its id or name: "default" is what you are choosing');
-        writeRecord(c, 'config', ['keys'], { defaultId: requireKey(c, asked.default).id });
+        writeRecord(c, 'config', ['keys'], { defaultId: requireKey(c, request.default).id });
         return keysNow(c);
       },
     },

@@ -15,13 +15,13 @@ import { requireForm } from '../key-text.ts';
 import { lifeOf } from '../life.ts';
 import { csr, issuerRef, leafAnswer, leafFields, mount } from '../messages.ts';
 import { chainOf, EMPTY_NAME_BYTES, ofIssuer } from '../plan-certificate.ts';
-import { type Role, roleFields, signatureFields, usualRole } from '../role-fields.ts';
+import { type Role, roleDefaults, roleFields, signatureFields } from '../role-fields.ts';
 import { requireRole } from '../roles.ts';
 import { keyUsagesOf, purposesOf } from '../usages.ts';
 import { answerWith, issuerOfRole, issuing } from './issue.ts';
 
 const anyRole = changedFields(roleFields, {}, undefined, {
-  ...usualRole,
+  ...roleDefaults,
   keyType: 'any',
   serverFlag: false,
   clientFlag: false,
@@ -71,39 +71,39 @@ export const signVerbatim = (isLenient = false): Operation =>
     run: {
       kind: 'procedure',
       async handle(c, fields) {
-        const asked = withoutEmptyTexts(fields);
-        const form = { ...asked, privateKeyFormat: '' };
+        const requested = withoutEmptyTexts(fields);
+        const form = { ...requested, privateKeyFormat: '' };
         requireForm(form);
-        const request = readRequestPem(asked.csr);
+        const request = readRequestPem(requested.csr);
         const { result: plan } = await c.transact((storage) => {
           const at = { storage, mount: c.mount };
-          const role: Role = asked.role === '' ? anyRole : requireRole(at, asked.role);
+          const role: Role = requested.role === '' ? anyRole : requireRole(at, requested.role);
           requireFitting({ keyType: 'any', keyBits: 0 }, request.key);
           const issuer = requireSigning(
             at,
-            asked.issuerRef || role.issuerRef,
+            requested.issuerRef || role.issuerRef,
             'issuing-certificates',
           );
-          const usages = asked.keyUsage.length > 0 ? asked.keyUsage : role.keyUsage;
-          const usual = extensions.present([
+          const usages = requested.keyUsage.length > 0 ? requested.keyUsage : role.keyUsage;
+          const defaults = extensions.present([
             extensions.keyUsage(keyUsagesOf(usages)),
-            extensions.extendedKeyUsage(purposesOf({ ...anyRole, ...asked })),
+            extensions.extendedKeyUsage(purposesOf({ ...anyRole, ...requested })),
             ...ofIssuer(at, issuer, request.publicKey),
           ]);
           return {
             issuer,
             chain: chainOf(at, issuer),
-            signature: { bits: asked.signatureBits, isPss: asked.usePss },
+            signature: { bits: requested.signatureBits, isPss: requested.usePss },
             isStored: !role.noStore,
-            role: asked.role,
+            role: requested.role,
             life: lifeOf(
               role,
-              { ...asked, mayExceedMaxTtl: isLenient },
+              { ...requested, mayExceedMaxTtl: isLenient },
               { ...c, mount: c.mount, issuer },
             ),
             publicKey: request.publicKey,
             subject: request.subject,
-            extensions: withOwn(usual, request),
+            extensions: withOwn(defaults, request),
           };
         });
         const answer = answerWith(form, []);
@@ -121,11 +121,11 @@ const AUTHORITY_EXTENSIONS: readonly string[] = [
 
 /** The extensions of a request, completed with defaults. */
 function withOwn(
-  usual: readonly Uint8Array[],
-  { subject, extensions: asked }: Pick<ReadRequest, 'subject' | 'extensions'>,
+  defaults: readonly Uint8Array[],
+  { subject, extensions: request }: Pick<ReadRequest, 'subject' | 'extensions'>,
 ): readonly Uint8Array[] {
-  const all = new Map(readExtensions(usual.flatMap((one) => derValues(one))));
-  for (const [id, one] of asked) if (!AUTHORITY_EXTENSIONS.includes(id)) all.set(id, one);
+  const all = new Map(readExtensions(defaults.flatMap((one) => derValues(one))));
+  for (const [id, one] of request) if (!AUTHORITY_EXTENSIONS.includes(id)) all.set(id, one);
   const isNameless = subject.length <= EMPTY_NAME_BYTES;
   return [...all].map(([id, { whole, value }]) =>
     // The alternative names become critical if there is no subject, because they are then all that identifies the

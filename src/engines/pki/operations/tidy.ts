@@ -11,11 +11,11 @@ import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
 import { scheduleTidy, startTidy } from '../tidy/run-tidy.ts';
 import {
   type AutoTidy,
+  autoTidyDefaults,
   autoTidyFields,
+  tidyDefaults,
   tidyFields,
   tidyStatus,
-  usualAutoTidy,
-  usualTidy,
 } from '../tidy/tidy-config.ts';
 
 const count = (about: string, httpName: string) => ({ type: 'uint64', httpName, about }) as const;
@@ -40,7 +40,7 @@ function shown(at: ReadIn) {
 
 const autoTidy = (at: ReadIn): AutoTidy =>
   readRecord<AutoTidy>(at, 'config', ['auto-tidy']) ??
-  changedFields(autoTidyFields, {}, undefined, usualAutoTidy);
+  changedFields(autoTidyFields, {}, undefined, autoTidyDefaults);
 
 const NOTHING_CHOSEN =
   'Choose what to remove: set tidy_expired_issuers, tidy_revoked_certs or tidy_cert_store';
@@ -59,8 +59,8 @@ export const tidyOperations: readonly Operation[] = [
     response: { revision, warnings },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const options = changedFields(tidyFields, asked, undefined, usualTidy);
+      handle(c, request) {
+        const options = changedFields(tidyFields, request, undefined, tidyDefaults);
         const isAny =
           options.tidyCertStore || options.tidyRevokedCerts || options.tidyExpiredIssuers;
         if (!isAny) return { warnings: [NOTHING_CHOSEN] };
@@ -120,8 +120,8 @@ export const tidyOperations: readonly Operation[] = [
     response: { revision, ...autoTidyFields },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const config = changedFields(autoTidyFields, asked, autoTidy(c));
+      handle(c, request) {
+        const config = changedFields(autoTidyFields, request, autoTidy(c));
         if (
           config.enabled &&
           !config.tidyCertStore &&

@@ -24,7 +24,7 @@ import { allIssuers } from '../issuers.ts';
 import { readRecord } from '../mount-records.ts';
 import type { CertificateRecord } from '../records.ts';
 import { pathOfSerial, serialIn } from '../serial-number.ts';
-import { formerAnswer, transactionOf } from './answers.ts';
+import { earlierAnswer, transactionOf } from './answers.ts';
 import { type RegistrationKey, registrationKeys, signerOf } from './authority.ts';
 import { challengeIn, enrollDevice, Refusal } from './enroll-device.ts';
 import type { ScepConfig } from './scep-config.ts';
@@ -35,7 +35,7 @@ import {
   type ScepRequest,
 } from './scep-message.ts';
 
-export interface ScepQuestion {
+export interface ScepCall {
   readonly role: string;
   readonly issuerId: string;
   readonly config: ScepConfig;
@@ -54,15 +54,15 @@ export interface ScepAnswer {
  * Answers a message of a SCEP client (RFC 8894 3.3).
  * @throws StrongroomError `request.invalid` for other data, and errors after which the client should retry.
  */
-export async function answerMessage(c: ProcedureContext, asked: ScepQuestion): Promise<ScepAnswer> {
-  const request = requestIn(asked.message);
-  const keys = await registrationKeys(asDuty(c, c.mount), asked.issuerId);
-  const { allowedDigestAlgorithms } = asked.config;
+export async function answerMessage(c: ProcedureContext, input: ScepCall): Promise<ScepAnswer> {
+  const request = requestIn(input.message);
+  const keys = await registrationKeys(asDuty(c, c.mount), input.issuerId);
+  const { allowedDigestAlgorithms } = input.config;
   const digest = request.message.digest ?? 'sha-256';
   const answerDigest: DigestName = allowedDigestAlgorithms.includes(digest) ? digest : 'sha-256';
   const opened = openedBy(keys, request);
   try {
-    const content = await contentFor(c, asked, request, opened);
+    const content = await contentFor(c, input, request, opened);
     const [certificate] = request.message.certificates;
     const key = readPublicKey(readCertificate(certificate).publicKey);
     const encrypted = encryptMessage(content, { certificate, key }, opened.cipher);
@@ -119,12 +119,12 @@ function openedBy(
 /** The content of the response, before it is encrypted. @throws Refusal */
 async function contentFor(
   c: ProcedureContext,
-  asked: ScepQuestion,
+  input: ScepCall,
   request: ScepRequest,
   { key, encrypted }: Opened,
 ): Promise<Uint8Array> {
   const { message, type } = request;
-  const { config } = asked;
+  const { config } = input;
   requireAllowed('digest', message.digest, config.allowedDigestAlgorithms);
   requireRsa(message.certificates[0]);
   if (!message.isSigned()) throw new Refusal('badMessageCheck', 'The signature is wrong');
@@ -135,9 +135,9 @@ async function contentFor(
     );
   requireAllowed('cipher', encrypted.cipher, config.allowedEncryptionAlgorithms);
   const data = readData(encrypted, key, type);
-  if (data.kind === 'lookup') return await lookedUp(c, asked, request, data.named);
+  if (data.kind === 'lookup') return await lookUp(c, input, request, data.named);
   const { csr, challenge } = data;
-  const { role } = asked;
+  const { role } = input;
   return certificateBag([await enrollDevice(c, { role, config, request, csr, challenge })]);
 }
 
@@ -197,16 +197,17 @@ function readData(encrypted: EncryptedMessage, key: RegistrationKey, type: numbe
 }
 
 /** Finds the certificate or revocation list that a SCEP client requests. @throws Refusal */
-async function lookedUp(
+async function lookUp(
   c: ProcedureContext,
-  { role, crlFiles }: ScepQuestion,
+  { role, crlFiles }: ScepCall,
   request: ScepRequest,
   [issuer, other]: readonly [DerValue, DerValue],
 ): Promise<Uint8Array> {
   const { type } = request;
   let found: Uint8Array | undefined;
   if (type === messageTypes.poll) {
-    const certificate = (await formerAnswer(c, transactionOf(role, request), request))?.certificate;
+    const certificate = (await earlierAnswer(c, transactionOf(role, request), request))
+      ?.certificate;
     found = certificate && certificateBag([certificate]);
   } else if (type === messageTypes.certificate || type === messageTypes.revocations) {
     const { result } = await c.transact(async (storage) => {

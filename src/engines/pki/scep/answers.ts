@@ -42,7 +42,7 @@ const pathOf = (transaction: string) => ['transaction', transaction];
 const messagePath = ({ message }: ScepRequest) => ['message', hex(sha256(message.signature))];
 const requestHash = (csr: Uint8Array) => hex(sha256(csr));
 
-export interface FormerAnswer {
+export interface EarlierAnswer {
   /** The certificate that the transaction got, in DER; undefined if the request can't be repeated any more. */
   readonly certificate: Uint8Array | undefined;
 }
@@ -52,12 +52,12 @@ export interface FormerAnswer {
  * certificate.
  * @param csr the signing request; undefined for any.
  */
-export async function formerAnswer(
+export async function earlierAnswer(
   c: ProcedureContext,
   transaction: string,
   request: ScepRequest,
   csr?: Uint8Array,
-): Promise<FormerAnswer | undefined> {
+): Promise<EarlierAnswer | undefined> {
   const { result } = await c.transact((storage) => {
     const at = { storage, mount: c.mount };
     const found = readRecord<AnswerRecord>(at, 'scepAnswer', pathOf(transaction));

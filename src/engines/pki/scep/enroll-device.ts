@@ -18,7 +18,7 @@ import {
 } from '../../../x509/index.ts';
 import { allIssuers, hasSigned } from '../issuers.ts';
 import { revocationOf } from '../revocations.ts';
-import { formerAnswer, storeAnswer, transactionOf } from './answers.ts';
+import { earlierAnswer, storeAnswer, transactionOf } from './answers.ts';
 import { authenticatorsIn, requireAuthMount, type ScepConfig } from './scep-config.ts';
 import type { Failure, ScepRequest } from './scep-message.ts';
 
@@ -53,26 +53,26 @@ interface Enrollment {
  * @returns the certificate in DER.
  * @throws Refusal, and StrongroomError if the device should retry.
  */
-export async function enrollDevice(c: ProcedureContext, asked: Enrollment): Promise<Uint8Array> {
-  const transaction = transactionOf(asked.role, asked.request);
+export async function enrollDevice(c: ProcedureContext, request: Enrollment): Promise<Uint8Array> {
+  const transaction = transactionOf(request.role, request.request);
   // Requests of one transaction run one after the other, because some clients repeat a request before they have the
   // response.
-  return await transactions.run(transaction, () => enrollOnce(c, asked, transaction));
+  return await transactions.run(transaction, () => enrollOnce(c, request, transaction));
 }
 
 const transactions = new KeyedMutex();
 
 async function enrollOnce(
   c: ProcedureContext,
-  asked: Enrollment,
+  input: Enrollment,
   transaction: string,
 ): Promise<Uint8Array> {
-  const { request, csr } = asked;
-  const former = await formerAnswer(c, transaction, request, csr);
-  if (former?.certificate !== undefined) return former.certificate;
-  if (former !== undefined)
+  const { request, csr } = input;
+  const earlier = await earlierAnswer(c, transaction, request, csr);
+  if (earlier?.certificate !== undefined) return earlier.certificate;
+  if (earlier !== undefined)
     throw new Refusal('badRequest', 'This message was answered before: sign a new one');
-  const certificate = await issued(c, asked);
+  const certificate = await issued(c, input);
   await storeAnswer(c, transaction, request, { csr, certificate });
   return certificate;
 }
@@ -82,16 +82,16 @@ async function enrollOnce(
  * thrown, because it explains the most.
  * @throws Refusal
  */
-async function issued(c: ProcedureContext, asked: Enrollment): Promise<Uint8Array> {
-  const csr = toPem(asked.csr, 'CERTIFICATE REQUEST');
-  const payload = { mount: c.mount.path, role: asked.role, csr };
+async function issued(c: ProcedureContext, request: Enrollment): Promise<Uint8Array> {
+  const csr = toPem(request.csr, 'CERTIFICATE REQUEST');
+  const payload = { mount: c.mount.path, role: request.role, csr };
   let refusal: Refusal | undefined;
-  for (const proof of await proofsOf(c, asked)) {
+  for (const proof of await proofsOf(c, request)) {
     try {
       const token =
         proof === 'certificate'
-          ? await tokenForCertificate(c, asked)
-          : await tokenForChallenge(c, asked);
+          ? await tokenForCertificate(c, request)
+          : await tokenForChallenge(c, request);
       return certificateIn(await c.delegate({ operation: 'pki.enroll', payload, token }));
     } catch (error) {
       if (!(error instanceof StrongroomError) || error.traits.retry !== 'never') throw error;

@@ -44,7 +44,7 @@ type StoredConfig = ScepConfig & { readonly updatedAtMs: number };
 const CIPHERS = ['aes128-cbc', 'aes256-cbc', '3des-cbc'];
 const DIGESTS = ['sha-256', 'sha-384', 'sha-512', 'sha-1'];
 
-const usual: StoredConfig = {
+const defaults: StoredConfig = {
   enabled: false,
   defaultPathPolicy: '',
   authenticators: '{}',
@@ -55,7 +55,7 @@ const usual: StoredConfig = {
 };
 
 export const scepConfig = (at: ReadIn): StoredConfig =>
-  readRecord<StoredConfig>(at, 'config', ['scep']) ?? usual;
+  readRecord<StoredConfig>(at, 'config', ['scep']) ?? defaults;
 
 const response = {
   revision,
@@ -94,8 +94,8 @@ export const scepConfigOperations: readonly Operation[] = [
     response,
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const changed = changedFields(fields, asked, scepConfig(c));
+      async handle(c, request) {
+        const changed = changedFields(fields, request, scepConfig(c));
         const config: StoredConfig = { ...changed, updatedAtMs: c.nowMs };
         const role = defaultRoleOf(config);
         if (role !== undefined) requireRole(c, role);
@@ -147,14 +147,14 @@ export function authenticatorsIn({
   } catch {
     throw refused('authenticators is no JSON');
   }
-  return Object.entries(parsed ?? {}).map(([type, given]) => {
+  return Object.entries(parsed ?? {}).map(([type, settings]) => {
     if (type !== 'cert' && type !== 'scep')
       throw refused(`authenticators can have "cert" and "scep", and not ${JSON.stringify(type)}`);
     const {
       accessor,
       [types[type]]: role = '',
       ...others
-    } = (given ?? {}) as Readonly<Record<string, unknown>>;
+    } = (settings ?? {}) as Readonly<Record<string, unknown>>;
     const [unknown] = Object.keys(others);
     if (typeof accessor !== 'string' || typeof role !== 'string' || unknown !== undefined)
       throw refused(`authenticators.${type} needs an accessor, and can have ${types[type]}`);

@@ -45,8 +45,8 @@ const shared = {
   access: 'anonymous',
   pathTemplate,
   alsoInPath: ['role'],
-  policyPath: (asked: { readonly mount: string; readonly role: string }) =>
-    asked.role === '' ? `${asked.mount}/scep` : `${asked.mount}/roles/${asked.role}/scep`,
+  policyPath: (request: { readonly mount: string; readonly role: string }) =>
+    request.role === '' ? `${request.mount}/scep` : `${request.mount}/roles/${request.role}/scep`,
   response: answer,
 } as const;
 
@@ -55,11 +55,11 @@ const shared = {
  * loaded with the first request.
  */
 export function scepOperations(crlFiles: CrlFiles): readonly Operation[] {
-  const answerTo = async (c: ProcedureContext, place: Place, message: Uint8Array) => {
+  const answerTo = async (c: ProcedureContext, target: ScepTarget, message: Uint8Array) => {
     if (message.length > MESSAGE_BYTES_MAX)
       throw refused(`A SCEP message has ${MESSAGE_BYTES_MAX} bytes at most`);
     const { answerMessage } = await import('./answer-message.ts');
-    const answered = await answerMessage(c, { ...place, message, crlFiles });
+    const answered = await answerMessage(c, { ...target, message, crlFiles });
     return {
       type: 'application/x-pki-message',
       body: answered.message,
@@ -91,20 +91,20 @@ export function scepOperations(crlFiles: CrlFiles): readonly Operation[] {
       },
       run: {
         kind: 'procedure',
-        async handle(c, asked) {
-          const place = await placeOf(c, asked.role);
-          if (asked.operation === 'GetCACaps')
-            return { type: 'text/plain', body: Buffer.from(capabilitiesOf(place.config)) };
-          if (asked.operation === 'GetCACert') {
+        async handle(c, request) {
+          const target = await targetOf(c, request.role);
+          if (request.operation === 'GetCACaps')
+            return { type: 'text/plain', body: Buffer.from(capabilitiesOf(target.config)) };
+          if (request.operation === 'GetCACert') {
             const { authoritiesFor } = await import('./answer-message.ts');
-            const body = await authoritiesFor(c, place.issuerId, place.chain);
+            const body = await authoritiesFor(c, target.issuerId, target.chain);
             return { type: 'application/x-x509-ca-ra-cert', body };
           }
-          if (asked.operation !== 'PKIOperation')
+          if (request.operation !== 'PKIOperation')
             throw refused('Send operation=GetCACaps, GetCACert or PKIOperation');
           // Spaces in the base64 become "+" again, because some clients don't encode that character in the query.
-          const message = Buffer.from(asked.message.replaceAll(' ', '+'), 'base64');
-          return await answerTo(c, place, message);
+          const message = Buffer.from(request.message.replaceAll(' ', '+'), 'base64');
+          return await answerTo(c, target, message);
         },
       },
     }),
@@ -122,13 +122,13 @@ export function scepOperations(crlFiles: CrlFiles): readonly Operation[] {
       },
       run: {
         kind: 'procedure',
-        handle: async (c, asked) => answerTo(c, await placeOf(c, asked.role), asked.message),
+        handle: async (c, request) => answerTo(c, await targetOf(c, request.role), request.message),
       },
     }),
   ];
 }
 
-interface Place {
+interface ScepTarget {
   readonly role: string;
   readonly config: ScepConfig;
   readonly issuerId: string;
@@ -140,13 +140,13 @@ interface Place {
  * Reads the configuration, role and issuer that a SCEP request uses.
  * @throws StrongroomError `pki.not-found` if SCEP is off, `request.invalid`
  */
-async function placeOf(c: ProcedureContext, asked: string): Promise<Place> {
+async function targetOf(c: ProcedureContext, requested: string): Promise<ScepTarget> {
   const { result } = await c.transact((storage) => {
     const at = { storage, mount: c.mount };
     const config = scepConfig(at);
     if (!config.enabled)
       throw failure('pki.not-found', 'SCEP is off here: set enabled at config/scep');
-    const name = asked || defaultRoleOf(config);
+    const name = requested || defaultRoleOf(config);
     if (name === undefined)
       throw refused('Name a role in the address, such as pki/roles/ROLE/scep');
     const { issuerRef } = requireRole(at, name);

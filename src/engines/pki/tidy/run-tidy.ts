@@ -1,8 +1,8 @@
 import type { RecordKind } from '../../../vault/index.ts';
 import { readCertificate } from '../../../x509/index.ts';
-import { askForCrl } from '../crl/ask-for-crl.ts';
 import type { CrlContext } from '../crl/build-crl.ts';
 import { TIDIED } from '../crl/crl-state.ts';
+import { scheduleCrl } from '../crl/schedule-crl.ts';
 import { allIssuers, issuersConfig, linkChains } from '../issuers.ts';
 import { someSerials } from '../listed-serials.ts';
 import { deleteRecord, readRecord, type WriteIn, writeRecord } from '../mount-records.ts';
@@ -140,7 +140,7 @@ const steps: Readonly<Record<TidyStatus['step'], Step>> = {
       }
       for (const crlId of lists) {
         writeRecord(at, 'crlNews', [crlId, TIDIED], {});
-        askForCrl(at, crlId, c.nowMs, `tidy ${status.after}`);
+        scheduleCrl(at, crlId, c.nowMs, `tidy ${status.after}`);
       }
       return gone;
     });

@@ -24,7 +24,7 @@ export const tidyFields = {
 
 export type TidyOptions = MessageOf<typeof tidyFields>;
 
-export const usualTidy: Partial<TidyOptions> = {
+export const tidyDefaults: Partial<TidyOptions> = {
   safetyBufferMs: 3 * DAY_MS,
   revokedSafetyBufferMs: 3 * DAY_MS,
   issuerSafetyBufferMs: 365 * DAY_MS,
@@ -38,7 +38,10 @@ export const autoTidyFields = {
 
 export type AutoTidy = MessageOf<typeof autoTidyFields>;
 
-export const usualAutoTidy: Partial<AutoTidy> = { ...usualTidy, intervalDurationMs: 12 * HOUR_MS };
+export const autoTidyDefaults: Partial<AutoTidy> = {
+  ...tidyDefaults,
+  intervalDurationMs: 12 * HOUR_MS,
+};
 
 /** The progress of the current tidy run, or the result of the last one. */
 export interface TidyStatus {

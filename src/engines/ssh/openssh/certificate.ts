@@ -63,11 +63,11 @@ export async function signedCertificate(
 }
 
 /** Encodes the options of a certificate, sorted by name as `sshd` demands. */
-function options(given: Readonly<Record<string, string>>): Uint8Array {
-  const names = Object.keys(given).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+function options(values: Readonly<Record<string, string>>): Uint8Array {
+  const names = Object.keys(values).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   return concatBytes(
     ...names.flatMap((name) => {
-      const value = given[name] ?? '';
+      const value = values[name] ?? '';
       return [string(name), string(value === '' ? '' : string(value))];
     }),
   );

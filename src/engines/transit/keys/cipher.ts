@@ -97,10 +97,10 @@ const CONSTANTS = Buffer.from('expand 32-byte k');
  */
 export function hChaCha20(key: CipherKey['key'], nonce: Buffer): Buffer {
   const block = createCipheriv('chacha20', key, nonce).update(Buffer.alloc(64));
-  const made = Buffer.alloc(32);
+  const subkey = Buffer.alloc(32);
   for (let at = 0; at < 16; at += 4) {
-    made.writeInt32LE((block.readInt32LE(at) - CONSTANTS.readInt32LE(at)) | 0, at);
-    made.writeInt32LE((block.readInt32LE(48 + at) - nonce.readInt32LE(at)) | 0, 16 + at);
+    subkey.writeInt32LE((block.readInt32LE(at) - CONSTANTS.readInt32LE(at)) | 0, at);
+    subkey.writeInt32LE((block.readInt32LE(48 + at) - nonce.readInt32LE(at)) | 0, 16 + at);
   }
-  return made;
+  return subkey;
 }

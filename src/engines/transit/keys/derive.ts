@@ -7,7 +7,7 @@ import { createHmac } from 'node:crypto';
 export function derivedKey(key: Uint8Array, context: Uint8Array, bytes: number): Buffer {
   const pseudorandomKey = createHmac('sha256', NO_SALT).update(key).digest();
   const blocks: Buffer[] = [];
-  for (let made = 0; made < bytes; made += HASH_BYTES) {
+  for (let offset = 0; offset < bytes; offset += HASH_BYTES) {
     const block = createHmac('sha256', pseudorandomKey);
     const last = blocks.at(-1);
     if (last !== undefined) block.update(last);

@@ -23,14 +23,14 @@ export function addManagedKey(
   c: WriteContext,
   managed: ManagedKeys,
   name: string,
-  asked: RequestedKey & Named,
+  request: RequestedKey & Named,
 ): KeyRecord {
-  if (asked.exportable || asked.allowPlaintextBackup)
+  if (request.exportable || request.allowPlaintextBackup)
     throw invalid('its private key never leaves the HSM, and so cannot be exported');
-  if (asked.derived || asked.autoRotatePeriodMs > 0)
+  if (request.derived || request.autoRotatePeriodMs > 0)
     throw invalid('nothing is derived from keys in an HSM, and none rotates by itself');
-  const { type, uses, material } = managedMaterial(c, managed, asked);
-  const key = { ...newKeyRecord({ ...asked, type }), isManaged: true, uses };
+  const { type, uses, material } = managedMaterial(c, managed, request);
+  const key = { ...newKeyRecord({ ...request, type }), isManaged: true, uses };
   return addVersion(c, name, key, material);
 }
 
@@ -40,9 +40,9 @@ export function addManagedVersion(
   managed: ManagedKeys,
   name: string,
   key: KeyRecord,
-  asked: Named,
+  request: Named,
 ): KeyRecord {
-  const { type, uses, material } = managedMaterial(c, managed, asked);
+  const { type, uses, material } = managedMaterial(c, managed, request);
   if (type !== key.type) throw invalid(`its versions are of the type ${key.type}, and not ${type}`);
   const missing = key.uses?.find((use) => !uses.includes(use));
   if (missing !== undefined)

@@ -5,7 +5,7 @@ import { can, cipherOf, DEFAULT_TYPE, type KeyType, keyTypes } from './key-type.
 const HOUR_MS = 3_600_000;
 
 /** The request fields for the settings of a new key, whether it is created here or imported. */
-export const madeWith = {
+export const keySettingFields = {
   type: { type: 'string', max: 32, about: `"${keyTypes.join('", "')}"; ${DEFAULT_TYPE} if empty` },
   derived: { type: 'bool', about: 'Derive a different key for each context' },
   exportable: { type: 'bool', about: "Allow export; this can't be undone" },
@@ -29,27 +29,27 @@ export interface RequestedKey {
  * The record of a requested key, without versions yet.
  * @throws StrongroomError `request.invalid` for settings that contradict each other.
  */
-export function newKeyRecord(asked: RequestedKey, keySize = 0): KeyRecord {
-  const type = keyTypes.find((one) => one === (asked.type || DEFAULT_TYPE));
-  if (type === undefined) throw invalid(`there is no type ${JSON.stringify(asked.type)}`);
-  requireSense(type, asked, keySize);
-  requirePeriod(asked.autoRotatePeriodMs);
+export function newKeyRecord(request: RequestedKey, keySize = 0): KeyRecord {
+  const type = keyTypes.find((one) => one === (request.type || DEFAULT_TYPE));
+  if (type === undefined) throw invalid(`there is no type ${JSON.stringify(request.type)}`);
+  requireSense(type, request, keySize);
+  requirePeriod(request.autoRotatePeriodMs);
   return {
     type,
     latest: 0,
     latestAtMs: 0,
     minDecryption: 1,
-    ...(asked.derived && { isDerived: true }),
-    ...(asked.convergentEncryption === true && { isConvergent: true }),
-    ...(asked.exportable && { isExportable: true }),
-    ...(asked.allowPlaintextBackup && { mayBackUp: true }),
-    ...(asked.autoRotatePeriodMs > 0 && { rotateMs: asked.autoRotatePeriodMs }),
+    ...(request.derived && { isDerived: true }),
+    ...(request.convergentEncryption === true && { isConvergent: true }),
+    ...(request.exportable && { isExportable: true }),
+    ...(request.allowPlaintextBackup && { mayBackUp: true }),
+    ...(request.autoRotatePeriodMs > 0 && { rotateMs: request.autoRotatePeriodMs }),
     ...(type === 'hmac' && { keyBytes: keySize || 32 }),
   };
 }
 
-function requireSense(type: KeyType, asked: RequestedKey, keySize: number): void {
-  const { derived, convergentEncryption: isConvergent = false } = asked;
+function requireSense(type: KeyType, request: RequestedKey, keySize: number): void {
+  const { derived, convergentEncryption: isConvergent = false } = request;
   if (derived && !can.derive(type)) throw invalid(`keys of the type ${type} cannot be derived`);
   if (isConvergent && !derived)
     throw invalid('convergent encryption requires derivation to be enabled');

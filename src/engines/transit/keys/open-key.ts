@@ -142,9 +142,11 @@ export class OpenVersion {
     const key = secretKey(bytes.subarray(0, keyBytes));
     const plain = bytes.subarray(keyBytes, keyBytes + 32);
     const withData = bytes.subarray(keyBytes + 32);
-    const made = isConvergent ? { traits, key, nonceKeys: { plain, withData } } : { traits, key };
-    this.#derived.set(id, made);
-    return made;
+    const cipherKey = isConvergent
+      ? { traits, key, nonceKeys: { plain, withData } }
+      : { traits, key };
+    this.#derived.set(id, cipherKey);
+    return cipherKey;
   }
 
   #traits() {

@@ -55,7 +55,7 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
   // messages.
   if (minDecryption > latest || minEncryption > latest + 1)
     throw unusable(`its settings name versions after its latest, which is ${latest}`);
-  const asked = {
+  const requested = {
     type,
     derived: policy.derived,
     convergentEncryption: policy.convergent_encryption,
@@ -65,7 +65,7 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
   };
   const { backup_info: backedUp } = policy;
   return {
-    ...newKeyRecord(asked, type === 'hmac' ? Buffer.from(last.key ?? '', 'base64').length : 0),
+    ...newKeyRecord(requested, type === 'hmac' ? Buffer.from(last.key ?? '', 'base64').length : 0),
     latest,
     latestAtMs: last.atMs,
     minDecryption,

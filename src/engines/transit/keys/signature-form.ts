@@ -100,26 +100,26 @@ const DEFAULT_HASH = 'sha2-256';
 /** How a key of this type signs or verifies a request. @throws StrongroomError `request.invalid` */
 export function signatureForm(
   type: KeyType,
-  asked: RequestedForm,
+  request: RequestedForm,
   use: 'sign' | 'verify',
 ): WantedForm {
-  const isJws = marshalings[asked.marshalingAlgorithm];
-  if (isJws === undefined || !Object.hasOwn(marshalings, asked.marshalingAlgorithm))
+  const isJws = marshalings[request.marshalingAlgorithm];
+  if (isJws === undefined || !Object.hasOwn(marshalings, request.marshalingAlgorithm))
     throw invalid('"marshalingAlgorithm" is neither "asn1" nor "jws"');
   // Ed25519 hashes the message itself, with a fixed algorithm.
-  if (type === 'ed25519') return hashNamed(asked.hashAlgorithm) && { isJws };
-  const { prehashed: isHashed, signatureAlgorithm: algorithm } = asked;
-  if (!isRsa(type)) return { isJws, isHashed, hash: hashNamed(asked.hashAlgorithm) };
+  if (type === 'ed25519') return hashNamed(request.hashAlgorithm) && { isJws };
+  const { prehashed: isHashed, signatureAlgorithm: algorithm } = request;
+  if (!isRsa(type)) return { isJws, isHashed, hash: hashNamed(request.hashAlgorithm) };
   if (!['', 'pss', 'pkcs1v15'].includes(algorithm))
     throw invalid('"signatureAlgorithm" is neither "pss" nor "pkcs1v15"');
   const padding = algorithm === 'pkcs1v15' ? 'pkcs1v15' : 'pss';
-  if (asked.hashAlgorithm === 'none') {
+  if (request.hashAlgorithm === 'none') {
     if (isHashed && padding === 'pkcs1v15') return { isJws, isHashed, padding };
     throw invalid('without a hash the input has to be "prehashed", and the signature "pkcs1v15"');
   }
-  const hash = hashNamed(asked.hashAlgorithm);
+  const hash = hashNamed(request.hashAlgorithm);
   if (padding === 'pkcs1v15') return { isJws, isHashed, padding, hash };
-  const salt = saltBytes(type, hash, asked.saltLength, use);
+  const salt = saltBytes(type, hash, request.saltLength, use);
   return { isJws, isHashed, padding, hash, ...(salt === undefined ? {} : { saltBytes: salt }) };
 }
 
@@ -129,12 +129,12 @@ const marshalings: Readonly<Record<string, boolean>> = { '': false, asn1: false,
 function saltBytes(
   type: KeyType,
   hash: HashName,
-  asked: string,
+  requested: string,
   use: 'sign' | 'verify',
 ): number | undefined {
   const digestBytes = DIGEST_BYTES[hash];
   const most = modulusBytes(type) - digestBytes - 2;
-  const wanted = asked.toLowerCase();
+  const wanted = requested.toLowerCase();
   if (wanted === '' || wanted === 'auto') return use === 'sign' ? most : undefined;
   if (wanted === 'hash') return digestBytes;
   const bytes = /^\d{1,4}$/.test(wanted) ? Number(wanted) : Number.NaN;

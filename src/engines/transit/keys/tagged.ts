@@ -2,8 +2,8 @@ import { asBuffer } from '../../../lib/index.ts';
 import { invalid } from './faults.ts';
 
 /** Adds the prefix with which Vault marks the version of a key, such as "vault:v3:", and encodes bytes in base64. */
-export function tagged(version: number, made: Uint8Array | string): string {
-  const text = typeof made === 'string' ? made : asBuffer(made).toString('base64');
+export function tagged(version: number, content: Uint8Array | string): string {
+  const text = typeof content === 'string' ? content : asBuffer(content).toString('base64');
   return `vault:v${version}:${text}`;
 }
 

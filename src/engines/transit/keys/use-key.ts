@@ -46,10 +46,10 @@ export class KeyInUse {
     );
   }
 
-  /** The version to encrypt or sign with. @param asked 0: the latest. @throws StrongroomError `request.invalid` */
-  forMaking(asked: number): { readonly number: number; readonly version: OpenVersion } {
+  /** The version to encrypt or sign with. @param requested 0: the latest. @throws StrongroomError `request.invalid` */
+  forMaking(requested: number): { readonly number: number; readonly version: OpenVersion } {
     const { latest, minEncryption = 0, minDecryption } = this.record;
-    const number = asked === 0 ? latest : asked;
+    const number = requested === 0 ? latest : requested;
     if (number > latest) throw invalid(`its latest version is ${latest}`);
     if (minEncryption > latest) throw isUsedUp();
     if (number < Math.max(minEncryption, minDecryption)) throw tooOld(number);

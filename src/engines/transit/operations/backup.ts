@@ -82,26 +82,26 @@ export const backupOperations: readonly Operation[] = [
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { mount, nowMs } = c;
-        const { key, versions, name: before } = await keyOfBackup(asked.backup);
+        const { key, versions, name: before } = await keyOfBackup(request.backup);
         // The name in a backup may be anything, so it is checked like one in a request.
-        const name = keys.spelled(asked.name || before);
+        const name = keys.spelled(request.name || before);
         const first = key.latest - versions.length + 1;
         for (let at = 0; at < versions.length; at += AT_ONCE) {
           const isLast = at + AT_ONCE >= versions.length;
           const step = (storage: StorageTransaction) => {
-            const place = { storage, mount };
-            if (keys.read(place, name) !== undefined && !(asked.force && at === 0))
+            const target = { storage, mount };
+            if (keys.read(target, name) !== undefined && !(request.force && at === 0))
               throw exists(name);
             if (at === 0) {
               storage.delete(mount.area(KEY), [name]);
               storage.deleteBelow(mount.area(VERSION), [name]);
             }
             for (const [more, version] of versions.slice(at, at + AT_ONCE).entries())
-              writeVersion(place, name, first + at + more, version);
+              writeVersion(target, name, first + at + more, version);
             // The key itself is written last, so that it only becomes visible with all of its versions.
-            if (isLast) writeKey(place, name, { ...key, restored: [nowMs, key.latest] });
+            if (isLast) writeKey(target, name, { ...key, restored: [nowMs, key.latest] });
             return {};
           };
           await c.transact(step, isLast ? { answer: (nothing) => nothing } : undefined);

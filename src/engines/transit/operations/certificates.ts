@@ -56,14 +56,14 @@ export const certificateOperations = (managed: ManagedKeys): readonly Operation[
     response: { ...answer, csr: { type: 'string', about: 'The signing request, in PEM' } },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const key = useKey(c, asked.name, managed);
+      async handle(c, input) {
+        const key = useKey(c, input.name, managed);
         requireSigning(key.record);
-        const wanted = asked.csr === '' ? { subject: NOBODY, extensions: [] } : wantedIn(asked.csr);
-        const pair = key.privateKey(key.forMaking(asked.version).version);
+        const wanted = input.csr === '' ? { subject: NOBODY, extensions: [] } : wantedIn(input.csr);
+        const pair = key.privateKey(key.forMaking(input.version).version);
         const request = await signRequest(wanted, pair, { bits: 0, isPss: false });
         const { type } = key.record;
-        return { name: asked.name, type, csr: toPem(request, 'CERTIFICATE REQUEST') };
+        return { name: input.name, type, csr: toPem(request, 'CERTIFICATE REQUEST') };
       },
     },
   }),
@@ -85,16 +85,16 @@ export const certificateOperations = (managed: ManagedKeys): readonly Operation[
     response: { ...answer, certificateChain: { type: 'string', about: 'The stored chain' } },
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const { name } = asked;
+      handle(c, request) {
+        const { name } = request;
         const found = keys.read(c, name);
         if (found === undefined) throw unknownKey();
         const key = usable(found);
         requireSigning(key);
-        const number = asked.version || key.latest;
+        const number = request.version || key.latest;
         const version = readVersion(c, name, number);
         if (version === undefined) throw invalid(`it has no version ${number}`);
-        const chain = chainIn(asked.certificateChain);
+        const chain = chainIn(request.certificateChain);
         if (Buffer.from(chain[0]?.publicKey ?? []).toString('base64') !== version.publicKey)
           throw invalid(`the first certificate is not for version ${number} of the key`);
         const text = chain.map(({ der }) => toPem(der, 'CERTIFICATE')).join('\n');

@@ -37,7 +37,7 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
     request: { ...keyFields, ...settings },
     run: {
       kind: 'write',
-      handle: (c, asked) => changed(c, asked.name, (key) => configured(key, asked)),
+      handle: (c, request) => changed(c, request.name, (key) => configured(key, request)),
     },
   }),
   defineOperation({
@@ -47,12 +47,12 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
     request: { ...keyFields, ...managedFields },
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const { name } = asked;
+      async handle(c, request) {
+        const { name } = request;
         const key = usable(requireKey(c, name));
         const changedKey =
           key.isManaged === true
-            ? addManagedVersion(c, managed, name, key, asked)
+            ? addManagedVersion(c, managed, name, key, request)
             : await rotated(c, name, key);
         return await shownChanged(c, name, changedKey);
       },
@@ -64,12 +64,12 @@ export const changeOperations = (managed: ManagedKeys): readonly Operation[] => 
     request: { ...keyFields, minAvailableVersion: { type: 'uint32', about: 'Oldest to keep' } },
     run: {
       kind: 'write',
-      handle: (c, asked) =>
-        changed(c, asked.name, (key) => {
-          requireTrimmable(key, asked.minAvailableVersion);
-          for (let at = key.minAvailable ?? 1; at < asked.minAvailableVersion; at++)
-            c.storage.delete(c.mount.area(VERSION), [asked.name, String(at)]);
-          return { ...key, minAvailable: asked.minAvailableVersion };
+      handle: (c, request) =>
+        changed(c, request.name, (key) => {
+          requireTrimmable(key, request.minAvailableVersion);
+          for (let at = key.minAvailable ?? 1; at < request.minAvailableVersion; at++)
+            c.storage.delete(c.mount.area(VERSION), [request.name, String(at)]);
+          return { ...key, minAvailable: request.minAvailableVersion };
         }),
     },
   }),
@@ -131,29 +131,29 @@ interface RequestedSettings {
   readonly autoRotatePeriodMs: number | undefined;
 }
 
-function configured(key: KeyRecord, asked: RequestedSettings): KeyRecord {
+function configured(key: KeyRecord, request: RequestedSettings): KeyRecord {
   const { latest, minAvailable = 0 } = key;
-  const { minEncryptionVersion: minEncryption = key.minEncryption ?? 0 } = asked;
+  const { minEncryptionVersion: minEncryption = key.minEncryption ?? 0 } = request;
   // A minimum of 0 is stored as 1, because versions start at 1.
-  const minDecryption = Math.max(1, asked.minDecryptionVersion ?? key.minDecryption);
+  const minDecryption = Math.max(1, request.minDecryptionVersion ?? key.minDecryption);
   if (
     minDecryption > latest ||
-    (minEncryption > latest && asked.minEncryptionVersion !== undefined)
+    (minEncryption > latest && request.minEncryptionVersion !== undefined)
   )
     throw invalid(`its latest version is ${latest}`);
   if (minEncryption > 0 && minEncryption < minDecryption)
     throw invalid('"minEncryptionVersion" is less than "minDecryptionVersion"');
   if (minAvailable > minDecryption || (minEncryption > 0 && minAvailable > minEncryption))
     throw invalid(`versions before ${minAvailable} were deleted`);
-  const rotateMs = asked.autoRotatePeriodMs ?? key.rotateMs ?? 0;
+  const rotateMs = request.autoRotatePeriodMs ?? key.rotateMs ?? 0;
   requirePeriod(rotateMs);
   const changed = {
     ...key,
     minDecryption,
     minEncryption,
-    mayDelete: asked.deletionAllowed ?? key.mayDelete ?? false,
-    isExportable: key.isExportable === true || asked.exportable === true,
-    mayBackUp: key.mayBackUp === true || asked.allowPlaintextBackup === true,
+    mayDelete: request.deletionAllowed ?? key.mayDelete ?? false,
+    isExportable: key.isExportable === true || request.exportable === true,
+    mayBackUp: key.mayBackUp === true || request.allowPlaintextBackup === true,
     rotateMs,
   };
   requireEffect(changed);

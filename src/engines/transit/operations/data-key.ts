@@ -46,13 +46,13 @@ interface DataKeyRequest
   readonly bits: number;
 }
 
-function newDataKey(key: KeyInUse, asked: DataKeyRequest) {
-  const { form, bits } = asked;
+function newDataKey(key: KeyInUse, request: DataKeyRequest) {
+  const { form, bits } = request;
   if (form !== 'plaintext' && form !== 'wrapped')
     throw invalid('the form of a data key is "plaintext" or "wrapped"');
   if (!BITS.includes(bits || 256)) throw invalid(`"bits" is none of ${BITS.join(', ')}`);
   const dataKey = key.random.bytes((bits || 256) / 8);
-  const sealed = encryptWith(key, { ...asked, plaintext: dataKey });
+  const sealed = encryptWith(key, { ...request, plaintext: dataKey });
   if (form === 'plaintext') return { ...sealed, plaintext: dataKey };
   dataKey.fill(0);
   return sealed;

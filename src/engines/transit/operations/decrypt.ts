@@ -46,18 +46,18 @@ export function decryptOperation(managed: ManagedKeys): Operation {
     response: { revision, ...opened, batchResults: resultsOf(result) },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const key = useKey(c, asked.name, managed);
+      async handle(c, request) {
+        const key = useKey(c, request.name, managed);
         const run = (one: Sealed) => {
           const opened = decryptWith(key, one);
           return opened instanceof Promise
             ? opened.then((bytes) => ({ plaintext: bytes }))
             : { plaintext: opened };
         };
-        if (asked.batchInput.length === 0) return run(asked);
+        if (request.batchInput.length === 0) return run(request);
         return {
           batchResults: await resultsOfItems(
-            asked.batchInput,
+            request.batchInput,
             { atOnce: key.usesAtOnce, signal: c.signal },
             run,
           ),
@@ -71,13 +71,13 @@ export function decryptOperation(managed: ManagedKeys): Operation {
  * Decrypts one item. It returns a promise only for RSA keys, which are slower or in an HSM.
  * @throws StrongroomError `request.invalid`
  */
-export function decryptWith(key: KeyInUse, asked: Sealed): Uint8Array | Promise<Uint8Array> {
-  if (asked.ciphertext === '') throw invalid('there is no "ciphertext"');
+export function decryptWith(key: KeyInUse, request: Sealed): Uint8Array | Promise<Uint8Array> {
+  if (request.ciphertext === '') throw invalid('there is no "ciphertext"');
   key.require('encrypt');
-  const { version: number, bytes } = untagged(asked.ciphertext, 'ciphertext');
+  const { version: number, bytes } = untagged(request.ciphertext, 'ciphertext');
   const version = key.forReading(number);
   if (isRsa(key.record.type)) return decryptRsa(key.privateKey(version), bytes);
-  const opened = decrypt(version.cipherKey(asked.context), bytes, asked.associatedData);
+  const opened = decrypt(version.cipherKey(request.context), bytes, request.associatedData);
   if (opened === undefined) throw wrongCiphertext();
   return opened;
 }

@@ -56,7 +56,7 @@ interface Message {
 }
 
 /** The request fields for a key that an encryption creates because it is missing. */
-const made = {
+const newKeyFields = {
   type: {
     type: 'string',
     max: 32,
@@ -77,7 +77,13 @@ export function encryptOperation(sampling: EncryptionSampling): Operation {
     capability: 'create-or-update',
     engine: ENGINE,
     exists: (storage, mount, { name }) => storage.has(mount.area(KEY), [name]),
-    request: { ...keyFields, ...fields, ...made, batchInput: batchOf(item), ...partialFailure },
+    request: {
+      ...keyFields,
+      ...fields,
+      ...newKeyFields,
+      batchInput: batchOf(item),
+      ...partialFailure,
+    },
     response: { revision, ...encrypted, batchResults: resultsOf(encryptedItem) },
     run: encryptingRun(sampling, encryptRequested, { missing: makeMissing }),
   });
@@ -90,9 +96,9 @@ interface EncryptRequest extends Message {
   readonly convergentEncryption: boolean;
 }
 
-async function encryptRequested(key: KeyInUse, asked: EncryptRequest, signal: Cancellation) {
-  const { batchInput } = asked;
-  if (batchInput.length === 0) return encryptWith(key, asked);
+async function encryptRequested(key: KeyInUse, request: EncryptRequest, signal: Cancellation) {
+  const { batchInput } = request;
+  if (batchInput.length === 0) return encryptWith(key, request);
   const run = (one: Message) => encryptWith(key, one);
   return {
     batchResults: await resultsOfItems(batchInput, { atOnce: key.usesAtOnce, signal }, run),
@@ -100,47 +106,50 @@ async function encryptRequested(key: KeyInUse, asked: EncryptRequest, signal: Ca
 }
 
 /** Creates a missing key with the settings in the request. */
-async function makeMissing(c: WriteContext, asked: EncryptRequest): Promise<void> {
+async function makeMissing(c: WriteContext, request: EncryptRequest): Promise<void> {
   if (settingsOf(c).disableUpsert === true) throw unknownKey();
-  const isBatch = asked.batchInput.length > 0;
-  const messages = isBatch ? asked.batchInput : [asked];
+  const isBatch = request.batchInput.length > 0;
+  const messages = isBatch ? request.batchInput : [request];
   // A failed request must not create a key. The items of a batch fail one by one, so its key is deleted afterwards if
   // all of them do.
-  if (!isBatch && asked.plaintext === undefined) throw invalid('there is no "plaintext"');
+  if (!isBatch && request.plaintext === undefined) throw invalid('there is no "plaintext"');
   const key = newKeyRecord({
-    type: asked.type,
+    type: request.type,
     derived: messages.some(({ context: by }) => by.length > 0),
-    convergentEncryption: asked.convergentEncryption,
+    convergentEncryption: request.convergentEncryption,
     exportable: false,
     allowPlaintextBackup: false,
     autoRotatePeriodMs: 0,
   });
   if (cipherOf(key.type) === undefined)
     throw invalid(`a key of the type ${key.type} is not made by encrypting, create it first`);
-  await addKey(c, keys.spelled(asked.name), key);
+  await addKey(c, keys.spelled(request.name), key);
 }
 
 /** @throws StrongroomError `request.invalid` */
 export function encryptWith(
   key: KeyInUse,
-  asked: Message,
+  request: Message,
 ): { ciphertext: string; keyVersion: number } {
   const { type } = key.record;
-  const { plaintext: given, context: by, associatedData: beside } = asked;
-  if (given === undefined) throw invalid('there is no "plaintext"');
+  const { plaintext: message, context: by, associatedData: beside } = request;
+  if (message === undefined) throw invalid('there is no "plaintext"');
   key.require('encrypt');
-  const { number, version } = key.forMaking(asked.keyVersion);
+  const { number, version } = key.forMaking(request.keyVersion);
   if (!isRsa(type)) {
-    const sealed = encrypt(version.cipherKey(by), given, beside, key.random);
+    const sealed = encrypt(version.cipherKey(by), message, beside, key.random);
     return { ciphertext: tagged(number, sealed), keyVersion: number };
   }
   if (beside.length > 0) throw invalid(`keys of the type ${type} take no associated data`);
   const padding = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: 'sha256' };
-  if (given.length > (version.publicKey.asymmetricKeyDetails?.modulusLength ?? 0) / 8 - OAEP_BYTES)
+  if (
+    message.length >
+    (version.publicKey.asymmetricKeyDetails?.modulusLength ?? 0) / 8 - OAEP_BYTES
+  )
     throw invalid(
       `the message is too long for a key of the type ${type}: encrypt it with a data key`,
     );
-  const sealed = publicEncrypt({ key: version.publicKey, ...padding }, given);
+  const sealed = publicEncrypt({ key: version.publicKey, ...padding }, message);
   return { ciphertext: tagged(number, sealed), keyVersion: number };
 }
 

@@ -24,32 +24,32 @@ interface EncryptRequest {
  */
 export function encryptingRun<Request extends EncryptRequest, Answer extends object>(
   sampling: EncryptionSampling,
-  encrypt: (key: KeyInUse, asked: Request, signal: Cancellation) => Answer | Promise<Answer>,
+  encrypt: (key: KeyInUse, request: Request, signal: Cancellation) => Answer | Promise<Answer>,
   options: {
     /** Creates a missing key, or throws. */
-    readonly missing?: (c: WriteContext, asked: Request) => Promise<unknown>;
+    readonly missing?: (c: WriteContext, request: Request) => Promise<unknown>;
     readonly managed?: ManagedKeys;
   } = {},
 ) {
   const { missing, managed } = options;
   return {
     kind: 'read',
-    handle(c: ReadContext, asked: Request) {
-      const open = readKey(c, asked.name);
+    handle(c: ReadContext, request: Request) {
+      const open = readKey(c, request.name);
       if (open === undefined && missing === undefined) throw unknownKey();
       if (open === undefined) return NEEDS_WRITE;
-      const key = new KeyInUse(c, asked.name, open, managed);
-      const messages = Math.max(1, asked.batchInput?.length ?? 1);
+      const key = new KeyInUse(c, request.name, open, managed);
+      const messages = Math.max(1, request.batchInput?.length ?? 1);
       if (sampling.isDue(key.record.type, messages, c.random)) return NEEDS_WRITE;
-      return encrypt(key, asked, c.signal);
+      return encrypt(key, request, c.signal);
     },
-    async write(c: WriteContext, asked: Request) {
-      const known = keys.read(c, asked.name);
-      if (known === undefined) await missing?.(c, asked);
-      const answer = await encrypt(useKey(c, asked.name, managed), asked, c.signal);
+    async write(c: WriteContext, request: Request) {
+      const known = keys.read(c, request.name);
+      if (known === undefined) await missing?.(c, request);
+      const answer = await encrypt(useKey(c, request.name, managed), request, c.signal);
       // The sample is counted after encrypting, because this may be the last message that the version can encrypt.
-      if (known !== undefined) await countSample(c, asked.name, known, asked.keyVersion);
-      else if (failsWholly(answer)) dropNew(c, asked.name);
+      if (known !== undefined) await countSample(c, request.name, known, request.keyVersion);
+      else if (failsWholly(answer)) dropNew(c, request.name);
       return answer;
     },
   } as const;

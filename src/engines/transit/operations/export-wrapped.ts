@@ -36,24 +36,24 @@ export function exportWrappedOperation(): Operation {
     },
     run: {
       kind: 'read',
-      handle(c, asked) {
-        const key = usable(keys.require(c, asked.name));
+      handle(c, request) {
+        const key = usable(keys.require(c, request.name));
         if (key.isExportable !== true)
           throw refused('export', 'private key material is not exportable');
-        const destination = useKey(c, asked.destination);
+        const destination = useKey(c, request.destination);
         if (!isRsa(destination.record.type))
           throw invalid('a key is wrapped for an RSA key, and the destination is another one');
         const target = destination.forMaking(0).version.publicKey;
-        const options = { hash: wrappingHash(asked.hash), random: c.random };
-        const shown = versionsRequested(key, asked.version).map((number) => {
-          const bytes = bytesToWrap(key, readVersion(c, asked.name, number)?.key);
+        const options = { hash: wrappingHash(request.hash), random: c.random };
+        const shown = versionsRequested(key, request.version).map((number) => {
+          const bytes = bytesToWrap(key, readVersion(c, request.name, number)?.key);
           try {
             return [number, wrappedFor(target, bytes, options).toString('base64')] as const;
           } finally {
             bytes.fill(0);
           }
         });
-        return { name: asked.name, type: key.type, keys: Object.fromEntries(shown) };
+        return { name: request.name, type: key.type, keys: Object.fromEntries(shown) };
       },
     },
   });

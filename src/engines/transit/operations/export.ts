@@ -40,20 +40,20 @@ export function exportOperation(): Operation {
     },
     run: {
       kind: 'read',
-      handle(c, asked) {
-        const key = usable(keys.require(c, asked.name));
-        const part = exportable.find((one) => one === asked.part);
-        const format = formats.find((one) => one === asked.format);
+      handle(c, request) {
+        const key = usable(keys.require(c, request.name));
+        const part = exportable.find((one) => one === request.part);
+        const format = formats.find((one) => one === request.format);
         if (part === undefined) throw invalid(`what is exported is "${exportable.join('", "')}"`);
         if (format === undefined) throw invalid('"format" is none of "raw", "der" and "pem"');
         if (part !== 'public-key' && key.isExportable !== true)
           throw refused('export', 'private key material is not exportable');
         requireExportable(key.type, part);
-        const shown = versionsRequested(key, asked.version).map((number) => [
+        const shown = versionsRequested(key, request.version).map((number) => [
           number,
-          versionOf(c, { ...asked, key, part, format }, number),
+          versionOf(c, { ...request, key, part, format }, number),
         ]);
-        return { name: asked.name, type: key.type, keys: Object.fromEntries(shown) };
+        return { name: request.name, type: key.type, keys: Object.fromEntries(shown) };
       },
     },
   });
@@ -82,12 +82,12 @@ function versionOf(
  */
 export function versionsRequested(
   { latest, minDecryption }: KeyRecord,
-  asked: string,
+  requested: string,
 ): readonly number[] {
-  if (asked === '')
+  if (requested === '')
     return Array.from({ length: latest - minDecryption + 1 }, (_, at) => minDecryption + at);
-  if (asked === 'latest') return [latest];
-  const number = /^v?\d{1,9}$/.test(asked) ? Number(asked.replace('v', '')) : 0;
+  if (requested === 'latest') return [latest];
+  const number = /^v?\d{1,9}$/.test(requested) ? Number(requested.replace('v', '')) : 0;
   if (number < minDecryption || number > latest)
     throw invalid('there is no such version to export');
   return [number];

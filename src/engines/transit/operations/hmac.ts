@@ -8,7 +8,7 @@ import { tagged, untagged } from '../keys/tagged.ts';
 import { type KeyInUse, useKey } from '../keys/use-key.ts';
 import { ENGINE, input, keyFields, keyVersion, usedVersion } from '../messages.ts';
 
-const made = {
+const hmacFields = {
   // The HMAC is sensitive, because programs use HMACs as passwords.
   hmac: {
     type: 'string',
@@ -19,7 +19,7 @@ const made = {
   },
 } as const;
 const item = message('TransitHmacItem', { input, ...itemFields });
-const result = message('TransitHmacResult', { ...made, ...resultFields });
+const result = message('TransitHmacResult', { ...hmacFields, ...resultFields });
 
 export function hmacOperation(): Operation {
   return defineOperation({
@@ -41,22 +41,22 @@ export function hmacOperation(): Operation {
       keyVersion,
       batchInput: batchOf(item),
     },
-    response: { revision, ...made, keyVersion: usedVersion, batchResults: resultsOf(result) },
+    response: { revision, ...hmacFields, keyVersion: usedVersion, batchResults: resultsOf(result) },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const key = useKey(c, asked.name);
-        const hash = hashNamed(asked.algorithm);
-        const { number, version } = key.forMaking(asked.keyVersion);
+      async handle(c, request) {
+        const key = useKey(c, request.name);
+        const hash = hashNamed(request.algorithm);
+        const { number, version } = key.forMaking(request.keyVersion);
         const run = (one: { readonly input: Uint8Array | undefined }) => {
           if (one.input === undefined) throw invalid('there is no "input"');
           const hmac = createHmac(hash, version.hmacKey).update(one.input).digest();
           return { hmac: tagged(number, hmac) };
         };
-        if (asked.batchInput.length === 0) return { ...run(asked), keyVersion: number };
+        if (request.batchInput.length === 0) return { ...run(request), keyVersion: number };
         return {
           batchResults: await resultsOfItems(
-            asked.batchInput,
+            request.batchInput,
             { atOnce: key.usesAtOnce, signal: c.signal },
             run,
           ),

@@ -15,7 +15,12 @@ import {
   writeVersion,
 } from '../keys/key-record.ts';
 import { pairTypeOf } from '../keys/key-type.ts';
-import { madeWith, newKeyRecord, requireEffect, requireLength } from '../keys/new-key-record.ts';
+import {
+  keySettingFields,
+  newKeyRecord,
+  requireEffect,
+  requireLength,
+} from '../keys/new-key-record.ts';
 import { addVersion, bytesMaterial, pairMaterial, publicMaterial } from '../keys/new-version.ts';
 import { pemOf, unwrapped, wrappingHash, wrappingKey } from '../keys/wrapping-key.ts';
 import { ENGINE, keyFields } from '../messages.ts';
@@ -67,21 +72,25 @@ export const importOperations: readonly Operation[] = [
     request: {
       ...keyFields,
       ...material,
-      ...madeWith,
+      ...keySettingFields,
       allowRotation: { type: 'bool', about: 'Let the vault create further versions' },
     },
     response: { revision },
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const name = keys.spelled(asked.name);
+      async handle(c, request) {
+        const name = keys.spelled(request.name);
         if (keys.read(c, name) !== undefined)
           throw refused('import', 'there is one of this name, import a version of it');
-        const key = { ...newKeyRecord(asked), isImported: true, mayRotate: asked.allowRotation };
+        const key = {
+          ...newKeyRecord(request),
+          isImported: true,
+          mayRotate: request.allowRotation,
+        };
         requireEffect(key);
-        const given = await importedMaterial(c, key, asked);
-        const keyBytes = key.type === 'hmac' ? { keyBytes: bytesIn(given) } : {};
-        addVersion(c, name, { ...key, ...keyBytes }, given);
+        const imported = await importedMaterial(c, key, request);
+        const keyBytes = key.type === 'hmac' ? { keyBytes: bytesIn(imported) } : {};
+        addVersion(c, name, { ...key, ...keyBytes }, imported);
         return {};
       },
     },
@@ -106,29 +115,29 @@ export const importOperations: readonly Operation[] = [
 
 async function importVersion(
   c: WriteContext,
-  asked: KeyMaterial & { readonly name: string; readonly version: number },
+  request: KeyMaterial & { readonly name: string; readonly version: number },
 ): Promise<Record<string, never>> {
-  const found = keys.read(c, asked.name);
+  const found = keys.read(c, request.name);
   if (found === undefined) throw unknownKey();
   const key = usable(found);
   if (key.isImported !== true) throw refused('import a version of', 'it was not imported itself');
-  const given = await importedMaterial(c, key, asked);
-  const number = asked.version || key.latest;
-  const known = readVersion(c, asked.name, number);
+  const imported = await importedMaterial(c, key, request);
+  const number = request.version || key.latest;
+  const known = readVersion(c, request.name, number);
   const completes =
     known !== undefined &&
     known.key === undefined &&
-    given.key !== undefined &&
-    known.publicKey === given.publicKey;
+    imported.key !== undefined &&
+    known.publicKey === imported.publicKey;
   if (completes) {
-    writeVersion(c, asked.name, number, { ...known, key: given.key });
+    writeVersion(c, request.name, number, { ...known, key: imported.key });
     // Writing the key's record makes all nodes drop their cached versions.
-    writeKey(c, asked.name, key);
-  } else if (asked.version !== 0)
+    writeKey(c, request.name, key);
+  } else if (request.version !== 0)
     throw invalid(
-      `version ${asked.version} has a private key, or it is not the one that was given`,
+      `version ${request.version} has a private key, or it is not the one that was given`,
     );
-  else addVersion(c, asked.name, key, given);
+  else addVersion(c, request.name, key, imported);
   return {};
 }
 
@@ -136,14 +145,14 @@ async function importVersion(
 async function importedMaterial(
   c: WriteContext,
   key: KeyRecord,
-  given: KeyMaterial,
+  imported: KeyMaterial,
 ): Promise<VersionRecord> {
-  const hasCiphertext = given.ciphertext.length > 0;
-  if (hasCiphertext === (given.publicKey !== ''))
+  const hasCiphertext = imported.ciphertext.length > 0;
+  if (hasCiphertext === (imported.publicKey !== ''))
     throw invalid('either "ciphertext" or "publicKey" is needed to import it');
-  if (!hasCiphertext) return publicMaterial(publicKeyIn(key, given.publicKey), c);
-  const hash = wrappingHash(given.hashFunction);
-  const bytes = await unwrapped(await wrappingKey(c), given.ciphertext, hash);
+  if (!hasCiphertext) return publicMaterial(publicKeyIn(key, imported.publicKey), c);
+  const hash = wrappingHash(imported.hashFunction);
+  const bytes = await unwrapped(await wrappingKey(c), imported.ciphertext, hash);
   try {
     if (pairTypeOf(key.type) !== undefined) return pairMaterial(pkcs8In(key, bytes), c);
     requireLength(key.type, bytes.length);

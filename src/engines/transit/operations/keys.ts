@@ -8,7 +8,7 @@ import {
 import { refused } from '../keys/faults.ts';
 import { KEY, type KeyRecord, VERSION, writeKey } from '../keys/key-record.ts';
 import { addManagedKey, MANAGED, managedFields } from '../keys/managed-key.ts';
-import { madeWith, newKeyRecord } from '../keys/new-key-record.ts';
+import { keySettingFields, newKeyRecord } from '../keys/new-key-record.ts';
 import { addKey } from '../keys/new-version.ts';
 import { keyResponse, shownChanged, shownKey } from '../keys/shown-key.ts';
 import { context, ENGINE, keyFields } from '../messages.ts';
@@ -37,8 +37,8 @@ function create(managed: ManagedKeys): Operation {
     engine: ENGINE,
     request: {
       ...keyFields,
-      ...madeWith,
-      type: { ...madeWith.type, about: `${madeWith.type.about}; or "${MANAGED}"` },
+      ...keySettingFields,
+      type: { ...keySettingFields.type, about: `${keySettingFields.type.about}; or "${MANAGED}"` },
       convergentEncryption: {
         type: 'bool',
         about: 'For derived keys: equal messages with the same context give the same ciphertext',
@@ -49,14 +49,14 @@ function create(managed: ManagedKeys): Operation {
     response: keyResponse,
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const name = keys.spelled(asked.name);
+      async handle(c, request) {
+        const name = keys.spelled(request.name);
         const known = keys.read(c, name);
         if (known === undefined) {
           const key =
-            asked.type === MANAGED
-              ? addManagedKey(c, managed, name, asked)
-              : await addKey(c, name, newKeyRecord(asked, asked.keySize));
+            request.type === MANAGED
+              ? addManagedKey(c, managed, name, request)
+              : await addKey(c, name, newKeyRecord(request, request.keySize));
           return await shownChanged(c, name, key);
         }
         const warnings = [`key ${name} already existed, and is as it was`];
@@ -77,7 +77,8 @@ function read(): Operation {
     response: keyResponse,
     run: {
       kind: 'read',
-      handle: (c, asked) => shownKey(c, asked.name, keys.require(c, asked.name), asked.context),
+      handle: (c, request) =>
+        shownKey(c, request.name, keys.require(c, request.name), request.context),
     },
   });
 }

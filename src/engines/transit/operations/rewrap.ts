@@ -45,18 +45,18 @@ interface RewrapRequest extends Sealed {
   readonly batchInput: readonly (Sealed & { reference: string; unreadable: string })[];
 }
 
-async function rewrapRequested(key: KeyInUse, asked: RewrapRequest, signal: Cancellation) {
+async function rewrapRequested(key: KeyInUse, request: RewrapRequest, signal: Cancellation) {
   const run = (one: Sealed) => rewrap(key, one);
-  if (asked.batchInput.length === 0) return await run(asked);
+  if (request.batchInput.length === 0) return await run(request);
   return {
-    batchResults: await resultsOfItems(asked.batchInput, { atOnce: key.usesAtOnce, signal }, run),
+    batchResults: await resultsOfItems(request.batchInput, { atOnce: key.usesAtOnce, signal }, run),
   };
 }
 
-async function rewrap(key: KeyInUse, asked: Sealed) {
-  const opened = await decryptWith(key, asked);
+async function rewrap(key: KeyInUse, request: Sealed) {
+  const opened = await decryptWith(key, request);
   try {
-    return encryptWith(key, { ...asked, plaintext: opened });
+    return encryptWith(key, { ...request, plaintext: opened });
   } finally {
     opened.fill(0);
   }

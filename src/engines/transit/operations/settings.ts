@@ -36,8 +36,8 @@ const size = {
 
 export const settingOperations: readonly Operation[] = [
   ...settingPair('Settings', 'config/keys', { disableUpsert }),
-  ...settingPair('CacheSettings', 'cache-config', { size }, ({ size: asked = 0 }) => {
-    if (asked > 0 && asked < 10) throw invalid('"size" is less than 10, and not 0');
+  ...settingPair('CacheSettings', 'cache-config', { size }, ({ size: request = 0 }) => {
+    if (request > 0 && request < 10) throw invalid('"size" is less than 10, and not 0');
   }),
 ];
 
@@ -46,7 +46,7 @@ function settingPair(
   what: string,
   path: string,
   fields: MessageSpec,
-  check: (asked: Partial<Settings>) => void = () => {},
+  check: (request: Partial<Settings>) => void = () => {},
 ): readonly Operation[] {
   const response: MessageSpec = { revision, ...fields };
   const face = {
@@ -71,12 +71,12 @@ function settingPair(
       request: { mount, ...fields },
       run: {
         kind: 'write',
-        handle(c, asked: Payload) {
-          const given: Partial<Settings> = Object.fromEntries(
-            Object.keys(fields).map((name) => [name, asked[name]]),
+        handle(c, request: Payload) {
+          const changes: Partial<Settings> = Object.fromEntries(
+            Object.keys(fields).map((name) => [name, request[name]]),
           );
-          check(given);
-          const changed = { ...settingsOf(c), ...given };
+          check(changes);
+          const changed = { ...settingsOf(c), ...changes };
           c.storage.put(c.mount.area(SETTING), [NAME], encodeRecord(changed));
           return changed;
         },

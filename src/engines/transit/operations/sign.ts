@@ -53,15 +53,15 @@ export function signOperation(managed: ManagedKeys): Operation {
     response: { revision, ...signed, batchResults: resultsOf(result) },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const key = useKey(c, asked.name, managed);
+      async handle(c, request) {
+        const key = useKey(c, request.name, managed);
         key.require('sign');
-        const form = signatureForm(key.record.type, asked, 'sign');
-        const run = (one: Input) => signWith(key, asked.keyVersion, form, one);
-        if (asked.batchInput.length === 0) return await run(asked);
+        const form = signatureForm(key.record.type, request, 'sign');
+        const run = (one: Input) => signWith(key, request.keyVersion, form, one);
+        if (request.batchInput.length === 0) return await run(request);
         return {
           batchResults: await resultsOfItems(
-            asked.batchInput,
+            request.batchInput,
             { atOnce: key.usesAtOnce, signal: c.signal },
             run,
           ),
@@ -75,12 +75,12 @@ async function signWith(
   key: KeyInUse,
   keyVersion: number,
   { isJws, ...form }: WantedForm,
-  asked: Input,
+  request: Input,
 ) {
   const { number, version } = key.forMaking(keyVersion);
   const isDerived = key.record.isDerived === true;
-  const pair = isDerived ? version.derivedPair(asked.context) : key.privateKey(version);
-  const signature = await pair.sign(requireInput(key.record.type, asked.input, form), form);
+  const pair = isDerived ? version.derivedPair(request.context) : key.privateKey(version);
+  const signature = await pair.sign(requireInput(key.record.type, request.input, form), form);
   return {
     signature: tagged(
       number,

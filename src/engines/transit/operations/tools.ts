@@ -26,10 +26,10 @@ export const toolOperations: readonly Operation[] = [
     response: { revision, sum: { type: 'string', sensitive: true, about: 'The hash' } },
     run: {
       kind: 'read',
-      handle(_, asked) {
-        if (asked.input === undefined) throw invalid('there is no "input"');
-        const hash = createHash(hashNamed(asked.algorithm)).update(asked.input);
-        return { sum: hash.digest(encoding(asked.format || 'hex')) };
+      handle(_, request) {
+        if (request.input === undefined) throw invalid('there is no "input"');
+        const hash = createHash(hashNamed(request.algorithm)).update(request.input);
+        return { sum: hash.digest(encoding(request.format || 'hex')) };
       },
     },
   }),
@@ -56,8 +56,8 @@ export const toolOperations: readonly Operation[] = [
       kind: 'read',
       handle({ random }, { bytes = 32, format }) {
         if (bytes === 0) throw invalid('"bytes" is less than 1');
-        const made = Buffer.from(random.bytes(bytes));
-        return { randomBytes: made.toString(encoding(format || 'base64')) };
+        const generated = Buffer.from(random.bytes(bytes));
+        return { randomBytes: generated.toString(encoding(format || 'base64')) };
       },
     },
   }),

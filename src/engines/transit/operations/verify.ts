@@ -62,18 +62,18 @@ export function verifyOperation(): Operation {
     response: { revision, valid, batchResults: resultsOf(result) },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const key = useKey(c, asked.name);
-        const { batchInput } = asked;
-        const claims: readonly Claim[] = batchInput.length === 0 ? [asked] : batchInput;
+      async handle(c, request) {
+        const key = useKey(c, request.name);
+        const { batchInput } = request;
+        const claims: readonly Claim[] = batchInput.length === 0 ? [request] : batchInput;
         const run = claims.some(({ hmac }) => hmac !== '')
-          ? hmacCheck(key, asked.hashAlgorithm)
+          ? hmacCheck(key, request.hashAlgorithm)
           : signatureCheck(
               key,
-              signatureForm(key.record.type, asked, 'verify'),
+              signatureForm(key.record.type, request, 'verify'),
               batchInput.length > 1,
             );
-        if (batchInput.length === 0) return run(asked);
+        if (batchInput.length === 0) return run(request);
         const pace = { atOnce: key.usesAtOnce, together: TOGETHER, signal: c.signal };
         const results = await resultsOfItems(batchInput, pace, run);
         // Failed items also need `valid`, because clients read nothing else.

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readAddress, withoutPassword } from '../../../../src/engines/database/mysql/address.ts';
-import { keepsTwoPasswords } from '../../../../src/engines/database/mysql/server-version.ts';
+import { supportsTwoPasswords } from '../../../../src/engines/database/mysql/server-version.ts';
 
 const one = (host: string, port = 3306) => [{ host, port }];
 
@@ -55,5 +55,5 @@ it.each([
   ['10.11.6-MariaDB-0+deb12u1', false],
   ['odd', false],
 ])('%s lets an account have two passwords: %s', (version, expected) => {
-  expect(keepsTwoPasswords(version)).toBe(expected);
+  expect(supportsTwoPasswords(version)).toBe(expected);
 });

@@ -1,6 +1,6 @@
 import { pkiEngine } from '../../../../src/engines/index.ts';
 import { Allowances } from '../../../../src/engines/pki/acme/allowances.ts';
-import { usualOutside } from '../../../../src/engines/pki/acme/outside.ts';
+import { outsideDefaults } from '../../../../src/engines/pki/acme/outside.ts';
 import type { Clock } from '../../../../src/lib/index.ts';
 import { type HttpVault, startHttpVault } from '../../../api/http/http-vault.ts';
 import { type AcmeAnswer, AcmeClient } from './acme-client.ts';
@@ -33,7 +33,7 @@ export async function startAcmeVault(
     wallMs: () => late.api?.vault.clock.wallMs() ?? 0,
     after: () => ({ cancel() {} }),
   };
-  const outside = { ...usualOutside, allowAddresses: ['127.0.0.0/8'], ...ports };
+  const outside = { ...outsideDefaults, allowAddresses: ['127.0.0.0/8'], ...ports };
   const allowances = new Allowances();
   const api = await startHttpVault([pkiEngine(undefined, { clock, outside, allowances })]);
   late.api = api;

@@ -5,7 +5,7 @@ import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ChallengeType, Identifier } from '../../../../src/engines/pki/acme/acme-records.ts';
 import { checkChallenge } from '../../../../src/engines/pki/acme/challenges/check-challenge.ts';
-import { Outside, usualOutside } from '../../../../src/engines/pki/acme/outside.ts';
+import { Outside, outsideDefaults } from '../../../../src/engines/pki/acme/outside.ts';
 import { AcmeProblem } from '../../../../src/engines/pki/acme/problem.ts';
 import { softwareKey } from '../../../../src/key-pairs/index.ts';
 import { noAltNames } from '../../../../src/x509/alt-names.ts';
@@ -83,7 +83,7 @@ async function shown(
     await checkChallenge(type, asked, reach);
     return '';
   } catch (error) {
-    if (error instanceof AcmeProblem) return error.told.type.replace(/^.*:/, '');
+    if (error instanceof AcmeProblem) return error.document.type.replace(/^.*:/, '');
     throw error;
   }
 }
@@ -119,7 +119,7 @@ describe('http-01', () => {
   it('goes neither to this machine nor its link, whoever leads there, nor to other ports', async () => {
     answers.set(path, [200, PROOF]);
     const { httpPort } = outside;
-    const usual = new Outside({ ...usualOutside, httpPort });
+    const usual = new Outside({ ...outsideDefaults, httpPort });
     expect(await shown('http-01', { by: usual })).toBe('connection');
     for (const value of ['127.0.0.1', '::1', '169.254.169.254', '::ffff:127.0.0.1', '0.0.0.0'])
       expect(await shown('http-01', { identifier: { type: 'ip', value }, by: usual })).toBe(

@@ -19,7 +19,7 @@ const kindOf = (run: () => unknown): string => {
     run();
     return 'none';
   } catch (error) {
-    if (error instanceof AcmeProblem) return error.told.type.replace(/^.*:/, '');
+    if (error instanceof AcmeProblem) return error.document.type.replace(/^.*:/, '');
     throw error;
   }
 };

@@ -9,12 +9,12 @@ import { checkTls } from './tls-alpn-01.ts';
 /** Validates one ACME challenge, within a timeout. @throws AcmeProblem if the proof is wrong or takes too long. */
 export async function checkChallenge(
   type: ChallengeType,
-  asked: Challenged,
+  request: Challenged,
   reach: ChallengeLimits,
 ): Promise<void> {
   using signal = new LinkedCancel(reach.signal);
   if (signal.aborted) throw signal.reason;
-  const late = setTimeout(() => {
+  const timer = setTimeout(() => {
     const seconds = reach.tryMs / 1000;
     signal.abort(new AcmeProblem('connection', `It took longer than ${seconds} seconds`));
   }, reach.tryMs);
@@ -23,20 +23,20 @@ export async function checkChallenge(
     signal.addEventListener('abort', () => reject(signal.reason), { once: true }),
   );
   try {
-    await Promise.race([calledOff, check(type, asked, { ...reach, signal })]);
+    await Promise.race([calledOff, check(type, request, { ...reach, signal })]);
   } finally {
-    clearTimeout(late);
+    clearTimeout(timer);
   }
 }
 
-function check(type: ChallengeType, asked: Challenged, reach: ChallengeLimits): Promise<void> {
+function check(type: ChallengeType, request: Challenged, reach: ChallengeLimits): Promise<void> {
   switch (type) {
     case 'http-01':
-      return checkHttp(asked, reach);
+      return checkHttp(request, reach);
     case 'dns-01':
-      return checkDns(asked, reach);
+      return checkDns(request, reach);
     case 'tls-alpn-01':
-      return checkTls(asked, reach);
+      return checkTls(request, reach);
     default:
       return unreachable(type);
   }

@@ -1,5 +1,5 @@
-import { request as askPlain, type IncomingMessage } from 'node:http';
-import { request as askSecure } from 'node:https';
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import { utf8Text } from '../../../../lib/index.ts';
 import { AcmeProblem } from '../problem.ts';
@@ -9,16 +9,16 @@ const REDIRECTS_MAX = 10;
 const BODY_BYTES_MAX = 1_024;
 
 /** Validates an http-01 challenge by fetching its file from the client's web server (RFC 8555 8.3). */
-export async function checkHttp(asked: Challenged, reach: ChallengeLimits): Promise<void> {
+export async function checkHttp(request: Challenged, reach: ChallengeLimits): Promise<void> {
   const { httpPort } = reach.outside;
-  const { value } = asked.identifier;
+  const { value } = request.identifier;
   const host = isIP(value) === 6 ? `[${value}]` : value;
-  let url = new URL(`http://${host}:${httpPort}/.well-known/acme-challenge/${asked.token}`);
+  let url = new URL(`http://${host}:${httpPort}/.well-known/acme-challenge/${request.token}`);
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-    const { body, location } = await fetchFrom(url, asked.dnsResolver, reach);
+    const { body, location } = await fetchFrom(url, request.dnsResolver, reach);
     if (location === undefined) {
       // Trailing white space, such as a line break, is allowed.
-      if (body.trimEnd() === asked.keyAuthorization) return;
+      if (body.trimEnd() === request.keyAuthorization) return;
       throw new AcmeProblem(
         'unauthorized',
         `${url.href} does not return the expected key authorization`,
@@ -53,12 +53,12 @@ async function fetchFrom(url: URL, resolver: string, { outside, signal }: Challe
     resolver,
     signal,
   );
-  const ask = url.protocol === 'https:' ? askSecure : askPlain;
+  const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
   return await new Promise<{ readonly body: string; readonly location: string | undefined }>(
     (resolve, reject) => {
       const fail = (why: string) =>
         reject(new AcmeProblem('connection', `Cannot fetch ${url.href}: ${why}`));
-      const asked = ask(
+      const outgoing = send(
         url,
         {
           agent: false,
@@ -74,11 +74,11 @@ async function fetchFrom(url: URL, resolver: string, { outside, signal }: Challe
         },
         (answer) => void bodyOf(answer).then(resolve, (error: Error) => fail(error.message)),
       );
-      const cancel = () => asked.destroy(new Error('called off'));
+      const cancel = () => outgoing.destroy(new Error('called off'));
       signal.addEventListener('abort', cancel, { once: true });
-      asked.on('close', () => signal.removeEventListener('abort', cancel));
-      asked.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
-      asked.end();
+      outgoing.on('close', () => signal.removeEventListener('abort', cancel));
+      outgoing.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
+      outgoing.end();
     },
   );
 }

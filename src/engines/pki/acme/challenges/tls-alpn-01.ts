@@ -18,12 +18,12 @@ const PROTOCOL = 'acme-tls/1';
 const IDENTIFIER = '1.3.6.1.5.5.7.1.31';
 
 /** Validates a tls-alpn-01 challenge by checking an extension in the server's certificate (RFC 8737 3). */
-export async function checkTls(asked: Challenged, reach: ChallengeLimits): Promise<void> {
-  const { value } = asked.identifier;
-  const certificate = await certificateOf(value, asked.dnsResolver, reach);
+export async function checkTls(request: Challenged, reach: ChallengeLimits): Promise<void> {
+  const { value } = request.identifier;
+  const certificate = await certificateOf(value, request.dnsResolver, reach);
   let isRight: boolean;
   try {
-    isRight = isShown(readCertificate(certificate).extensions, asked);
+    isRight = isShown(readCertificate(certificate).extensions, request);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     isRight = false;

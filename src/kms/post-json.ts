@@ -8,7 +8,7 @@ const ANSWER_BYTES_MAX = 64 * 1024;
  * Sends a request with an access token to a service with a JSON API.
  * @throws StrongroomError `hsm.*`. It repeats nothing of the answer but the status.
  */
-export async function askForJson(
+export async function postJson(
   service: string,
   url: URL,
   token: string,
@@ -28,11 +28,11 @@ export async function askForJson(
   } catch (error) {
     throw kmsFailure('hsm.unavailable', service, whyNoAnswer(error));
   }
-  const said = `status ${status}`;
-  if (status === 401 || status === 403) throw kmsFailure('hsm.access-denied', service, said);
-  if (status === 404 || status === 409) throw kmsFailure('hsm.key-missing', service, said);
-  if (status === 429 || status >= 500) throw kmsFailure('hsm.unavailable', service, said);
-  if (status !== 200) throw kmsFailure('hsm.data-refused', service, said);
+  const reason = `status ${status}`;
+  if (status === 401 || status === 403) throw kmsFailure('hsm.access-denied', service, reason);
+  if (status === 404 || status === 409) throw kmsFailure('hsm.key-missing', service, reason);
+  if (status === 429 || status >= 500) throw kmsFailure('hsm.unavailable', service, reason);
+  if (status !== 200) throw kmsFailure('hsm.data-refused', service, reason);
   try {
     return JSON.parse(utf8Text(bytes)) as Readonly<Record<string, unknown>>;
   } catch {

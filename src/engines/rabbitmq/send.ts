@@ -1,11 +1,11 @@
-import { request as askPlain } from 'node:http';
-import { request as askSecure } from 'node:https';
+import { request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import { egressAgent } from '../../egress/index.ts';
 import type { Reach } from '../../lib/index.ts';
 
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
-interface Question {
+interface ManagementRequest {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
@@ -21,9 +21,9 @@ interface Question {
  * gets the login.
  * @throws Error
  */
-export async function ask(
+export async function send(
   url: URL,
-  { method, headers, body, ca, reach, signal }: Question,
+  { method, headers, body, ca, reach, signal }: ManagementRequest,
 ): Promise<{ readonly status: number; readonly text: string }> {
   reach?.require(url.hostname.replace(/^\[|\]$/g, ''));
   const agent = (await egressAgent(url)) ?? false;
@@ -37,17 +37,17 @@ export async function ask(
     ...(reach === undefined || agent !== false ? {} : { lookup: reach.lookup }),
   };
   return await new Promise((resolve, reject) => {
-    const asked =
+    const outgoing =
       url.protocol === 'https:'
-        ? askSecure(url, { ...options, ...(ca === '' ? {} : { ca }) })
-        : askPlain(url, options);
-    asked.on('error', reject);
-    asked.on('response', (answer) => {
+        ? httpsRequest(url, { ...options, ...(ca === '' ? {} : { ca }) })
+        : httpRequest(url, options);
+    outgoing.on('error', reject);
+    outgoing.on('response', (answer) => {
       const pieces: Buffer[] = [];
       let bytes = 0;
       answer.on('data', (piece: Buffer) => {
         bytes += piece.length;
-        if (bytes > ANSWER_BYTES_MAX) asked.destroy(new Error('The answer is too long'));
+        if (bytes > ANSWER_BYTES_MAX) outgoing.destroy(new Error('The answer is too long'));
         else pieces.push(piece);
       });
       answer.on('error', reject);
@@ -55,6 +55,6 @@ export async function ask(
         resolve({ status: answer.statusCode ?? 0, text: Buffer.concat(pieces).toString() }),
       );
     });
-    asked.end(body);
+    outgoing.end(body);
   });
 }

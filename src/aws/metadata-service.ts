@@ -8,16 +8,16 @@ const ANSWER_MS_MAX = 5_000;
 const ANSWER_BYTES_MAX = 64 * 1024;
 
 /** Requests credentials or a token from a metadata service of this machine or container. @throws StrongroomError */
-export async function askService(
+export async function callMetadataService(
   url: URL,
-  question: Pick<HttpQuestion, 'method' | 'headers'>,
+  request: Pick<HttpQuestion, 'method' | 'headers'>,
 ): Promise<string> {
   // The HTTP client is loaded on demand, because most serverless functions have their credentials in the environment.
   const { askOutside } = await import('../egress/index.ts');
   let why: string;
   try {
     const { status, bytes } = await askOutside(url, {
-      ...question,
+      ...request,
       answerBytesMax: ANSWER_BYTES_MAX,
       mayUseProxy: false,
       signal: AbortSignal.timeout(ANSWER_MS_MAX),

@@ -1,10 +1,10 @@
 import { asDuty, type ProcedureContext, type RecordKind } from '../../../vault/index.ts';
 import { someNames } from '../mount-records.ts';
 import { kinds } from '../records.ts';
-import { askForCrl } from './ask-for-crl.ts';
 import { buildCrl } from './build-crl.ts';
 import { crlConfig } from './crl-config.ts';
 import { readCrlState } from './crl-state.ts';
+import { scheduleCrl } from './schedule-crl.ts';
 
 /**
  * The background job that builds a revocation list when it is due. A revocation in the meantime changes the record,
@@ -15,7 +15,7 @@ export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '
   await c.settle((storage) => {
     const at = { storage, mount: c.mount };
     if (nextMs === undefined) storage.delete(at.mount.area(kinds.crlDue), [crlId]);
-    else askForCrl(at, crlId, nextMs, `${nextMs}`);
+    else scheduleCrl(at, crlId, nextMs, `${nextMs}`);
   });
 };
 

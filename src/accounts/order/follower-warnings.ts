@@ -1,6 +1,6 @@
 import { CallerRights, type StorageView } from '../../vault/index.ts';
 import { maySee, named, type Requester } from './named-rotations.ts';
-import type { RotationPlace } from './ordered-rotations.ts';
+import type { RotationRef } from './ordered-rotations.ts';
 import type { RotationOrder } from './rotation-order.ts';
 
 const NAMED_MAX = 5;
@@ -8,20 +8,22 @@ const NAMED_MAX = 5;
 /**
  * Warnings for a user who removes a rotation: those that came after it continue without it, or change only on request.
  */
-export async function leftBehind(
+export async function followerWarnings(
   order: RotationOrder,
   c: Requester & { readonly storage: StorageView },
-  of: RotationPlace,
+  of: RotationRef,
 ): Promise<readonly string[]> {
   const followers = order.followers(c.storage, of);
   if (followers.length === 0) return [];
   const rights = new CallerRights(c);
   const all = await Promise.all(followers.map((one) => named(order, c.storage, of, one)));
-  const names = all.filter(({ place }) => maySee(order, rights, place)).map(({ name }) => name);
+  const names = all.filter(({ ref }) => maySee(order, rights, ref)).map(({ name }) => name);
   const shown = names.slice(0, NAMED_MAX);
   const others = all.length - shown.length;
   const who = [...shown, ...(others === 0 ? [] : [`${others} more`])].join(', ');
-  const isAnyUnplanned = followers.some((one) => order.look(c.storage, one)?.isPlanned === false);
+  const isAnyUnplanned = followers.some(
+    (one) => order.stateOf(c.storage, one)?.isPlanned === false,
+  );
   const more = isAnyUnplanned
     ? '; those without a time of their own now change only on request, unless you write their "after" anew'
     : '';
