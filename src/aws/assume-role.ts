@@ -1,5 +1,5 @@
 import { AwsError } from './aws-error.ts';
-import { type AskingAws, askQueryService } from './aws-services.ts';
+import { type AwsCallOptions, callQueryService } from './aws-services.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
 const ACTION = 'AssumeRole';
@@ -14,7 +14,7 @@ export interface AssumedRole {
 /** Gets temporary credentials of another role from STS. That role has to trust the caller. @throws AwsError */
 export async function assumeRole(
   { role, session, externalId = '', seconds = '' }: AssumedRole,
-  options: AskingAws,
+  options: AwsCallOptions,
 ): Promise<AwsCredentials> {
   const fields = {
     RoleArn: role,
@@ -22,7 +22,7 @@ export async function assumeRole(
     ...(seconds === '' ? {} : { DurationSeconds: seconds }),
     ...(externalId === '' ? {} : { ExternalId: externalId }),
   };
-  const answer = await askQueryService('sts', ACTION, fields, options);
+  const answer = await callQueryService('sts', ACTION, fields, options);
   const at = (name: string) =>
     answer.textAt(`${ACTION}Response/${ACTION}Result/Credentials/${name}`);
   const [accessKey, secretKey] = [at('AccessKeyId'), at('SecretAccessKey')];

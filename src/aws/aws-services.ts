@@ -18,7 +18,7 @@ const JSON_TARGETS = {
 export type QueryService = keyof typeof QUERY;
 export type JsonService = keyof typeof JSON_TARGETS;
 
-export interface AskingAws extends SendOptions {
+export interface AwsCallOptions extends SendOptions {
   readonly credentials: AwsCredentials;
   readonly endpoint: AwsEndpoint;
 }
@@ -28,11 +28,11 @@ export interface AskingAws extends SendOptions {
  * @returns the whole response: paths begin with its outermost element, such as "GetUserResponse".
  * @throws AwsError
  */
-export async function askQueryService(
+export async function callQueryService(
   service: QueryService,
   action: string,
   fields: Readonly<Record<string, string>>,
-  options: AskingAws,
+  options: AwsCallOptions,
 ): Promise<QueryAnswer> {
   const { endpoint, credentials, clock = systemClock } = options;
   const request = queryRequest(
@@ -51,11 +51,11 @@ export async function askQueryService(
  * @param fields as in AWS's reference: `{ SecretId: 'db' }`.
  * @throws AwsError
  */
-export async function askJsonService(
+export async function callJsonService(
   service: JsonService,
   action: string,
   fields: Readonly<Record<string, unknown>>,
-  options: AskingAws,
+  options: AwsCallOptions,
 ): Promise<Readonly<Record<string, unknown>>> {
   const { endpoint, credentials, clock = systemClock } = options;
   const request = signedRequest(

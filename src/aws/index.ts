@@ -1,6 +1,6 @@
 export { type AssumedRole, assumeRole } from './assume-role.ts';
 export { AwsError } from './aws-error.ts';
-export { type AskingAws, askJsonService, askQueryService } from './aws-services.ts';
+export { type AwsCallOptions, callJsonService, callQueryService } from './aws-services.ts';
 export {
   awsCredentials,
   CREDENTIAL_SOURCES,

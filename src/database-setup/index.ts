@@ -1,1 +1,1 @@
-export { type DatabasePlace, databasePlace } from './database-place.ts';
+export { type DatabaseAddress, parseDatabaseAddress } from './database-address.ts';

@@ -1,8 +1,8 @@
 import {
   type AwsEndpoint,
   AwsError,
-  askJsonService,
   awsCredentials,
+  callJsonService,
   endpointOf,
 } from '../aws/index.ts';
 import { type Clock, hasCode, hex, StrongroomError, sha256 } from '../lib/index.ts';
@@ -50,7 +50,7 @@ export function awsKmsKey(
     });
     const requested = { ...fields, EncryptionContext: { [CONTEXT]: hex(sha256(context)) } };
     try {
-      return await askJsonService('kms', action, requested, {
+      return await callJsonService('kms', action, requested, {
         endpoint,
         credentials,
         signal,

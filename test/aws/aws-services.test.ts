@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { AwsError, askJsonService, askQueryService } from '../../src/aws/index.ts';
+import { AwsError, callJsonService, callQueryService } from '../../src/aws/index.ts';
 import { systemClock } from '../../src/lib/index.ts';
 import { hasMoto, type Moto, startMoto } from '../harness/servers/moto.ts';
 
@@ -31,31 +31,36 @@ describe.runIf(hasMoto())('the services of AWS', () => {
       'kms:CreateKey',
     ]);
     const asking = { credentials, signal, endpoint: { url: moto.url, region: 'eu-west-1' } };
-    const user = await askQueryService('iam', 'GetUser', { UserName: 'ana' }, asking);
+    const user = await callQueryService('iam', 'GetUser', { UserName: 'ana' }, asking);
     expect(user.textAt('GetUserResponse/GetUserResult/User/Arn')).toContain(':user/ana');
     const secret = { Name: 'shop/db', SecretString: 'pässword "1"' };
-    await askJsonService('secretsmanager', 'CreateSecret', secret, asking);
+    await callJsonService('secretsmanager', 'CreateSecret', secret, asking);
     const value = { SecretId: 'shop/db' };
-    expect(await askJsonService('secretsmanager', 'GetSecretValue', value, asking)).toMatchObject({
+    expect(await callJsonService('secretsmanager', 'GetSecretValue', value, asking)).toMatchObject({
       SecretString: secret.SecretString,
     });
     const parameter = { Name: '/shop/db', Value: 'x', Type: 'SecureString' };
-    expect(await askJsonService('ssm', 'PutParameter', parameter, asking)).toMatchObject({
+    expect(await callJsonService('ssm', 'PutParameter', parameter, asking)).toMatchObject({
       Version: 1,
     });
-    expect(await askJsonService('kms', 'CreateKey', {}, asking)).toHaveProperty('KeyMetadata');
+    expect(await callJsonService('kms', 'CreateKey', {}, asking)).toHaveProperty('KeyMetadata');
 
-    const absent = askJsonService('secretsmanager', 'GetSecretValue', { SecretId: 'none' }, asking);
+    const absent = callJsonService(
+      'secretsmanager',
+      'GetSecretValue',
+      { SecretId: 'none' },
+      asking,
+    );
     expect(await failureOf(absent)).toMatchObject({
       code: 'ResourceNotFoundException',
       isRefusal: true,
       mayBeDone: false,
     });
-    const forbidden = askQueryService('iam', 'ListUsers', {}, asking);
+    const forbidden = callQueryService('iam', 'ListUsers', {}, asking);
     expect(await failureOf(forbidden)).toMatchObject({ code: 'AccessDenied', isRefusal: true });
     const wrong = { ...asking, credentials: { ...credentials, secretKey: 'wrong' } };
     expect(
-      await failureOf(askQueryService('iam', 'GetUser', { UserName: 'ana' }, wrong)),
+      await failureOf(callQueryService('iam', 'GetUser', { UserName: 'ana' }, wrong)),
     ).toMatchObject({ code: 'SignatureDoesNotMatch' });
   });
 });
@@ -76,7 +81,7 @@ describe('a service of AWS in trouble', () => {
       return systemClock.after(0, done);
     },
   };
-  let asking: Parameters<typeof askJsonService>[3];
+  let asking: Parameters<typeof callJsonService>[3];
   beforeAll(async () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -88,7 +93,7 @@ describe('a service of AWS in trouble', () => {
     answers.splice(0, answers.length, ...given);
     requests = 0;
     pauses.length = 0;
-    return askJsonService('ssm', 'PutParameter', {}, { ...asking, ...options });
+    return callJsonService('ssm', 'PutParameter', {}, { ...asking, ...options });
   };
   const throttled = [400, '{"__type":"ThrottlingException"}'] as const;
 

@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { askJsonService } from '../../src/aws/index.ts';
+import { callJsonService } from '../../src/aws/index.ts';
 import { hex } from '../../src/lib/index.ts';
 import type { KmsSlotConfig, Seal, SealOptions, SlotConfig } from '../../src/seal/index.ts';
 import { type KeyServices, startKeyServices } from '../harness/key-services.ts';
@@ -44,7 +44,7 @@ async function aws(): Promise<Cloud> {
     AWS_SECRET_ACCESS_KEY: node.secretKey,
   };
   const ask = (action: string, fields: object) =>
-    askJsonService(
+    callJsonService(
       'kms',
       action,
       { ...fields },

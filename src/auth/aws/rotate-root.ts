@@ -11,7 +11,7 @@ import {
 import {
   type AwsCredentials,
   AwsError,
-  askQueryService,
+  callQueryService,
   type QueryAnswer,
 } from '../../aws/index.ts';
 import { type Clock, hex, invalidRequest, StrongroomError } from '../../lib/index.ts';
@@ -164,7 +164,7 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
   ): Promise<QueryAnswer> => {
     const endpoint = service === 'iam' ? iamEndpoint(config) : configuredSts(config);
     try {
-      return await askQueryService(service, action, fields, {
+      return await callQueryService(service, action, fields, {
         credentials: own,
         endpoint,
         signal,

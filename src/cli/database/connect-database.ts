@@ -1,4 +1,4 @@
-import { type DatabasePlace, databasePlace } from '../../database-setup/index.ts';
+import { type DatabaseAddress, parseDatabaseAddress } from '../../database-setup/index.ts';
 import { hasCode, StrongroomError } from '../../lib/index.ts';
 import type { CallOperation } from '../../wire/index.ts';
 
@@ -7,7 +7,7 @@ interface Wanted {
   readonly name: string;
   /** Undefined: the password of another connection to this server with the same account. */
   readonly password: string | undefined;
-  readonly place: DatabasePlace;
+  readonly place: DatabaseAddress;
   /** Whether others use the account, too, so that its password must not change. */
   readonly keepsPassword: boolean;
   readonly tlsCa: string | undefined;
@@ -49,8 +49,8 @@ export async function connectDatabase(
 }
 
 /** @throws StrongroomError `cli.usage` */
-export function addressOf(text: string): DatabasePlace {
-  const place = databasePlace(text);
+export function addressOf(text: string): DatabaseAddress {
+  const place = parseDatabaseAddress(text);
   if ('problem' in place)
     throw new StrongroomError('cli.usage', `Cannot use the address: ${place.problem}`);
   return place;

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { type DatabasePlace, databasePlace } from '../../database-setup/index.ts';
+import { type DatabaseAddress, parseDatabaseAddress } from '../../database-setup/index.ts';
 import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { CheckField, TextField } from '../parts/field.tsx';
@@ -23,7 +23,7 @@ export function ConnectDatabase(props: {
   const [name, setName] = useState<string | undefined>(undefined);
   const [isShared, setShared] = useState(false);
   const shown = name ?? nameIn(address);
-  const read = databasePlace(address.trim());
+  const read = parseDatabaseAddress(address.trim());
   const type = (text: string) => {
     // People often paste an address with its password, which must not stay readable.
     const url = URL.canParse(text.trim()) ? new URL(text.trim()) : undefined;
@@ -112,7 +112,10 @@ export function ConnectDatabase(props: {
 }
 
 /** The connection in the HTTP API, without the password. */
-function connectionBody({ settings, username }: DatabasePlace): Readonly<Record<string, unknown>> {
+function connectionBody({
+  settings,
+  username,
+}: DatabaseAddress): Readonly<Record<string, unknown>> {
   const fields = Object.entries({ ...settings, username, password: '...', allowedRoles: '*' });
   return Object.fromEntries(fields.map(([field, value]) => [httpName(field), value]));
 }

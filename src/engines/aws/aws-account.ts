@@ -3,10 +3,10 @@ import {
   type AwsCredentials,
   type AwsEndpoint,
   AwsError,
-  askQueryService,
   assumeWithToken,
   awsCredentials,
   CREDENTIAL_SOURCES,
+  callQueryService,
   endpointOf,
   GLOBAL_STS,
   iamOf,
@@ -178,7 +178,7 @@ export class AwsAccount {
       Object.entries(fields).filter(([, value]) => value !== ''),
     );
     try {
-      return await askQueryService(service, action, parameters, {
+      return await callQueryService(service, action, parameters, {
         credentials,
         endpoint: service === 'iam' ? iamAt(this.#root) : stsAt(this.#root),
         signal,

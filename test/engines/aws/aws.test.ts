@@ -67,13 +67,13 @@ describe.runIf(hasMoto())('credentials for AWS', () => {
   const keysOf = (user: string) =>
     listed('ListAccessKeys', 'AccessKeyMetadata/member/AccessKeyId', { UserName: user });
   const whoHas = async ({ access_key: id, secret_key: secret, session_token: token }: Issued) => {
-    const { askQueryService } = await import('../../../src/aws/index.ts');
+    const { callQueryService } = await import('../../../src/aws/index.ts');
     const asking = {
       credentials: { accessKey: id, secretKey: secret, sessionToken: token ?? undefined },
       endpoint: { url: moto.url, region: 'us-east-1' },
       signal: AbortSignal.timeout(10_000),
     };
-    const answer = await askQueryService('sts', 'GetCallerIdentity', {}, asking);
+    const answer = await callQueryService('sts', 'GetCallerIdentity', {}, asking);
     return answer.textAt('GetCallerIdentityResponse/GetCallerIdentityResult/Arn');
   };
   const userOf = async (one: Issued) => ((await whoHas(one)) ?? '').split('/').at(-1) ?? '';

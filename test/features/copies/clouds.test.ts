@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { type AskingAws, askJsonService } from '../../../src/aws/index.ts';
+import { type AwsCallOptions, callJsonService } from '../../../src/aws/index.ts';
 import { startAzureApi } from '../../harness/azure-api.ts';
 import { type CopyingVault, startCopyingVault } from '../../harness/copies.ts';
 import { startGoogleApi } from '../../harness/google-api.ts';
@@ -48,7 +48,7 @@ async function follow(destination: string, settings: object, valueNow: () => unk
 describe.runIf(hasMoto())('copies at AWS', () => {
   let moto: Moto;
   let connection: object;
-  let asking: AskingAws;
+  let asking: AwsCallOptions;
   beforeAll(async () => {
     moto = await startMoto();
     const { Statement: statements } = JSON.parse(policy) as {
@@ -72,7 +72,7 @@ describe.runIf(hasMoto())('copies at AWS', () => {
     const settings = { ...connection, secret_name_template: 'shop/{{ .SecretPath }}' };
     const SecretId = 'shop/app';
     const ask = (action: string, fields = {}) =>
-      askJsonService('secretsmanager', action, { SecretId, ...fields }, asking);
+      callJsonService('secretsmanager', action, { SecretId, ...fields }, asking);
     // Without the stage, moto returns the version that was written last.
     const current = { VersionStage: 'AWSCURRENT' };
     const valueNow = async () => (await ask('GetSecretValue', current))['SecretString'];
@@ -100,7 +100,7 @@ describe.runIf(hasMoto())('copies at AWS', () => {
     const settings = { ...connection, secret_name_template: 'shop/{{ .SecretKey }}' };
     const Name = '/shop/password';
     const valueNow = async () => {
-      const found = await askJsonService(
+      const found = await callJsonService(
         'ssm',
         'GetParameter',
         { Name, WithDecryption: true },
@@ -138,10 +138,10 @@ describe.runIf(hasMoto())('copies at AWS', () => {
       await v.put(type, { password: 'second' });
       await expect.poll(copies).toMatchObject([{ sync_status: 'SYNCED', version: 2 }]);
       const fields = { SecretId: 'shaky', IncludeDeprecated: true, Name: 'shaky' };
-      expect((await askJsonService(service, listing, fields, asking))[list]).toHaveLength(2);
+      expect((await callJsonService(service, listing, fields, asking))[list]).toHaveLength(2);
       await v.ask(`DELETE ${at}?purge=true`);
       await expect.poll(async () => (await v.ask(`GET ${at}`)).status).toBe(404);
-      await expect(askJsonService(service, reading, fields, asking)).rejects.toThrow('NotFound');
+      await expect(callJsonService(service, reading, fields, asking)).rejects.toThrow('NotFound');
     },
   );
 

@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { type AwsCredentials, askQueryService, type QueryAnswer } from '../../../src/aws/index.ts';
+import { type AwsCredentials, callQueryService, type QueryAnswer } from '../../../src/aws/index.ts';
 import { freePorts } from '../../../src/local-cluster/index.ts';
 import { requirement } from '../requirements.ts';
 import { ended, untilAnswering } from './own-server.ts';
@@ -49,7 +49,7 @@ export async function startMoto(): Promise<Moto> {
   const ask: Moto['ask'] = async (service, action, fields) => {
     await allow('inf');
     try {
-      return await askQueryService(service, action, fields, {
+      return await callQueryService(service, action, fields, {
         credentials,
         endpoint: { url, region: 'us-east-1' },
         signal: AbortSignal.timeout(60_000),

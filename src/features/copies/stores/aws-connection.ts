@@ -1,4 +1,4 @@
-import { type AskingAws, AwsError, askJsonService, endpointOf } from '../../../aws/index.ts';
+import { type AwsCallOptions, AwsError, callJsonService, endpointOf } from '../../../aws/index.ts';
 import type { Connection, ConnectionField, StoreParts } from '../copy-store.ts';
 import { StoreFailure } from '../store-requests.ts';
 
@@ -35,9 +35,9 @@ export function askStoreOf(
   const credentials = { accessKey: accessKeyId, secretKey: secretAccessKey };
   return async (action, fields, absent = []) => {
     if (endpoint === undefined) throw new StoreFailure('refused', 'The region is unknown');
-    const asking: AskingAws = { credentials, endpoint, reach, signal, clock, retries: 0 };
+    const asking: AwsCallOptions = { credentials, endpoint, reach, signal, clock, retries: 0 };
     try {
-      return await askJsonService(service, action, fields, asking);
+      return await callJsonService(service, action, fields, asking);
     } catch (error) {
       if (!(error instanceof AwsError)) throw error;
       const { code, status, isRefusal, message } = error;

@@ -1,7 +1,7 @@
 import { mysqlRoles, postgresRoles, type ReadyMadeRoles, redisRoles } from './ready-made-roles.ts';
 
 /** A database, with the fields of its connection, as read from its address. */
-export interface DatabasePlace {
+export interface DatabaseAddress {
   readonly username: string;
   /** The settings of the connection that the address contains. */
   readonly settings: Readonly<Record<string, string | number | boolean>>;
@@ -13,7 +13,7 @@ export interface UnusableAddress {
   readonly problem: string;
 }
 
-type Read = Omit<DatabasePlace, 'username'> | UnusableAddress;
+type Read = Omit<DatabaseAddress, 'username'> | UnusableAddress;
 
 const KINDS: Readonly<Record<string, (url: URL) => Read>> = {
   'postgresql:': postgres,
@@ -26,7 +26,7 @@ const KINDS: Readonly<Record<string, (url: URL) => Read>> = {
 };
 
 /** Reads an address such as "postgresql://admin@db.example.com/shop". */
-export function databasePlace(text: string): DatabasePlace | UnusableAddress {
+export function parseDatabaseAddress(text: string): DatabaseAddress | UnusableAddress {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const kind = url === undefined ? undefined : KINDS[url.protocol];
   if (url === undefined || kind === undefined || url.hostname === '')
