@@ -101,7 +101,7 @@ export function isUnchangedAfter(error: unknown): boolean {
 /** Creates the error for a password change whose outcome is unknown and that continues in the background. */
 export function rotationContinues(what: string, error: unknown): StrongroomError {
   const why =
-    error instanceof StrongroomError ? error.message : 'nobody knows how far the change came';
+    error instanceof StrongroomError ? error.message : 'the outcome of the change is unknown';
   return new StrongroomError(
     'account.server-unreachable',
     `${what} is there, and its password is changed as soon as the server answers: ${why}`,

@@ -51,8 +51,7 @@ export async function workingLogin(
       () => false,
     );
     if (!works) throw error;
-    const warning =
-      'The password does not hold any more: the one that the vault has set since is kept';
+    const warning = 'The password is no longer valid: the one that the vault has set since is kept';
     return { login: own, warnings: [warning] };
   }
 }

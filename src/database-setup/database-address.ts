@@ -35,7 +35,7 @@ export function parseDatabaseAddress(text: string): DatabaseAddress | UnusableAd
         'write it as postgresql://ACCOUNT@HOST/DATABASE; there are also mysql:// and redis://',
     };
   if (url.password !== '')
-    return { problem: 'a password stands in it, where others can see it: leave it out' };
+    return { problem: 'it contains a password, where others can see it: leave it out' };
   if (url.username === '')
     return { problem: 'it names no account: write postgresql://ACCOUNT@HOST/DATABASE' };
   const read = kind(url);

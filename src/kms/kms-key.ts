@@ -56,7 +56,7 @@ const FAILURES = {
   'hsm.unavailable': 'does not answer',
   'hsm.access-denied': 'does not let this node use the key',
   'hsm.key-missing': 'has no such key, or it is disabled or about to be deleted',
-  'hsm.key-mismatch': 'is not asked, because the configuration names another key',
+  'hsm.key-mismatch': 'is not called, because the configuration names another key',
   'hsm.data-refused': 'does not decrypt this with the key',
 } as const;
 

@@ -44,7 +44,7 @@ export function isOpenToOthers(settings: DirectorySettings): boolean {
 export function warningsOfSettings(settings: DirectorySettings): readonly string[] {
   return [
     ...(settings.insecureTls
-      ? ['insecure_tls: whoever answers at that address learns all passwords']
+      ? ['insecure_tls: the certificate is not checked, so an impostor could learn all passwords']
       : []),
     ...(urlsOf(settings).some((url) => isOpen(url, settings))
       ? ['url: passwords go over the network for all to read; write ldaps://, or set starttls']
@@ -71,9 +71,7 @@ export function checkSettings(settings: DirectorySettings, isLenient: boolean): 
     if (!/^ldaps?:\/\/(?:\[[^\]]+\]|[^/:]+)(?::\d+)?\/?$/.test(url))
       throw invalidRequest('url is one such as "ldaps://directory.example"');
     if (isOpen(url, settings) && !isLenient)
-      throw invalidRequest(
-        'a directory elsewhere is asked over TLS: write ldaps://, or set starttls',
-      );
+      throw invalidRequest('a remote directory needs TLS: write ldaps://, or set starttls');
   }
   if (!['tls10', 'tls11', 'tls12', 'tls13'].includes(settings.tlsMinVersion))
     throw invalidRequest("invalid 'tls_min_version': it is tls12 or tls13");

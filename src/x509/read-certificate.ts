@@ -61,7 +61,7 @@ export function readExtensions(values: readonly DerValue[] = []): Extensions {
   for (const { whole, content } of values) {
     const parts = derValues(content);
     const id = dottedId(required(parts[0]).content);
-    if (found.has(id)) throw new RangeError(`The extension ${id} is there twice`);
+    if (found.has(id)) throw new RangeError(`The extension ${id} occurs twice`);
     const [, flag] = parts;
     const isCritical = flag?.tag === tags.boolean && flag.content[0] !== 0;
     found.set(id, { whole, value: required(parts.at(-1)).content, isCritical });

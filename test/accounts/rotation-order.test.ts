@@ -206,7 +206,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
           phase: 'waiting',
           waits_for: 'other/team/server',
           why: expect.stringContaining('it answers 422'),
-          remedy: expect.stringContaining('Mend what went wrong'),
+          remedy: expect.stringContaining('Fix the preceding rotation'),
         }),
       ]);
       expect(await run(link)).toContain('another one comes before it, and is not done: ');
@@ -309,8 +309,8 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
     const shown = await stateOf('mail');
     expect(shown).toMatchObject({
       phase: 'resting',
-      why: 'All that "after" names are gone: it changes only when somebody asks',
-      remedy: expect.stringContaining('Write "after" anew'),
+      why: 'All that "after" names are gone: it changes only on request',
+      remedy: expect.stringContaining('Set "after" again'),
     });
     expect((await read(chain.mail))['after']).toEqual(['database/static-roles/cache']);
     expect(await run('mail')).toBe('ok');

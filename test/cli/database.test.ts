@@ -141,7 +141,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL for a team', () => {
 });
 
 it.each([
-  ['postgresql://ana:secret@db.example/app', 'a password stands in it'],
+  ['postgresql://ana:secret@db.example/app', 'it contains a password'],
   ['postgresql://db.example/app', 'it names no account'],
   ['oracle://ana@db.example', 'there are also mysql:// and redis://'],
   ['mysql://ana@db.example', 'it names no database'],

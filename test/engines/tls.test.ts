@@ -24,7 +24,7 @@ async function expectLooksWhoAnswers(
   expect(await shown('127.0.0.1', identity.ca)).toBe('');
   expect(await shown('localhost', identity.ca)).toMatch(/CERT_ALTNAME_INVALID|has another name/);
   expect(await shown('127.0.0.1', stranger.ca)).toMatch(
-    /SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_VERIFY|signed by nobody known/,
+    /SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_VERIFY|signed by an unknown authority/,
   );
 }
 

@@ -53,7 +53,8 @@ export function checkCanary(
       throw refused('nobody gets the new value first: set canary_consumers or canary_percent');
     return;
   }
-  if (canaryMs === 0) throw refused('canary needs a time, such as 10m, until the rest follows');
+  if (canaryMs === 0)
+    throw refused('canary needs a time, such as 10m, after which all consumers get the new value');
   if (rotationPeriodMs > 0 && canaryMs >= rotationPeriodMs)
     throw refused('canary has to be shorter than rotation_period');
   if (canaryUrl !== '') checkAddress('canary_url', canaryUrl, refused);
@@ -67,9 +68,9 @@ export function checkCanary(
 export function checkAddress(what: string, text: string, refused: Refused): void {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
-    throw refused(`${what} is no address of HTTP: write https://HOST/PATH`);
+    throw refused(`${what} is not an HTTP address: write https://HOST/PATH`);
   if (url.username !== '' || url.password !== '')
-    throw refused(`${what} holds a password: requests are signed instead`);
+    throw refused(`${what} contains a password: remove it, because requests are signed instead`);
   // Plain HTTP is only allowed on this machine, because requests to this address contain secrets.
   if (url.protocol === 'http:' && !/^(127\.\d+\.\d+\.\d+|\[::1\]|localhost)$/.test(url.hostname))
     throw refused(`${what} is plain text to another machine: use https`);

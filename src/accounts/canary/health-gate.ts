@@ -23,7 +23,7 @@ export function healthGate(
   const mayConnect = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
   const get = async (url: URL) => {
     if (!mayConnect(url.hostname.replace(/^\[(.*)\]$/, '$1')))
-      throw new Error('this node does not go to its address');
+      throw new Error('this node may not connect to its address');
     return await askOutside(url, {
       ca,
       answerBytesMax: ANSWER_BYTES_MAX,
@@ -47,7 +47,7 @@ export function healthGate(
         : `the query gives ${value}, not ${canaryBound}`;
     } catch (error) {
       const { code } = error as { readonly code?: unknown };
-      return `the check cannot be asked: ${typeof code === 'string' ? code : 'no answer'}`;
+      return `the check cannot be reached: ${typeof code === 'string' ? code : 'no answer'}`;
     }
   };
 }

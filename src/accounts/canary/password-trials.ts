@@ -167,7 +167,7 @@ export async function goBack(
       if (!hasCode(error, 'account.refused', 'account.server-unreachable')) throw error;
       c.log.warn(
         { why: error.message },
-        'Could not take back a new password yet: the former holds',
+        'Could not withdraw a new password yet: the previous one is still valid',
       );
       const withError = { ...trial, found: error.message };
       await c.transact((storage) => of.writeTrial(storage, withError, c.nowMs + AGAIN_MS));

@@ -25,7 +25,7 @@ export async function followerWarnings(
     (one) => order.stateOf(c.storage, one)?.isPlanned === false,
   );
   const more = isAnyUnplanned
-    ? '; those without a time of their own now change only on request, unless you write their "after" anew'
+    ? '; those without their own schedule now change only on request, unless you set their "after" again'
     : '';
   return [`These changed after it, and no longer wait for it: ${who}${more}`];
 }

@@ -53,18 +53,18 @@ const reasons: Readonly<Record<Obstacle['kind'], string>> = {
 
 const remedies: Readonly<Record<Obstacle['kind'], string>> = {
   trying:
-    'Wait until all have the new value of what it waits for, or take that back with "strongroom rotation back"',
+    'Wait until all consumers have the new value of the preceding rotation, or withdraw it with "strongroom rotation back"',
   failed:
-    'Mend what went wrong with what it waits for, and change that with "strongroom rotation run" unless it is tried again by itself before; or take it out of "after"',
-  changing: 'Wait: what it waits for goes on by itself as soon as its server answers',
-  due: 'Wait: what it waits for has its turn now',
+    'Fix the preceding rotation and run it with "strongroom rotation run", unless it is retried automatically first; or remove it from "after"',
+  changing: 'Wait: the preceding rotation continues as soon as its server answers',
+  due: 'Wait: the preceding rotation is due now',
 };
 
 /** Advice after a failed rotation. One without its own schedule is not retried automatically. */
 function remedyOfFailure(dueAtMs: number): string {
   return dueAtMs > 0
-    ? 'Mend what went wrong: it is tried again by itself, or at once with "strongroom rotation run"'
-    : 'Mend what went wrong, and then change it with "strongroom rotation run"';
+    ? 'Fix the cause: the rotation is retried automatically, or at once with "strongroom rotation run"'
+    : 'Fix the cause, and then retry with "strongroom rotation run"';
 }
 
 type RequesterInTransaction = Requester & { readonly storage: StorageView; readonly nowMs: number };
@@ -185,7 +185,7 @@ async function shownGone(
   const isAlone = gone === all.length && order.stateOf(storage, of)?.isPlanned === false;
   return {
     ...nothing,
-    because: `${gone === all.length ? 'All' : `${gone} of ${all.length}`} that "after" names ${gone === 1 && all.length > 1 ? 'is' : 'are'} gone${isAlone ? ': it changes only when somebody asks' : ''}`,
-    remedy: 'Write "after" anew, without what is gone',
+    because: `${gone === all.length ? 'All' : `${gone} of ${all.length}`} that "after" names ${gone === 1 && all.length > 1 ? 'is' : 'are'} gone${isAlone ? ': it changes only on request' : ''}`,
+    remedy: 'Set "after" again, without the rotations that are gone',
   };
 }

@@ -1,4 +1,4 @@
-import { invalidRequest } from '../../lib/index.ts';
+import { invalidRequest, type Payload } from '../../lib/index.ts';
 import {
   asDuty,
   changedFields,
@@ -59,12 +59,7 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
         const after = input.after?.items;
         const { result: change } = await c.transact((storage) => {
           const before = roles.read({ storage, mount }, name);
-          // The cast is safe, because an engine's `fields` declare exactly its `Settings`.
-          const merged = changedFields(
-            fields,
-            input,
-            beforeNewPlan(before, input as object) as object,
-          ) as object as Settings;
+          const merged = mergedSettings<Settings>(fields, input, before);
           const isScheduled =
             isPlanned(merged) || (after ?? order.after(storage, { mount, name })).length > 0;
           const unchecked = { name, before, settings: merged };
@@ -118,6 +113,17 @@ export function putRole<Settings extends StaticRoleSettings, Role extends Settin
       },
     },
   });
+}
+
+/** Merges a request into the stored settings. The cast is safe, because an engine's `fields` declare its `Settings`. */
+function mergedSettings<Settings extends StaticRoleSettings>(
+  fields: MessageSpec,
+  request: Payload,
+  before: StaticRoleSettings | undefined,
+): Settings {
+  const stored: object | undefined = beforeNewPlan(before, request);
+  const merged: object = changedFields(fields, request, stored);
+  return merged as Settings;
 }
 
 /** Deletes the records that belong to a static role, but not the role itself. */

@@ -230,7 +230,7 @@ export function isAbsent(error: unknown): boolean {
 export function textIn(answer: QueryAnswer, action: string, path: string): string {
   const text = answer.textAt(`${action}Response/${action}Result/${path}`);
   if (text !== undefined) return text;
-  throw serverUnreachable(`Cannot use the answer to ${action}`, 'it is none of AWS');
+  throw serverUnreachable(`Cannot use the answer to ${action}`, 'it does not come from AWS');
 }
 
 /** Returns the IAM endpoint for a configuration. All regions of a partition share one. */

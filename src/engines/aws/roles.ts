@@ -2,14 +2,11 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
-import { mountField, roleField } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
 
@@ -43,14 +40,9 @@ const fields = {
 
 export type AwsRole = MessageOf<typeof fields>;
 
-const roles = new NamedRecords<AwsRole>({
-  type: 'awscredentials',
-  what: 'Role',
+const roles = engineRoles<AwsRole>('awscredentials', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
   names: roleNames,
-  store: storeOf(kinds.role),
   shownFields: fields,
 });
 
@@ -67,7 +59,7 @@ export function roleOperations(): readonly Operation[] {
         return all;
       },
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 

@@ -79,7 +79,10 @@ export class AzureDirectory {
     const { appId, passwordCredentials } = found;
     if (typeof appId === 'string' && Array.isArray(passwordCredentials))
       return { clientId: appId, passwords: passwordCredentials as readonly Password[] };
-    throw serverUnreachable('Cannot read the application', 'the answer is none of Microsoft Graph');
+    throw serverUnreachable(
+      'Cannot read the application',
+      'the answer does not come from Microsoft Graph',
+    );
   }
 
   /**
@@ -99,7 +102,10 @@ export class AzureDirectory {
     });
     if (typeof keyId === 'string' && typeof secretText === 'string')
       return { id: keyId, secret: secretText };
-    throw serverUnreachable('Cannot create the secret', 'the answer is none of Microsoft Graph');
+    throw serverUnreachable(
+      'Cannot create the secret',
+      'the answer does not come from Microsoft Graph',
+    );
   }
 
   /**

@@ -2,15 +2,13 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
-import { lifetimeFields, mountField, roleField } from '../common-fields.ts';
+import { lifetimeFields } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { AzureDirectory, type AzureParts } from './azure-account.ts';
 import { isId, kinds, knownAzure } from './config.ts';
 import { groupsIn, rolesIn, withGroupIds, withRoleIds } from './rights.ts';
@@ -63,13 +61,8 @@ const fixed = {
   },
 };
 
-export const roles = new NamedRecords<AzureRole>({
-  type: 'azurecredentials',
-  what: 'Role',
+export const roles = engineRoles<AzureRole>('azurecredentials', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
-  store: storeOf(kinds.role),
   shownFields: fields,
   http: { fixed },
 });
@@ -107,7 +100,7 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
         azureRoles,
         azureGroups,
       }),
-      deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]),
+      deleteWarnings: remainingLeases,
     }),
   ];
 }

@@ -16,7 +16,7 @@ const OTHERS = ['rsa_private_key', 'client_certificate'];
 export function checkCredential<Fields extends CredentialFields>(fields: Fields): Fields {
   const type = fields.credentialType || 'password';
   if (OTHERS.includes(type))
-    throw invalidRequest(`credential_type ${type} is not there: logins have passwords`);
+    throw invalidRequest(`credential_type ${type} is not supported: logins have passwords`);
   if (type !== 'password') throw invalidRequest(`invalid credential_type ${JSON.stringify(type)}`);
   const unknown = Object.keys(fields.credentialConfig).find((name) => name !== 'password_policy');
   if (unknown !== undefined)

@@ -2,15 +2,13 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
-import { mountField, recordNames, roleField } from '../common-fields.ts';
+import { recordNames } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { type CredentialFields, checkCredential, credentialFields } from './credential.ts';
 import { kinds } from './records.ts';
 import { statementsField } from './statement-fields.ts';
@@ -37,13 +35,8 @@ export interface Role extends MessageOf<typeof fields>, CredentialFields {
   readonly renewalId: string;
 }
 
-export const roles = new NamedRecords<Role>({
-  type: 'database',
-  what: 'Role',
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
+export const roles = engineRoles<Role>('database', kinds.role, {
   names: recordNames,
-  store: storeOf(kinds.role),
   shownFields: fields,
 });
 
@@ -73,6 +66,6 @@ export function roleOperations(): readonly Operation[] {
       },
       warnings: ({ mount }, role) => lifeTimeWarnings(mount, role),
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }

@@ -134,9 +134,7 @@ class Quotes {
 
   escaped(value: string, name: string): string {
     if (this.#dollars !== '' && value.includes('$'))
-      throw refused(
-        `the value of {{${name}}} has a "$", which could end the code that it stands in`,
-      );
+      throw refused(`the value of {{${name}}} has a "$", which could end the code around it`);
     const quote = this.#quote;
     if (quote !== '') {
       const doubled = value.replaceAll(quote, quote + quote);
@@ -145,7 +143,7 @@ class Quotes {
     }
     if (PLAIN.test(value) || isTime(name)) return value;
     throw refused(
-      `{{${name}}} stands outside of quotes, where its value could be read as something else: write "{{${name}}}" or '{{${name}}}'`,
+      `{{${name}}} is outside of quotes, where its value could be read as something else: write "{{${name}}}" or '{{${name}}}'`,
     );
   }
 }

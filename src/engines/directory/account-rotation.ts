@@ -47,7 +47,7 @@ export function managedAccount(
   if (account === undefined || owner === undefined) return undefined;
   const role = owner.kind === 'static role' ? staticRoles.read(at, owner.name) : undefined;
   const { mount, namespace } = at;
-  const entry: DirectoryAccount = {
+  const managed: DirectoryAccount = {
     namespace,
     mount,
     access: requireAccess(at),
@@ -58,7 +58,7 @@ export function managedAccount(
     mount,
     key,
     canary: role,
-    rotation: (reason) => rotationOf(parts, entry, reason === 'scheduled' && role !== undefined),
+    rotation: (reason) => rotationOf(parts, managed, reason === 'scheduled' && role !== undefined),
   };
 }
 

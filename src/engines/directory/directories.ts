@@ -43,7 +43,7 @@ export class Directories {
     // of the node that accepted the configuration.
     if (isOpenToOthers(settingsOf(config, root.login)) && !this.isLenient)
       throw invalidRequest(
-        'the directory is asked without TLS, or with insecure_tls: that takes the profile vault-compat',
+        'the directory is reached without TLS, or with insecure_tls: that needs the profile vault-compat',
       );
     const version = `${config.version} ${root.rotatedAtMs} ${root.next === undefined}`;
     const open = async () => this.#directory(config, await this.#workingLogin(config, root));

@@ -2,14 +2,11 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
-import { mountField, roleField } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { kinds } from './config.ts';
 
 /** The most repositories that GitHub allows for one token. */
@@ -32,13 +29,8 @@ const fields = {
 
 export type GithubRole = MessageOf<typeof fields>;
 
-export const roles = new NamedRecords<GithubRole>({
-  type: 'github',
-  what: 'Role',
+export const roles = engineRoles<GithubRole>('github', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
-  store: storeOf(kinds.role),
   shownFields: fields,
 });
 
@@ -59,7 +51,7 @@ export function roleOperations(): readonly Operation[] {
               'Tokens of this role may do everything that the App may: set repositories or permissions',
             ],
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 

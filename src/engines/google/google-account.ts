@@ -198,5 +198,5 @@ function nameOf(email: string): string {
 function idIn(name: unknown): string {
   const [, id] = /\/keys\/([\w-]+)$/.exec(String(name)) ?? [];
   if (id !== undefined) return id;
-  throw serverUnreachable('Cannot use the answer about a key', 'it is none of Google');
+  throw serverUnreachable('Cannot use the answer about a key', 'it does not come from Google');
 }

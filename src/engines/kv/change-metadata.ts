@@ -70,7 +70,7 @@ export function withSettings<T extends MountConfig>(before: T, request: Settings
   }
   if ((request.deleteVersionAfterMs ?? 0) > DELETE_AFTER_MS_MAX) {
     throw invalidRequest(
-      `Cannot keep versions so long: deleteVersionAfterMs is at most ${DELETE_AFTER_MS_MAX}, a hundred years; 0 is for ever`,
+      `Cannot keep versions so long: deleteVersionAfterMs is at most ${DELETE_AFTER_MS_MAX}, a hundred years; 0 is forever`,
     );
   }
   if ((request.offlineTtlMs ?? 0) > OFFLINE_TTL_MS_MAX) {

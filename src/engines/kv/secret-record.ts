@@ -142,7 +142,7 @@ export function decodeSecret(bytes: Uint8Array): SecretRecord {
   if ((!hasPlaces && view.getUint8(0) !== FORMATS.own) || change === undefined) {
     throw new StrongroomError(
       'barrier.tampered',
-      'Cannot read what is kept of the secret: its layout is not of this version, start a newer one',
+      'Cannot read the stored secret: a newer release has written it, so upgrade this node',
     );
   }
   const counts = {

@@ -277,7 +277,7 @@ export function secretNotFound(): StrongroomError {
 export function versionNotFound(): StrongroomError {
   return new StrongroomError(
     'kv.version-not-found',
-    'Cannot find the version: it never was, or was dropped for newer ones',
+    'Cannot find the version: it never existed, or was dropped for newer ones',
   );
 }
 

@@ -14,6 +14,6 @@ export function requireOpen(storage: StorageTransaction, at: MountRef): void {
   if (!isGrowing(storage, at, CLOSING)) return;
   throw new StrongroomError(
     'store.conflict',
-    'Cannot write the secret now: all of its engine are being given versions, retry in a moment',
+    'Cannot write the secret now: its mount is being upgraded to versioned secrets, retry in a moment',
   );
 }

@@ -183,7 +183,7 @@ function allowUris(role: Role, uris: readonly string[], requester: Requester): r
   const patterns = filled(role.allowedUriSans, role.allowedUriSansTemplate, requester);
   for (const uri of uris) {
     if (!isPlainUri(uri))
-      throw invalidRequest(`${JSON.stringify(uri)} is no URI that says by itself where it leads`);
+      throw invalidRequest(`${JSON.stringify(uri)} is not an absolute URI without relative parts`);
     const isAllowed = patterns.some(
       // A URI with a user name needs a pattern with one, because otherwise a pattern for the host could match the user
       // name.

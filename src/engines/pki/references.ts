@@ -47,7 +47,7 @@ export function refIn(at: ReadIn, kind: Named, ref: string): string | undefined 
 export function requireFreeName(at: WriteIn, kind: Named, name: string, id: string): void {
   if (name === '') return;
   if (name === 'default')
-    throw refused(`No ${kind} can be called "default": that stands for the default one`);
+    throw refused(`No ${kind} can be called "default": that name means the default one`);
   if (!NAME.test(name) || ID.test(name))
     throw refused(`A name is made of letters, digits, "_", "." and "-"`);
   const owner = readRecord<{ readonly id: string }>(at, 'name', [kind, name])?.id;

@@ -43,7 +43,7 @@ const CLOSED_TO_LOGIN: readonly unknown[] = [
 /** Advice to add to errors, by the `reason` in the broker's response. */
 const HINTS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
-    WRONG_PASSWORD.map((reason) => [reason, 'the password of the connection does not hold']),
+    WRONG_PASSWORD.map((reason) => [reason, 'the password of the connection is wrong']),
   ),
   'User can only log in via localhost':
     'the login of the connection may only come from its machine',
@@ -94,7 +94,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     { tags, vhosts, vhostTopics }: UserRights,
     signal: AbortSignal,
   ): Promise<void> {
-    const what = 'Cannot make the login at RabbitMQ';
+    const what = 'Cannot create the login at RabbitMQ';
     const put = (path: string, body: object) => this.#done(what, 'PUT', path, signal, body);
     try {
       await put(userPath(username), { ...this.#hashed(password), tags });
@@ -219,7 +219,8 @@ function isAbsent({ status, json }: Answer): boolean {
 function throwUnlessDone(what: string, { status, json }: Answer): void {
   if (status >= 200 && status < 300) return;
   const isOwn = json?.['error'] !== undefined;
-  if (status >= 500 || !isOwn) throw serverUnreachable(what, `what answers there says ${status}`);
+  if (status >= 500 || !isOwn)
+    throw serverUnreachable(what, `the server at this address answers ${status}`);
   // The broker's reason may be a list, with details after the first item.
   const [reason] = [json['reason']].flat();
   throw serverRefused(what, String(status), typeof reason === 'string' ? HINTS[reason] : undefined);

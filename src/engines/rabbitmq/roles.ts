@@ -1,13 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
-import {
-  leasesLeft,
-  type MessageSpec,
-  NamedRecords,
-  type Operation,
-  type ReadsMount,
-  storeOf,
-} from '../../vault/index.ts';
-import { mountField, recordNames, roleField } from '../common-fields.ts';
+import { type MessageSpec, type Operation, type ReadsMount } from '../../vault/index.ts';
+import { recordNames } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import type { UserRights } from './management.ts';
 import { permissionsIn, topicPermissionsIn } from './permissions.ts';
 import { kinds } from './records.ts';
@@ -35,14 +29,9 @@ interface Role {
   readonly vhostTopics: string;
 }
 
-const roles = new NamedRecords<Role>({
-  type: 'rabbitmq',
-  what: 'Role',
+const roles = engineRoles<Role>('rabbitmq', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
   names: recordNames,
-  store: storeOf(kinds.role),
   shownFields: fields,
 });
 
@@ -67,7 +56,7 @@ export function roleOperations(): readonly Operation[] {
         };
       },
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 

@@ -11,7 +11,7 @@ import {
 import type { ClusterConfig } from './clusters.ts';
 
 const HINTS: Readonly<Record<number, string>> = {
-  401: 'the token of the configuration does not hold any more',
+  401: 'the token of the configuration is no longer valid',
   403: 'the account of that token may not do this, or would give more than it has itself',
   404: 'there is no such namespace or account',
   409: 'there is one of this name already',
@@ -42,7 +42,7 @@ export class ClusterApi {
     const host = config.kubernetesHost || podApiServer();
     if (host === undefined)
       throw invalidRequest(
-        'kubernetes_host is not set, and the vault runs in no cluster that it could take',
+        'kubernetes_host is not set, and the vault does not run in a cluster that it could use instead',
       );
     // The pod's own token is only sent to its own cluster, because a user with the right to configure the mount could
     // otherwise steal it.

@@ -3,14 +3,12 @@ import { invalidRequest, type Payload, type Random } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  eachAlone,
-  leasesLeft,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
 } from '../../vault/index.ts';
 import { mountField, recordNames } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { roleField } from './names.ts';
 import { kinds } from './records.ts';
 import { objectIn, readSelector } from './selector.ts';
@@ -43,13 +41,9 @@ const fields = {
 
 export type Role = MessageOf<typeof fields>;
 
-export const roles = new NamedRecords<Role>({
-  type: 'serviceaccount',
-  what: 'Role',
-  path: '{mount}/roles/{name}',
+export const roles = engineRoles<Role>('serviceaccount', kinds.role, {
   request: { mount: mountField, name: roleField },
   names: recordNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
   shownFields: { ...fields, name: text('Its name') },
 });
 
@@ -78,7 +72,7 @@ export function roleOperations(random: Random): readonly Operation[] {
     }),
     ...roles.others({
       shown: (role, _, name) => ({ ...role, name }),
-      deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]),
+      deleteWarnings: remainingLeases,
     }),
   ];
 }

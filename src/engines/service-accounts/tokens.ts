@@ -117,11 +117,11 @@ export function makeToken(random: Random, outside: Reach): Operation {
         };
         await requireNew(api, role, objects);
         // Tests the address before a lease is stored. With a wrong one, the lease could never be revoked.
-        await api.has('Cannot ask the cluster', '/version', AbortSignal.timeout(TIMEOUT_MS));
+        await api.has('Cannot reach the cluster', '/version', AbortSignal.timeout(TIMEOUT_MS));
         return await giveLease(c, grant, async ({ endsAtMs }, signal) => {
           for (const kind of objects.kinds) {
             const object = objectOf(kind, objects, role, rules);
-            await api.make(`Cannot make the ${kind}`, folderOf(kind, namespace), object, signal);
+            await api.make(`Cannot create the ${kind}`, folderOf(kind, namespace), object, signal);
           }
           const token = await tokenFor(
             api,
@@ -205,7 +205,7 @@ async function tokenFor(
   };
   const path = `${folderOf('ServiceAccount', namespace)}/${encodeURIComponent(name)}/token`;
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec };
-  const what = `Cannot make a token for service account ${namespace}/${name}`;
+  const what = `Cannot create a token for service account ${namespace}/${name}`;
   const { status } = await api.make(what, path, request, signal);
   const { token = '' } = (status ?? {}) as { readonly token?: string };
   return token;

@@ -137,7 +137,7 @@ function extensionsFor({ caller }: ReadContext, role: Role, requested: Options) 
       filled.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
     ),
     warnings: missing.map(
-      (name) => `Extension ${name} was left out: its template has no value for who asked`,
+      (name) => `Extension ${name} was left out: its template has no value for the caller`,
     ),
   };
 }

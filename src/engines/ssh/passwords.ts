@@ -181,7 +181,7 @@ function verify(): Operation {
 }
 
 function unknownPassword(): StrongroomError {
-  return invalidRequest('The password lets nobody in: it was used already, has ended, or is wrong');
+  return invalidRequest('The password is not valid: it was used already, has ended, or is wrong');
 }
 
 function lookup(): Operation {

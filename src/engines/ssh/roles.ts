@@ -1,5 +1,6 @@
 import { invalidRequest, isNetwork, type StrongroomError } from '../../lib/index.ts';
-import { changedFields, leasesLeft, type MessageOf, type Operation } from '../../vault/index.ts';
+import { changedFields, type MessageOf, type Operation } from '../../vault/index.ts';
+import { remainingLeases } from '../engine-roles.ts';
 import { partsOf } from './names.ts';
 import { roles } from './records.ts';
 import { lengthsIn, type Role, roleFields } from './role-fields.ts';
@@ -14,7 +15,7 @@ export function roleOperations(): readonly Operation[] {
     }),
     ...roles.others({
       dropped: dropZeroAddress,
-      deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]),
+      deleteWarnings: remainingLeases,
     }),
   ];
 }

@@ -63,7 +63,8 @@ export function zeroAddressOperations(): readonly Operation[] {
         kind: 'read',
         handle(c) {
           const found = setting.read(c);
-          if (found === undefined) throw pluginError('ssh.not-found', 'No role is set to be so');
+          if (found === undefined)
+            throw pluginError('ssh.not-found', 'No zero-address roles are configured');
           return found;
         },
       },

@@ -100,9 +100,9 @@ function pictureOf(url: string, pixels: number): Uint8Array {
 
 function newKey({ random }: WriteContext, request: KeyRequest): StoredKey {
   if (request.key !== '')
-    throw invalidRequest('Cannot make a key and take yours: leave out key or generate');
+    throw invalidRequest('Cannot both generate a key and use yours: leave out key or generate');
   if (request.url !== '')
-    throw invalidRequest('Cannot make a key and take yours: leave out url or generate');
+    throw invalidRequest('Cannot both generate a key and use yours: leave out url or generate');
   if (request.accountName === '') throw invalidRequest('A new key needs an account_name');
   if (request.issuer === '') throw invalidRequest('A new key needs an issuer');
   const size = request.keySize ?? KEY_BYTES;

@@ -270,7 +270,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     const revocationStatements = { items: ['DROP ROL "{{name}}"'] };
     await v.call('database.putRole', { ...role, revocationStatements });
     const { leaseId } = await login('kept');
-    const why = '42601: a statement has a mistake';
+    const why = '42601: a statement has a syntax error';
     await expect(v.call('lease.revoke', { leaseId })).rejects.toThrow(why);
     await expect(
       v.call('lease.revokePrefix', { prefix: `${mount}/creds/kept`, inBackground: false }),
@@ -395,7 +395,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     expect(await codeOf(db.queryAs(await login('own'), 'SELECT 1'))).toBe('ok');
     // Tools write the original settings again.
     const { warnings } = await v.call('database.putConnection', own);
-    expect(warnings).toEqual([expect.stringContaining('does not hold any more')]);
+    expect(warnings).toEqual([expect.stringContaining('is no longer valid')]);
     expect(await codeOf(db.queryAs(await login('own'), 'SELECT 1'))).toBe('ok');
   });
 
@@ -423,7 +423,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
   it('are refused when the connection is written, if the database does not let the vault in', async () => {
     const wrong = { ...connection(), name: 'wrong', password: 'no' };
     await expect(v.call('database.putConnection', wrong)).rejects.toThrow(
-      /error verifying connection: .*28P01: the password of the connection does not hold/,
+      /error verifying connection: .*28P01: the password of the connection is wrong/,
     );
     expect(await v.codeOf('database.getConnection', { mount, name: 'wrong' })).toBe(
       'database.not-found',
@@ -434,7 +434,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     await db.query("CREATE ROLE weak LOGIN PASSWORD 'weak'");
     const weak = { ...connection(), name: 'weak', username: 'weak', password: 'weak' };
     const { warnings } = await v.call('database.putConnection', weak);
-    expect(warnings).toEqual([expect.stringContaining('give it CREATEROLE')]);
+    expect(warnings).toEqual([expect.stringContaining('grant it CREATEROLE')]);
   });
 
   it('are those of the address, where tools send nothing for the rest', async () => {

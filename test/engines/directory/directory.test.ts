@@ -95,7 +95,7 @@ describe.runIf(hasDirectory)('the configuration of a directory', () => {
   });
 
   it.each([
-    [{ bindpass: 'wrong' }, 'the directory does not let the vault in'],
+    [{ bindpass: 'wrong' }, "the directory rejects the vault's login"],
     [{ schema: 'oracle' }, 'the configured schema "oracle" is not valid'],
     [{ schema: 'ad', url: 'ldap://127.0.0.1:1' }, 'takes passwords over TLS alone'],
     [{ length: 20, password_policy: 'x' }, "cannot set both 'password_policy' and 'length'"],
@@ -541,7 +541,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     expect((await http.ask('POST /v1/ldap/rotate-root')).status).toBe(204);
     expect([await letsIn(ldap.manager, PASSWORD), await login()]).toEqual([false, 200]);
     const again = await http.ask('POST /v1/auth/ldap/config', lookUp);
-    expect(warningOf(again)).toContain('does not hold any more');
+    expect(warningOf(again)).toContain('is no longer valid');
     expect(await login()).toBe(200);
     // The directory has accepted the next password, but the leader is lost before it could record that.
     const { vault } = http;
@@ -580,7 +580,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     expect((await http.ask('POST /v1/beside/config', {})).status).toBe(204);
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
     const shown = await http.ask('POST /v1/ldap/config', config());
-    expect(warningOf(shown)).toContain('does not hold any more');
+    expect(warningOf(shown)).toContain('is no longer valid');
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
   });
 

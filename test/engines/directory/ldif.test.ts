@@ -114,7 +114,7 @@ unicodePwd::{{ printf "%q" .Password | utf16le | base64 }}
     ['dn: cn=a\njpegPhoto:< file:///etc/passwd', 'line 2: a value is not read'],
     ['dn: cn=a\nuserPassword:: {{.Password}}', 'line 2: what follows "::"'],
     ['dn: cn=a\nchangetype: modify\nreplace: sn\ncn: b', 'line 4: "sn" is changed there'],
-    ['dn: cn=a\ncn: {{.Secret}}', 'it names a value that is not there'],
+    ['dn: cn=a\ncn: {{.Secret}}', 'it names an unknown value'],
     ['dn: cn=a\ncn: {{.Username', 'line 2: an action is not closed'],
     [' cn: a', 'line 1: a line that begins with a blank'],
   ])('%j is refused with its reason', (text, why) => {

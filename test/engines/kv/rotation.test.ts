@@ -150,9 +150,9 @@ describe('a rotation', () => {
     const wrong: [object, string][] = [
       [{ rotationPeriodMs: 1000, rotationSchedule: '' }, '5 seconds or more'],
       [{ rotationSchedule: '0 0 31 2 *' }, 'a day that never comes'],
-      [{ hookUrl: 'ftp://a.example' }, 'no address of HTTP'],
+      [{ hookUrl: 'ftp://a.example' }, 'not an HTTP address'],
       [{ hookUrl: 'http://a.example' }, 'use https'],
-      [{ hookUrl: 'https://me:pass@a.example' }, 'holds a password'],
+      [{ hookUrl: 'https://me:pass@a.example' }, 'contains a password'],
       [{ hookProgram: 'rm' }, 'which has "keep", "refuse", "sleep", "flood"'],
       [{ hookProgram: 'keep', hookUrl: origin }, 'name one of them'],
       [{ hookFields: items('user') }, 'needs a hook'],
@@ -355,9 +355,9 @@ describe('a hook over HTTP', () => {
     await v[Symbol.asyncDispose]();
     await start([]);
     await put({ hookUrl: origin });
-    expect(await whyNot(run())).toContain('does not go to its address');
+    expect(await whyNot(run())).toContain('may not connect to its address');
     await put({ hookUrl: origin.replace('127.0.0.1', 'localhost') });
-    expect(await whyNot(run())).toContain('does not go to its address');
+    expect(await whyNot(run())).toContain('may not connect to its address');
     expect(asked).toEqual([]);
   });
 });

@@ -31,7 +31,7 @@ describe('a login that RabbitMQ refuses', () => {
   it.each(['Login failed', 'Not_Authorized'])('has a wrong password after %j', async (reason) => {
     const { answer, told } = await refusedWith(reason);
     expect(answer).toBe('refused');
-    expect(told).toContain('the password of the connection does not hold');
+    expect(told).toContain('the password of the connection is wrong');
   });
 
   it.each([

@@ -145,7 +145,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     await login();
     // Tools write the original settings again.
     const { warnings } = await v.call('rabbitmq.putConnection', connection());
-    expect(warnings).toEqual([expect.stringContaining('does not hold any more')]);
+    expect(warnings).toEqual([expect.stringContaining('is no longer valid')]);
     const unknown = { password: '', rotationPeriodMs: 86_400_000 };
     const answer = await v.call('rabbitmq.putConnection', connection(unknown));
     expect(answer['warnings'] ?? []).toEqual([]);

@@ -80,7 +80,7 @@ describe('importing', () => {
       imported_key: true,
       imported_key_allow_rotation: false,
     });
-    expect(await t.refusal('POST keys/cipher/rotate')).toMatch(/^400 .*made elsewhere/);
+    expect(await t.refusal('POST keys/cipher/rotate')).toMatch(/^400 .*created outside the vault/);
     const next = { ciphertext: wrapped(randomBytes(32), 'sha512'), hash_function: 'SHA512' };
     await t.tell('POST keys/cipher/import_version', next);
     expect(await t.tell('POST encrypt/cipher', { plaintext })).toMatchObject({ key_version: 2 });
@@ -129,9 +129,9 @@ describe('importing', () => {
     for (const [body, why] of [
       [{ ciphertext: wrapped(randomBytes(31)) }, 'does not have 31 bytes'],
       [{ ciphertext: base64('x'.repeat(600)) }, 'was not wrapped'],
-      [{ ciphertext: wrapped(pkcs8), type: 'ecdsa-p256' }, 'no key of the type'],
-      [{ ciphertext: wrapped(randomBytes(32)), type: 'ed25519' }, 'no key in DER'],
-      [{ public_key: 'PUBLIC KEY', type: 'ed25519' }, 'no key in DER'],
+      [{ ciphertext: wrapped(pkcs8), type: 'ecdsa-p256' }, 'not a key of the type'],
+      [{ ciphertext: wrapped(randomBytes(32)), type: 'ed25519' }, 'not a key in DER'],
+      [{ public_key: 'PUBLIC KEY', type: 'ed25519' }, 'not a key in DER'],
       [{}, 'either "ciphertext" or "public_key"'],
       [{ ciphertext: wrapped(randomBytes(32)), auto_rotate_period: '2h' }, 'does not rotate'],
     ] as const)

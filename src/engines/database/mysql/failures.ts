@@ -7,11 +7,11 @@ const TEMPORARY: ReadonlySet<number> = new Set([1040, 1053, 1129, 1203, 1205, 19
 const UNKNOWN_METHOD = 1251;
 const HINTS: Readonly<Record<number, string>> = {
   1044: 'the login of the connection has no right to that database',
-  1045: 'the password of the connection does not hold, or its login may not come from here',
+  1045: 'the password of the connection is wrong, or its login may not come from here',
   1049: 'there is no such database',
-  1064: 'a statement has a mistake',
+  1064: 'a statement has a syntax error',
   1095: "the connection's account may not end sessions of others: grant it CONNECTION ADMIN (MySQL: CONNECTION_ADMIN)",
-  1130: 'it lets nobody in from the address of this node',
+  1130: 'it accepts no logins from the address of this node',
   1142: 'the login of the connection lacks a right',
   1146: 'there is no such table',
   1227: 'the login of the connection lacks a right',
@@ -50,7 +50,9 @@ export function failureOf(what: string, error: unknown): StrongroomError {
       // The driver's code for TLS errors hides the cause, so its message decides. A message about certificates never
       // contains a statement.
       const isOther = /altname/i.test(String(message));
-      const fault = isOther ? 'has another name' : 'is signed by nobody known, or not valid now';
+      const fault = isOther
+        ? 'has another name'
+        : 'is signed by an unknown authority, or not valid now';
       return serverUnreachable(what, `its certificate ${fault} (${code})`);
     }
     return serverUnreachable(what, whyNoAnswer(error));

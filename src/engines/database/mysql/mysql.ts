@@ -72,7 +72,7 @@ export const mysql: DatabaseKind = {
             ]),
         ...(isNear || isVerified
           ? []
-          : ['Nobody looks who answers at that address: give tls_ca, or write ?tls=true']),
+          : ["The server's certificate is not checked: give tls_ca, or write ?tls=true"]),
       ],
     };
   },
@@ -110,7 +110,7 @@ class MysqlDatabase implements Database {
       "SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'CREATE USER' LIMIT 1";
     const rows = await this.#connections.query('Cannot log in', text, signal);
     return rows.length === 0
-      ? ['The login of the connection may make no others: give it CREATE USER']
+      ? ['The login of the connection may not create others: grant it CREATE USER']
       : [];
   }
 
@@ -122,7 +122,7 @@ class MysqlDatabase implements Database {
     requireCreation(creation);
     const [making, undoing] = [filled(creation, login), filled(rollback, login)];
     try {
-      await this.#connections.run('Cannot make the login', making, signal);
+      await this.#connections.run('Cannot create the login', making, signal);
     } catch (error) {
       // MySQL commits each statement by itself, so the statements before the error have to be undone.
       if (!isAbsent(error)) await this.#undo(login.username, undoing).catch(() => {});
@@ -177,7 +177,7 @@ class MysqlDatabase implements Database {
   async dropPassword(_: Login, current: Login, signal: AbortSignal): Promise<void> {
     if (!(await this.#supportsTwoPasswords(signal))) return;
     const account = accountOf(current.username, await this.#hostToChange(current, signal));
-    const what = 'Cannot end the former password';
+    const what = 'Cannot end the previous password';
     await this.#run(what, `ALTER USER ${account} DISCARD OLD PASSWORD`, signal).catch(
       (error: unknown) => {
         // A missing account is no error, because its passwords were deleted with it.
@@ -287,7 +287,7 @@ class MysqlDatabase implements Database {
    */
   async #supportsTwoPasswords(signal: AbortSignal): Promise<boolean> {
     if (this.#supportsTwo === undefined) {
-      const what = 'Cannot ask for the version';
+      const what = 'Cannot read the version';
       const text = 'SELECT VERSION() AS version';
       const [row] = await this.#connections.query(what, text, signal);
       this.#supportsTwo =

@@ -133,7 +133,7 @@ function fromUri(text: string, isEscaped: boolean): Settings {
   if (hosts !== '') {
     const endpoints = hosts.split(',').map((one) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(one));
     if (endpoints.some((one) => one === null))
-      throw invalidRequest('connection_url has a host that is none');
+      throw invalidRequest('connection_url has an invalid host');
     settings['host'] = endpoints.map((one) => (one?.[1] ?? '').replace(/^\[|\]$/g, '')).join(',');
     settings['port'] = endpoints.map((one) => one?.[2] ?? '').join(',');
   }

@@ -8,14 +8,14 @@ const SQLSTATE = /^[0-9A-DF-Z][0-9A-Z]{4}$/;
 /** The SQLSTATE with which a read-only server, such as a standby, rejects a write. */
 export const READ_ONLY = '25006';
 const HINTS: Readonly<Record<string, string>> = {
-  '28P01': 'the password of the connection does not hold',
-  '28000': 'its rules (pg_hba.conf) let this login in from nowhere here',
+  '28P01': 'the password of the connection is wrong',
+  '28000': 'its rules (pg_hba.conf) reject this login from this node',
   '3D000': 'there is no such database',
   '42501': 'the login of the connection lacks a right',
-  '42601': 'a statement has a mistake',
+  '42601': 'a statement has a syntax error',
   '42704': 'there is no such account or setting',
   '42710': 'there is one of this name already',
-  '0LP01': 'the login of the connection may not give what the statements give',
+  '0LP01': 'the login of the connection may not grant what the statements grant',
   '2BP01': 'something at the server still depends on the account',
   [READ_ONLY]: 'the server is read-only: add the address of the primary to connection_url',
 };

@@ -42,7 +42,7 @@ export class ClientOpener {
       // The driver has no error code for a server without TLS, so its message is matched.
       if (codeOf(error) !== undefined || !/does not support SSL/.test(String(error))) throw error;
       if (sslmode !== 'prefer' && sslmode !== 'allow')
-        throw Object.assign(new Error('It speaks no TLS'), { code: 'NO_SSL_SUPPORT' });
+        throw Object.assign(new Error('It does not support TLS'), { code: 'NO_SSL_SUPPORT' });
       return await this.#openBy(host, login, false, database);
     }
   }

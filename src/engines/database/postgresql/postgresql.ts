@@ -31,7 +31,7 @@ const TIME = '2006-01-02 15:04:05-0700';
 const TOGETHER_MS = 30_000;
 /** Matches statements that can share a transaction with those of other logins, unlike SET or COMMIT. */
 const HARMLESS = /^(?:CREATE|ALTER|GRANT|REVOKE)\s/i;
-const MAKE = 'Cannot make the login';
+const MAKE = 'Cannot create the login';
 /** At most this many batches create logins at the same time, and as many remove them. */
 const GROUPS = 2;
 
@@ -72,7 +72,7 @@ export const postgresql: DatabaseKind = {
             ]),
         ...(isOpen
           ? [
-              `sslmode=${address.sslmode}: nobody looks who answers at that address; write sslmode=verify-full and give tls_ca`,
+              `sslmode=${address.sslmode}: the server's certificate is not checked; write sslmode=verify-full and give tls_ca`,
             ]
           : []),
       ],
@@ -117,7 +117,7 @@ class PostgresDatabase implements Database {
     await this.#connections.query('Cannot log in', 'SELECT 1', signal);
     const [row] = await this.#queryIfSupported(text, signal);
     return row?.['may'] === false
-      ? ['The login of the connection may make no others: give it CREATEROLE']
+      ? ['The login of the connection may not create others: grant it CREATEROLE']
       : [];
   }
 

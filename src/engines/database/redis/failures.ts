@@ -4,7 +4,7 @@ import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 /** Redis' error codes for a server that is starting, or whose cluster is in trouble. */
 const TEMPORARY = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|ERR max number of clients)/;
 const HINTS: Readonly<Record<string, string>> = {
-  WRONGPASS: 'the password of the connection does not hold',
+  WRONGPASS: 'the password of the connection is wrong',
   NOAUTH: 'it wants a username and a password',
   NOPERM: 'the login of the connection lacks the right to manage accounts: give it +@admin',
 };

@@ -64,7 +64,7 @@ export const redis: DatabaseKind = {
         ...(isNear || isEncrypted
           ? []
           : ['Passwords go over the network in plain text: set tls, and give ca_cert']),
-        ...(details.insecureTls ? ['insecure_tls: nobody looks who answers at that address'] : []),
+        ...(details.insecureTls ? ["insecure_tls: the server's certificate is not checked"] : []),
       ],
     };
   },
@@ -116,7 +116,7 @@ class RedisDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     const rules = aclRules(creation, username);
-    const what = this.#at('Cannot make the login');
+    const what = this.#at('Cannot create the login');
     await this.#onMost(what, async (server) => {
       if ((await find(server, what, username, signal)) !== null)
         throw refused(what, `there is one of this name already at ${server.name}`);
@@ -152,7 +152,7 @@ class RedisDatabase implements Database {
     if (missing.length === 0) return;
     const [holder] = holders;
     if (holder === undefined)
-      throw refused(what, 'it is not there any more, as after a restart without an aclfile');
+      throw refused(what, 'it no longer exists, as after a restart without an aclfile');
     const lines = await holder.send(what, ['ACL', 'LIST'], signal);
     const begin = `user ${username} `;
     const line = (Array.isArray(lines) ? lines : []).find((one) => String(one).startsWith(begin));
@@ -197,7 +197,7 @@ class RedisDatabase implements Database {
   }
 
   async dropPassword(_: Login, current: Login, signal: AbortSignal): Promise<void> {
-    const what = this.#at('Cannot end the former password');
+    const what = this.#at('Cannot end the previous password');
     await this.#onEach(what, passwordsOf(what, [current], signal));
   }
 

@@ -214,10 +214,10 @@ async function workingLogin(
       };
     if (!isRefused) throw error;
     const works = isChanged && (await testLogin(stored.login).then(yes, no));
-    if (!works) throw invalidRequest(`the directory does not let the vault in: ${error.message}`);
+    if (!works) throw invalidRequest(`the directory rejects the vault's login: ${error.message}`);
     return {
       login: stored.login,
-      warnings: ['bindpass does not hold any more: the one that the vault has set since is kept'],
+      warnings: ['bindpass is no longer valid: the one that the vault has set since is kept'],
     };
   }
 }

@@ -137,7 +137,7 @@ export function makeAccount({ directories, random }: Parts): Operation {
             const rollback =
               role.rollbackLdif === '' ? [] : fill('rollback_ldif', role.rollbackLdif, endsAtMs);
             try {
-              await directory.apply('Cannot make the account', creation, { password }, signal);
+              await directory.apply('Cannot create the account', creation, { password }, signal);
             } catch (error) {
               // The rollback's own errors are ignored, because revoking the failed lease removes whatever is left.
               if (rollback.length > 0)

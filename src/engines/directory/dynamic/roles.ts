@@ -5,18 +5,16 @@ import { invalidRequest } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
   MountRecords,
-  NamedRecords,
   type Operation,
   type ReadsMount,
-  storeOf,
   type WritesMount,
 } from '../../../vault/index.ts';
 import { mountField, recordNames } from '../../common-fields.ts';
+import { engineRoles, remainingLeases } from '../../engine-roles.ts';
 import { LdifTemplate } from '../ldif/ldif-template.ts';
 import { roleField } from '../names.ts';
 import { kinds } from '../records.ts';
@@ -45,13 +43,10 @@ export interface Role extends MessageOf<typeof fields> {
   readonly deletionId: string;
 }
 
-export const roles = new NamedRecords<Role>({
-  type: 'directory',
-  what: 'Role',
+export const roles = engineRoles<Role>('directory', kinds.role, {
   path: '{mount}/role/{name}',
   request: { mount: mountField, name: roleField },
   names: recordNames,
-  store: storeOf(kinds.role),
   shownFields: fields,
 });
 
@@ -87,7 +82,7 @@ export function roleOperations(random: Random): readonly Operation[] {
       },
       warnings: ({ mount }, role) => lifeTimeWarnings(mount, role),
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 

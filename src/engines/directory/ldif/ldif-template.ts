@@ -29,8 +29,7 @@ export class LdifTemplate {
   /** @throws StrongroomError `request.invalid` */
   constructor(field: string, text: string, random: Random, nowMs: () => number) {
     this.#field = field;
-    if (hasMarks(text))
-      throw invalidRequest(`invalid ${field}: it has characters that mean nothing`);
+    if (hasMarks(text)) throw invalidRequest(`invalid ${field}: it has invalid characters`);
     const functions = {
       ...nameFunctions(random, nowMs),
       // Active Directory expects passwords in UTF-16LE.
@@ -46,11 +45,11 @@ export class LdifTemplate {
    */
   fill(data: LdifData): readonly LdifRecord[] {
     if ([data.username, data.password ?? '', data.displayName].some(hasMarks))
-      throw invalidRequest('Cannot fill the LDIF: a name has characters that mean nothing');
+      throw invalidRequest('Cannot fill the LDIF: a name has invalid characters');
     const inserted: string[] = [];
     return this.#read(() => {
       const written = (value: string) => {
-        if (value === NOTHING) throw new LdifError('it names a value that is not there');
+        if (value === NOTHING) throw new LdifError('it names an unknown value');
         return markOf(inserted.push(value) - 1);
       };
       const text = this.#template.render(valuesOf(data), { written });

@@ -93,7 +93,8 @@ function attributesIn(lines: readonly Line[], at: number): readonly LdifAttribut
   if (lines.length === 0) throw new LdifError('an entry has no attributes', at);
   const found = new Map<string, { readonly name: string; readonly values: Buffer[] }>();
   for (const { name, value, at: lineNumber } of lines) {
-    if (name === '-') throw new LdifError('"-" stands between changes, and this adds', lineNumber);
+    if (name === '-')
+      throw new LdifError('"-" separates changes, but this record adds an entry', lineNumber);
     const known = found.get(name.toLowerCase());
     if (known === undefined) found.set(name.toLowerCase(), { name, values: [value.asBytes()] });
     else known.values.push(value.asBytes());

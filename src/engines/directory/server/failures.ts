@@ -21,7 +21,7 @@ const HINTS: Readonly<Record<number, string | undefined>> = {
   [resultCodes.invalidCredentials]: 'it does not take binddn and bindpass',
   [resultCodes.insufficientAccessRights]: 'the account in binddn has no right to do that',
   [resultCodes.unwillingToPerform]:
-    'it is unwilling, as where a password does not please Active Directory',
+    'it is unwilling to perform this, for example because Active Directory rejects the password',
   [resultCodes.namingViolation]: 'the entry cannot have this name',
   [resultCodes.objectClassViolation]:
     'an entry would not fit its object classes, as a group without its last member',

@@ -119,7 +119,7 @@ function carryOperation(
         const isFolder = request.path === '' || request.path.endsWith('/');
         if (isFolder !== (to.path === '' || to.path.endsWith('/'))) {
           throw invalidRequest(
-            'Cannot tell what is meant: a folder, with a final "/", goes to a folder, and a secret to a name of its own',
+            'Source and target do not match: a folder, with a final "/", needs a folder as its target, and a secret needs a name',
           );
         }
         const carrying = { how, order };
@@ -229,12 +229,12 @@ async function carryFolder(
 }
 
 function alreadyInside(): StrongroomError {
-  return invalidRequest('It would lie in the folder that is being moved');
+  return invalidRequest('The target is inside the folder that is being moved');
 }
 
 /** Rejects a target folder inside the source folder, because copying a folder into itself would never end. */
 function refuseInside(from: SecretLocation, to: SecretLocation): void {
   const [a, b] = [`${from.mount.path}/${from.path}`, `${to.mount.path}/${to.path}`];
   if (!b.startsWith(a)) return;
-  throw invalidRequest('Cannot put a folder into itself: name one that does not lie in it');
+  throw invalidRequest('Cannot put a folder into itself: name a target outside of it');
 }

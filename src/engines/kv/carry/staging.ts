@@ -68,7 +68,7 @@ export function requireOwnStage(
   if (looseAt(storage, mount, pathSegments(path, 'path'))?.id === id) return;
   throw new StrongroomError(
     'store.conflict',
-    'Cannot put the secret there: somebody else is bringing one to the same place, retry',
+    'Cannot put the secret there: another request is moving or copying one to the same path, retry',
   );
 }
 

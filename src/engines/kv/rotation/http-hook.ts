@@ -10,7 +10,7 @@ const LATER: ReadonlySet<number> = new Set([408, 425, 429]);
 /** The prefix of signature keys (Standard Webhooks 1.0). */
 export const KEY_PREFIX = 'whsec_';
 
-const NOT_ALLOWED = 'this node does not go to its address';
+const NOT_ALLOWED = 'this node may not connect to its address';
 
 export interface HttpHookOptions {
   readonly url: string;

@@ -117,7 +117,7 @@ export async function takeBack(
     if (canary === undefined)
       throw new StrongroomError(
         'kv.rotation-under-way',
-        'Cannot take the new value back: it is not tried by some alone; run the rotation for another one',
+        'Cannot take the new value back: no canary trial is in progress; run the rotation for another one',
       );
     if (canary.why === undefined) goBack(storage, c, path, 'somebody stopped it', parts.random);
   });

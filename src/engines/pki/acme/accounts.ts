@@ -25,7 +25,7 @@ const fromAll = { atOnce: 1_000, perHour: 1_000 };
 export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
   const { sender, directory, nowMs } = r;
   const { key, fields = {} } = sender;
-  if (sender.account !== undefined) throw malformed('A new account is asked for with "jwk"');
+  if (sender.account !== undefined) throw malformed('A request for a new account needs "jwk"');
   const contacts = contactsIn(fields['contact']) ?? [];
   const id = newUuid(r.random);
   let isCounted = false;
@@ -79,7 +79,8 @@ export function extendAccount(
 /** Returns an account, changes its contacts, or deactivates it (RFC 8555 7.3.2, 7.3.6). */
 export async function changeAccount(r: AcmeRequest): Promise<AcmeReply> {
   const own = accountOf(r.sender);
-  if (own.id !== r.id) throw new AcmeProblem('unauthorized', 'This account is another one');
+  if (own.id !== r.id)
+    throw new AcmeProblem('unauthorized', 'The message is signed by another account');
   const { fields } = r.sender;
   if (fields === undefined) return shown(r.directory, own);
   const contacts = contactsIn(fields['contact']);

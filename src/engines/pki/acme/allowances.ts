@@ -27,7 +27,7 @@ export class Allowances {
     this.#left.set(who, known);
     if (known.left < 1) {
       const seconds = Math.ceil(((1 - known.left) * HOUR_MS) / perHour / 1000);
-      throw new AcmeProblem('rateLimited', `Too many of these: go on in ${seconds} seconds`, {
+      throw new AcmeProblem('rateLimited', `Too many requests: retry in ${seconds} seconds`, {
         headers: { 'retry-after': String(seconds) },
       });
     }

@@ -75,9 +75,13 @@ async function requireFewUnderWay(r: AcmeRequest, accountId: string): Promise<vo
     someNames(at, 'acmeValidation', [accountId], UNDER_WAY_MAX),
   );
   if (names.length < UNDER_WAY_MAX) return;
-  throw new AcmeProblem('rateLimited', `${names.length} names of this account are looked at now`, {
-    headers: { 'retry-after': '10' },
-  });
+  throw new AcmeProblem(
+    'rateLimited',
+    `${names.length} names of this account are being validated`,
+    {
+      headers: { 'retry-after': '10' },
+    },
+  );
 }
 
 /** Schedules the validation of a challenge. @param atMs when it runs. */

@@ -57,7 +57,7 @@ export async function revoke(r: AcmeRequest): Promise<AcmeReply> {
   const { sender, nowMs } = r;
   const fields = sender.fields ?? {};
   const presented = certificateIn(bytesOf(fields['certificate']));
-  if (presented.notAfterMs <= nowMs) throw malformed('The certificate has ended by itself');
+  if (presented.notAfterMs <= nowMs) throw malformed('The certificate has already expired');
   const { reason = 0 } = fields;
   const code = REASONS.find((one) => one === reason);
   if (code === undefined)

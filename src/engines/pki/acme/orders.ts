@@ -168,7 +168,8 @@ const PAGE_ORDERS = 100;
 export async function listOrders(q: AcmeReadRequest): Promise<AcmeReply> {
   const { at, directory, sender, id, part } = q;
   const own = accountOf(sender);
-  if (own.id !== id) throw new AcmeProblem('unauthorized', 'This account is another one');
+  if (own.id !== id)
+    throw new AcmeProblem('unauthorized', 'The message is signed by another account');
   const ids = await ordersOf(at, id, PAGE_ORDERS, part);
   const next = `<${accountUrl(directory, id)}/orders/${ids.at(-1) ?? ''}>;rel="next"`;
   return {

@@ -42,7 +42,7 @@ export class Outside {
     if (first !== undefined) return first;
     throw addresses.length === 0
       ? new AcmeProblem('dns', `There is no address for ${host}`)
-      : new AcmeProblem('connection', `This server does not go to the address of ${host}`);
+      : new AcmeProblem('connection', `This server may not connect to the address of ${host}`);
   }
 
   /** Looks up the TXT records of a name. @throws AcmeProblem */

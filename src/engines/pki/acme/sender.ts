@@ -45,7 +45,7 @@ export function senderOf(
 }
 
 export const badNonce = (): AcmeProblem =>
-  new AcmeProblem('badNonce', 'The nonce is none of ours, too old, or was used: take the new one');
+  new AcmeProblem('badNonce', 'The nonce is unknown, too old, or was used: use the new one');
 
 export const accountUrl = ({ base }: Directory, id: string): string => `${base}account/${id}`;
 

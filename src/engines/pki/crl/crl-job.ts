@@ -41,6 +41,6 @@ export async function refreshCrl(c: ProcedureContext, crlId: string): Promise<vo
     });
     if (isShort) await buildCrl(crl, crlId);
   } catch (error) {
-    c.log.info({ error: String(error) }, 'A list of revocations is made later');
+    c.log.info({ error: String(error) }, 'The revocation list is built later');
   }
 }

@@ -45,7 +45,7 @@ export function ocspOperations(): readonly Operation[] {
       request: { mount, request },
       run: {
         kind: 'read',
-        handle: async (c, request) => ({ response: await responder.answer(c, request.request) }),
+        handle: async (c, input) => ({ response: await responder.answer(c, input.request) }),
       },
     }),
     defineOperation({
@@ -59,7 +59,7 @@ export function ocspOperations(): readonly Operation[] {
       request: { mount, request },
       run: {
         kind: 'read',
-        handle: async (c, request) => ({ response: await responder.answer(c, request.request) }),
+        handle: async (c, input) => ({ response: await responder.answer(c, input.request) }),
       },
     }),
   ];

@@ -49,10 +49,11 @@ function readId(id: DerValue | undefined): CertificateId {
   const [algorithm, name, key, serial, ...more] = derValues(whole.content);
   const algorithmId = derValues(required(algorithm).content)[0];
   const digest = digests[dottedId(required(algorithmId).content)];
-  if (digest === undefined || more.length > 0) throw new RangeError('An issuer is named oddly');
+  if (digest === undefined || more.length > 0)
+    throw new RangeError('An issuer is identified in an unsupported way');
   const number = required(serial);
   if (number.tag !== 0x02 || number.content.length === 0 || number.content.length > 32)
-    throw new RangeError('A serial number is none');
+    throw new RangeError('A serial number is invalid');
   return {
     whole: whole.whole,
     digest,

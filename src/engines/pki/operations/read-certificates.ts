@@ -106,7 +106,10 @@ const PEM = 'application/pem-certificate-chain';
 function certificateFile(der: Uint8Array, format: string) {
   if (format === '' || format === 'der') return { type: DER, body: der };
   if (format === 'pem') return { type: PEM, body: Buffer.from(certificatePem(der)) };
-  throw failure('pki.not-found', 'Cannot find the file: a certificate is there as "der" and "pem"');
+  throw failure(
+    'pki.not-found',
+    'Cannot find the file: a certificate is available as "der" and "pem"',
+  );
 }
 
 const format = { type: 'string', max: 16, about: '"der" (default) or "pem"' } as const;

@@ -165,7 +165,7 @@ const isSame = ({ certificate }: Issuer, read: ReadCertificate) =>
 
 function publicKeyOf(pem: string): Uint8Array {
   if (pem === '')
-    throw refused('Send the private key of the certificate, by which it is yours to revoke');
+    throw refused('Send the private key of the certificate, to prove that you may revoke it');
   try {
     return createPublicKey(createPrivateKey(pem)).export({ type: 'spki', format: 'der' });
   } catch {

@@ -53,11 +53,14 @@ interface Enrollment {
  * @returns the certificate in DER.
  * @throws Refusal, and StrongroomError if the device should retry.
  */
-export async function enrollDevice(c: ProcedureContext, request: Enrollment): Promise<Uint8Array> {
-  const transaction = transactionOf(request.role, request.request);
+export async function enrollDevice(
+  c: ProcedureContext,
+  enrollment: Enrollment,
+): Promise<Uint8Array> {
+  const transaction = transactionOf(enrollment.role, enrollment.request);
   // Requests of one transaction run one after the other, because some clients repeat a request before they have the
   // response.
-  return await transactions.run(transaction, () => enrollOnce(c, request, transaction));
+  return await transactions.run(transaction, () => enrollOnce(c, enrollment, transaction));
 }
 
 const transactions = new KeyedMutex();
@@ -82,16 +85,16 @@ async function enrollOnce(
  * thrown, because it explains the most.
  * @throws Refusal
  */
-async function issued(c: ProcedureContext, request: Enrollment): Promise<Uint8Array> {
-  const csr = toPem(request.csr, 'CERTIFICATE REQUEST');
-  const payload = { mount: c.mount.path, role: request.role, csr };
+async function issued(c: ProcedureContext, enrollment: Enrollment): Promise<Uint8Array> {
+  const csr = toPem(enrollment.csr, 'CERTIFICATE REQUEST');
+  const payload = { mount: c.mount.path, role: enrollment.role, csr };
   let refusal: Refusal | undefined;
-  for (const proof of await proofsOf(c, request)) {
+  for (const proof of await proofsOf(c, enrollment)) {
     try {
       const token =
         proof === 'certificate'
-          ? await tokenForCertificate(c, request)
-          : await tokenForChallenge(c, request);
+          ? await tokenForCertificate(c, enrollment)
+          : await tokenForChallenge(c, enrollment);
       return certificateIn(await c.delegate({ operation: 'pki.enroll', payload, token }));
     } catch (error) {
       if (!(error instanceof StrongroomError) || error.traits.retry !== 'never') throw error;

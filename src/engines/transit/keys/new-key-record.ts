@@ -70,7 +70,7 @@ export function requireEffect(key: KeyRecord): void {
   if (isManaged === true && (isExportable === true || mayBackUp === true))
     throw invalid('its private key never leaves the HSM, and so cannot be exported');
   if (rotateMs > 0 && !isRotatable(key))
-    throw invalid('its versions are made elsewhere, so it does not rotate by itself');
+    throw invalid('its versions are created outside the vault, so it does not rotate by itself');
 }
 
 /** Checks the length of an imported symmetric key. */

@@ -72,7 +72,10 @@ export async function addKey(c: KeyChange, name: string, key: KeyRecord): Promis
 /** Adds a new version to a key. @throws StrongroomError `transit.refused` if its versions are imported or in an HSM. */
 export async function rotated(c: KeyChange, name: string, key: KeyRecord): Promise<KeyRecord> {
   if (!isRotatable(key))
-    throw refused('rotate', 'its versions are made elsewhere, import or name the next one');
+    throw refused(
+      'rotate',
+      'its versions are created outside the vault, import or name the next one',
+    );
   const { isImported: _, mayRotate: __, ...own } = key;
   return await addKey(c, name, own);
 }

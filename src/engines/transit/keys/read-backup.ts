@@ -25,7 +25,7 @@ export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly
   const { policy, archived_keys: archived } = parsed(backup);
   const type = typeOf(policy);
   const { latest_version: latest, min_available_version: minAvailable } = policy;
-  if (policy.derived && policy.kdf !== HKDF) throw unusable('it derives keys in a way of old');
+  if (policy.derived && policy.kdf !== HKDF) throw unusable('it uses an obsolete key derivation');
   const first = Math.max(1, minAvailable);
   const versions: VersionRecord[] = [];
   for (let number = first; number <= latest; number++) {
@@ -33,7 +33,7 @@ export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly
     if (version === undefined) throw unusable(`version ${number} is missing`);
     const convergent = version.convergent_version || policy.convergent_version;
     if (policy.convergent_encryption && convergent !== CONVERGENT)
-      throw unusable('its convergent encryption is one of old, which is not safe');
+      throw unusable('its convergent encryption is an obsolete version, which is not safe');
     versions.push(versionOf(type, version));
     if (versions.length % atOnce(type) === 0) await nextTurn();
   }
@@ -91,7 +91,7 @@ function parsed(backup: string): Backup {
     return backupForm.parse(JSON.parse(json));
   } catch {
     // The error must not quote the backup, because that contains keys.
-    throw unusable('it is none, or was cut off or changed');
+    throw unusable('it is not a backup, or was cut off or changed');
   }
 }
 

@@ -182,12 +182,12 @@ function parsedKey(parse: () => KeyObject): KeyObject {
   try {
     return parse();
   } catch {
-    throw invalid('what was given is no key in DER (PKCS#8) or PEM');
+    throw invalid('the input is not a key in DER (PKCS#8) or PEM');
   }
 }
 
 function requireType({ type }: KeyRecord, parsed: KeyObject): void {
-  if (keyPairTypeOf(parsed) !== type) throw invalid(`what was given is no key of the type ${type}`);
+  if (keyPairTypeOf(parsed) !== type) throw invalid(`the input is not a key of the type ${type}`);
 }
 
 function bytesIn({ key = '' }: VersionRecord): number {

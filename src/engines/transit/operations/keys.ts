@@ -59,7 +59,7 @@ function create(managed: ManagedKeys): Operation {
               : await addKey(c, name, newKeyRecord(request, request.keySize));
           return await shownChanged(c, name, key);
         }
-        const warnings = [`key ${name} already existed, and is as it was`];
+        const warnings = [`key ${name} already existed, and is unchanged`];
         return { ...(await shownChanged(c, name, known)), warnings };
       },
     },

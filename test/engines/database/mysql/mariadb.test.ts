@@ -305,7 +305,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
   it('a wrong login or address is refused when the connection is written, without a password in the answer', async () => {
     const wrong = connection({ name: 'wrong', password: "it's wrong" });
     await expect(v.call('database.putConnection', wrong)).rejects.toThrow(
-      /error verifying connection: .*1045: the password of the connection does not hold/,
+      /error verifying connection: .*1045: the password of the connection is wrong/,
     );
     const away = { ...wrong, connectionUrl: 'root:secret@tcp(127.0.0.1:1)/' };
     await expect(v.call('database.putConnection', away)).rejects.toThrow(

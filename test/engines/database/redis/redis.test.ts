@@ -9,7 +9,7 @@ import { startVault, type VaultFixture } from '../../../harness/vault.ts';
 let first: Redis;
 let second: Redis;
 let v: VaultFixture;
-let warnings: unknown;
+let doubts: unknown;
 
 const mount = 'database';
 const connection = (more: object = {}) => ({
@@ -53,7 +53,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     v = await startVault({ plugins: [databaseEngine()] });
     v.clock.nowMs = Date.now();
     await v.call('namespace.mount', { path: mount, type: 'database' });
-    ({ warnings } = await v.call('database.putConnection', connection()));
+    ({ warnings: doubts } = await v.call('database.putConnection', connection()));
     await v.call('database.putRole', role('reader', '["~*", "+@read"]'));
   });
   afterAll(async () => {
@@ -221,7 +221,7 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
   });
 
   it('a server that forgets its accounts with a restart is named when the connection is written', async () => {
-    expect(warnings).toEqual([]);
+    expect(doubts).toEqual([]);
     await using forgetful = await startRedis(false);
     const host = `127.0.0.1:${forgetful.port}`;
     const { warnings } = await v.call(

@@ -42,7 +42,7 @@ function redirected(from: URL, location: string, { outside }: ChallengeLimits): 
   if (url === undefined || !isFit || url.username !== '')
     throw new AcmeProblem(
       'connection',
-      `${from.href} redirects to where no web server is looked for`,
+      `${from.href} redirects to a port or scheme that is not allowed`,
     );
   return url;
 }
