@@ -299,7 +299,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     await db.query("CREATE USER weak IDENTIFIED BY 'weak'");
     const weak = connection({ name: 'weak', username: 'weak', password: 'weak' });
     const { warnings } = await v.call('database.putConnection', weak);
-    expect(warnings).toEqual([expect.stringContaining('give it CREATE USER')]);
+    expect(warnings).toEqual([expect.stringContaining('grant it CREATE USER')]);
   });
 
   it('a wrong login or address is refused when the connection is written, without a password in the answer', async () => {
