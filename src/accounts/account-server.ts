@@ -26,10 +26,7 @@ export interface PasswordServer {
    *   `account.server-unreachable` if the outcome is unknown.
    */
   setPassword(login: Login, signal: AbortSignal, previous?: Login): Promise<void>;
-  /**
-   * Tests a password by logging in once, over a new connection.
-   * @throws StrongroomError `account.server-unreachable`
-   */
+  /** Tests a password by logging in over a new connection. @throws StrongroomError `account.server-unreachable` */
   tryLogin(login: Login, signal: AbortSignal): Promise<LoginAnswer>;
   /**
    * Removes the previous password, if an account can have two, so that only the current one is valid. If this method is
@@ -75,10 +72,7 @@ export async function refusalOf(work: Promise<unknown>): Promise<StrongroomError
 /** The key in an error's details that says that the server may already have the new password. */
 const MAY_HAVE_CHANGED = 'mayHaveChanged';
 
-/**
- * Marks an error as having occurred after the server may have accepted the new password, so that this password is not
- * deleted.
- */
+/** Marks an error that occurred after the server may have accepted the new password, so that it is not deleted. */
 export function afterChange(error: unknown): unknown {
   if (!(error instanceof StrongroomError)) return error;
   const { code, message } = error;

@@ -67,10 +67,7 @@ async function isTested(server: PasswordServer, login: Login): Promise<boolean> 
   return login.password !== '' && (await accepts(server, login));
 }
 
-/**
- * Whether the server already has this password. A wrong one is tried too, because some servers accept every password
- * from some addresses.
- */
+/** Whether the server has this password. A wrong one is tried too, because some servers accept any password. */
 async function isSet(server: PasswordServer, login: Login): Promise<boolean> {
   if (!(await accepts(server, login))) return false;
   const wrong = login.password.split('').reverse().join('');
@@ -81,10 +78,7 @@ async function accepts(server: PasswordServer, login: Login): Promise<boolean> {
   return (await server.tryLogin(login, limit())) === 'accepted';
 }
 
-/**
- * Awaits a step that runs when the server may already have the new password, and marks its errors so that this password
- * is not deleted.
- */
+/** Awaits a step after a possible password change, and marks its errors so that the new password is retained. */
 async function afterPossibleChange<T>(step: Promise<T>): Promise<T> {
   try {
     return await step;

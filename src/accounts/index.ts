@@ -18,7 +18,6 @@ export {
   serverUnreachable,
 } from './account-server.ts';
 export {
-  type CanarySettings,
   canaryFields,
   checkAddress,
   checkCanary,
@@ -26,17 +25,6 @@ export {
 } from './canary/canary-fields.ts';
 export { isFirst } from './canary/first-consumers.ts';
 export { type HealthGate, healthGate } from './canary/health-gate.ts';
-export {
-  accountFor,
-  endTrial,
-  goBack,
-  type PasswordTrial,
-  stopTrial,
-  type TrialOf,
-  waitForTrial,
-  watchTrial,
-  withTrial,
-} from './canary/password-trials.ts';
 export { judged, nextCheckMs, type Trial } from './canary/trial.ts';
 export { issueAccountOperation, issuedAccountFields, nameTaken } from './issued-account.ts';
 export {
@@ -50,16 +38,14 @@ export {
 export { type IssuedKey, retryUntilKnown, waitForKey } from './new-key.ts';
 export { followerWarnings } from './order/follower-warnings.ts';
 export { namedAfter, putAfter } from './order/named-rotations.ts';
-export type { OrderedRotations, RotationRef } from './order/ordered-rotations.ts';
+export type { OrderedRotations } from './order/ordered-rotations.ts';
 export { RotationOrder } from './order/rotation-order.ts';
 export {
   afterField,
-  orderFields,
   type RotationStatus,
   requesterIn,
   requirePredecessorsRotated,
   rotationStatus,
-  shownOrder,
   statusFields,
 } from './order/shown-order.ts';
 export { whyUnchanged } from './order/why-unchanged.ts';
@@ -67,7 +53,6 @@ export { isSameLogin, ownLogin, sharedLogin, unlessOwnWorks, workingLogin } from
 export {
   newLogins,
   PasswordRotator,
-  type RotationContext,
   type RotationOf,
   type RotationResult,
 } from './password-rotator.ts';

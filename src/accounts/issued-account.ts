@@ -19,10 +19,7 @@ export const issueAccountOperation = {
   response: issuedAccountFields,
 } as const;
 
-/**
- * Creates the error for a generated name that belongs to an existing account, which the vault must not remove with the
- * lease.
- */
+/** The error for a generated name of an existing account, which the vault must not remove with the lease. */
 export function nameTaken(username: string): StrongroomError {
   return invalidRequest(
     `username_template makes the name ${JSON.stringify(username)}, which is taken: give it a part that is always new, such as {{ random 20 }}`,

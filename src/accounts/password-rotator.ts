@@ -66,10 +66,7 @@ export class PasswordRotator {
     return await this.#locks.run(account.id, () => this.#rotate(c, account));
   }
 
-  /**
-   * Rotates a password if it is due, and completes a rotation that a previous leader began. The background job calls
-   * this. Failures are recorded, not thrown.
-   */
+  /** Rotates a due password, or completes an interrupted rotation. Failures are recorded, not thrown. */
   async rotateWhenDue(c: RotationContext, account: RotationOf): Promise<void> {
     await this.#locks.run(account.id, async () => {
       const stored = await c.transact((storage) => account.read(storage));

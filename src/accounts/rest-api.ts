@@ -30,10 +30,7 @@ export interface RestRequest {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly json?: object;
-  /**
-   * Whether the request creates something each time that it runs. It is then only retried if the server certainly
-   * didn't run it.
-   */
+  /** Whether each run of the request creates something. It is then only retried if it certainly didn't run. */
   readonly isOnce?: boolean;
   /** HTTP error statuses that are returned to the caller instead of thrown. */
   readonly accepts?: readonly number[];

@@ -1,4 +1,4 @@
-import { StrongroomError } from '../lib/index.ts';
+import { invalidRequest } from '../lib/index.ts';
 
 /** When a password changes: a fixed time after the last change, or on a schedule. */
 export interface RotationPlan {
@@ -75,15 +75,15 @@ export const WINDOW_MIN_MS = 3_600_000;
 /** @throws StrongroomError `request.invalid` */
 export async function checkPlan({ periodMs, schedule, windowMs }: RotationPlan): Promise<void> {
   if (periodMs > 0 && schedule !== '')
-    throw refused(
+    throw invalidRequest(
       'mutually exclusive fields rotation_period and rotation_schedule were both specified; only one of them can be provided',
     );
   if (periodMs > 0 && periodMs < PERIOD_MIN_MS)
-    throw refused('rotation_period must be 5 seconds or more');
+    throw invalidRequest('rotation_period must be 5 seconds or more');
   if (windowMs > 0 && schedule === '')
-    throw refused('rotation_window is invalid with use of rotation_period');
+    throw invalidRequest('rotation_window is invalid with use of rotation_period');
   if (windowMs > 0 && windowMs < WINDOW_MIN_MS)
-    throw refused('rotation_window must be 3600 seconds or more');
+    throw invalidRequest('rotation_window must be 3600 seconds or more');
   if (schedule !== '') await timeAfter(schedule, 0);
 }
 
@@ -113,18 +113,16 @@ async function timeAfter(schedule: string, afterMs: number): Promise<number> {
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(schedule.trim()) ?? [];
   const fields = pattern.split(/\s+/);
   if (fields.length !== FIELDS || !fields.every((field) => FIELD.test(field)))
-    throw refused(`could not parse rotation_schedule: it has five fields, such as "0 3 * * 1"`);
+    throw invalidRequest(
+      `could not parse rotation_schedule: it has five fields, such as "0 3 * * 1"`,
+    );
   const { Cron } = await import('croner');
   let next: Date | null;
   try {
     next = new Cron(fields.join(' '), { paused: true, timezone }).nextRun(new Date(afterMs));
   } catch {
-    throw refused('could not parse rotation_schedule: a field or the time zone is unknown');
+    throw invalidRequest('could not parse rotation_schedule: a field or the time zone is unknown');
   }
-  if (next === null) throw refused('rotation_schedule names a day that never comes');
+  if (next === null) throw invalidRequest('rotation_schedule names a day that never comes');
   return next.getTime();
-}
-
-function refused(why: string): StrongroomError {
-  return new StrongroomError('request.invalid', why);
 }

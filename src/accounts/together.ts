@@ -10,10 +10,7 @@ interface Waiting<Item> {
   readonly reject: (error: unknown) => void;
 }
 
-/**
- * Batches requests that arrive while others are in progress, so that a server responds, and syncs its disk, once for
- * all of them.
- */
+/** Batches concurrent requests, so that a server responds, and syncs its disk, once for all of them. */
 export class Together<Item> {
   readonly #work: (items: readonly Item[]) => Promise<void>;
   readonly #timeoutError: () => Error;

@@ -17,10 +17,7 @@ export function instanceAddress(environment: Environment): URL {
   throw new StrongroomError('cli.usage', 'AWS_EC2_METADATA_SERVICE_ENDPOINT is no address');
 }
 
-/**
- * Gets the credentials of the EC2 instance's role from version 2 of the metadata service (IMDSv2).
- * @throws StrongroomError
- */
+/** Gets the credentials of the EC2 instance's role from the metadata service (IMDSv2). @throws StrongroomError */
 export async function instanceCredentials(address: URL): Promise<AwsCredentials> {
   const token = await callMetadataService(new URL('/latest/api/token', address), {
     method: 'PUT',

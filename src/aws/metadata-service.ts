@@ -30,10 +30,7 @@ export async function callMetadataService(
   throw noCredentials(url, why);
 }
 
-/**
- * Parses the credentials in a metadata service's JSON.
- * @throws StrongroomError if there are none. The message quotes nothing of the response.
- */
+/** Parses the credentials from a metadata service. @throws StrongroomError that quotes nothing of the response. */
 export function credentialsIn(url: URL, json: string): AwsCredentials {
   try {
     const {

@@ -30,10 +30,7 @@ export function signingKey(
   return { time, scope: parts.join('/'), key };
 }
 
-/**
- * Signs a request. Returns the value of the `Authorization` header, and the bare signature, which the signatures of
- * chunks build on.
- */
+/** Signs a request. Returns the `Authorization` header, and the signature that those of chunks build on. */
 export function authorization(
   request: {
     readonly method: string;

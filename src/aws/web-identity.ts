@@ -14,19 +14,13 @@ export interface WebIdentity {
   readonly tokenFile: string;
 }
 
-/**
- * Reads the role and token file of a pod on EKS (IAM roles for service accounts), or of another job, from the
- * environment. Undefined if it has none.
- */
+/** Reads the role and token file of a pod on EKS, or of another job, from the environment, if it has them. */
 export function webIdentityIn(environment: Environment): WebIdentity | undefined {
   const { AWS_ROLE_ARN: role = '', AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile = '' } = environment;
   return role === '' || tokenFile === '' ? undefined : { role, tokenFile };
 }
 
-/**
- * Exchanges the identity token in a file for temporary credentials of an AWS role.
- * @throws StrongroomError, AwsError
- */
+/** Exchanges the identity token in a file for credentials of an AWS role. @throws StrongroomError, AwsError */
 export async function webIdentityCredentials(
   { role, tokenFile }: WebIdentity,
   environment: Environment,

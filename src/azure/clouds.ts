@@ -34,11 +34,7 @@ const CLOUDS: Readonly<Record<string, AzureCloud>> = {
 
 export const AZURE_CLOUDS = Object.keys(CLOUDS);
 
-/**
- * Looks up one of Azure's clouds.
- * @param name not case-sensitive; "": the public cloud.
- * @returns undefined for an unknown name.
- */
+/** Looks up one of Azure's clouds by its name in any case; "" is the public one. Undefined if it is unknown. */
 export function azureCloud(name: string): AzureCloud | undefined {
   const wanted = (name || 'AzurePublicCloud').toLowerCase();
   return Object.entries(CLOUDS).find(([one]) => one.toLowerCase() === wanted)?.[1];

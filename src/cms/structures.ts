@@ -14,10 +14,7 @@ import {
 export const contentInfo = (type: string, content: Uint8Array): Buffer =>
   sequence(objectId(type), explicit(0, content));
 
-/**
- * Unwraps a CMS message's ContentInfo, and returns the fields of its content.
- * @throws RangeError for a message of another type.
- */
+/** Returns the fields inside a CMS message's ContentInfo. @throws RangeError for a message of another type. */
 export function partsOfContent(message: Uint8Array, type: string): readonly DerValue[] {
   const [id, content] = derInside(message);
   if (dottedId(required(id).content) !== type)

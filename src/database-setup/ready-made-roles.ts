@@ -1,6 +1,4 @@
-/**
- * The creation statements of the two roles that `database connect` creates: one that reads, and one that also writes.
- */
+/** The creation statements of the two roles of `database connect`: one that reads, and one that also writes. */
 export interface ReadyMadeRoles {
   readonly read: readonly string[];
   readonly write: readonly string[];
@@ -65,10 +63,7 @@ export function mysqlRoles(database: string): ReadyMadeRoles {
   };
 }
 
-/**
- * The Redis commands that affect only the caller's own connection. The category `@connection` would also allow pausing
- * or ending those of others.
- */
+/** The Redis commands for the caller's own connection. `@connection` would also allow ending those of others. */
 const REDIS_CONNECTION = [
   '+ping',
   '+echo',
@@ -90,10 +85,7 @@ const REDIS_WRITE = [
   ...['expire', 'pexpire', 'expireat', 'pexpireat', 'persist'].map((one) => `+${one}`),
 ];
 
-/**
- * Roles for all keys of one of Redis' numbered databases. Each connection begins in database 0, and a login that lacks
- * `SELECT` stays there.
- */
+/** Roles for all keys of one Redis database. A connection begins in database 0, and stays without `SELECT`. */
 export function redisRoles(database: number): ReadyMadeRoles {
   const select = database === 0 ? [] : [`+select|${database}`];
   const rules = (...more: readonly string[]) => [

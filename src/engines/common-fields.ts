@@ -9,6 +9,9 @@ export const mountField = {
 export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
 export const warningsField = { type: { list: 'string' }, about: 'Warnings' } as const;
 
+export const flag = (about: string) => ({ type: 'bool', about }) as const;
+export const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
+
 /** The lifetime of the credentials that a role issues. */
 export const lifetimeFields = {
   ttlMs: { type: 'uint64', about: 'Lifetime without renewal; 0: as set for the mount' },
@@ -29,3 +32,12 @@ export function nameRule(pattern: RegExp, description: string): NameForm {
 
 /** The default rule for names of roles, keys and connections. It allows what user names contain, such as "@". */
 export const recordNames = nameRule(/^[\w.@-]{1,128}$/, '"_", ".", "@" or "-"');
+
+/** Parses a field that HTTP clients may send as JSON inside a string. Any other text is returned as it is. */
+export function jsonOrText(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}

@@ -44,10 +44,7 @@ interface OwnKeyOptions<Known> {
   readonly keys: MountRecords<RotatingKey>;
   /** Reads the mount's configuration and key. @throws StrongroomError if the mount is not configured. */
   readonly known: (c: ReadsMount) => Known;
-  /**
-   * Describes the key to rotate: its name in messages, its server and its schedule.
-   * @throws StrongroomError if the vault has no key.
-   */
+  /** Describes the key to rotate: its name, server and schedule. @throws StrongroomError if there is no key. */
   readonly rotated: (
     known: Known,
   ) => Pick<KeyRotation, 'what' | 'server'> & { readonly config: Planned };

@@ -11,10 +11,7 @@ export const GOOGLE_TYPES = ['iam', 'gce'] as const;
 export interface GoogleIdentityOptions {
   /** The vault role to log in with. The token is only valid for this role. */
   readonly role: string;
-  /**
-   * Where the identity comes from. With "iam", the metadata server is called if there is no file. By default, it is
-   * never called.
-   */
+  /** Where the identity comes from. With "iam" and no file, the metadata server is called; by default, never. */
   readonly type?: (typeof GOOGLE_TYPES)[number] | undefined;
   /** The path of the credential file. Default: the one in `GOOGLE_APPLICATION_CREDENTIALS`. */
   readonly credentialsFile?: string | undefined;

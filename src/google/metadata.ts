@@ -3,10 +3,7 @@ import { metadataAddress } from '../egress/index.ts';
 /** The header that Google's metadata server requires in every request. */
 export const METADATA_HEADERS = { 'metadata-flavor': 'Google' } as const;
 
-/**
- * Returns the metadata server's address for a value of this machine's own service account.
- * @throws StrongroomError `config.invalid`
- */
+/** The metadata server's address for a value of this machine's service account. @throws StrongroomError */
 export function instanceAccount(
   value: 'token' | 'identity',
   environment: Readonly<Record<string, string | undefined>>,

@@ -35,11 +35,7 @@ export interface PrivateKey {
   readonly type: KeyPairType;
   /** The public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
-  /**
-   * Signs data.
-   * @returns the signature, in DER for ECDSA.
-   * @throws StrongroomError `hsm.*` if the key is in an HSM that does not respond.
-   */
+  /** Signs data; an ECDSA signature is in DER. @throws StrongroomError `hsm.*` if the key's HSM doesn't respond. */
   sign(data: Uint8Array, form: SignatureForm): Promise<Uint8Array>;
   /**
    * Decrypts with an RSA key. Other keys don't support it.

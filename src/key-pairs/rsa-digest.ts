@@ -89,10 +89,7 @@ function encodePss(digest: Uint8Array, hash: HashName, saltBytes: number, bits: 
   return Buffer.concat([block, seed, Buffer.of(0xbc)]);
 }
 
-/**
- * Verifies the PSS encoding of a digest (RFC 8017 9.1.2). Our keys have a multiple of 8 bits, so one bit of the first
- * byte is spare.
- */
+/** Verifies a PSS encoding (RFC 8017 9.1.2). Our keys have whole bytes, so one bit of the first is spare. */
 function isPssOf(
   encoded: Buffer,
   digest: Uint8Array,

@@ -90,10 +90,7 @@ function endpointFor(
   );
 }
 
-/**
- * Rewrites a key's ARN to the node's region. A multi-region key has the same id in each region, so a node uses the copy
- * in its own.
- */
+/** Rewrites a key's ARN to the node's region, so that a node uses its local copy of a multi-region key. */
 function inRegion(key: string, { region }: AwsEndpoint): string {
   return key.includes(':key/mrk-')
     ? key.replace(/^(arn:[a-z-]+:kms:)[a-z0-9-]+/, `$1${region}`)

@@ -60,10 +60,7 @@ function resourceOf({ hostname }: URL): string {
   return `https://${hostname.replace(/^[^.]+\./, '')}`;
 }
 
-/**
- * Finds the node's Azure credentials in the variables that Azure's own libraries read.
- * @throws StrongroomError `config.invalid`
- */
+/** Finds the node's credentials in the variables of Azure's libraries. @throws StrongroomError `config.invalid` */
 function credentialsIn(environment: Environment, identity?: Identity): AzureCredentials {
   const found = azureCredentialsIn(environment, identity);
   if (found !== undefined) return found;

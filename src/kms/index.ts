@@ -7,10 +7,7 @@ import type { Environment, KmsKey } from './kms-key.ts';
 export type { Environment, KmsKey } from './kms-key.ts';
 export type KmsSettings = AwsKmsSettings | AzureKmsSettings | GoogleKmsSettings;
 
-/**
- * Opens the key that the settings name, and loads only the code for its service.
- * @throws StrongroomError `config.invalid`
- */
+/** Opens the configured key, and loads only the code for its service. @throws StrongroomError `config.invalid` */
 export async function openKms(
   settings: KmsSettings,
   environment: Environment,

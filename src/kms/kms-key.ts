@@ -21,11 +21,7 @@ export interface WrappedByKms {
  * follow the name in a record, because somebody who can change the records could have it trust a key of their own.
  */
 export interface KmsKey {
-  /**
-   * Encrypts a secret with the key.
-   * @param context is authenticated by the services that can do so.
-   * @throws StrongroomError `hsm.*`
-   */
+  /** Encrypts a secret. Services that can do so authenticate `context`. @throws StrongroomError `hsm.*` */
   wrap(secret: Uint8Array, context: Uint8Array, signal: AbortSignal): Promise<WrappedByKms>;
   /**
    * Decrypts what `wrap` has encrypted.
@@ -40,10 +36,7 @@ export interface KmsKey {
   ): Promise<Uint8Array>;
 }
 
-/**
- * Creates the error for a node that has no credentials for its key service.
- * @param how the ways to provide credentials, besides the machine's own.
- */
+/** The error for a node without credentials for its key service. `how` names the ways to provide them. */
 export function noCredentials(service: string, how: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'config.invalid',

@@ -32,10 +32,7 @@ export function hostOf(url: string): string {
   return new URL(url.replace(/^ldaps?/, 'https')).hostname.replace(/^\[|\]$/g, '');
 }
 
-/**
- * Whether a connection's settings let attackers on the network learn passwords. Only a lenient node uses such a
- * directory.
- */
+/** Whether a connection's settings expose passwords on the network. Only a lenient node uses such a directory. */
 export function isOpenToOthers(settings: DirectorySettings): boolean {
   return settings.insecureTls || urlsOf(settings).some((url) => isOpen(url, settings));
 }

@@ -42,10 +42,7 @@ export const uriName = (uri: string): Buffer => implicit(6, utf8Bytes(uri));
 
 export const ipName = (address: string): Buffer => implicit(7, addressBytes(address));
 
-/**
- * Parses the extension with a subject's alternative names. Kinds that no role supports are skipped.
- * @throws RangeError
- */
+/** Parses a subject's alternative names, and skips kinds that no role supports. @throws RangeError */
 export function readAltNames(extension: Uint8Array): AltNames {
   const found = { dns: [] as string[], emails: [] as string[], ips: [] as string[] };
   const uris: string[] = [];

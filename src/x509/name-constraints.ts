@@ -19,11 +19,7 @@ const PERMITTED = 0xa0;
 const EXCLUDED = 0xa1;
 const tags = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
 
-/**
- * Parses an authority's name constraints.
- * @returns undefined if the authority may issue for any name.
- * @throws RangeError
- */
+/** Parses an authority's name constraints; undefined if it may issue for any name. @throws RangeError */
 export function nameConstraintsIn(extensions: Extensions): NameConstraints | undefined {
   const found = extensions.get(extensionIds.nameConstraints);
   if (found === undefined) return undefined;

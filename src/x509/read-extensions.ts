@@ -7,10 +7,7 @@ const OCSP = '1.3.6.1.5.5.7.48.1';
 const KEY_ID = 0x80;
 const URI = 0x86;
 
-/**
- * Whether a certificate's key usage allows a use. A certificate without the extension allows everything (RFC 5280
- * 4.2.1.3).
- */
+/** Whether a certificate's key usage allows a use. Without the extension, all are allowed (RFC 5280 4.2.1.3). */
 export function allowsKeyUsage(extensions: Extensions, usage: KeyUsage): boolean {
   const found = extensions.get(extensionIds.keyUsage);
   if (found === undefined) return true;

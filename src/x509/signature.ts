@@ -29,10 +29,7 @@ const digests: Readonly<Record<Hash, string>> = {
   sha384: '2.16.840.1.101.3.4.2.2',
   sha512: '2.16.840.1.101.3.4.2.3',
 };
-/**
- * Signature algorithms that are recognized but never used for signing, because collisions of their digests can be
- * computed.
- */
+/** Signature algorithms that are only recognized, never used, because collisions of their digests can be computed. */
 const weak: ReadonlyMap<string, 'md5' | 'sha1'> = new Map([
   ['1.2.840.113549.1.1.4', 'md5'],
   ['1.2.840.113549.1.1.5', 'sha1'],
@@ -139,10 +136,7 @@ function signedParts(whole: Uint8Array) {
   return { content, algorithm, signature };
 }
 
-/**
- * Parses the identifier of a signature algorithm. `hash` is null for an algorithm with its own hash, and undefined for
- * an unknown algorithm.
- */
+/** Parses a signature algorithm's identifier. `hash` is null if it is built in, and undefined if it is unknown. */
 function readAlgorithm({ content }: DerValue): {
   readonly hash: Hash | 'md5' | 'sha1' | null | undefined;
   readonly isPss: boolean;

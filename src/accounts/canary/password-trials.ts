@@ -59,10 +59,7 @@ export function withTrial(of: TrialOf): RotationOf {
   };
 }
 
-/**
- * Returns the account as one consumer sees it: during a trial, consumers outside the canary group get the previous
- * password.
- */
+/** Returns the account as one consumer sees it. Outside a trial's canary group, it has the previous password. */
 export function accountFor(
   account: RotatingAccount,
   trial: PasswordTrial | undefined,

@@ -109,10 +109,7 @@ function statePath(order: RotationOrder, rotation: RotationRef | undefined): str
   return rotation && path && `${rotation.mount.path}/${path}`;
 }
 
-/**
- * Finds the rotations that a name can mean. A secret in the same mount is named by its path there; all other names
- * begin with a mount's path.
- */
+/** Finds the rotations that a name can mean: a secret's path in the same mount, or a path with its mount. */
 function rotationsNamed(
   order: RotationOrder,
   storage: StorageView,

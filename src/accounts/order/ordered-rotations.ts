@@ -26,10 +26,7 @@ export interface OrderedRotations {
   readonly folder: string;
   /** The kind of the records that store the order. */
   readonly kind: number;
-  /**
-   * Converts a rotation's name to the path of its record.
-   * @throws StrongroomError `request.invalid` for an invalid name.
-   */
+  /** Converts a rotation's name to the path of its record. @throws StrongroomError `request.invalid` */
   segments(name: string): readonly string[];
   /** Returns paths below the mount. A caller who may read any of them may see the rotation's state. */
   seenBy(name: string): readonly string[];

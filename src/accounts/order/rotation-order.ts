@@ -55,10 +55,7 @@ export class RotationOrder {
     return followers.filter((one) => this.stateOf(storage, one) !== undefined);
   }
 
-  /**
-   * Stores which rotations a rotation follows.
-   * @throws StrongroomError `request.invalid` if the rotation would follow itself.
-   */
+  /** Stores which rotations a rotation follows. @throws StrongroomError `request.invalid` for a cycle. */
   put(storage: StorageTransaction, of: RotationRef, after: readonly RotationRef[]): void {
     for (const [at, one] of after.entries())
       if (this.#isBefore(storage, of, one)) throw orderRefused(`${nth(at)} comes after this one`);
@@ -104,9 +101,7 @@ export class RotationOrder {
     }
   }
 
-  /**
-   * Finds the earliest unfinished rotation among the direct and indirect predecessors, which all later ones wait for.
-   */
+  /** Finds the earliest unfinished rotation among all predecessors, which the later ones wait for. */
   obstacleOf(storage: StorageView, of: RotationRef, nowMs: number): Obstacle | undefined {
     let first: Obstacle | undefined;
     // The search begins with the direct predecessors, so the last match is the earliest in the chain.
@@ -117,9 +112,7 @@ export class RotationOrder {
     return first;
   }
 
-  /**
-   * Estimates when a rotation without its own schedule runs next, so that programs know when to check for a new value.
-   */
+  /** Estimates when a rotation without its own schedule runs next, so that programs know when to check. */
   likelyAtMs(
     storage: StorageView,
     of: RotationRef,
@@ -156,10 +149,7 @@ export class RotationOrder {
     }
   }
 
-  /**
-   * Whether the first rotation is the same as the second, or precedes it directly or indirectly.
-   * @throws StrongroomError `request.invalid`
-   */
+  /** Whether one rotation is another, or precedes it at any distance. @throws StrongroomError `request.invalid` */
   #isBefore(storage: StorageView, rotation: RotationRef, other: RotationRef): boolean {
     if (isSame(rotation, other)) return true;
     let count = 0;

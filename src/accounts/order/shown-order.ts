@@ -151,10 +151,7 @@ export async function shownWaiting(
   };
 }
 
-/**
- * Rejects a rotation on request while a predecessor is unfinished.
- * @throws the error that `refused` creates from the reason.
- */
+/** Rejects a requested rotation with the error from `refused` while a predecessor is unfinished. */
 export async function requirePredecessorsRotated(
   order: RotationOrder,
   c: RequesterInTransaction,

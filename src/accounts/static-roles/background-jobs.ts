@@ -10,10 +10,7 @@ type Job = NonNullable<RecordKind['ended']>;
 /** Many accounts are rotated at the same time, so that a slow server doesn't hold up the others. */
 const atOnce = { all: 32, inFolder: 32 };
 
-/**
- * Background jobs that rotate the passwords that are due, complete rotations that a previous leader began, and watch
- * canary trials.
- */
+/** Background jobs that rotate due passwords, complete interrupted rotations, and watch canary trials. */
 export function backgroundJobs<Settings extends StaticRoleSettings, Role extends Settings>(
   engine: StaticRoleEngine<Settings, Role>,
 ) {

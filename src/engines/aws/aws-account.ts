@@ -51,10 +51,7 @@ export class AwsAccount {
   readonly #root: AwsRoot;
   readonly #own: () => Promise<AwsCredentials>;
 
-  /**
-   * @param key the vault's access key. Without one, the client assumes the role that trusts `tokens`, or else uses the
-   * identity of the node.
-   */
+  /** Without an access key, the client assumes the role that trusts `tokens`, or uses the node's identity. */
   constructor(
     parts: AwsParts,
     root: AwsRoot,
@@ -128,10 +125,7 @@ export class AwsAccount {
     return await this.#send('iam', action, fields, signal, await this.#own(), options.once);
   }
 
-  /**
-   * Calls a list action of IAM, and collects the texts at a path from all pages. AWS may return pages that are shorter
-   * than their limit.
-   */
+  /** Collects the texts at a path from all pages of an IAM list. AWS may return pages shorter than their limit. */
   async list(
     action: string,
     fields: Fields,
@@ -223,10 +217,7 @@ export function isAbsent(error: unknown): boolean {
   return codeOf(error).startsWith('NoSuchEntity');
 }
 
-/**
- * Returns a text that AWS's response must contain.
- * @throws StrongroomError `account.server-unreachable` if the answer lacks the text.
- */
+/** Returns a text that AWS's response must contain. @throws StrongroomError `account.server-unreachable` */
 export function textIn(answer: QueryAnswer, action: string, path: string): string {
   const text = answer.textAt(`${action}Response/${action}Result/${path}`);
   if (text !== undefined) return text;

@@ -91,10 +91,7 @@ const response = {
   arn: { type: 'string', httpUnset: 'left-out', about: 'Whose credentials they are' },
 } as const;
 
-/**
- * The two operations that issue AWS credentials. Clients either read or write the same path, which takes different
- * rights.
- */
+/** The two operations that issue AWS credentials: clients read or write the same path, with different rights. */
 export function issuingOperations(parts: AwsParts, random: Random): readonly Operation[] {
   const ways = [
     ['awscredentials.issue', 'read'],

@@ -21,8 +21,7 @@ export function lengthMaxOf(type: keyof typeof LENGTHS): number {
 }
 
 /**
- * Returns a function that generates AWS user names from a template.
- * @param template "" for the default.
+ * Creates a generator of AWS user names from a template ("": the default).
  * @throws StrongroomError `request.invalid`
  */
 export function namesOf(

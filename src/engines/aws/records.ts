@@ -27,10 +27,7 @@ export const ONLY = 'config';
 export interface AwsRoot extends Omit<MessageOf<typeof rootFields>, 'accessKey'> {
   /** The number of the AWS account; "" if it is unknown. */
   readonly account: string;
-  /**
-   * Whether a tenant's administrator wrote the settings. They may then neither lead to the node's own machine nor use
-   * its identity.
-   */
+  /** Whether a tenant wrote the settings. They may then use neither the node's own machine nor its identity. */
   readonly isOutsideOnly: boolean;
   /** The identity in the tokens with which the vault assumes `roleArn`. */
   readonly identity?: MountIdentity;

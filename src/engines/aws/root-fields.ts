@@ -40,10 +40,7 @@ export const rootFields = {
   ...ownKeyFields,
 } as const satisfies MessageSpec;
 
-/**
- * Vault's settings that have only one possible value here. Tools write them with each request, read them back and
- * compare.
- */
+/** Vault's settings that have only one possible value here. Tools write them, read them back and compare. */
 export const fixedRootFields = {
   sts_fallback_endpoints: { is: [], or: [null, ''], why: 'there is one address for STS' },
   sts_fallback_regions: { is: [], or: [null, ''], why: 'there is one address for STS' },

@@ -103,10 +103,7 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
   });
 }
 
-/**
- * Deletes a static role whose first key could not be created.
- * @returns false if a key may exist, so that the role stays.
- */
+/** Deletes a static role whose first key could not be created. Returns false instead if a key may exist. */
 function dropUnused(c: WritesMount, name: string, username: string): boolean {
   const { key, next, before } = staticKeys.read(c, username) ?? {};
   if (key !== undefined || next !== undefined || before !== undefined) return false;

@@ -85,10 +85,7 @@ export class AzureDirectory {
     );
   }
 
-  /**
-   * Adds a secret to an application.
-   * @param name the display name by which the secret is found if the response is lost.
-   */
+  /** Adds a secret to an application, with a display name by which it is found if the response is lost. */
   async addSecret(
     id: string,
     name: string,
@@ -108,10 +105,7 @@ export class AzureDirectory {
     );
   }
 
-  /**
-   * Finds an application's secrets by display name, for when their ids were lost because the response or this node
-   * failed.
-   */
+  /** Finds an application's secrets by display name, for when a failure has lost their ids. */
   async secretsNamed(id: string, name: string, signal: AbortSignal): Promise<readonly string[]> {
     try {
       const { passwords } = await this.describe(id, signal);
@@ -198,9 +192,7 @@ export class AzureDirectory {
     return await this.#sendTo('management', encodeURI(path), method, signal, all);
   }
 
-  /**
-   * Returns the resource that an access token is for: the cloud's own address, even if a custom endpoint is configured.
-   */
+  /** Returns the resource that an access token is for: the cloud's own address, even with a custom endpoint. */
   #resource(server: 'graph' | 'management'): string {
     return azureCloud(this.#config.environment)?.[server] ?? '';
   }

@@ -110,10 +110,7 @@ export function cloudOf({ environment, customEndpoint }: AzureConfig): AzureClou
   return { ...cloud, ...Object.fromEntries(own) };
 }
 
-/**
- * Returns the credentials with which the vault calls Azure.
- * @param clientSecret "" for the managed identity of the node.
- */
+/** Returns the credentials with which the vault calls Azure: without a secret, the node's managed identity. */
 export function credentialsOf(config: AzureConfig, clientSecret: string): AzureCredentials {
   const { tenantId, clientId } = config;
   return clientSecret === ''
@@ -205,10 +202,7 @@ export function configOperations(): readonly Operation[] {
   ];
 }
 
-/**
- * Validates the Azure configuration.
- * @param isTenant whether a tenant writes it, who may use neither the node's identity nor custom endpoints.
- */
+/** Validates the Azure configuration. A tenant may use neither the node's identity nor custom endpoints. */
 function check(config: AzureConfig, hasSecret: boolean, isTenant: boolean): void {
   const { tenantId, clientId, useManagedIdentity, customEndpoint } = config;
   if (useManagedIdentity && (hasSecret || isTenant))

@@ -3,9 +3,7 @@ import { invalidRequest, type Payload } from '../../lib/index.ts';
 import type { AzureDirectory } from './azure-account.ts';
 import { isId } from './config.ts';
 
-/**
- * An Azure role with the scope that it applies to, such as a subscription. The field names are those of Vault's API.
- */
+/** An Azure role with its scope, such as a subscription. The field names are those of Vault's API. */
 export interface AssignedRole {
   readonly role_name: string;
   /** The role's path in Azure Resource Manager. */
@@ -45,10 +43,7 @@ export function groupsIn(json: string): readonly AssignedGroup[] {
   });
 }
 
-/**
- * Looks up the missing name or id of each Azure role.
- * @throws StrongroomError `request.invalid` for a role that doesn't exist or is ambiguous.
- */
+/** Looks up the missing name or id of each Azure role. @throws StrongroomError if one is unknown or ambiguous. */
 export async function withRoleIds(
   directory: AzureDirectory,
   requested: readonly AssignedRole[],

@@ -50,10 +50,7 @@ const fields = {
 
 export type AzureRole = MessageOf<typeof fields>;
 
-/**
- * Vault's settings that have only one possible value here. Tools write them with each request, read them back and
- * compare.
- */
+/** Vault's settings that have only one possible value here. Tools write them, read them back and compare. */
 const fixed = {
   persist_app: {
     is: false,

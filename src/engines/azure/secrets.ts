@@ -34,10 +34,7 @@ const NAME_LENGTH = 24;
 /** Some of Azure's servers may not know a new application for this long. */
 const SETTLED_MS = 60_000;
 
-/**
- * The data that a lease stores about a secret of an existing application. The secret's name is chosen before Azure is
- * called.
- */
+/** The data that a lease stores about a secret. The secret's name is chosen before Azure is called. */
 interface SecretLease {
   readonly application: string;
   readonly name: string;
@@ -154,10 +151,7 @@ async function issueForExisting(parts: AzureParts, c: ProcedureContext, wanted: 
   );
 }
 
-/**
- * Creates an application for one lease. The lease is stored first and names everything, so nothing remains if a step
- * fails.
- */
+/** Creates an application for one lease. The lease is stored first, so nothing remains if a step fails. */
 async function issueApplication(parts: AzureParts, c: ProcedureContext, wanted: SecretRequest) {
   const { role, directory } = wanted;
   const name = `${PREFIX}${randomLetters(c.random, NAME_LENGTH)}`;

@@ -1,8 +1,8 @@
 import type { MessageOf, MessageSpec } from '../../vault/index.ts';
+import { flag } from '../common-fields.ts';
 
 const text = (about: string, max = 4096) => ({ type: 'string', max, about }) as const;
 const pem = (about: string) => text(about, 65_536);
-const flag = (about: string) => ({ type: 'bool', about }) as const;
 const count = (about: string) => ({ type: 'uint32', about }) as const;
 
 /** The value of `maxIdleConnections` for none: each connection is closed after use. */

@@ -105,10 +105,7 @@ export class Databases {
     return isOutsideOnly === true ? this.#outside : undefined;
   }
 
-  /**
-   * Finds out which of the vault's own passwords works. After an interrupted rotation, it may be the old or the new
-   * one.
-   */
+  /** Finds out whether the vault's old or new password works, which is unknown after an interrupted rotation. */
   async #workingLogin(
     kind: DatabaseKind,
     settings: Omit<DatabaseSettings, 'login'>,

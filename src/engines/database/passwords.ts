@@ -1,6 +1,4 @@
-/**
- * The default policy for database passwords, the same as Vault's. Its characters are safe in any kind of SQL quotes.
- */
+/** The default policy for database passwords, as in Vault. Its characters are safe in any kind of SQL quotes. */
 export const DEFAULT_PASSWORD_POLICY = `
 length = 20
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyz" min-chars = 1 }

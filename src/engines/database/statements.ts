@@ -158,9 +158,7 @@ function toCommentEnd(statement: string, at: number): number {
   return found < 0 ? statement.length - at : found + 2 - at;
 }
 
-/**
- * Whether a placeholder is the expiry time, which needs no escaping because the vault formats it from digits and signs.
- */
+/** Whether a placeholder is the expiry time, which needs no escaping because the vault formats it itself. */
 function isTime(name: string): boolean {
   return name === 'expiration';
 }
@@ -187,10 +185,7 @@ export function requireCreation(statements: readonly string[]): void {
 
 const NAMES: ReadonlySet<string> = new Set(['name', 'username', 'password', 'expiration']);
 
-/**
- * Checks the placeholders in statements before they are stored.
- * @throws StrongroomError `request.invalid` for an unknown placeholder.
- */
+/** Rejects statements with unknown placeholders before they are stored. @throws StrongroomError `request.invalid` */
 export function checkNames(written: readonly string[]): void {
   for (const statement of statementsIn(written))
     for (const [, name = ''] of statement.matchAll(/\{\{([^}]*)\}\}/g))

@@ -141,10 +141,7 @@ function requireUnclaimed(c: ReadsMount, name: string, role: StaticRole): void {
   }
 }
 
-/**
- * Rejects a canary unless the account can have two valid passwords at once, which a trial needs.
- * @throws StrongroomError `request.invalid`
- */
+/** Rejects a canary unless the account can have two valid passwords. @throws StrongroomError `request.invalid` */
 async function requireTwoPasswords(
   databases: Databases,
   mount: MountRef,

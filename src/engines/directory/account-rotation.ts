@@ -29,10 +29,7 @@ interface DirectoryAccount {
   readonly mount: MountRef;
   readonly access: DirectoryAccess;
   readonly entry: AccountRef;
-  /**
-   * The account's static role. Undefined for the accounts of libraries, which are only rotated when they are added or
-   * returned.
-   */
+  /** The account's static role; undefined in a library, whose accounts are rotated when added or returned. */
   readonly role?: { readonly name: string; readonly plan: RotationPlan } | undefined;
 }
 

@@ -30,10 +30,7 @@ export class Directories {
     this.#open = new ServerConnections(clock);
   }
 
-  /**
-   * Runs `work` with the directory of a mount.
-   * @throws StrongroomError `account.server-unreachable`, and what `work` throws.
-   */
+  /** Runs `work` with the directory of a mount. @throws StrongroomError `account.server-unreachable` */
   async use<T>(
     mount: Pick<MountRef, 'uuid'>,
     { config, root }: DirectoryAccess,
@@ -60,19 +57,13 @@ export class Directories {
     await directory.check(AbortSignal.timeout(CHECK_MS));
   }
 
-  /**
-   * Connects with a configuration that is not stored yet, and returns the first of some entries that exists in its
-   * directory.
-   */
+  /** Returns the first of some entries that exists in the directory of a configuration that is not stored yet. */
   async taken(config: ReachedConfig, login: Login, dns: readonly string[]) {
     await using directory = this.#directory(config, login);
     return await directory.taken(dns, AbortSignal.timeout(CHECK_MS));
   }
 
-  /**
-   * Finds out which of the vault's own passwords works. After an interrupted rotation, it may be the old or the new
-   * one.
-   */
+  /** Finds out whether the vault's old or new password works, which is unknown after an interrupted rotation. */
   async #workingLogin(config: ReachedConfig, { login, next }: RotatingAccount): Promise<Login> {
     if (next === undefined) return login;
     const isSet = await this.check(config, next).then(

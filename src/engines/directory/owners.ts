@@ -22,10 +22,7 @@ export interface OwnedAccount {
 /** The owner of each managed account. A record includes the account's key, because one entry may have several names. */
 const owners = new MountRecords<Owner & { readonly account: string }>(kinds.owner);
 
-/**
- * Returns the record paths under which an account's owner is stored. Distinguished names are hashed, because they may
- * be too long for a record's name.
- */
+/** The record paths of an account's owner. Distinguished names are hashed, because they may be too long. */
 function pathsOf({ username, dn }: OwnedAccount): readonly (readonly string[])[] {
   const dnHash = createHash('sha256').update(dnKey(dn)).digest('hex');
   return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', dnHash]])];

@@ -2,10 +2,7 @@ import type { Login, LoginAnswer, PasswordServer } from '../../accounts/index.ts
 import { isSameSecret } from '../../vault/index.ts';
 
 interface Steps {
-  /**
-   * Sets a password, and tests it on the same server.
-   * @returns how that server answered the login; undefined if it didn't answer.
-   */
+  /** Sets a password, and returns how the same server answered a login with it; undefined if it didn't answer. */
   setPassword(login: Login, signal: AbortSignal): Promise<LoginAnswer | undefined>;
   tryLogin(login: Login, signal: AbortSignal): Promise<LoginAnswer>;
 }

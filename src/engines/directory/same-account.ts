@@ -57,9 +57,7 @@ export function isSameServer(one: Pick<DirectoryConfig, 'url'>, other: typeof on
   return serversOf(other).some((server) => servers.includes(server));
 }
 
-/**
- * Returns a configuration's servers for comparison. The default ports with and without TLS count as the same server.
- */
+/** Returns a configuration's servers for comparison. The default ports with and without TLS count as one. */
 function serversOf(config: Pick<DirectoryConfig, 'url'>): readonly string[] {
   return urlsOf(config).map((one) => {
     const { hostname, port } = new URL(one);

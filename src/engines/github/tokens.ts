@@ -34,10 +34,7 @@ const SIGNED_SECONDS = 540;
 const DRIFT_SECONDS = 60;
 const KEY_LENGTH = 20;
 
-/**
- * The tokens that GitHub has issued for leases. A token that could not be stored was never returned, and expires within
- * an hour.
- */
+/** The GitHub tokens of leases. A token that could not be stored was never returned, and expires in an hour. */
 const tokens = new MountRecords<{ readonly token: string }>(kinds.token);
 
 /** The data of a lease: where its token is stored. */

@@ -47,10 +47,7 @@ function blockIn(text: string) {
   }
 }
 
-/**
- * Expands a resource's short name to its full name. Short names are allowed for the two services that have most of the
- * bindings.
- */
+/** Expands a resource's short name, which is allowed for the two services that have most of the bindings. */
 function fullName(name: string): string {
   if (/^(?:projects|folders|organizations)\/[\w.:-]+$/.test(name))
     return `//cloudresourcemanager.googleapis.com/${name}`;

@@ -162,10 +162,7 @@ export function issuedKeyIn(json: string): IssuedKey {
   return { id: keyId, secret: json };
 }
 
-/**
- * Validates the Google configuration.
- * @param isTenant whether a tenant writes it, who may use neither the node's identity nor servers other than Google's.
- */
+/** Validates the Google configuration. A tenant may use neither the node's identity nor other servers. */
 function check(config: GoogleConfig, key: IssuedKey | undefined, isTenant: boolean): void {
   const { useInstanceIdentity, customEndpoint, ttlMs, maxTtlMs } = config;
   if (useInstanceIdentity && (key !== undefined || isTenant))

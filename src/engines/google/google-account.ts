@@ -185,10 +185,7 @@ export class GoogleAccounts {
   }
 }
 
-/**
- * Returns a service account's resource name. It includes the project, because without it Google answers 403 for a
- * missing account.
- */
+/** A service account's resource name. Without the project in it, Google answers 403 for a missing account. */
 function nameOf(email: string): string {
   const [, project = '-'] = /@([a-z\d-]+)\.iam\.gserviceaccount\.com$/.exec(email) ?? [];
   return `projects/${project}/serviceAccounts/${encodeURIComponent(email)}`;

@@ -27,10 +27,7 @@ const DRIFT_MS = 60_000;
 const ALGORITHM = 'KEY_ALG_RSA_2048';
 const FILE = 'TYPE_GOOGLE_CREDENTIALS_FILE';
 
-/**
- * The data that a lease stores about a service account key. The fingerprint is known before the key is uploaded to
- * Google.
- */
+/** The data that a lease stores about a service account key. The fingerprint is known before the upload. */
 interface KeyLease {
   readonly email: string;
   readonly fingerprint: string;
@@ -60,9 +57,7 @@ export function keyLease(parts: GoogleParts): TypedLeaseKind<KeyLease> {
   };
 }
 
-/**
- * Finds a service account key by its fingerprint, for when its id was lost because the response or this node failed.
- */
+/** Finds a service account key by its fingerprint, for when a failure has lost its id. */
 async function findKeys(
   accounts: GoogleAccounts,
   { email, fingerprint }: KeyLease,
@@ -97,10 +92,7 @@ export function keyOperations(parts: GoogleParts): readonly Operation[] {
   );
 }
 
-/**
- * The two operations that issue service account keys. Clients either read or write the same path, which takes different
- * rights.
- */
+/** The two operations that issue Google keys: clients read or write the same path, with different rights. */
 export function issuingKeys(
   parts: GoogleParts,
   what: string,
@@ -155,10 +147,7 @@ export function issuingKeys(
   );
 }
 
-/**
- * Issues a service account key. The vault generates the key pair and uploads only the public key, so that a lost
- * response leaves no usable key behind.
- */
+/** Issues a key by uploading only its public half to Google, so that a lost response leaves no usable key. */
 async function issueKey(
   parts: GoogleParts,
   c: ProcedureContext,
@@ -231,10 +220,7 @@ export async function newKeyFile(
   };
 }
 
-/**
- * Generates a key with a self-signed certificate. Google refuses the key once that expires, even if the vault never
- * revokes it.
- */
+/** Generates a key with a certificate. Google refuses it once that expires, even if the vault never revokes it. */
 async function newKey(random: Random, nowMs: number, lastsMs: number) {
   const pkcs8 = await newKeyPair('rsa-2048');
   const key = softwareKey(pkcs8);

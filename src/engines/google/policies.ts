@@ -20,16 +20,10 @@ const TRIES_MAX = 10;
 const PAUSE_MS = 200;
 /** The HTTP statuses with which Google reports a concurrent change of an IAM policy. */
 const CHANGED = [409, 412];
-/**
- * The version of IAM policies that the vault requests. Older versions hide bindings with conditions, and a write would
- * remove them.
- */
+/** The version of IAM policies to request. Older ones hide conditional bindings, which a write would remove. */
 const VERSION = 3;
 
-/**
- * Checks that the vault can change a resource's IAM policy.
- * @throws StrongroomError `request.invalid` for a resource whose service is not supported.
- */
+/** Rejects a resource of a service that is not supported. @throws StrongroomError `request.invalid` */
 export function checkResource(resource: string): void {
   policyAddressOf(resource);
 }

@@ -29,10 +29,7 @@ const TIMEOUT_MS = 20_000;
 /** The HTTP statuses for a new service account that some of Google's servers don't know yet. */
 const UNKNOWN = ['400', '404'];
 const NAME_LENGTH = 16;
-/**
- * The lifetime of a roleset's own key. It can be long, because the key is deleted with its account, and the vault can
- * replace it at any time.
- */
+/** The lifetime of a roleset's own key. It is long, because the key is deleted together with its account. */
 const KEY_MS = 10 * 365 * 86_400_000;
 const TYPES = ['access_token', 'service_account_key'];
 
@@ -111,10 +108,7 @@ export function accountLease(parts: GoogleParts): TypedLeaseKind<AccountLease> {
   };
 }
 
-/**
- * Deletes a service account, and then its bindings. The account goes first, so that nobody can use it even if the rest
- * fails.
- */
+/** Deletes a service account before its bindings, so that nobody can use it even if the rest fails. */
 export async function removeAccount(
   accounts: GoogleAccounts,
   email: string,
@@ -228,10 +222,7 @@ function rotation(
   });
 }
 
-/**
- * Creates a new service account for a roleset. One transaction switches the roleset to it and ends the previous
- * account.
- */
+/** Creates a new service account for a roleset. One transaction switches to it and ends the previous one. */
 async function useNewAccount(
   parts: GoogleParts,
   c: ProcedureContext,

@@ -24,15 +24,11 @@ interface TokenAccount {
   readonly serviceAccountEmail: string;
   readonly tokenScopes: readonly string[];
   readonly ttlMs?: number;
-  /**
-   * The JSON file with the service account's key, if the vault has one. Otherwise the vault impersonates the account.
-   */
+  /** The JSON file with the service account's key. Without one, the vault impersonates the account. */
   readonly file?: string;
 }
 
-/**
- * The operations that issue access tokens by impersonation, for which the vault needs no key of the service account.
- */
+/** The operations that issue access tokens by impersonation, which needs no key of the service account. */
 export function tokenOperations(parts: GoogleParts): readonly Operation[] {
   const ofStatic = (storage: StorageTransaction, { mount }: ProcedureContext, name: string) => {
     const account = staticAccounts.require({ storage, mount }, name);
@@ -50,10 +46,7 @@ export function tokenOperations(parts: GoogleParts): readonly Operation[] {
   ];
 }
 
-/**
- * The two operations that issue Google access tokens. Clients either read or write the same path, which takes different
- * rights.
- */
+/** The two operations that issue Google tokens: clients read or write the same path, with different rights. */
 export function issuingTokens(
   parts: GoogleParts,
   what: string,

@@ -15,10 +15,7 @@ export function softDelete(
   );
 }
 
-/**
- * Deletes, restores or destroys versions of a secret. Like Vault, it ignores paths and versions that don't exist. The
- * response lists them.
- */
+/** Deletes, restores or destroys versions. Like Vault, it ignores missing ones, which the response lists. */
 export function changeVersions(
   context: SecretContext,
   path: string,

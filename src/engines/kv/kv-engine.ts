@@ -33,10 +33,7 @@ import { rotationOperations } from './rotation/rotation-operations.ts';
 import { kinds, MAX_VERSIONS } from './secret.ts';
 import { decodeSecret } from './secret-record.ts';
 
-/**
- * The mount option that chooses the KV version. Both KV engines have it, because a mount can change from one to the
- * other.
- */
+/** The mount option for the KV version. Both KV engines have it, because a mount can change between them. */
 export const typeOption = {
   about: 'Accepted because Terraform configurations often repeat the type',
   values: ['kv', 'kv-v1', 'kv-v2'],

@@ -46,10 +46,7 @@ export interface SecretRecord {
 const FORMATS = { own: 1, placed: 2 } as const;
 /** The kinds of changes. Their indexes are stored on disk, so only append to this list. */
 const CHANGES = ['put', 'delete', 'undelete', 'destroy', 'metadata'] as const;
-/**
- * The size of a secret record's header: format (1) | change (1) | flags (1) | three counts (4) | two u32 | three
- * float64.
- */
+/** A record's header: format (1) | change (1) | flags (1) | three counts (4) | two u32 | three float64. */
 const HEAD_BYTES = 3 + 3 * 4 + 2 * 4 + 3 * 8;
 /** The size of one encoded version: number (4) | created (8) | deleted (8) | destroyed (1). */
 const VERSION_BYTES = 4 + 8 + 8 + 1;
@@ -61,10 +58,7 @@ const CHANGING = 2;
 /** The flag for a record that ends with eight more bytes for `offlineTtlMs`. Older releases ignore them. */
 const HAS_OFFLINE_TTL = 4;
 const OFFLINE_TTL_BYTES = 8;
-/**
- * The flag for a record with the authors of its versions, followed by their length, before `offlineTtlMs`. Older
- * releases ignore them.
- */
+/** The flag for a record with its writers and their length, before `offlineTtlMs`. Older releases ignore them. */
 const HAS_WRITERS = 8;
 const WRITERS_TAIL_BYTES = 4;
 

@@ -42,9 +42,7 @@ export const OFFLINE_TTL_MS_MAX = 366 * 86_400_000;
 const DEPTH_MAX = 100;
 const [QUOTE, BACKSLASH, OPEN_BRACE, CLOSE_BRACE, OPEN_BRACKET, CLOSE_BRACKET] =
   utf8Bytes('"\\{}[]');
-/**
- * This decoder doesn't strip a byte order mark, so that JSON with one is rejected, as other parsers would reject it.
- */
+/** This decoder retains a byte order mark, so that JSON with one is rejected, as other parsers would do. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const CUSTOM_ENTRIES_MAX = 64;
 const CUSTOM_KEY_BYTES_MAX = 128;

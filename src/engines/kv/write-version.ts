@@ -22,10 +22,7 @@ import { withWriter, writerOf } from './writers.ts';
  * take 8 KiB if it is long and encrypted.
  */
 export const DROPS_MAX = 256;
-/**
- * The most old versions that a put deletes, because its transaction also contains the data. The next puts delete the
- * rest.
- */
+/** The most old versions that a put deletes, because it also writes the data. The next puts delete the rest. */
 const PUT_DROPS_MAX = 64;
 
 /**

@@ -7,10 +7,7 @@ import { ORIGIN, requireOpen, SECRET } from './plain-secret.ts';
 
 export const origins = new Origins(ORIGIN);
 
-/**
- * Imports a secret without versions. Unlike `kv.import`, it needs only the right to write, because there is no history
- * that could be forged.
- */
+/** Imports a secret without versions. The right to write is enough, because there is no history to forge. */
 export const importPlain = defineOperation({
   name: 'kv1.import',
   summary: 'Imports a secret from another vault',

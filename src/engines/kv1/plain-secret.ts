@@ -6,10 +6,7 @@ export const SECRET = 1;
 export const CLOSING = 2;
 export const ORIGIN = 3;
 
-/**
- * Rejects writes while the mount is being upgraded to versioned secrets.
- * @throws StrongroomError `store.conflict`. A retry succeeds soon.
- */
+/** Rejects writes while the mount is upgraded to versioned secrets. @throws StrongroomError `store.conflict` */
 export function requireOpen(storage: StorageTransaction, at: MountRef): void {
   if (!isGrowing(storage, at, CLOSING)) return;
   throw new StrongroomError(

@@ -10,10 +10,7 @@ import { keyUsagesOf } from './usages.ts';
 
 export type RequestedAuthority = MessageOf<typeof authorityFields>;
 
-/**
- * Returns the requested names of a new authority. No role limits them, because the right to create an authority
- * includes the choice of its name.
- */
+/** The requested names of a new authority. No role limits them, because its creator may choose any name. */
 export function authorityNames(request: RequestedAuthority): {
   readonly subject: Buffer;
   readonly altNames: AltNames;

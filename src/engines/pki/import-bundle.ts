@@ -85,10 +85,7 @@ function keyIn({ label, der }: PemBlock, id: string, name: string): NewKey {
   return { id, name, type, pkcs8: key.export({ type: 'pkcs8', format: 'der' }) };
 }
 
-/**
- * Stores the keys and issuers of a bundle that the mount doesn't have yet. Keys come first, so that the issuers can be
- * linked to them.
- */
+/** Stores the new keys and issuers of a bundle. Keys come first, so that the issuers can be linked to them. */
 export async function storeBundle(
   at: WriteIn & { readonly nowMs: number },
   { issuers, keys }: Bundle,

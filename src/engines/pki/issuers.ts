@@ -141,9 +141,7 @@ export async function putIssuer(
   return { id, isNew: true };
 }
 
-/**
- * Derives the id of an issuer's revocation list from its name and key, because issuers that share both share a list.
- */
+/** Derives the id of an issuer's revocation list from its name and key, so that equal issuers share a list. */
 export function crlIdOf({ subject, publicKey }: ReadCertificate): string {
   return hex(sha256(subject, publicKey)).slice(0, 32);
 }
@@ -177,10 +175,7 @@ export async function linkChains(at: WriteIn): Promise<void> {
   }
 }
 
-/**
- * Returns the ids of the issuers above one, nearest first. An authority with several cross-signed certificates has them
- * all in its chain.
- */
+/** Returns the ids of the issuers above one, nearest first, with all cross-signed certificates of each. */
 function chainAbove(issuer: Issuer, issuers: readonly Issuer[]): readonly string[] {
   const chain = [issuer];
   for (const one of chain) {

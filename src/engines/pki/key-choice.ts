@@ -13,10 +13,7 @@ const types: Readonly<Record<string, { readonly defaultBits: number; readonly pr
   ec: { defaultBits: 256, prefix: 'ecdsa-p' },
 };
 
-/**
- * Converts a request's key type and length to a type of key pair.
- * @throws StrongroomError `request.invalid` for an unsupported type or length.
- */
+/** Converts a request's key type and length to a supported type of key pair. @throws StrongroomError */
 export function keyPairTypeFor({ keyType, keyBits }: KeyChoice): KeyPairType {
   if (keyType === 'ed25519') return 'ed25519';
   const kind = types[keyType];
@@ -46,10 +43,7 @@ const bitsOfCurve: Readonly<Record<string, number>> = {
   secp521r1: 521,
 };
 
-/**
- * Checks a public key against the key type and length of a role.
- * @throws StrongroomError `request.invalid` if the role does not allow the public key.
- */
+/** Rejects a public key whose type or length a role doesn't allow. @throws StrongroomError `request.invalid` */
 export function requireFitting({ keyType, keyBits }: KeyChoice, key: KeyObject): void {
   const { asymmetricKeyType, asymmetricKeyDetails } = key;
   const kind = asymmetricKeyType === 'rsa-pss' ? 'rsa' : asymmetricKeyType;

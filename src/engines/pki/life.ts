@@ -119,10 +119,7 @@ function requireWithinBound(bound: string, endMs: number, ttlEndMs: number): voi
     );
 }
 
-/**
- * Shortens a certificate's default validity to that of its issuer. A validity that was requested explicitly may be
- * rejected instead.
- */
+/** Shortens a certificate's default validity to that of its issuer. An explicit one may be rejected instead. */
 function withinIssuer(
   endMs: number,
   isDefault: boolean,

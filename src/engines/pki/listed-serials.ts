@@ -41,10 +41,7 @@ export async function endingSerials(
   return await paged(at, kind, page, inStoredOrder(at, kind));
 }
 
-/**
- * Lists some serial numbers for a background job, in stored order, so that its transaction doesn't read a whole hour of
- * certificates.
- */
+/** Lists some serial numbers in stored order, so that a background job doesn't read a whole hour of them. */
 export async function someSerials(
   at: ListIn,
   kind: Kind,
@@ -70,10 +67,7 @@ function inStoredOrder({ storage, mount }: ListIn, kind: Kind): InFolder {
     storage.list(area, [folder], { ...afterName(after), limit, anyOrder: true });
 }
 
-/**
- * How many folders of serial numbers are read per page. The number is low, because each one costs a read even if the
- * result is already full.
- */
+/** The folders of serial numbers per page. They are few, because each costs a read even if the result is full. */
 const STORED_FOLDERS = 16;
 
 async function storedSerials(

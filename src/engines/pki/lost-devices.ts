@@ -7,10 +7,7 @@ interface LostDevice {
   readonly lostAtMs: number;
 }
 
-/**
- * The record of a lost device is stored under a hash of its name, because names can be longer than a path and contain
- * any character.
- */
+/** The path of a lost device's record: a hash, because its name can be too long and contain any character. */
 const pathOf = (name: string) => [hex(sha256(name))];
 
 export function markLost(at: WriteIn, name: string, nowMs: number): void {

@@ -1,4 +1,5 @@
 import { leaseAnswer, type MessageSpec, revision } from '../../vault/index.ts';
+import { texts } from '../common-fields.ts';
 import { otherNamesOf } from './references.ts';
 import { keyFields, signatureFields, subjectFields } from './role-fields.ts';
 
@@ -6,7 +7,6 @@ export const mount = { type: 'string', max: 512, about: 'Where the engine is mou
 export const warnings = { type: { list: 'string' }, about: 'Warnings' } as const;
 
 const text = (about: string, max = 512) => ({ type: 'string', max, about }) as const;
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 export const issuerRef = {
   ...text('The issuer: its id or name, or "default"', 128),
@@ -60,10 +60,7 @@ const endsAtMs = {
 } as const;
 
 const certificate = text('The certificate, or the bundle');
-/**
- * The response field for a certificate that may be a bundle. It is sensitive, because a bundle also contains the
- * private key.
- */
+/** The response field for a certificate. It is sensitive, because a bundle also contains the private key. */
 export const certificateWithKey = { ...certificate, sensitive: true } as const;
 const issuingCa = text('The certificate of its issuer');
 const caChain = texts('The certificate and those above it');

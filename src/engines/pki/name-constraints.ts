@@ -39,10 +39,7 @@ export function requireWithinConstraints(
     );
 }
 
-/**
- * Returns a name that is forbidden on every path to a root. With cross-signed authorities, clients accept any path that
- * permits the names.
- */
+/** Returns a name that is forbidden on every path to a root, because clients accept any path that permits it. */
 function forbiddenBy(
   issuer: ReadCertificate,
   others: readonly ReadCertificate[],

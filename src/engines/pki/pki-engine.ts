@@ -57,10 +57,7 @@ export interface PkiOptions extends AcmeOptions {
   readonly isLenient?: boolean;
 }
 
-/**
- * The PKI engine, which runs certificate authorities.
- * @param managedKeys keys in HSMs that authorities may sign with.
- */
+/** The PKI engine, which runs certificate authorities. They may sign with the keys in HSMs of `managedKeys`. */
 export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): Plugin {
   const crlFiles = new CrlFiles();
   const acme = acmeParts(options);

@@ -11,10 +11,7 @@ export const kinds = {
   key: 2,
   issuer: 3,
   role: 4,
-  /**
-   * Certificates, by the first digits of the serial number, which contain the hour in which the certificate ends, then
-   * by the whole number.
-   */
+  /** Certificates, by the hour of their expiry, with which the serial number begins, then by the whole number. */
   certificate: 5,
   /** Revocations, by the same path as their certificates. */
   revocation: 6,
@@ -70,15 +67,9 @@ export interface IssuerRecord {
   readonly name: string;
   /** The issuer's certificate, as DER in base64. */
   readonly certificate: string;
-  /**
-   * The id of the issuer's private key. Absent if the mount doesn't have it; the issuer can then be read, but can't
-   * sign.
-   */
+  /** The id of the issuer's private key. Without one in the mount, the issuer can be read, but can't sign. */
   readonly keyId?: string;
-  /**
-   * The id of the issuer's revocation list. Issuers with the same name and key share one, because clients can't
-   * distinguish them.
-   */
+  /** The id of the issuer's revocation list. Issuers with the same name and key look alike, so they share one. */
   readonly crlId: string;
   readonly usages: readonly IssuerUsage[];
   /** What happens to a certificate that would outlive the issuer: it is rejected, shortened or permitted. */

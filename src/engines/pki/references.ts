@@ -40,10 +40,7 @@ export function refIn(at: ReadIn, kind: Named, ref: string): string | undefined 
     : undefined;
 }
 
-/**
- * Reserves the name of an issuer or key, which has to be unique in the mount.
- * @throws StrongroomError `request.invalid`
- */
+/** Reserves a unique name for an issuer or key. @throws StrongroomError `request.invalid` */
 export function requireFreeName(at: WriteIn, kind: Named, name: string, id: string): void {
   if (name === '') return;
   if (name === 'default')

@@ -1,26 +1,14 @@
 import type { FieldSpec, MessageOf, MessageSpec } from '../../vault/index.ts';
+import { flag, jsonOrText, texts } from '../common-fields.ts';
 
-const flag = (about: string) => ({ type: 'bool', about }) as const;
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 const text = (about: string) => ({ type: 'string', max: 512, about }) as const;
 
-/**
- * Converts certificate policies from an HTTP request. Each is an object id, or JSON with an id and texts for its
- * readers.
- */
+/** Converts certificate policies from an HTTP request. Each is an object id, or JSON with an id and texts. */
 function policiesSent(sent: unknown): { readonly items: readonly unknown[] } {
-  const list = typeof sent === 'string' && sent.trim().startsWith('[') ? parsed(sent) : sent;
+  const list = typeof sent === 'string' && sent.trim().startsWith('[') ? jsonOrText(sent) : sent;
   if (typeof list === 'string') return { items: list.split(',').map((one) => one.trim()) };
   if (!Array.isArray(list)) return { items: [] };
   return { items: list.map((one) => (typeof one === 'string' ? one : JSON.stringify(one))) };
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
 }
 
 /** Fields of the subject that all certificates of a role share. */

@@ -133,10 +133,7 @@ export function checkRole(input: Role): Role {
 /** Returns a role's key length with the default in place of 0, so that readers don't need to know the default. */
 const keyBitsOf = ({ keyType, keyBits }: Role) => keyBits || ({ rsa: 2048, ec: 256 }[keyType] ?? 0);
 
-/**
- * Parses a certificate policy: "1.2.3", or JSON with an oid, a notice and a link.
- * @throws StrongroomError `request.invalid`
- */
+/** Parses a policy: "1.2.3", or JSON with an oid, a notice and a link. @throws StrongroomError `request.invalid` */
 export function policyIn(text: string): CertificatePolicy {
   let policy: Partial<CertificatePolicy> = { oid: text };
   if (text.startsWith('{')) {

@@ -77,10 +77,7 @@ export function requireUrls(input: UrlsConfig): UrlsConfig | undefined {
   return isSet ? { ...urls, isTemplate: input.isTemplate } : undefined;
 }
 
-/**
- * Warns about https addresses in certificates, because checking that server's certificate could need the same address
- * again (RFC 5280 8).
- */
+/** Warns about https addresses in certificates, because verifying such a server can be circular (RFC 5280 8). */
 export function httpsWarnings(urls: AuthorityUrls): readonly string[] {
   const { ocspServers, crlDistributionPoints, deltaCrlDistributionPoints } = urls;
   const all = [...ocspServers, ...crlDistributionPoints, ...deltaCrlDistributionPoints];

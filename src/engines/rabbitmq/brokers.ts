@@ -18,10 +18,7 @@ export class Brokers {
     this.#outside = outside;
   }
 
-  /**
-   * Runs `work` with the management API of a broker.
-   * @throws StrongroomError `account.server-unreachable`, and what `work` throws.
-   */
+  /** Runs `work` with the management API of a broker. @throws StrongroomError `account.server-unreachable` */
   async use<T>(
     mount: Pick<MountRef, 'uuid'>,
     { broker, root }: KnownBroker,

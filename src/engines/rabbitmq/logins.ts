@@ -24,10 +24,7 @@ interface LoginLease {
   readonly username: string;
 }
 
-/**
- * The lease of a RabbitMQ login. Revoking it removes the login. The broker has no expiry dates, so a renewal changes
- * nothing there.
- */
+/** The lease of a RabbitMQ login. Revoking removes the login. A renewal changes nothing at the broker. */
 export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
   return {
     server: (data) => data.brokerId,

@@ -69,10 +69,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     this.#random = random;
   }
 
-  /**
-   * Tests that the broker answers, and that the vault's login may manage others.
-   * @throws StrongroomError if the login may not manage others.
-   */
+  /** Tests the vault's login at the broker. @throws StrongroomError if it may not manage others. */
   async check(signal: AbortSignal): Promise<void> {
     const what = 'Cannot log in at RabbitMQ';
     const { json } = await this.#done(what, 'GET', '/api/whoami', signal);
@@ -198,20 +195,14 @@ export class Management implements PasswordServer, AsyncDisposable {
   }
 }
 
-/**
- * Returns the API path of a login.
- * @throws StrongroomError `request.invalid` for names that would change the path of the URL.
- */
+/** Returns the API path of a login. @throws StrongroomError for a name that would change the URL's path. */
 function userPath(username: string): string {
   if (username === '.' || username === '..')
     throw invalidRequest(`Cannot use the name "${username}"`);
   return `/api/users/${encodeURIComponent(username)}`;
 }
 
-/**
- * Whether a response says that the object doesn't exist. Only an error of the broker itself counts, because a proxy may
- * also return 404.
- */
+/** Whether the broker itself says that an object doesn't exist. A 404 alone may also come from a proxy. */
 function isAbsent({ status, json }: Answer): boolean {
   return status === 404 && json?.['error'] !== undefined && json['reason'] !== undefined;
 }

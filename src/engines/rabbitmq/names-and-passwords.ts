@@ -11,11 +11,7 @@ length = 36
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789" min-chars = 1 }
 `;
 
-/**
- * Creates the generator of RabbitMQ user names.
- * @param template "" for the default.
- * @throws StrongroomError `request.invalid`
- */
+/** Creates a generator of user names from a template ("": the default). @throws StrongroomError `request.invalid` */
 export function userNames(template: string, random: Random, nowMs: number): AccountNames {
   return new AccountNames(template || TEMPLATE, random, NAME_BYTES_MAX, () => nowMs);
 }

@@ -137,10 +137,7 @@ async function retire(
   await deletePreviousBroker(at, broker.id);
 }
 
-/**
- * Validates the address of the broker's management API.
- * @throws StrongroomError `request.invalid` without the address, which may contain a password.
- */
+/** Validates the broker's address. @throws StrongroomError without the address, which may contain a password. */
 function addressIn(text: string): string {
   if (text.trim() === '') throw invalidRequest('missing connection_uri');
   const url = URL.canParse(text.trim()) ? new URL(text.trim()) : undefined;

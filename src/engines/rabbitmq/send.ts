@@ -16,11 +16,7 @@ interface ManagementRequest {
   readonly signal: AbortSignal;
 }
 
-/**
- * Sends one request to the broker's management API. Redirects are not followed, so that only the configured address
- * gets the login.
- * @throws Error
- */
+/** Sends a request to the broker. It follows no redirects, so that no other address gets the login. @throws Error */
 export async function send(
   url: URL,
   { method, headers, body, ca, reach, signal }: ManagementRequest,

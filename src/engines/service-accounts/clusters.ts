@@ -61,10 +61,7 @@ export async function replaceConfig(
   if (idOf(config ?? NOTHING_SET) !== id && (await isAnyIn(c, id))) clusters.write(c, [id], before);
 }
 
-/**
- * Records the objects that a lease is about to create.
- * @throws StrongroomError `request.invalid` if another lease has objects with this name.
- */
+/** Records the objects that a lease will create. @throws StrongroomError if another lease has the same name. */
 export function recordObjects(c: WritesMount, objects: CreatedObjects): void {
   if (createdObjects.read(c, ...pathOf(objects)) !== undefined) throw taken(objects.name);
   createdObjects.write(c, pathOf(objects), {});

@@ -7,14 +7,13 @@ import {
   type MessageSpec,
   type Operation,
 } from '../../vault/index.ts';
-import { mountField, recordNames } from '../common-fields.ts';
+import { mountField, recordNames, texts } from '../common-fields.ts';
 import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { roleField } from './names.ts';
 import { kinds } from './records.ts';
 import { objectIn, readSelector } from './selector.ts';
 
 const text = (about: string, max = 1024) => ({ type: 'string', max, about }) as const;
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 const fields = {
   allowedKubernetesNamespaces: texts('Allowed Kubernetes namespaces; "*": all'),
@@ -86,10 +85,7 @@ export function namesOf({ nameTemplate }: Role, random: Random, nowMs: number): 
   return new AccountNames(nameTemplate || DEFAULT_NAME_TEMPLATE, random, 63, () => nowMs);
 }
 
-/**
- * Parses the rules for the Kubernetes role that is generated for each lease.
- * @throws StrongroomError `request.invalid`
- */
+/** Parses the rules for the Kubernetes role of each lease. @throws StrongroomError `request.invalid` */
 export async function rulesOf({ generatedRoleRules }: Role): Promise<readonly Payload[]> {
   const what = "failed to parse 'generated_role_rules'";
   const { rules } = await objectIn(generatedRoleRules, what);

@@ -23,10 +23,7 @@ const TIMEOUT_MS = 20_000;
 /** The shortest lifetime that Kubernetes allows for a token. */
 const TOKEN_MIN_MS = 600_000;
 
-/**
- * The lease of a Kubernetes token. Revoking it deletes the service account that was created for it, which invalidates
- * the token.
- */
+/** The lease of a Kubernetes token. Revoking it deletes its own service account, which invalidates the token. */
 export const tokenLease = (outside: Reach): TypedLeaseKind<CreatedObjects> => ({
   server: (data) => data.cluster ?? 'cluster',
   needs: [recordKinds.config, recordKinds.made],

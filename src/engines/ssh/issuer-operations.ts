@@ -308,10 +308,7 @@ function defaultIssuer(): readonly Operation[] {
   ];
 }
 
-/**
- * The operations that return the issuers' public keys. They need no token, because a host reads them during setup,
- * before it has one.
- */
+/** The operations that return the issuers' public keys. They need no token, because a new host has none yet. */
 function publicKeys(): readonly Operation[] {
   const shared = {
     engine,

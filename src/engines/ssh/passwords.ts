@@ -145,10 +145,7 @@ function isHostOf({ cidrList, excludeCidrList }: Role, address: string): boolean
   return isIn(cidrList) && !isIn(excludeCidrList);
 }
 
-/**
- * The operation with which a host verifies a one-time password. It needs no token, because knowing the password is
- * proof enough.
- */
+/** The operation with which a host verifies a one-time password. Knowing the password replaces a token. */
 function verify(): Operation {
   return defineOperation({
     name: 'ssh.verifyPassword',

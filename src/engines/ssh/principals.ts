@@ -61,9 +61,7 @@ function isHostIn(name: string, domain: string, role: Role): boolean {
   );
 }
 
-/**
- * Splits a role's list of principals, and fills in its identity templates. A template without a value allows nobody.
- */
+/** Splits a role's principals, and fills in its identity templates. A template without a value allows nobody. */
 function filledParts(text: string, role: Role, identity: Identity): readonly string[] {
   const mayList = role.allowCommasInIdentityTemplates;
   return partsOf(text).flatMap((part) => {
@@ -73,9 +71,7 @@ function filledParts(text: string, role: Role, identity: Identity): readonly str
   });
 }
 
-/**
- * Whether a template's value is a plain name. Hosts treat "*" and "?" as patterns, and a comma begins the next name.
- */
+/** Whether a template's value is one plain name. Hosts treat "*" and "?" as patterns, and "," as a separator. */
 function isOneName(value: string, mayList: boolean): boolean {
   return value !== '' && !/[*?{}\p{Cc}]/u.test(value) && (mayList || !value.includes(','));
 }

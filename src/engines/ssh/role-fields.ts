@@ -1,4 +1,5 @@
 import { type FieldSpec, type MessageOf, type MessageSpec, message } from '../../vault/index.ts';
+import { flag, jsonOrText } from '../common-fields.ts';
 
 /** Over HTTP, a role returns a field only if it belongs to the role's key type. */
 function onlyFor(keyType: string, field: FieldSpec): FieldSpec {
@@ -15,7 +16,6 @@ function only(keyType: string, fields: MessageSpec): MessageSpec {
   );
 }
 
-const flag = (about: string) => ({ type: 'bool', about }) as const;
 const texts = (about: string) => ({ type: 'string', max: 65_536, about }) as const;
 
 const shared = {
@@ -100,7 +100,7 @@ export const listedRole = message('SshListedRole', {
 
 /** Converts `allowed_user_key_lengths` from an HTTP request, where each length is a number or a list of numbers. */
 function lengthsSent(sent: unknown): unknown {
-  const input = typeof sent === 'string' && sent.trim().startsWith('{') ? parsed(sent) : sent;
+  const input = typeof sent === 'string' && sent.trim().startsWith('{') ? jsonOrText(sent) : sent;
   if (typeof input !== 'object' || input === null || Array.isArray(input)) return input ?? {};
   return Object.fromEntries(
     Object.entries(input).map(([type, lengths]) => [type, String(lengths)]),
@@ -113,12 +113,4 @@ function keyLengths(shown: Readonly<Record<string, string>>): unknown {
 
 export function lengthsIn(text: string): readonly number[] {
   return text.split(',').map(Number);
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
 }

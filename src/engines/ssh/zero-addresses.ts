@@ -17,10 +17,7 @@ export function zeroAddressRoles(c: ReadsMount): readonly string[] {
   return setting.read(c)?.roles ?? [];
 }
 
-/**
- * Removes a deleted role from the zero-address roles, because a new role of the same name must be limited to its own
- * networks.
- */
+/** Removes a deleted role from the zero-address roles, so that a new one of the same name doesn't inherit that. */
 export function dropZeroAddress(c: WritesMount, name: string): void {
   const names = zeroAddressRoles(c);
   if (names.includes(name)) setting.write(c, { roles: names.filter((one) => one !== name) });

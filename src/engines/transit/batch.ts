@@ -47,9 +47,7 @@ export const partialFailure = {
   },
 } as const satisfies MessageSpec;
 
-/**
- * Returns an error status for a batch with failed items, because clients only check the results for errors after one.
- */
+/** Returns an error status for a batch with failed items, because only then clients check the results. */
 export function statusOfBatch(
   answer: Payload,
   { partialFailureResponseCode: wanted }: Payload,

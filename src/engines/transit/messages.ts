@@ -33,10 +33,7 @@ export const associatedData = {
   max: DATA_BYTES_MAX,
   about: 'Data that is authenticated with the message, but not encrypted',
 } as const;
-/**
- * The request field with the plaintext. It is optional, so that an empty message differs from a missing one and can be
- * encrypted.
- */
+/** The request field with the plaintext. It is optional, so that an empty message differs from a missing one. */
 export const plaintext = {
   type: 'bytes',
   optional: true,

@@ -24,10 +24,7 @@ export type TlsMode = 'false' | 'true' | 'skip-verify' | 'preferred';
 
 const PORT = 3306;
 const TLS_MODES: readonly string[] = ['false', 'true', 'skip-verify', 'preferred'];
-/**
- * Options of Go's MySQL driver that are accepted and ignored. The vault has its own settings for those that matter
- * here.
- */
+/** Options of Go's MySQL driver that are ignored. The vault has its own settings for those that matter. */
 const IGNORED = new Set(
   `allowAllFiles allowCleartextPasswords allowFallbackToPlaintext allowNativePasswords allowOldPasswords charset
   checkConnLiveness clientFoundRows collation columnsWithAlias compress connectionAttributes interpolateParams loc
@@ -70,10 +67,7 @@ export function withoutPassword(text: string): string {
   return `${before.slice(0, colon)}:*****${text.trim().slice(end)}`;
 }
 
-/**
- * Splits a MySQL address into its parts. The last "/" begins the name of the database, because the password may contain
- * others.
- */
+/** Splits a MySQL address. The last "/" begins the database's name, because the password may contain others. */
 function partsOf(text: string) {
   const slash = text.lastIndexOf('/');
   if (slash < 0 || /^\w+:\/\//.test(text)) return refuse();

@@ -116,10 +116,7 @@ export class MysqlConnections implements AsyncDisposable {
     return `${what} at database ${JSON.stringify(this.#settings.name)}`;
   }
 
-  /**
-   * Runs work with a connection from the pool.
-   * @throws StrongroomError `request.overloaded` if no connection is free in time.
-   */
+  /** Runs work with a pooled connection. @throws StrongroomError `request.overloaded` if none is free in time. */
   #using<T>(
     what: string,
     signal: AbortSignal,
@@ -157,10 +154,7 @@ export class MysqlConnections implements AsyncDisposable {
     }
   }
 
-  /**
-   * Takes a connection from the pool. A used one is tested first, because the server or a firewall may have closed it
-   * while it was idle.
-   */
+  /** Takes a connection from the pool, and tests a used one, because a server or firewall may have closed it. */
   async #ready(pool: Pool, signal: AbortSignal): Promise<PoolConnection> {
     for (;;) {
       signal.throwIfAborted();
@@ -231,10 +225,7 @@ export class MysqlConnections implements AsyncDisposable {
     return pool;
   }
 
-  /**
-   * Tries the servers in order, and uses the first that works. It stops if one rejects the login, because the others
-   * would too.
-   */
+  /** Uses the first server that works. It stops if one rejects the login, because the others would too. */
   async #first<T>(attempt: (host: MysqlHost) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const host of this.#hosts) {

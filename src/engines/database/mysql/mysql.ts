@@ -215,10 +215,7 @@ class MysqlDatabase implements Database {
     await this.#connections.run(what, [statement], signal);
   }
 
-  /**
-   * Runs the statements of a password change one by one. Each commits by itself, so the password may have changed when
-   * a later one fails.
-   */
+  /** Runs the statements of a password change. Each commits, so the password may have changed if one fails. */
   async #runEach(what: string, statements: readonly string[], signal: AbortSignal): Promise<void> {
     let done = 0;
     try {
@@ -246,9 +243,7 @@ class MysqlDatabase implements Database {
     return account.slice(account.lastIndexOf('@') + 1);
   }
 
-  /**
-   * Returns the authentication method of a MariaDB account, if a plain password change would reset it to the default.
-   */
+  /** Returns a MariaDB account's authentication method, if a plain password change would reset it. */
   async #methodOf(
     username: string,
     host: string,

@@ -78,10 +78,7 @@ async function lock(
   }
 }
 
-/**
- * Whether the vault's account has the privilege `PROCESS`. Without it, the process list shows only that account's own
- * sessions.
- */
+/** Whether the vault's account has the privilege `PROCESS`, without which it only sees its own sessions. */
 async function seesAllSessions(
   connections: MysqlConnections,
   signal: AbortSignal,

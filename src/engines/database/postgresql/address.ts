@@ -21,10 +21,7 @@ export interface PostgresAddress {
 const PORT = 5432;
 const CHANNEL_BINDINGS = ['disable', 'prefer', 'require'];
 const SSLMODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
-/**
- * The address parameters that name certificate files. They are rejected, because any node can become the leader, so
- * certificates belong in the configuration.
- */
+/** Address parameters that name certificate files. They are rejected, because any node can become the leader. */
 const FILES = ['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'passfile', 'service'];
 /**
  * Address parameters of libpq and pgx that are accepted and ignored. The vault has its own limits, and always looks for
@@ -38,10 +35,7 @@ const IGNORED: ReadonlySet<string> = new Set(
   tcp_user_timeout`.split(/\s+/),
 );
 
-/**
- * Parses a PostgreSQL connection address.
- * @throws StrongroomError `request.invalid` without the address, which may contain a password.
- */
+/** Parses a PostgreSQL address. @throws StrongroomError without the address, which may contain a password. */
 export function readAddress(text: string, isEscaped = true): PostgresAddress {
   if (text.trim() === '') throw invalidRequest('connection_url is missing');
   const parsed = /^postgres(?:ql)?:\/\//.test(text.trim())

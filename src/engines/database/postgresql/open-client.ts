@@ -27,11 +27,7 @@ export class ClientOpener {
     this.address = readAddress(details.connectionUrl, !details.disableEscaping);
   }
 
-  /**
-   * Connects to one server.
-   * @returns the client, and the options with which a pool can open more.
-   * @throws the driver's error.
-   */
+  /** Connects to one server. Returns the client, and the options for a pool. @throws the driver's error. */
   async open(host: Target, login: Login, database?: string) {
     const { sslmode } = this.address;
     this.#reach?.require(host.host);
@@ -108,9 +104,7 @@ export class ClientOpener {
     };
   }
 
-  /**
-   * Provides a socket that only connects to allowed addresses, because the driver has no option for resolving names.
-   */
+  /** Provides a socket that only reaches allowed addresses, because the driver has no option for name lookups. */
   #socketOptions(): Pick<pg.ClientConfig, 'stream'> {
     if (this.#reach === undefined) return {};
     const { lookup } = this.#reach;

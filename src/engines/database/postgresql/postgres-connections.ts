@@ -25,10 +25,7 @@ export class PostgresConnections implements AsyncDisposable {
   readonly #opener: ClientOpener;
   /** The connection's name in quotes, for error messages. */
   readonly #name: string;
-  /**
-   * Limits the number of concurrent queries. The driver's own queue is not used, because it has the same timeout as a
-   * connection attempt.
-   */
+  /** Limits concurrent queries. The driver's own queue would have the same timeout as a connection attempt. */
   readonly #semaphore: Semaphore;
   /** The servers, with the one in use first. A new password is tested there, because replicas may get it later. */
   #hosts: readonly Target[];
@@ -177,10 +174,7 @@ export class PostgresConnections implements AsyncDisposable {
     return pool;
   }
 
-  /**
-   * Tries the servers in order, and uses the first that works. It stops if one rejects the login, because the others
-   * would too.
-   */
+  /** Uses the first server that works. It stops if one rejects the login, because the others would too. */
   async #first<T>(attempt: (host: Target) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const host of this.#hosts) {
@@ -210,9 +204,7 @@ async function requireWritable(client: pg.Client): Promise<void> {
 /** The time of the last answer on each connection. */
 const answeredAt = new WeakMap<pg.PoolClient, number>();
 
-/**
- * Takes a connection from the pool. An idle one is tested first, because the server or a firewall may have closed it.
- */
+/** Takes a connection from the pool, and tests an idle one, because a server or firewall may have closed it. */
 async function readyClient(pool: pg.Pool, signal: AbortSignal): Promise<pg.PoolClient> {
   for (;;) {
     signal.throwIfAborted();

@@ -22,9 +22,7 @@ const RULES = {
   hasHashes: false,
   runsComments: false,
 } as const;
-/**
- * The separator between SQL statements. It begins with a line break, which ends a comment at the end of a statement.
- */
+/** The separator between SQL statements. Its line break ends a comment at the end of a statement. */
 const NEXT = '\n;\n';
 const TIME = '2006-01-02 15:04:05-0700';
 /** The timeout for creating or removing a batch of logins. The server cancels each single statement earlier. */

@@ -77,9 +77,7 @@ export async function removeLoginBy(
   });
 }
 
-/**
- * Looks up logins by name. It waits for the lock on grants, so that logins that are just being created are found too.
- */
+/** Looks up logins by name. It waits for the lock on grants, to find those that are just being created too. */
 async function find(query: Query, names: readonly string[]): Promise<readonly FoundLogin[]> {
   const rows =
     await query(`${GRANT_LOCK}; SELECT r.rolname::text AS name, r.oid AS id, current_database()::text AS here,
@@ -148,19 +146,13 @@ async function isStillIn(query: Query, { id }: FoundLogin): Promise<boolean> {
   return rows.length > 0;
 }
 
-/**
- * Returns the SQL that ends the sessions of logins. It avoids the view `pg_stat_activity`, which reads all roles to add
- * their names.
- */
+/** The SQL that ends the sessions of logins. It avoids `pg_stat_activity`, which reads the names of all roles. */
 function endSessions(logins: readonly FoundLogin[]): string {
   const ids = logins.map(({ id }) => id).join(', ');
   return `SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity(NULL) WHERE usesysid IN (${ids})`;
 }
 
-/**
- * Returns the SQL that makes the vault's account a member of roles, because only a member may end their sessions and
- * take over what they own.
- */
+/** The SQL that makes the vault's account a member of roles, to end their sessions and take over their objects. */
 function grant(names: readonly string[]): string {
   return `GRANT ${names.map(quotedName).join(', ')} TO CURRENT_USER`;
 }

@@ -3,10 +3,7 @@ import { statementsIn } from '../statement-fields.ts';
 
 /** The default ACL rules, which allow reading all keys. Vault uses the same for a role without rules. */
 const DEFAULT_RULES = ['~*', '+@read'];
-/**
- * ACL rules that a role may not contain, because only the vault sets passwords and switches logins on or off. `nopass`
- * would admit anybody.
- */
+/** ACL rules that a role may not contain, because only the vault sets passwords. `nopass` would admit anybody. */
 const ABOUT_LOGINS = /^(?:off|nopass|reset|resetpass)$|^[<>#!]/i;
 
 /**

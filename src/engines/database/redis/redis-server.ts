@@ -37,11 +37,7 @@ export class RedisServer implements Disposable {
     this.#login = login;
   }
 
-  /**
-   * Sends a command to Redis.
-   * @param words parts of the command that are safe to show, see `failureOf`.
-   * @throws StrongroomError
-   */
+  /** Sends a command to Redis. @param words its parts that are safe to show. @throws StrongroomError */
   async send(
     what: string,
     command: readonly string[],

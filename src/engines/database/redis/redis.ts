@@ -133,10 +133,7 @@ class RedisDatabase implements Database {
     }
   }
 
-  /**
-   * Copies a login to servers that lack it, for example after a restart. Nothing else is renewed, because Redis logins
-   * have no expiry date.
-   */
+  /** Copies a login to Redis servers that lack it, such as after a restart. There is no expiry date to extend. */
   async renewLogin(
     { username }: Pick<NewLogin, 'username'>,
     _: readonly string[],
@@ -237,10 +234,7 @@ class RedisDatabase implements Database {
     return `${what} at database ${JSON.stringify(this.#name)}`;
   }
 
-  /**
-   * Runs work on every Redis server, and requires all of them to succeed.
-   * @throws StrongroomError if any server fails.
-   */
+  /** Runs work on every Redis server. @throws StrongroomError if any of them fails. */
   async #onEach(what: string, work: (server: RedisServer) => Promise<void>): Promise<void> {
     const { away, done, why } = await this.#all(work);
     if (away.length === 0) return;
@@ -263,10 +257,7 @@ class RedisDatabase implements Database {
     return away;
   }
 
-  /**
-   * Runs work on all Redis servers at the same time, so that a slow one doesn't hold up the others.
-   * @throws StrongroomError for a refusal.
-   */
+  /** Runs work on all Redis servers at once, so that a slow one holds up no other. Throws if one refuses. */
   async #all(work: (server: RedisServer) => Promise<void>) {
     const away: string[] = [];
     const reasons = new Set<string>();

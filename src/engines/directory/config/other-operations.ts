@@ -45,10 +45,7 @@ export function getConfig(): Operation {
   });
 }
 
-/**
- * Deletes the directory's configuration. This is rejected while the vault manages accounts, because it could no longer
- * remove or rotate them.
- */
+/** Deletes the directory's configuration, unless the vault still has accounts to remove or rotate there. */
 export function deleteConfig(directories: Directories): Operation {
   return defineOperation({
     name: 'directory.deleteConfig',

@@ -119,10 +119,7 @@ async function put(directories: Directories, c: ProcedureContext, request: Confi
   return { warnings: [...warningsOfSettings(settingsOf(wanted, login)), ...stored.warnings] };
 }
 
-/**
- * How many temporary accounts are looked up at a new address. One is not enough, because some may have been removed by
- * hand.
- */
+/** How many temporary accounts are looked up at a new address, because some may have been removed by hand. */
 const LOOKUPS_MAX = 20;
 
 /**

@@ -39,10 +39,7 @@ export class LdifTemplate {
     this.#template = this.#read(() => new GoTemplate(text, functions));
   }
 
-  /**
-   * Fills in the template, and parses the result.
-   * @throws StrongroomError `request.invalid` if the result is not valid LDIF.
-   */
+  /** Fills in the template. @throws StrongroomError `request.invalid` if the result is not valid LDIF. */
   fill(data: LdifData): readonly LdifRecord[] {
     if ([data.username, data.password ?? '', data.displayName].some(hasMarks))
       throw invalidRequest('Cannot fill the LDIF: a name has invalid characters');

@@ -86,10 +86,7 @@ export class LdifValue {
     return name;
   }
 
-  /**
-   * Whether the value looks like a distinguished name, such as that of a group's member:
-   * "cn={{.Username}},ou=people,dc=example".
-   */
+  /** Whether the value looks like a distinguished name, such as "cn={{.Username}},ou=people,dc=example". */
   #isName(): boolean {
     return (
       this.#parts.some((one) => one.isInserted) &&

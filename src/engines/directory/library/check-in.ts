@@ -97,10 +97,7 @@ function hasIt({ caller }: ProcedureContext, { entityId, token }: CheckOut): boo
   return isSameSecret(token, caller.hash) || (entityId !== '' && entityId === caller.identity?.id);
 }
 
-/**
- * Returns one borrowed account. It becomes available only after its password has changed, so that the last borrower
- * doesn't know it.
- */
+/** Returns a borrowed account. It is only available after a rotation, so that the borrower loses access. */
 async function returnAccount(
   parts: Parts,
   c: ProcedureContext,

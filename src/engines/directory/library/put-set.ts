@@ -107,20 +107,14 @@ export function putSet(parts: Parts): Operation {
   });
 }
 
-/**
- * Returns the library as it was, without the accounts that a failed request added. Accounts that it removed stay
- * removed.
- */
+/** Returns the library without the accounts that a failed request added. Those that it removed stay removed. */
 function withoutAdded(before: AccountSet, wanted: MessageOf<typeof setFields>): AccountSet {
   const stays = new Set(wanted.serviceAccountNames.map(accountKey));
   const stored = before.serviceAccountNames.filter((one) => stays.has(accountKey(one)));
   return { ...before, serviceAccountNames: stored };
 }
 
-/**
- * Removes an account from the vault's management.
- * @throws StrongroomError `request.invalid` if the account is checked out.
- */
+/** Stops managing a library's account. @throws StrongroomError `request.invalid` if it is checked out. */
 export function dropAccount(
   c: WritesMount,
   username: string,
@@ -150,10 +144,7 @@ function check({ serviceAccountNames, ttlMs, maxTtlMs }: MessageOf<typeof setFie
     );
 }
 
-/**
- * Looks up the distinguished names of a library's new accounts before anything is written.
- * @throws StrongroomError `request.invalid` if one does not exist.
- */
+/** Looks up the entries of a library's new accounts. @throws StrongroomError `request.invalid` if one is missing. */
 async function find(
   parts: Parts,
   c: ProcedureContext,

@@ -68,10 +68,7 @@ async function apply(
   }
 }
 
-/**
- * Adds an entry. OpenLDAP stores a password as it is written, so the entry gets a hash first, and the server then
- * creates its own.
- */
+/** Adds an entry with a hashed password first, because OpenLDAP stores a password as it is written. */
 async function add(
   client: Client,
   form: PasswordForm,

@@ -67,10 +67,7 @@ export class Directory implements AsyncDisposable {
     await this.#send('Cannot log in', signal, () => Promise.resolve());
   }
 
-  /**
-   * Looks up the distinguished name of an account.
-   * @throws StrongroomError `request.invalid` if there is none with this name, or several.
-   */
+  /** Looks up an account's distinguished name. @throws StrongroomError `request.invalid` unless exactly one fits. */
   async find(account: AccountRef, signal: AbortSignal): Promise<string> {
     return await this.#send('Cannot look for the account', signal, (client) =>
       this.#find(client, account),
@@ -254,9 +251,7 @@ function one([entry, ...others]: readonly Entry[], what: string, where: string):
   return entry.dn;
 }
 
-/**
- * Interprets a failed login: whether the password was wrong or not checked; undefined if the directory didn't answer.
- */
+/** Interprets a failed login as a wrong or an unchecked password; undefined if the directory didn't answer. */
 function answerOf(error: unknown): LoginAnswer | undefined {
   const code = causeCodeOf(error);
   if (code === resultCodes.invalidCredentials) return isRestricted(error) ? 'undecided' : 'refused';

@@ -17,10 +17,7 @@ export interface PasswordForm {
 /** The object id of LDAP's password modify operation (RFC 3062). */
 const PASSWORD_MODIFY = '1.3.6.1.4.1.4203.1.11.1';
 const SALT_BYTES = 16;
-/**
- * The LDAP result codes of servers without the password modify operation. Such servers hash a plain password
- * themselves.
- */
+/** The LDAP result codes of servers without the password modify operation, which hash passwords themselves. */
 const UNKNOWN: ReadonlySet<number | undefined> = new Set([
   resultCodes.protocolError,
   resultCodes.unavailableCriticalExtension,

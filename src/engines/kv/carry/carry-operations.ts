@@ -183,10 +183,7 @@ async function carryOne(
   await carrySecret({ how, from, to, id, nowMs, moveRotation: withRotation }, transact, answer);
 }
 
-/**
- * Moves or copies a limited number of a folder's secrets. Secrets that fail stay where they are, and the others
- * continue.
- */
+/** Moves or copies a limited number of a folder's secrets. Those that fail stay, and the others continue. */
 async function carryFolder(
   context: ProcedureContext,
   carrying: HowCarried,

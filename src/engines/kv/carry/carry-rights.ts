@@ -46,10 +46,7 @@ export function requireCarrying(
   }
 }
 
-/**
- * Whether the caller could see a secret's metadata at the new path. A write counts too, because it returns the custom
- * metadata.
- */
+/** Whether the caller could see a secret's metadata at the new path, also in the response to a write. */
 function wouldSeeMetadata(rights: CallerRights, to: SecretPath): boolean {
   return (
     rights.could(at(to, 'metadata'), 'read') ||

@@ -13,10 +13,7 @@ import {
   settleStaged,
 } from './staging.ts';
 
-/**
- * The most bytes that one transaction of a move or copy writes, including encrypted names. A transaction's limit is 4
- * MiB.
- */
+/** The most bytes that one transaction of a move or copy writes, with encrypted names. The hard limit is 4 MiB. */
 const COST_MAX = 3 * 1024 * 1024;
 const NAME_OVERHEAD = 64;
 
@@ -60,10 +57,7 @@ export async function carrySecret(
   }
 }
 
-/**
- * Signals that a secret is too large for one transaction, so that some of its data has to be copied first. It is not a
- * failure.
- */
+/** Signals that a secret is too large for one transaction, so that some of its data has to be copied first. */
 class TooMuchAtOnce extends Error {}
 
 function finish(
@@ -147,10 +141,7 @@ function stageWithin(
   return done;
 }
 
-/**
- * Whether a version's data has already been copied to the target. It may be gone again, if another secret was created
- * and deleted there meanwhile.
- */
+/** Whether a version's data is at the target. It is lost if another secret was created and deleted there. */
 function isStaged(
   target: Secret<StorageTransaction>,
   storage: StorageTransaction,

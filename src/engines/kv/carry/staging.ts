@@ -26,9 +26,7 @@ interface Loose {
 
 /** How long data that was copied in advance waits for the request's next transaction before it is deleted. */
 const STAGED_MS = 3_600_000;
-/**
- * The most versions whose data is deleted in the same transaction as their secret. More are deleted in the background.
- */
+/** The most versions whose data is deleted together with their secret. More are deleted in the background. */
 const DROPPED_AT_ONCE = 64;
 /** A deadline in the past, so that the record is processed at once. */
 const DUE = 1;
@@ -56,10 +54,7 @@ export function settleStaged(storage: StorageTransaction, { mount, path }: Secre
     storage.put(mount.area(kinds.loose), segments, encodeRecord(loose), { expiresAtMs: DUE });
 }
 
-/**
- * Checks that the data staged at a path belongs to this request.
- * @throws StrongroomError `store.conflict` if another request copies data to the same path.
- */
+/** Rejects a move or copy while another request stages data at its target. @throws StrongroomError `store.conflict` */
 export function requireOwnStage(
   storage: StorageTransaction,
   { mount, path }: SecretLocation,

@@ -17,10 +17,7 @@ import type { SecretRecord, StoredVersion, VersionRecord } from '../secret-recor
 import { DROPS_MAX } from '../write-version.ts';
 import { changedHere, Origins } from './origins.ts';
 
-/**
- * The number of the record kind for the origins of imported secrets, in addition to `kinds`. It is stored on disk, so
- * never change it.
- */
+/** The number of the record kind for origins of imported secrets. It is stored on disk, so never change it. */
 const ORIGIN = 16;
 export const origins = new Origins(ORIGIN);
 
@@ -43,10 +40,7 @@ interface ImportedSecret {
 
 type Target = Secret<StorageTransaction>;
 
-/**
- * Imports a secret, so that it equals the one in the other vault.
- * @throws StrongroomError `kv.changed-here`, `request.invalid`
- */
+/** Makes a secret equal to the one in another vault. @throws StrongroomError `kv.changed-here`, `request.invalid` */
 export function importSecret(context: WriteContext, request: ImportedSecret): void {
   const { storage, mount } = context;
   const { path, versions, customMetadata } = request;

@@ -21,10 +21,7 @@ import { writerOf } from '../writers.ts';
 
 type GetRequest = MessageOf<typeof messages.getRequest>;
 
-/**
- * The operation that reads a version of a secret.
- * @param rotator readers may have to wait for one of its rotations to finish.
- */
+/** The operation that reads a version of a secret. It may have to wait for a rotation to finish. */
 export function getSecret(rotator: PasswordRotator): Operation {
   return defineOperation({
     name: 'kv.get',

@@ -36,10 +36,7 @@ export function withValues(data: string, { values }: RotatedValues): string {
   return withFields(data, JSON.stringify(values));
 }
 
-/**
- * Writes rotated values as a new version of the secret.
- * @param isChanging whether only some consumers can read it so far.
- */
+/** Writes rotated values as a new version of the secret. With `isChanging`, only some consumers read it. */
 export function publish(
   storage: StorageTransaction,
   location: SecretRef,

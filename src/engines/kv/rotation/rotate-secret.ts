@@ -53,10 +53,7 @@ async function rotateWhenDue(
   if (isReady) await worked(parts, c, path, state, () => goOn(parts, c, account));
 }
 
-/**
- * Continues a secret's rotation. The previous value is retired first, because the next change would overwrite its
- * record.
- */
+/** Continues a secret's rotation. It retires the previous value first, because the next change would lose it. */
 async function goOn(
   parts: RotationParts,
   c: SecretRotationContext,

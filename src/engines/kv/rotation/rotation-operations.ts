@@ -50,10 +50,7 @@ import { defaultPasswordPolicy } from './secret-account.ts';
 
 const location = messages.pathRequest;
 const ROTATION = '{mount}/rotation/{path}';
-/**
- * The path that runs a rotation. It differs from that of the settings, so that a policy can allow the one without the
- * other.
- */
+/** The path that runs a rotation. It is separate, so that a policy can allow this without changes of settings. */
 const ROTATE = '{mount}/rotate/{path}';
 const KEY_BYTES = 32;
 
@@ -150,10 +147,7 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
   });
 }
 
-/**
- * Requires a secret with a canary to retain two versions, because during a trial the other consumers read the previous
- * one.
- */
+/** Requires a secret with a canary to retain two versions, because most consumers read the previous one. */
 function requireTwoVersions({ storage, mount }: WriteContext, path: string): void {
   const own = new Secret(storage, mount, path).requireRecord();
   if (settingsInForce(own, readConfig(storage, mount)).maxVersions < 2)

@@ -26,9 +26,7 @@ import {
   valuesOf,
 } from './rotation-records.ts';
 
-/**
- * The shortest grace period. It is more than 0, so that a crash during a change leaves a record of the previous value.
- */
+/** The shortest grace period. It is not 0, so that a crash in a change leaves a record of the previous value. */
 const GRACE_MS_MIN = 1_000;
 const LENGTH = 32;
 /** The wake-up time with which the rotator marks a change that has begun. */

@@ -7,6 +7,7 @@ import {
   type Operation,
   revision,
 } from '../../../vault/index.ts';
+import { flag, texts } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { requireIssuer } from '../issuers.ts';
 import { mount } from '../messages.ts';
@@ -14,9 +15,7 @@ import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
 import { requireRole } from '../roles.ts';
 import { clusterConfig } from '../urls.ts';
 
-const flag = (about: string) => ({ type: 'bool', about }) as const;
 const text = (about: string) => ({ type: 'string', max: 256, about }) as const;
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 const fields = {
   enabled: flag('Whether ACME clients are served'),

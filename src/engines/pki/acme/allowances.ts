@@ -14,11 +14,7 @@ const ASKERS_MAX = 10_000;
 export class Allowances {
   readonly #left = new RecentCache<string, { left: number; atMs: number }>({ sizeMax: ASKERS_MAX });
 
-  /**
-   * Counts one write against a rate limit.
-   * @param who identifies the clients that share the limit.
-   * @throws AcmeProblem `rateLimited`
-   */
+  /** Counts one write against the rate limit of the clients that `who` names. @throws AcmeProblem `rateLimited` */
   take(who: string, { atOnce, perHour }: Allowance, nowMs: number): void {
     const known = this.#left.get(who) ?? { left: atOnce, atMs: nowMs };
     const sinceMs = Math.max(0, nowMs - known.atMs);

@@ -10,10 +10,7 @@ import { AcmeProblem, malformed } from './problem.ts';
 import { accountOf } from './sender.ts';
 import type { AcmeReply, AcmeRequest } from './serve.ts';
 
-/**
- * The most challenges of one account that can be in validation or wait for a retry at the same time. The leader has
- * capacity for several such accounts.
- */
+/** The most pending challenges of one ACME account. The leader has capacity for several such accounts. */
 const UNDER_WAY_MAX = 250;
 const ID = /^[0-9a-f-]{36}$/;
 
@@ -66,10 +63,7 @@ export async function challenge(r: AcmeRequest): Promise<AcmeReply> {
   });
 }
 
-/**
- * Limits an account's pending challenges. It counts them in a separate transaction, so that concurrent challenges don't
- * conflict.
- */
+/** Limits an account's pending challenges, in a separate transaction so that concurrent ones don't conflict. */
 async function requireFewUnderWay(r: AcmeRequest, accountId: string): Promise<void> {
   const names = await r.transact((at) =>
     someNames(at, 'acmeValidation', [accountId], UNDER_WAY_MAX),

@@ -47,9 +47,7 @@ function stored(at: ReadIn, serial: string) {
   return found && { ...found, der: new Uint8Array(Buffer.from(found.certificate, 'base64')) };
 }
 
-/**
- * The revocation reasons that a certificate's holder may state. The others are for authorities, or undo a revocation.
- */
+/** The revocation reasons that a holder may state. The others are for authorities, or undo a revocation. */
 const REASONS = [0, 1, 3, 4, 5, 9] as const;
 
 /** Revokes a certificate for the account that ordered it, or for the holder of its key (RFC 8555 7.6). */

@@ -38,9 +38,7 @@ export function directoryPath({ issuerRef, role }: DirectoryRef): string {
   return `${parts.join('')}acme`;
 }
 
-/**
- * Joins issuer and role to the id of an ACME directory. It is unambiguous, because names of issuers can't contain ":".
- */
+/** Joins issuer and role to an ACME directory's id, which is unambiguous because issuer names have no ":". */
 export const directoryId = ({ issuerRef, role }: DirectoryRef): string => `${issuerRef}:${role}`;
 
 /**
@@ -98,9 +96,7 @@ const anyName: Role = {
   requireCn: false,
 };
 
-/**
- * Limits a role to server certificates for ACME, because a challenge only proves control of a server with that name.
- */
+/** Limits a role to server certificates for ACME, because a challenge only proves control of a server. */
 function asServed<Rules extends Role>({ allowRoleExtKeyUsage }: AcmeConfig, role: Rules): Rules {
   if (allowRoleExtKeyUsage) return role;
   return {

@@ -27,9 +27,7 @@ export const openOrdersOf = (accountId: string): string => `open orders ${accoun
 /** The requester for ACME orders. It has no identity, so a role's templates that depend on one allow no names. */
 export const nobody: Requester = { displayName: '', identity: undefined };
 
-/**
- * The holder that is stored with an ACME account's certificates. Only this account may revoke them without their key.
- */
+/** The holder that is stored with an ACME account's certificates. Only it may revoke them without their key. */
 export const holderOf = (accountId: string): string => `ACME account ${accountId}`;
 
 /** Creates an order (RFC 8555 7.4). */

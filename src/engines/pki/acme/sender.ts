@@ -57,10 +57,7 @@ function accountAt(at: ReadIn, directory: Directory, kid: string): Account {
 
 const ID = /^[0-9a-f-]{36}$/;
 
-/**
- * Reads a valid ACME account.
- * @throws AcmeProblem if the account does not exist, was deactivated, or lacks a required external account.
- */
+/** Reads an ACME account. @throws AcmeProblem if it is unknown, deactivated, or lacks a required binding. */
 export function requireAccount(at: ReadIn, directory: Directory, id: string): Account {
   const record = ID.test(id) ? readRecord<AccountRecord>(at, 'acmeAccount', [id]) : undefined;
   if (record === undefined || record.directory !== directory.id) throw noAccount();

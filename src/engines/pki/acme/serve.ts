@@ -70,10 +70,7 @@ export interface Memory {
 
 type Answer = { status: number; type: string; headers: Record<string, string>; body: string };
 
-/**
- * Verifies and answers a signed ACME request that only reads.
- * @param below the rest of the URL, after the directory's.
- */
+/** Verifies and answers a signed ACME request that only reads. `below` is its URL after the directory's. */
 export async function answerRead(
   c: ReadContext,
   request: AsSent,

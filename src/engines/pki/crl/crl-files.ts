@@ -47,10 +47,7 @@ export class CrlFiles {
   }
 }
 
-/**
- * Finds the stored complete or delta list. Without delta lists, the complete one is returned instead, because clients
- * request both.
- */
+/** Finds a stored list. Without delta lists, the complete one serves as both, because clients request both. */
 function listOf(at: ReadIn, crlId: string, kind: 'complete' | 'delta'): SignedList | undefined {
   const { complete, delta } = readCrlState(at, crlId);
   return kind === 'complete' || !crlConfig(at).enableDelta ? complete : delta;

@@ -6,10 +6,7 @@ import { crlConfig } from './crl-config.ts';
 import { readCrlState } from './crl-state.ts';
 import { scheduleCrl } from './schedule-crl.ts';
 
-/**
- * The background job that builds a revocation list when it is due. A revocation in the meantime changes the record,
- * which makes it due again.
- */
+/** The background job that builds a due revocation list. A revocation in the meantime makes it due again. */
 export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '']) => {
   const nextMs = await buildCrl(c, crlId);
   await c.settle((storage) => {
@@ -19,9 +16,7 @@ export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '
   });
 };
 
-/**
- * The size in bytes of the longest revocation list that is rebuilt during a request, which takes a few milliseconds.
- */
+/** The size of the longest revocation list that is rebuilt during a request, which takes a few milliseconds. */
 const SHORT_BYTES = 16 * 1024;
 /** The most pending revocations that a request adds to a revocation list itself. */
 const FEW = 32;

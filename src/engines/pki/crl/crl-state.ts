@@ -98,10 +98,7 @@ export function deleteSeries(at: WriteIn, crlId: string, series: number): void {
   at.storage.deleteBelow(at.mount.area(kinds.crlPart), [crlId, String(series)]);
 }
 
-/**
- * The name of the pending change that says that expired entries were tidied up. Other pending changes have a serial
- * number as their name.
- */
+/** The name of the pending change for entries that were tidied up. Others are named by their serial number. */
 export const TIDIED = 'tidied';
 
 export const deleteNewRevocation = (at: WriteIn, crlId: string, name: string): void =>

@@ -44,10 +44,7 @@ interface ListContent {
 
 const VERSION_2 = integer(1);
 
-/**
- * Signs a revocation list.
- * @returns the bytes before and after its entries, because a long list is never stored as a whole.
- */
+/** Signs a revocation list, and returns the bytes around its entries, because it is never stored as a whole. */
 export async function signList(
   issuer: SigningIssuer,
   { number, baseNumber, thisUpdateMs, nextUpdateMs, entries }: ListContent,

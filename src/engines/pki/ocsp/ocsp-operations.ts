@@ -27,10 +27,7 @@ function rawAnswer(
   };
 }
 
-/**
- * The operations of the OCSP responder. They need no token and run on any node, because everybody who gets a
- * certificate may check it.
- */
+/** The operations of the OCSP responder. They run on any node without a token, so that everybody can check. */
 export function ocspOperations(): readonly Operation[] {
   const responder = new OcspResponder();
   const shared = { access: 'anonymous', engine: 'pki', response } as const;

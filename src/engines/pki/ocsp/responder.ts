@@ -15,10 +15,7 @@ export interface StatusContext {
   readonly nowMs: number;
 }
 
-/**
- * How long a signed OCSP response is reused while the status stays the same. If the response's validity is short, half
- * of that is used instead.
- */
+/** The longest time that a signed OCSP response is reused. It is also limited to half of its validity. */
 const REUSE_MS_MAX = 3_600_000;
 const CACHED_ANSWERS_MAX = 10_000;
 const CACHED_ISSUERS_MAX = 1_000;

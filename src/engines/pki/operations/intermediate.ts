@@ -196,10 +196,7 @@ export const signIntermediate: Operation = defineOperation({
 const LONGER =
   'The certificate outlives its issuer: after that, only those accept it who trust it as a root';
 
-/**
- * Returns the path length for an intermediate authority, which is at most one less than its issuer's.
- * @throws StrongroomError `request.invalid`
- */
+/** Returns an intermediate's path length, which is below its issuer's. @throws StrongroomError `request.invalid` */
 function pathLengthBelow(issuer: Issuer, requested: number | undefined): number | undefined {
   const limit = authorityIn(issuer.certificate.extensions)?.pathLength;
   if (limit === undefined) return requested;

@@ -32,10 +32,7 @@ import { newSerial, shownSerial } from '../serial-number.ts';
 const role = { type: 'string', max: 128, about: 'The role' } as const;
 type LeafRequest = MessageOf<typeof leafFields>;
 
-/**
- * Returns the policy path of an issuing request. If the request names an issuer, it is the path that Vault has for that
- * issuer.
- */
+/** Returns the policy path of an issuing request. If it names an issuer, that is Vault's path for the issuer. */
 function pathBy(step: string) {
   return (request: {
     readonly mount: string;

@@ -73,10 +73,7 @@ export function getCertificate(files: CrlFiles): Operation {
   });
 }
 
-/**
- * Handles the special names that, in place of a serial number, return the default issuer's certificate, chain or
- * revocation list.
- */
+/** Returns the default issuer's certificate, chain or revocation list for a special name in place of a serial. */
 async function ofDefaultIssuer(at: ReadIn, name: string, files: CrlFiles) {
   if (!['ca', 'ca_chain', 'crl', 'delta-crl'].includes(name)) return undefined;
   const issuer = requireIssuer(at, 'default');
@@ -174,10 +171,7 @@ export const readChainFile: Operation = defineOperation({
   },
 });
 
-/**
- * Returns an issuer's certificate as a file. It is empty if the mount has no issuer yet, because clients use this to
- * check for one.
- */
+/** Returns an issuer's certificate as a file. Without an issuer it is empty, which clients use as a check. */
 function issuerFile(at: ReadIn, ref: string, form: string) {
   const isDefault = ref === '' || ref === 'default';
   if (isDefault && issuersConfig(at).defaultId === '') return { type: form === 'pem' ? PEM : DER };

@@ -9,9 +9,7 @@ import type { ScepRequest } from './scep-message.ts';
  * can't be used again. A later renewal with the same request should get a new certificate.
  */
 const REPEATED_MS_MAX = { first: 86_400_000, renewal: 600_000 } as const;
-/**
- * The same time for repeating a request, as a share of the certificate's lifetime, because short ones are renewed soon.
- */
+/** Limits the time for repeating a request to a share of the certificate's life, as short ones are renewed soon. */
 const REPEATED_SHARE = 1 / 4;
 
 /** The certificate that was issued in a SCEP transaction. */

@@ -28,9 +28,7 @@ export interface RegistrationKey {
 }
 
 interface AuthorityRecord {
-  /**
-   * The registration keys in base64, newest first. Devices that know an older certificate can use it until it expires.
-   */
+  /** The registration keys in base64, newest first. Devices can use an older certificate until it expires. */
   readonly keys: readonly { readonly certificate: string; readonly secret: string }[];
   readonly renewAtMs: number;
 }
@@ -48,10 +46,7 @@ type Keys = readonly [RegistrationKey, ...RegistrationKey[]];
 /** Creating a key takes long, so simultaneous requests wait for the same one. */
 const creations = new KeyedMutex();
 
-/**
- * Returns the usable registration keys of an issuer, newest first. Creates a key if there is none, or if all were
- * revoked.
- */
+/** Returns an issuer's usable registration keys, newest first. Creates one if all are missing or revoked. */
 export async function registrationKeys(c: Context, issuerId: string): Promise<Keys> {
   const stored = async () => {
     const [latest, ...others] = await c.transact((storage) =>

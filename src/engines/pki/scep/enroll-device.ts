@@ -157,10 +157,7 @@ async function tokenForCertificate(
   );
 }
 
-/**
- * Returns the vault token for a challenge password, which is either a one-time token as with EST, or a static password
- * that many devices share.
- */
+/** Returns the vault token for a challenge password: a one-time token as with EST, or a shared static password. */
 async function tokenForChallenge(
   c: ProcedureContext,
   { config, challenge }: Enrollment,

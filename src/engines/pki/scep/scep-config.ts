@@ -9,12 +9,11 @@ import {
   revision,
   type StorageView,
 } from '../../../vault/index.ts';
+import { texts } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { mount } from '../messages.ts';
 import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
 import { requireRole } from '../roles.ts';
-
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 const fields = {
   enabled: { type: 'bool', about: 'Whether SCEP clients are served' },

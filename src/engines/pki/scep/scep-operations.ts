@@ -15,9 +15,7 @@ import { kinds } from '../records.ts';
 import { requireRole } from '../roles.ts';
 import { defaultRoleOf, type ScepConfig, scepConfig, scepConfigOperations } from './scep-config.ts';
 
-/**
- * The maximum size of a SCEP message: five times that of a request with a key of 4096 bits and a chain of certificates.
- */
+/** The maximum size of a SCEP message: five times that of a request with a 4096-bit key and a chain. */
 const MESSAGE_BYTES_MAX = 48 * 1024;
 
 const role = {

@@ -41,10 +41,7 @@ export function scheduleTidy(at: WriteIn, config: AutoTidy, nowMs: number): void
   }
 }
 
-/**
- * The background job of a tidy run. It processes a thousand records at a time, so that the leader can do other work in
- * between.
- */
+/** The background job of a tidy run. It processes a thousand records at a time, so that other work can run. */
 export const tidyOn: NonNullable<RecordKind['ended']> = async (c, [name]) => {
   if (name === AUTO) {
     await c.settle((storage) => {
@@ -177,10 +174,7 @@ function forgetCertificate(at: WriteIn, serial: string): void {
     deleteRecord(at, 'latest', [namesId]);
 }
 
-/**
- * Lists the next serial numbers to tidy up, in a separate transaction so that concurrently issued certificates don't
- * conflict with the write.
- */
+/** Lists the next serial numbers to tidy, in a separate transaction so that new certificates cause no conflict. */
 const nextSerials = (c: CrlContext, kind: 'certificate' | 'revocation', after: string) =>
   c.transact((storage) =>
     someSerials({ storage, mount: c.mount }, kind, { after, limit: AT_ONCE }),

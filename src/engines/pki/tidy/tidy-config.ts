@@ -1,11 +1,11 @@
 import type { MessageOf, MessageSpec } from '../../../vault/index.ts';
+import { flag } from '../../common-fields.ts';
 import { shortDuration } from '../crl/crl-config.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-const flag = (about: string) => ({ type: 'bool', about }) as const;
 const duration = (about: string) => ({ type: 'uint64', about }) as const;
 
 /** The kinds of records to clean up, and how long they are stored after their end. */

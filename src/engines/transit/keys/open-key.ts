@@ -31,10 +31,7 @@ export class OpenKey {
     this.record = record;
   }
 
-  /**
-   * Returns a version of the key, from the cache if possible.
-   * @throws StrongroomError `request.invalid` if there is no such version.
-   */
+  /** Returns a version of the key, cached if possible. @throws StrongroomError `request.invalid` if it is missing. */
   version(c: InMount<Pick<StorageView, 'get'>>, name: string, number: number): OpenVersion {
     const open = this.#versions.get(number);
     if (open !== undefined) return open;
@@ -46,10 +43,7 @@ export class OpenKey {
   }
 }
 
-/**
- * Parses a key's record. It must always be this same function, because the storage's cache uses it as a part of its
- * key.
- */
+/** Parses a key's record. It must always be this same function, because the storage's cache is keyed by it. */
 const open = (bytes: Uint8Array): OpenKey => new OpenKey(decodeRecord<KeyRecord>(bytes));
 
 export function readKey(
@@ -92,10 +86,7 @@ export class OpenVersion {
     return this.#cipherKey;
   }
 
-  /**
-   * The version's key for HMACs.
-   * @throws StrongroomError `request.invalid` for a public key from a backup without an HMAC key.
-   */
+  /** The version's key for HMACs. @throws StrongroomError for a restored public key that has none. */
   get hmacKey(): Buffer {
     const { key, hmacKey = key } = this.#record;
     if (hmacKey === undefined) throw invalid('this version has no key for HMACs');

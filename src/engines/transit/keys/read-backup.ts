@@ -137,10 +137,7 @@ function versionOf(type: KeyType, stored: StoredVersion): VersionRecord {
   return { ...common, key, publicKey };
 }
 
-/**
- * Opens a key pair from a backup, and checks that its numbers belong together, because Node only checks the format.
- * @throws if they don't.
- */
+/** Opens a key pair from a backup. Throws if its numbers don't belong together, which Node doesn't check. */
 function openedPair(type: KeyType, stored: StoredVersion): KeyObject {
   if (type === 'ed25519') return openedEd25519(stored);
   return isRsa(type) ? openedRsa(stored) : openedEcdsa(type, stored);

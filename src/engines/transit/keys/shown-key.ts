@@ -76,10 +76,7 @@ type Versions = readonly MessageOf<typeof version>[];
 /** How many versions of a key are read before other work gets a turn on the event loop. */
 const AT_ONCE = 256;
 
-/**
- * Describes a key and its versions for a response.
- * @param by the context whose public key is returned, if the key is a derived Ed25519 key.
- */
+/** Describes a key for a response. For a derived Ed25519 key, it has the public key of the context `by`. */
 export async function shownKey(
   c: Pick<ReadContext, 'storage' | 'mount'>,
   name: string,
@@ -91,10 +88,7 @@ export async function shownKey(
 
 const CHANGED_VERSIONS_MAX = 32;
 
-/**
- * Describes a key after a change, with only its latest versions, because a key may have more than a transaction can
- * read.
- */
+/** Describes a changed key with only its latest versions, because all may be more than a transaction can read. */
 export async function shownChanged(
   c: Pick<ReadContext, 'storage' | 'mount'>,
   name: string,

@@ -60,10 +60,7 @@ export interface WantedForm extends SignatureForm {
   readonly isJws: boolean;
 }
 
-/**
- * Validates the input to sign.
- * @throws StrongroomError `request.invalid` if a digest does not have the length of its hash.
- */
+/** Returns the input to sign. @throws StrongroomError `request.invalid` if a digest has the wrong length. */
 export function requireInput(
   type: KeyType,
   input: Uint8Array | undefined,

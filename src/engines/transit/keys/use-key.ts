@@ -32,10 +32,7 @@ export class KeyInUse {
     return cipherOf(this.record.type) === undefined && this.record.type !== 'hmac' ? 4 : 256;
   }
 
-  /**
-   * Checks that the key supports a use, such as signing.
-   * @throws StrongroomError `request.invalid` if the key does not support this use.
-   */
+  /** Rejects a use that the key doesn't support, such as signing. @throws StrongroomError `request.invalid` */
   require(use: KeyUse): void {
     const { type } = this.record;
     if (isFor(use, this.record)) return;

@@ -19,9 +19,7 @@ interface EncryptRequest {
   readonly batchInput?: readonly unknown[];
 }
 
-/**
- * Runs an operation that encrypts. Any node can run it, unless the message is a sample, which the leader has to record.
- */
+/** Runs an operation that encrypts. Any node can, unless the message is a sample that the leader has to record. */
 export function encryptingRun<Request extends EncryptRequest, Answer extends object>(
   sampling: EncryptionSampling,
   encrypt: (key: KeyInUse, request: Request, signal: Cancellation) => Answer | Promise<Answer>,

@@ -76,10 +76,7 @@ function versionOf(
   return exported(key, record, part, format);
 }
 
-/**
- * Returns the versions of a key that an export request names.
- * @throws StrongroomError `request.invalid` if there is no such version.
- */
+/** Returns the versions that an export names. @throws StrongroomError `request.invalid` if one is missing. */
 export function versionsRequested(
   { latest, minDecryption }: KeyRecord,
   requested: string,

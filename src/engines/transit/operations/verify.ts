@@ -83,9 +83,7 @@ export function verifyOperation(): Operation {
   });
 }
 
-/**
- * How many signatures of a batch are verified at the same time: the number of threads that Node has for cryptography.
- */
+/** How many signatures of a batch are verified at once: the number of threads that Node has for cryptography. */
 const TOGETHER = 4;
 
 type Check = (claim: Claim) => { valid: boolean } | Promise<{ valid: boolean }>;

@@ -12,9 +12,7 @@ import { AcmeProblem } from '../problem.ts';
 import type { Challenged, ChallengeLimits } from './challenged.ts';
 
 const PROTOCOL = 'acme-tls/1';
-/**
- * The object id of the extension that carries the proof of a tls-alpn-01 challenge (id-pe-acmeIdentifier, RFC 8737 3).
- */
+/** The object id of the extension with the proof of a tls-alpn-01 challenge (id-pe-acmeIdentifier, RFC 8737 3). */
 const IDENTIFIER = '1.3.6.1.5.5.7.1.31';
 
 /** Validates a tls-alpn-01 challenge by checking an extension in the server's certificate (RFC 8737 3). */
