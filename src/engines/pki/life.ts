@@ -48,8 +48,8 @@ export function lifeOf(
   },
 ): Life {
   const notBeforeMs = beginOf(role, request, at.nowMs);
-  const { endMs, isUsual, warnings } = endOf(role, request, at);
-  const limited = withinIssuer(endMs, isUsual, at);
+  const { endMs, isDefault, warnings } = endOf(role, request, at);
+  const limited = withinIssuer(endMs, isDefault, at);
   if (limited.endMs <= notBeforeMs || limited.endMs <= at.nowMs)
     throw refused(`The certificate would have ended already, at ${rfc3339(limited.endMs)}`);
   return {
@@ -95,7 +95,7 @@ function endOf(
   requireWithinBound(role.notAfterBound, notAfter === '' ? endMs : wantedEndMs, ttlEndMs);
   return {
     endMs,
-    isUsual: request.ttlMs === 0 && role.ttlMs === 0 && notAfter === '',
+    isDefault: request.ttlMs === 0 && role.ttlMs === 0 && notAfter === '',
     warnings: [
       ...(wantedEndMs > endMs
         ? [

@@ -1,6 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Cancellation, type Payload, StrongroomError } from '../../lib/index.ts';
-import { type MessageSpec, throwIfAborted } from '../../vault/index.ts';
+import { type Cancellation, StrongroomError } from '../../lib/index.ts';
+import {
+  type AnswerOf,
+  type MessageOf,
+  type MessageSpec,
+  throwIfAborted,
+} from '../../vault/index.ts';
 import { invalid } from './keys/faults.ts';
 import { BATCH_MAX } from './messages.ts';
 
@@ -49,28 +54,23 @@ export const partialFailure = {
 
 /** Returns an error status for a batch with failed items, because only then clients check the results. */
 export function statusOfBatch(
-  answer: Payload,
-  { partialFailureResponseCode: wanted }: Payload,
+  answer: Batched,
+  { partialFailureResponseCode: status = 0 }: Partial<MessageOf<typeof partialFailure>>,
 ): number | undefined {
-  if (!resultsIn(answer).some(hasFailed)) return undefined;
-  return !failsWholly(answer) && Number(wanted) >= 200 ? Number(wanted) : 400;
+  if (!answer.batchResults?.some(hasFailed)) return undefined;
+  return !failsWholly(answer) && status >= 200 ? status : 400;
 }
 
 /** Whether a response has the results of a batch, and all of them are errors. */
-export function failsWholly(answer: Batched): boolean {
-  const results = resultsIn(answer);
-  return results.length > 0 && results.every(hasFailed);
+export function failsWholly({ batchResults = [] }: Batched): boolean {
+  return batchResults.length > 0 && batchResults.every(hasFailed);
 }
 
 interface Batched {
-  readonly batchResults?: unknown;
+  readonly batchResults?: readonly AnswerOf<typeof resultFields>[] | undefined;
 }
 
-function resultsIn({ batchResults = [] }: Batched) {
-  return batchResults as readonly { readonly error?: string }[];
-}
-
-function hasFailed({ error }: { readonly error?: string }): boolean {
+function hasFailed({ error }: AnswerOf<typeof resultFields>): boolean {
   return error !== undefined;
 }
 

@@ -25,7 +25,7 @@ const RULES = {
 } as const;
 const TIME = '2006-01-02 15:04:05-0700';
 const UNDO_MS = 10_000;
-const METHODS_TO_KEEP = ['ed25519', 'parsec'] as const;
+const PRESERVED_METHODS = ['ed25519', 'parsec'] as const;
 /**
  * A statement that tests whether the server supports two passwords per account. It changes nothing, because no account
  * has this address, which is reserved for documentation (RFC 5737 3).
@@ -253,7 +253,7 @@ class MysqlDatabase implements Database {
     const what = 'Cannot find the login';
     try {
       const [row] = await this.#connections.query(what, text, signal, [username, host]);
-      return METHODS_TO_KEEP.find((one) => one === row?.['plugin']);
+      return PRESERVED_METHODS.find((one) => one === row?.['plugin']);
     } catch (error) {
       if (!hasCode(error, 'account.refused')) throw error;
       return undefined;

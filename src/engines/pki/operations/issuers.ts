@@ -1,4 +1,3 @@
-import { type Payload } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
@@ -43,7 +42,8 @@ const listedIssuer = message('PkiListedIssuer', {
   endsAtMs: {
     type: 'uint64',
     httpName: 'expiration',
-    toHttp: (_: never, { endsAtMs }: Payload) => Math.floor(Number(endsAtMs) / 1000),
+    toHttp: (_: never, { endsAtMs = 0 }: { readonly endsAtMs?: number }) =>
+      Math.floor(endsAtMs / 1000),
     about: 'When its certificate expires',
   },
 });

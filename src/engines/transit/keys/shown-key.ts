@@ -64,7 +64,10 @@ export const keyResponse = message('TransitKey', {
   versions: {
     type: { list: { message: version } },
     httpName: 'keys',
-    toHttp: (_, { type, versions }) => versionsByNumber(type as KeyType, versions as Versions),
+    toHttp: (
+      _,
+      { type, versions = [] }: { readonly type?: KeyType; readonly versions?: Versions },
+    ) => (type === undefined ? undefined : versionsByNumber(type, versions)),
     about: 'All versions that can decrypt and verify; after a change, the latest 32',
   },
   warnings: warningsField,
