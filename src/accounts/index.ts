@@ -74,6 +74,7 @@ export {
   type MountAccess,
   storedAccount,
 } from './static-roles/managed-account.ts';
+export { changeTimeFields } from './static-roles/read-login.ts';
 export { staticRoleSupport } from './static-roles/static-role-support.ts';
 export { StaticRoles } from './static-roles/static-roles.ts';
 export { Together } from './together.ts';

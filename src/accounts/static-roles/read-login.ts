@@ -15,7 +15,7 @@ import type { StaticRoleEngine } from './static-role-engine.ts';
 import type { StaticRoleSettings } from './static-roles.ts';
 
 /** The fields of a static role's login that say when the password changes. */
-const timeFields = {
+export const changeTimeFields = {
   ttlMs: { type: 'uint64', about: 'Time until the password changes' },
   lastRotationAtMs: { type: 'uint64', httpName: 'last_vault_rotation', about: 'Last change' },
   ...planFields,
@@ -56,7 +56,7 @@ export function readLogin<Settings extends StaticRoleSettings, Role extends Sett
     capability: 'read',
     engine: type,
     request,
-    response: { revision, ...engine.loginFields, ...timeFields },
+    response: { revision, ...engine.loginFields, ...changeTimeFields },
     run: {
       kind: 'read',
       handle(c, { name }) {

@@ -1,6 +1,5 @@
-import type { RotatingAccount } from '../../accounts/index.ts';
+import { type changeTimeFields, type RotatingAccount } from '../../accounts/index.ts';
 import { type Delivering, decodeRecord, type MessageOf, type Plugin } from '../../vault/index.ts';
-import { type ResponseOf } from '../../wire/index.ts';
 import { kinds } from './records.ts';
 import { staticRoles } from './static-role-records.ts';
 
@@ -9,7 +8,7 @@ const LOGINS = 'static-creds/';
 /** Tracks which program has received which password of a static role. The version is the time of the rotation. */
 export const deliveredLogins: Delivering<
   MessageOf<typeof staticRoles.options.request>,
-  ResponseOf<'database.staticLogin'>
+  MessageOf<typeof changeTimeFields>
 > = {
   engine: 'database',
   operation: 'database.staticLogin',

@@ -1,4 +1,5 @@
 import {
+  type AnswerOf,
   asDuty,
   changedFields,
   changeOf,
@@ -6,7 +7,6 @@ import {
   type Operation,
   revision,
 } from '../../../vault/index.ts';
-import { type HandlerResponseOf } from '../../../wire/index.ts';
 import { buildCrl, type ListKind } from '../crl/build-crl.ts';
 import { type CrlConfig, crlConfig, crlConfigFields } from '../crl/crl-config.ts';
 import type { CrlFiles } from '../crl/crl-files.ts';
@@ -106,6 +106,12 @@ const FORMS: Readonly<Record<string, { readonly isDelta: boolean; readonly isPem
   'delta/pem': { isDelta: true, isPem: true },
 };
 
+const crlFile = {
+  revision,
+  type: { type: 'string', about: 'Its media type' },
+  body: { type: 'bytes', about: 'The list; empty: there is none' },
+} as const;
+
 /** The revocation list as a file. Any node can return it, because no key is needed. */
 export function readCrlFile(files: CrlFiles): Operation {
   return defineOperation({
@@ -114,7 +120,7 @@ export function readCrlFile(files: CrlFiles): Operation {
     pathTemplate: '{mount}/crl',
     http: {
       alsoAt: ['{mount}/issuer/{issuerRef}/crl/{format}', '{mount}/crl/{format}'],
-      rawAnswer: ({ type = '', body }: HandlerResponseOf<'pki.readCrlFile'>) =>
+      rawAnswer: ({ type = '', body }: AnswerOf<typeof crlFile>) =>
         body?.length ? { type, body } : { status: 204, type: 'application/pkix-crl' },
     },
     capability: 'read',
@@ -125,11 +131,7 @@ export function readCrlFile(files: CrlFiles): Operation {
       issuerRef,
       format: { type: 'string', max: 16, about: '"der" (default), "pem", "delta" or "delta/pem"' },
     },
-    response: {
-      revision,
-      type: { type: 'string', about: 'Its media type' },
-      body: { type: 'bytes', about: 'The list; empty: there is none' },
-    },
+    response: crlFile,
     run: {
       kind: 'read',
       async handle(c, request) {

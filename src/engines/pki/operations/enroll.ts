@@ -33,6 +33,14 @@ const READS_MAX = 500;
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
 const role = { type: 'string', max: 128, about: 'The role' } as const;
 
+export const enrollAnswer = {
+  revision,
+  certificate: { type: 'string', about: 'In PEM' },
+  bag,
+  serial: { type: 'string', httpName: 'serial_number', about: 'Its number, such as "4f:01:…"' },
+  endsAtMs: { type: 'uint64', about: 'When it ends' },
+} as const;
+
 /**
  * Issues a certificate to a device. A token that belongs to one device can only get certificates for that one: the
  * metadata `device` names it, or the certificate by which the device logged in.
@@ -46,13 +54,7 @@ export const enroll: Operation = defineOperation({
   addsData: true,
   makesNew: true,
   request: { mount, role, csr },
-  response: {
-    revision,
-    certificate: { type: 'string', about: 'In PEM' },
-    bag,
-    serial: { type: 'string', httpName: 'serial_number', about: 'Its number, such as "4f:01:…"' },
-    endsAtMs: { type: 'uint64', about: 'When it ends' },
-  },
+  response: enrollAnswer,
   run: {
     kind: 'procedure',
     async handle(c, input) {

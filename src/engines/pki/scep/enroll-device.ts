@@ -6,8 +6,7 @@ import {
   KeyedMutex,
   StrongroomError,
 } from '../../../lib/index.ts';
-import type { ProcedureContext } from '../../../vault/index.ts';
-import { type HandlerResponseOf } from '../../../wire/index.ts';
+import { type AnswerOf, type authAnswer, type ProcedureContext } from '../../../vault/index.ts';
 import {
   dottedId,
   type ReadCertificate,
@@ -17,6 +16,7 @@ import {
   toPem,
 } from '../../../x509/index.ts';
 import { allIssuers, hasSigned } from '../issuers.ts';
+import { type enrollAnswer } from '../operations/enroll.ts';
 import { revocationOf } from '../revocations.ts';
 import { earlierAnswer, storeAnswer, transactionOf } from './answers.ts';
 import { authenticatorsIn, requireAuthMount, type ScepConfig } from './scep-config.ts';
@@ -126,7 +126,7 @@ async function proofsOf(
   throw new Refusal('badRequest', 'A request with a code must be signed with the key in it');
 }
 
-const certificateIn = ({ certificate = '' }: HandlerResponseOf<'pki.enroll'>): Uint8Array =>
+const certificateIn = ({ certificate = '' }: AnswerOf<typeof enrollAnswer>): Uint8Array =>
   Buffer.from(certificate.replace(/-----[^-]+-----/g, ''), 'base64');
 
 /** Whether the signer of a SCEP message has a valid certificate of this mount. */
@@ -168,7 +168,7 @@ async function tokenForChallenge(
   return tokenIn(await c.delegate({ operation: 'scep.login', payload }));
 }
 
-const tokenIn = ({ token = '' }: HandlerResponseOf<'scep.login'>): string => token;
+const tokenIn = ({ token = '' }: AnswerOf<typeof authAnswer>): string => token;
 
 /** The path below "auth/" of a configured auth method, and the role for its logins. */
 async function authenticator(c: ProcedureContext, config: ScepConfig, type: 'cert' | 'scep') {
