@@ -73,9 +73,10 @@ export function databaseStaticRoles(parts: StaticParts) {
       for (const username of usernamesOf(role)) owners.delete(at, role.dbName, username);
     },
     // Warns about a server that would lose the new password, because applications could not log in after a restart.
-    async warningsAfterCreation({ mount, transact }, name, role) {
+    async warningsAfterCreation(c, name, role) {
+      const { mount } = c;
       try {
-        const { result } = await transact((storage) => accessOf({ storage, mount }, name, role));
+        const { result } = await c.transact((storage) => accessOf({ storage, mount }, name, role));
         const signal = AbortSignal.timeout(WARNINGS_TIMEOUT_MS);
         return await databases.use(
           { mount, name: role.dbName },
