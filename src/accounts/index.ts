@@ -7,19 +7,17 @@ export {
 } from './account-names.ts';
 export {
   afterChange,
-  goesOn,
   isRefusal,
   isUnchangedAfter,
   type Login,
   type LoginAnswer,
   type PasswordServer,
   refusalOf,
+  rotationContinues,
   serverRefused,
   serverUnreachable,
 } from './account-server.ts';
-export { accountsInForce } from './accounts-in-force.ts';
 export {
-  type CanarySettings,
   canaryFields,
   checkAddress,
   checkCanary,
@@ -27,53 +25,40 @@ export {
 } from './canary/canary-fields.ts';
 export { isFirst } from './canary/first-consumers.ts';
 export { type HealthGate, healthGate } from './canary/health-gate.ts';
-export {
-  accountFor,
-  endTrial,
-  goBack,
-  type PasswordTrial,
-  stopTrial,
-  type TrialOf,
-  waitForTrial,
-  watchTrial,
-  withTrial,
-} from './canary/password-trials.ts';
 export { judged, nextCheckMs, type Trial } from './canary/trial.ts';
-export { inventoriedAccounts } from './inventoried-accounts.ts';
-export { givenAccount, givesAccount, nameTaken } from './issued-account.ts';
+export { issueAccountOperation, issuedAccountFields, nameTaken } from './issued-account.ts';
 export {
   type KeyRotation,
   KeyRotator,
   type KeyServer,
-  leftByChange,
+  orphanedKeyWarnings,
   type RotatingKey,
   wakeOfKey,
 } from './key-rotator.ts';
-export { type IssuedKey, onceKnown, waitForKey } from './new-key.ts';
-export { leftBehind } from './order/left-behind.ts';
+export { type IssuedKey, retryUntilKnown, waitForKey } from './new-key.ts';
+export { followerWarnings } from './order/follower-warnings.ts';
 export { namedAfter, putAfter } from './order/named-rotations.ts';
-export type { OrderedRotations, RotationPlace } from './order/ordered-rotations.ts';
+export type { OrderedRotations } from './order/ordered-rotations.ts';
 export { RotationOrder } from './order/rotation-order.ts';
 export {
   afterField,
-  orderFields,
+  type RotationStatus,
   requesterIn,
   requirePredecessorsRotated,
-  type ShownStanding,
-  shownOrder,
-  shownStanding,
-  standingFields,
+  rotationStatus,
+  statusFields,
 } from './order/shown-order.ts';
 export { whyUnchanged } from './order/why-unchanged.ts';
-export { holdingLogin, isSameLogin, ownLogin, sharedLogin, unlessOwnHolds } from './own-login.ts';
+export { isSameLogin, ownLogin, sharedLogin, unlessOwnWorks, workingLogin } from './own-login.ts';
 export {
+  newLogins,
   PasswordRotator,
-  type RotationContext,
   type RotationOf,
   type RotationResult,
 } from './password-rotator.ts';
 export { RestApi } from './rest-api.ts';
-export { type RotatingAccount, wakeOf } from './rotating-account.ts';
+export { type RootLogin, rootRotation } from './root-rotation.ts';
+export { firstAccount, type RotatingAccount, wakeOf } from './rotating-account.ts';
 export {
   beforeNewPlan,
   checkPlan,
@@ -85,15 +70,11 @@ export {
 } from './rotation-plan.ts';
 export { ServerConnections } from './server-connections.ts';
 export {
-  changeTimeFields,
-  changeTimesOf,
-  currentPasswordField,
-  firstAccount,
-  newLogins,
-  passwordRecords,
-  requireChangeable,
-  rotateNew,
-  staticStateFields,
-  takePasswordBack,
-} from './static-role.ts';
+  type ManagedAccount,
+  type MountAccess,
+  storedAccount,
+} from './static-roles/managed-account.ts';
+export { changeTimeFields } from './static-roles/read-login.ts';
+export { staticRoleSupport } from './static-roles/static-role-support.ts';
+export { StaticRoles } from './static-roles/static-roles.ts';
 export { Together } from './together.ts';

@@ -2,7 +2,7 @@ import { invalidRequest, type StrongroomError } from '../lib/index.ts';
 import { leaseAnswer, revision } from '../vault/index.ts';
 
 /** The common part of responses with a temporary account. */
-export const givenAccount = {
+export const issuedAccountFields = {
   revision,
   ...leaseAnswer,
   username: { type: 'string', about: 'Its name' },
@@ -10,16 +10,16 @@ export const givenAccount = {
 } as const;
 
 /** The common part of operations that create a temporary account: Vault's `creds/NAME`. */
-export const givesAccount = {
+export const issueAccountOperation = {
   summary: 'Creates a login, and returns its lifetime',
   pathTemplate: '{mount}/creds/{name}',
   capability: 'read',
   makesNew: true,
   addsData: true,
-  response: givenAccount,
+  response: issuedAccountFields,
 } as const;
 
-/** For a name that belongs to an existing account, which the vault must not remove with the lease. */
+/** The error for a generated name of an existing account, which the vault must not remove with the lease. */
 export function nameTaken(username: string): StrongroomError {
   return invalidRequest(
     `username_template makes the name ${JSON.stringify(username)}, which is taken: give it a part that is always new, such as {{ random 20 }}`,

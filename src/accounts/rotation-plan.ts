@@ -1,18 +1,18 @@
-import { type Payload, StrongroomError } from '../lib/index.ts';
+import { invalidRequest } from '../lib/index.ts';
 
 /** When a password changes: a fixed time after the last change, or on a schedule. */
 export interface RotationPlan {
-  /** 0: the schedule applies. */
+  /** The time between two rotations; 0: `schedule` applies instead. */
   readonly periodMs: number;
   /** Five cron fields, in UTC unless "CRON_TZ=Europe/Berlin " precedes them; "": the period applies. */
   readonly schedule: string;
   /** How late a change may begin; after that, it waits for the next scheduled time. 0: any time. */
   readonly windowMs: number;
-  /** It is switched off, so the password only changes on request. */
+  /** Whether scheduled rotation is switched off, so that the password only changes on request. */
   readonly isOff?: boolean;
 }
 
-/** The fields of a static role for its plan. */
+/** The API fields that say when a password is rotated. */
 export const planFields = {
   rotationPeriodMs: {
     type: 'uint64',
@@ -39,7 +39,7 @@ interface Planned {
   readonly rotationWindowMs: number;
 }
 
-/** Whether it has its own plan. */
+/** Whether a role has its own rotation period or schedule. */
 export function isPlanned({
   rotationPeriodMs,
   rotationSchedule,
@@ -55,16 +55,14 @@ export function planOf(role: Planned): RotationPlan {
   };
 }
 
-/**
- * The previous settings to combine with a request that changes the plan: a period replaces a schedule, and the reverse.
- */
-export function beforeNewPlan<Kept extends Partial<Planned>>(
-  before: Kept | undefined,
-  asked: Payload,
-): Kept | undefined {
-  const hasPeriod = Boolean(asked['rotationPeriodMs']);
-  const hasSchedule = Boolean(asked['rotationSchedule']);
-  // A request with both is rejected.
+/** Clears the stored schedule if a request sets a period, and the stored period if it sets a schedule. */
+export function beforeNewPlan<Stored extends Partial<Planned>>(
+  before: Stored | undefined,
+  request: { readonly rotationPeriodMs?: unknown; readonly rotationSchedule?: unknown },
+): Stored | undefined {
+  const hasPeriod = Boolean(request.rotationPeriodMs);
+  const hasSchedule = Boolean(request.rotationSchedule);
+  // A request with both a period and a schedule is rejected later, by `checkPlan`.
   if (before === undefined || hasPeriod === hasSchedule) return before;
   return hasPeriod
     ? { ...before, rotationSchedule: '', rotationWindowMs: 0 }
@@ -77,15 +75,15 @@ export const WINDOW_MIN_MS = 3_600_000;
 /** @throws StrongroomError `request.invalid` */
 export async function checkPlan({ periodMs, schedule, windowMs }: RotationPlan): Promise<void> {
   if (periodMs > 0 && schedule !== '')
-    throw refused(
+    throw invalidRequest(
       'mutually exclusive fields rotation_period and rotation_schedule were both specified; only one of them can be provided',
     );
   if (periodMs > 0 && periodMs < PERIOD_MIN_MS)
-    throw refused('rotation_period must be 5 seconds or more');
+    throw invalidRequest('rotation_period must be 5 seconds or more');
   if (windowMs > 0 && schedule === '')
-    throw refused('rotation_window is invalid with use of rotation_period');
+    throw invalidRequest('rotation_window is invalid with use of rotation_period');
   if (windowMs > 0 && windowMs < WINDOW_MIN_MS)
-    throw refused('rotation_window must be 3600 seconds or more');
+    throw invalidRequest('rotation_window must be 3600 seconds or more');
   if (schedule !== '') await timeAfter(schedule, 0);
 }
 
@@ -115,18 +113,16 @@ async function timeAfter(schedule: string, afterMs: number): Promise<number> {
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(schedule.trim()) ?? [];
   const fields = pattern.split(/\s+/);
   if (fields.length !== FIELDS || !fields.every((field) => FIELD.test(field)))
-    throw refused(`could not parse rotation_schedule: it has five fields, such as "0 3 * * 1"`);
+    throw invalidRequest(
+      `could not parse rotation_schedule: it has five fields, such as "0 3 * * 1"`,
+    );
   const { Cron } = await import('croner');
   let next: Date | null;
   try {
     next = new Cron(fields.join(' '), { paused: true, timezone }).nextRun(new Date(afterMs));
   } catch {
-    throw refused('could not parse rotation_schedule: a field or the time zone is unknown');
+    throw invalidRequest('could not parse rotation_schedule: a field or the time zone is unknown');
   }
-  if (next === null) throw refused('rotation_schedule names a day that never comes');
+  if (next === null) throw invalidRequest('rotation_schedule names a day that never comes');
   return next.getTime();
-}
-
-function refused(why: string): StrongroomError {
-  return new StrongroomError('request.invalid', why);
 }

@@ -1,5 +1,5 @@
 import { AwsError } from './aws-error.ts';
-import { type AskingAws, askQueryService } from './aws-services.ts';
+import { type AwsCallOptions, callQueryService } from './aws-services.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
 const ACTION = 'AssumeRole';
@@ -11,10 +11,10 @@ export interface AssumedRole {
   readonly seconds?: string | undefined;
 }
 
-/** Temporary credentials of another role, which has to trust the caller. @throws AwsError */
+/** Gets temporary credentials of another role from STS. That role has to trust the caller. @throws AwsError */
 export async function assumeRole(
   { role, session, externalId = '', seconds = '' }: AssumedRole,
-  asking: AskingAws,
+  options: AwsCallOptions,
 ): Promise<AwsCredentials> {
   const fields = {
     RoleArn: role,
@@ -22,7 +22,7 @@ export async function assumeRole(
     ...(seconds === '' ? {} : { DurationSeconds: seconds }),
     ...(externalId === '' ? {} : { ExternalId: externalId }),
   };
-  const answer = await askQueryService('sts', ACTION, fields, asking);
+  const answer = await callQueryService('sts', ACTION, fields, options);
   const at = (name: string) =>
     answer.textAt(`${ACTION}Response/${ACTION}Result/Credentials/${name}`);
   const [accessKey, secretKey] = [at('AccessKeyId'), at('SecretAccessKey')];

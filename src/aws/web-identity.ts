@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { StrongroomError } from '../lib/index.ts';
-import type { Environment } from './ask-for-credentials.ts';
+import type { Environment } from './metadata-service.ts';
 import { GLOBAL_STS, stsOf } from './regions.ts';
 import type { SendOptions } from './send-request.ts';
 import type { AwsCredentials } from './signed-request.ts';
@@ -10,17 +10,17 @@ const RESULT = 'AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResul
 
 export interface WebIdentity {
   readonly role: string;
-  /** A token of Kubernetes or another provider, which renews it in this file. */
+  /** The file with an identity token of Kubernetes or another provider, which renews it there. */
   readonly tokenFile: string;
 }
 
-/** The role of a pod on EKS (IAM roles for service accounts), or of a job elsewhere. Undefined without one. */
+/** Reads the role and token file of a pod on EKS, or of another job, from the environment, if it has them. */
 export function webIdentityIn(environment: Environment): WebIdentity | undefined {
   const { AWS_ROLE_ARN: role = '', AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile = '' } = environment;
   return role === '' || tokenFile === '' ? undefined : { role, tokenFile };
 }
 
-/** Exchanges the token for temporary credentials of the role. @throws StrongroomError, AwsError */
+/** Exchanges the identity token in a file for credentials of an AWS role. @throws StrongroomError, AwsError */
 export async function webIdentityCredentials(
   { role, tokenFile }: WebIdentity,
   environment: Environment,
@@ -56,10 +56,10 @@ export async function webIdentityCredentials(
  */
 export async function assumeWithToken(
   url: string,
-  asked: { readonly role: string; readonly token: string; readonly sessionName: string },
+  request: { readonly role: string; readonly token: string; readonly sessionName: string },
   options: SendOptions,
 ): Promise<AwsCredentials | string> {
-  // Loaded on demand, because most functions have their credentials in the environment.
+  // The AWS client is loaded on demand, because most serverless functions have their credentials in the environment.
   const [{ readQueryAnswer }, { sendRequest }] = await Promise.all([
     import('./query-answer.ts'),
     import('./send-request.ts'),
@@ -67,9 +67,9 @@ export async function assumeWithToken(
   const body = new URLSearchParams({
     Action: 'AssumeRoleWithWebIdentity',
     Version: '2011-06-15',
-    RoleArn: asked.role,
-    RoleSessionName: asked.sessionName,
-    WebIdentityToken: asked.token,
+    RoleArn: request.role,
+    RoleSessionName: request.sessionName,
+    WebIdentityToken: request.token,
   }).toString();
   const headers = { 'content-type': 'application/x-www-form-urlencoded; charset=utf-8' };
   const answer = await sendRequest(url, { headers, body }, readQueryAnswer, options);

@@ -9,11 +9,11 @@ import { instanceAccount, METADATA_HEADERS } from './metadata.ts';
 export const GOOGLE_TYPES = ['iam', 'gce'] as const;
 
 export interface GoogleIdentityOptions {
-  /** The role of the vault, for which alone the token is valid. */
+  /** The vault role to log in with. The token is only valid for this role. */
   readonly role: string;
-  /** With "iam", the metadata server is asked if there is no file. By default, it is never asked. */
+  /** Where the identity comes from. With "iam" and no file, the metadata server is called; by default, never. */
   readonly type?: (typeof GOOGLE_TYPES)[number] | undefined;
-  /** Default: the path in `GOOGLE_APPLICATION_CREDENTIALS`. */
+  /** The path of the credential file. Default: the one in `GOOGLE_APPLICATION_CREDENTIALS`. */
   readonly credentialsFile?: string | undefined;
 }
 
@@ -69,7 +69,7 @@ async function instanceIdentity(
   const url = instanceAccount('identity', environment);
   url.searchParams.set('audience', audience);
   url.searchParams.set('format', 'full');
-  const token = await ask(url, { headers: METADATA_HEADERS, mayUseProxy: false });
+  const token = await send(url, { headers: METADATA_HEADERS, mayUseProxy: false });
   return token.trim();
 }
 
@@ -87,7 +87,7 @@ async function federatedIdentity(
     );
   const own = await exchangedToken(federation, [], nowMs);
   const url = new URL(impersonationUrl.replace(/:generateAccessToken$/, ':generateIdToken'));
-  const answer = await ask(url, {
+  const answer = await send(url, {
     method: 'POST',
     headers: { authorization: `Bearer ${own.token}`, 'content-type': 'application/json' },
     body: JSON.stringify({ audience, includeEmail: true }),
@@ -96,19 +96,19 @@ async function federatedIdentity(
     const { token } = JSON.parse(answer) as { readonly token?: unknown };
     if (typeof token === 'string') return token;
   } catch {
-    // Reported below, without the parser's message, because it may repeat the token.
+    // Invalid JSON is reported below, without the parser's message, because that may quote the token.
   }
   throw noIdentity(url, 'the answer has none');
 }
 
-async function ask(
+async function send(
   url: URL,
-  question: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
+  request: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
 ): Promise<string> {
   let why: string;
   try {
     const { status, bytes } = await askOutside(url, {
-      ...question,
+      ...request,
       answerBytesMax: ANSWER_BYTES_MAX,
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     });

@@ -1,9 +1,9 @@
 import { metadataAddress } from '../egress/index.ts';
 
-/** Without this header, the server refuses every request. */
+/** The header that Google's metadata server requires in every request. */
 export const METADATA_HEADERS = { 'metadata-flavor': 'Google' } as const;
 
-/** The address of a value of this machine's own service account. @throws StrongroomError `config.invalid` */
+/** The metadata server's address for a value of this machine's service account. @throws StrongroomError */
 export function instanceAccount(
   value: 'token' | 'identity',
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,6 +1,5 @@
 import { type AzureCredentials, azureCredentialsIn, azureToken } from '../azure/index.ts';
 import type { Clock } from '../lib/index.ts';
-import { askForJson } from './ask-for-json.ts';
 import {
   type Environment,
   type Identity,
@@ -8,11 +7,12 @@ import {
   kmsFailure,
   noCredentials,
 } from './kms-key.ts';
+import { postJson } from './post-json.ts';
 
 /** How a node reaches an RSA key in Azure Key Vault. */
 export interface AzureKmsSettings {
   readonly kind: 'azurekeyvault';
-  /** Its identifier, with or without a version: `https://VAULT.vault.azure.net/keys/NAME`. */
+  /** The key's identifier, with or without a version: `https://VAULT.vault.azure.net/keys/NAME`. */
   readonly key: string;
   readonly identity?: Identity | undefined;
 }
@@ -26,38 +26,41 @@ export function azureKmsKey(
   environment: Environment,
   clock: Clock,
 ): KmsKey {
-  const ask = async (key: string, action: string, value: string, signal: AbortSignal) => {
+  const call = async (key: string, action: string, value: string, signal: AbortSignal) => {
     const url = new URL(`${key}/${action}`);
     const { token } = await azureToken(credentialsIn(environment, identity), resourceOf(url), {
       nowMs: clock.wallMs(),
       environment,
     });
     url.searchParams.set('api-version', API_VERSION);
-    return await askForJson(SERVICE, url, token, { alg: ALGORITHM, value }, signal);
+    return await postJson(SERVICE, url, token, { alg: ALGORITHM, value }, signal);
   };
   return {
-    // RSA authenticates no context. The envelope does that for every kind of key.
+    // The context is not sent, because RSA can't authenticate one. The envelope does that for every kind of key.
     async wrap(secret, _context, signal) {
-      // The newest version has an empty name.
+      // An identifier without a version means the newest version, whose name in the path is empty.
       const hasVersion = /\/keys\/[^/]+\/[^/]+$/.test(configured);
       const key = hasVersion ? configured : `${configured}/`;
-      const { kid, value } = await ask(key, 'wrapkey', text(secret), signal);
+      const { kid, value } = await call(key, 'wrapkey', text(secret), signal);
       return { key: String(kid), wrapped: bytesOf(value) };
     },
     async unwrap(key, wrapped, _context, signal) {
       if (key !== configured && !key.startsWith(`${configured}/`))
         throw kmsFailure('hsm.key-mismatch', SERVICE, 'the seal was made with a different one');
-      return bytesOf((await ask(key, 'unwrapkey', text(wrapped), signal))['value']);
+      return bytesOf((await call(key, 'unwrapkey', text(wrapped), signal))['value']);
     },
   };
 }
 
-/** Each of Azure's clouds has its own domain: "https://vault.azure.net" for "https://NAME.vault.azure.net". */
+/**
+ * Returns the resource that tokens for a key vault are for, which differs between Azure's clouds:
+ * "https://vault.azure.net" for "https://NAME.vault.azure.net".
+ */
 function resourceOf({ hostname }: URL): string {
   return `https://${hostname.replace(/^[^.]+\./, '')}`;
 }
 
-/** By the variables that Azure's own libraries read. @throws StrongroomError `config.invalid` */
+/** Finds the node's credentials in the variables of Azure's libraries. @throws StrongroomError `config.invalid` */
 function credentialsIn(environment: Environment, identity?: Identity): AzureCredentials {
   const found = azureCredentialsIn(environment, identity);
   if (found !== undefined) return found;

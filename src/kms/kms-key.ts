@@ -1,8 +1,8 @@
 import { StrongroomError } from '../lib/index.ts';
 
 /**
- * Whose credentials a node uses: those that its environment names, or those of the machine it runs on. The machine's
- * metadata service is only asked if the configuration says so.
+ * The source of a node's credentials: its environment, or the machine that it runs on. The machine's metadata service
+ * is only called if the configuration says so.
  */
 export type Identity = 'environment' | 'instance';
 
@@ -21,12 +21,10 @@ export interface WrappedByKms {
  * follow the name in a record, because somebody who can change the records could have it trust a key of their own.
  */
 export interface KmsKey {
-  /**
-   * @param context is authenticated by the services that can do so.
-   * @throws StrongroomError `hsm.*`
-   */
+  /** Encrypts a secret. Services that can do so authenticate `context`. @throws StrongroomError `hsm.*` */
   wrap(secret: Uint8Array, context: Uint8Array, signal: AbortSignal): Promise<WrappedByKms>;
   /**
+   * Decrypts what `wrap` has encrypted.
    * @param key the full name that `wrap` returned. Some services need its version.
    * @throws StrongroomError `hsm.*`
    */
@@ -38,7 +36,7 @@ export interface KmsKey {
   ): Promise<Uint8Array>;
 }
 
-/** @param how the ways to provide credentials, besides the machine's own. */
+/** The error for a node without credentials for its key service. `how` names the ways to provide them. */
 export function noCredentials(service: string, how: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'config.invalid',
@@ -51,20 +49,21 @@ const FAILURES = {
   'hsm.unavailable': 'does not answer',
   'hsm.access-denied': 'does not let this node use the key',
   'hsm.key-missing': 'has no such key, or it is disabled or about to be deleted',
-  'hsm.key-mismatch': 'is not asked, because the configuration names another key',
+  'hsm.key-mismatch': 'is not called, because the configuration names another key',
   'hsm.data-refused': 'does not decrypt this with the key',
 } as const;
 
 /**
+ * Creates the error for a failed request to a key service.
  * @param service as people call it, such as "AWS KMS".
- * @param said the service's own code or status, never its text.
+ * @param reason the service's own code or status, never its text.
  */
 export function kmsFailure(
   code: keyof typeof FAILURES,
   service: string,
-  said: string,
+  reason: string,
   cause?: unknown,
 ): StrongroomError {
-  const message = `${service} ${FAILURES[code]} (${said})`;
+  const message = `${service} ${FAILURES[code]} (${reason})`;
   return new StrongroomError(code, message, { cause });
 }

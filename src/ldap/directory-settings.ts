@@ -3,9 +3,9 @@ import { invalidRequest, type Reach } from '../lib/index.ts';
 
 /** The address of a directory, how to connect to it, and the account to use. */
 export interface DirectorySettings {
-  /** Several are separated by commas; the first one that responds is used. */
+  /** The directory's URLs, separated by commas. The first one that responds is used. */
   readonly url: string;
-  /** PEM of the authorities that may issue its certificate; "" for those of this system. */
+  /** The CAs that may issue the directory's certificate, in PEM; "" for those of this system. */
   readonly certificate: string;
   /** PEM of the client certificate. */
   readonly clientTlsCert: string;
@@ -14,12 +14,12 @@ export interface DirectorySettings {
   readonly tlsMaxVersion: string;
   readonly starttls: boolean;
   readonly insecureTls: boolean;
-  /** "" for an anonymous connection. */
+  /** The account to log in with; "" for an anonymous connection. */
   readonly binddn: string;
   readonly bindpass: string;
   readonly connectionTimeoutMs: number;
   readonly requestTimeoutMs: number;
-  /** The permitted addresses; undefined for all. */
+  /** The network addresses that the client may connect to; undefined: all. */
   readonly reach?: Reach | undefined;
 }
 
@@ -32,7 +32,7 @@ export function hostOf(url: string): string {
   return new URL(url.replace(/^ldaps?/, 'https')).hostname.replace(/^\[|\]$/g, '');
 }
 
-/** Whether attackers could learn passwords. Only a lenient node uses such a directory. */
+/** Whether a connection's settings expose passwords on the network. Only a lenient node uses such a directory. */
 export function isOpenToOthers(settings: DirectorySettings): boolean {
   return settings.insecureTls || urlsOf(settings).some((url) => isOpen(url, settings));
 }
@@ -41,7 +41,7 @@ export function isOpenToOthers(settings: DirectorySettings): boolean {
 export function warningsOfSettings(settings: DirectorySettings): readonly string[] {
   return [
     ...(settings.insecureTls
-      ? ['insecure_tls: whoever answers at that address learns all passwords']
+      ? ['insecure_tls: the certificate is not checked, so an impostor could learn all passwords']
       : []),
     ...(urlsOf(settings).some((url) => isOpen(url, settings))
       ? ['url: passwords go over the network for all to read; write ldaps://, or set starttls']
@@ -55,6 +55,7 @@ function isOpen(url: string, { starttls }: Pick<DirectorySettings, 'starttls'>):
 }
 
 /**
+ * Validates the settings of a connection to a directory.
  * @param isLenient accepts a directory whose identity cannot be verified.
  * @throws StrongroomError `request.invalid`
  */
@@ -67,9 +68,7 @@ export function checkSettings(settings: DirectorySettings, isLenient: boolean): 
     if (!/^ldaps?:\/\/(?:\[[^\]]+\]|[^/:]+)(?::\d+)?\/?$/.test(url))
       throw invalidRequest('url is one such as "ldaps://directory.example"');
     if (isOpen(url, settings) && !isLenient)
-      throw invalidRequest(
-        'a directory elsewhere is asked over TLS: write ldaps://, or set starttls',
-      );
+      throw invalidRequest('a remote directory needs TLS: write ldaps://, or set starttls');
   }
   if (!['tls10', 'tls11', 'tls12', 'tls13'].includes(settings.tlsMinVersion))
     throw invalidRequest("invalid 'tls_min_version': it is tls12 or tls13");

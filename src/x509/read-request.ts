@@ -9,10 +9,10 @@ import { isSignedBy } from './signature.ts';
 
 /** A request for a certificate (RFC 2986), whose sender holds the private key. */
 export interface ReadRequest {
-  /** DER (Name). */
+  /** The subject's name, in DER. */
   readonly subject: Uint8Array;
   readonly subjectParts: NameParts;
-  /** DER (SubjectPublicKeyInfo). */
+  /** The subject's public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
   readonly key: KeyObject;
   readonly extensions: Extensions;
@@ -33,7 +33,8 @@ export function readRequest(der: Uint8Array): ReadRequest {
   let isSigned: boolean;
   try {
     request = parseRequest(der);
-    // The signature only shows that the sender has the key, so printers and routers may still use SHA-1.
+    // SHA-1 is accepted, as printers and routers still use it, because a request's signature only shows that the sender
+    // has the key.
     isSigned = isSignedBy(der, request.key, { isSha1Allowed: true });
   } catch (error) {
     if (error instanceof RangeError)
@@ -53,13 +54,15 @@ export function parseRequest(der: Uint8Array): ReadRequest {
   const [, subject, publicKey, attributes] = derValues(content?.content ?? new Uint8Array());
   if (subject === undefined || publicKey === undefined)
     throw new RangeError('Something is missing in it');
-  const asked = derValues(attributes?.content ?? new Uint8Array()).flatMap(({ content: one }) => {
-    const [id, values] = derValues(one);
-    if (id === undefined || dottedId(id.content) !== EXTENSION_REQUEST) return [];
-    return derValues(values?.content ?? new Uint8Array());
-  });
-  if (asked.length > 1) throw new RangeError('It asks for extensions twice');
-  const extensions = readExtensions(derValues(asked[0]?.content ?? new Uint8Array()));
+  const requested = derValues(attributes?.content ?? new Uint8Array()).flatMap(
+    ({ content: one }) => {
+      const [id, values] = derValues(one);
+      if (id === undefined || dottedId(id.content) !== EXTENSION_REQUEST) return [];
+      return derValues(values?.content ?? new Uint8Array());
+    },
+  );
+  if (requested.length > 1) throw new RangeError('It asks for extensions twice');
+  const extensions = readExtensions(derValues(requested[0]?.content ?? new Uint8Array()));
   const names = extensions.get(extensionIds.altNames);
   return {
     subject: subject.whole,

@@ -3,14 +3,15 @@ import type { Networks } from '../../lib/index.ts';
 import { isWithin } from './canary-bound.ts';
 import type { CanarySettings } from './canary-fields.ts';
 
-const ASK_MS = 10_000;
+const CHECK_TIMEOUT_MS = 10_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
 /** Checks whether the consumers with the new value are healthy: returns undefined, or the problem. */
 export type HealthGate = () => Promise<string | undefined>;
 
 /**
- * Undefined if no check is configured, so that the trial succeeds unless somebody stops it in time.
+ * Builds the health check of a canary trial. Returns undefined if none is configured; the trial then succeeds unless
+ * somebody stops it in time.
  * @param ca PEM; "" for the authorities that this system trusts.
  */
 export function healthGate(
@@ -19,22 +20,22 @@ export function healthGate(
   allowAddresses: Networks,
 ): HealthGate | undefined {
   if (canaryUrl === '') return undefined;
-  const mayAsk = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
-  const ask = async (url: URL) => {
-    if (!mayAsk(url.hostname.replace(/^\[(.*)\]$/, '$1')))
-      throw new Error('this node does not go to its address');
+  const mayConnect = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
+  const get = async (url: URL) => {
+    if (!mayConnect(url.hostname.replace(/^\[(.*)\]$/, '$1')))
+      throw new Error('this node may not connect to its address');
     return await askOutside(url, {
       ca,
       answerBytesMax: ANSWER_BYTES_MAX,
-      lookup: lookUpOnly(mayAsk),
+      lookup: lookUpOnly(mayConnect),
       mayUseProxy: true,
-      signal: AbortSignal.timeout(ASK_MS),
+      signal: AbortSignal.timeout(CHECK_TIMEOUT_MS),
     });
   };
   const address = new URL(canaryUrl);
   return async () => {
     try {
-      const { status, bytes } = await ask(
+      const { status, bytes } = await get(
         canaryQuery === '' ? address : queryAt(address, canaryQuery),
       );
       if (status < 200 || status > 299) return `the check answers ${status}`;
@@ -46,7 +47,7 @@ export function healthGate(
         : `the query gives ${value}, not ${canaryBound}`;
     } catch (error) {
       const { code } = error as { readonly code?: unknown };
-      return `the check cannot be asked: ${typeof code === 'string' ? code : 'no answer'}`;
+      return `the check cannot be reached: ${typeof code === 'string' ? code : 'no answer'}`;
     }
   };
 }
@@ -59,7 +60,7 @@ function queryAt(address: URL, query: string): URL {
   return url;
 }
 
-/** The value of a scalar, or of a vector with one sample. */
+/** Extracts the number from a Prometheus response with a scalar or with a vector of one sample. */
 function valueIn(text: string): number | undefined {
   interface Answer {
     readonly data?: { readonly resultType?: string; readonly result?: unknown };

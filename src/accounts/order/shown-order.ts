@@ -1,7 +1,7 @@
 import type { StrongroomError } from '../../lib/index.ts';
 import { CallerRights, type MessageSpec, type StorageView } from '../../vault/index.ts';
 import { maySee, named, namedAfter, type Requester } from './named-rotations.ts';
-import type { OrderedRotation, RotationPlace } from './ordered-rotations.ts';
+import type { OrderedRotation, RotationRef } from './ordered-rotations.ts';
 import type { Obstacle, RotationOrder } from './rotation-order.ts';
 
 export const afterField = {
@@ -16,7 +16,7 @@ export const afterField = {
 } as const satisfies MessageSpec;
 
 /** The state of a rotation, and what blocks it. */
-export const standingFields = {
+export const statusFields = {
   phase: {
     type: 'string',
     about:
@@ -40,7 +40,7 @@ export const orderFields = {
     httpUnset: 'left-out',
     about: 'When the next change is due, or the next try',
   },
-  ...standingFields,
+  ...statusFields,
   ...afterField,
 } as const satisfies MessageSpec;
 
@@ -53,23 +53,23 @@ const reasons: Readonly<Record<Obstacle['kind'], string>> = {
 
 const remedies: Readonly<Record<Obstacle['kind'], string>> = {
   trying:
-    'Wait until all have the new value of what it waits for, or take that back with "strongroom rotation back"',
+    'Wait until all consumers have the new value of the preceding rotation, or withdraw it with "strongroom rotation back"',
   failed:
-    'Mend what went wrong with what it waits for, and change that with "strongroom rotation run" unless it is tried again by itself before; or take it out of "after"',
-  changing: 'Wait: what it waits for goes on by itself as soon as its server answers',
-  due: 'Wait: what it waits for has its turn now',
+    'Fix the preceding rotation and run it with "strongroom rotation run", unless it is retried automatically first; or remove it from "after"',
+  changing: 'Wait: the preceding rotation continues as soon as its server answers',
+  due: 'Wait: the preceding rotation is due now',
 };
 
-/** A rotation without its own plan is not retried automatically after a request. */
+/** Advice after a failed rotation. One without its own schedule is not retried automatically. */
 function remedyOfFailure(dueAtMs: number): string {
   return dueAtMs > 0
-    ? 'Mend what went wrong: it is tried again by itself, or at once with "strongroom rotation run"'
-    : 'Mend what went wrong, and then change it with "strongroom rotation run"';
+    ? 'Fix the cause: the rotation is retried automatically, or at once with "strongroom rotation run"'
+    : 'Fix the cause, and then retry with "strongroom rotation run"';
 }
 
 type RequesterInTransaction = Requester & { readonly storage: StorageView; readonly nowMs: number };
 
-/** The caller, within a transaction of a procedure. */
+/** Combines a procedure's caller with a transaction, for checks of rights inside it. */
 export function requesterIn<Storage extends StorageView>(
   { caller, namespace, wrapMs, nowMs }: Omit<RequesterInTransaction, 'storage'>,
   storage: Storage,
@@ -77,20 +77,20 @@ export function requesterIn<Storage extends StorageView>(
   return { caller, namespace, wrapMs, nowMs, storage };
 }
 
-export interface ShownStanding {
+export interface RotationStatus {
   readonly phase: string;
   readonly why: string;
-  /** "" if it waits for nothing, or for a rotation that the caller may not see. */
+  /** The name of the rotation that this one waits for; "" if there is none, or if the caller may not see it. */
   readonly waitsFor: string;
   readonly remedy: string;
 }
 
-export async function shownStanding(
+export async function rotationStatus(
   order: RotationOrder,
   c: RequesterInTransaction,
-  of: RotationPlace,
-): Promise<ShownStanding> {
-  const found = order.look(c.storage, of);
+  of: RotationRef,
+): Promise<RotationStatus> {
+  const found = order.stateOf(c.storage, of);
   const { waitsFor, because, remedy, isWaiting } = await shownWaiting(order, c, of);
   const phase = phaseOf(found, isWaiting);
   const why = found?.account.why ?? found?.trial?.why ?? found?.trial?.found ?? because;
@@ -98,16 +98,12 @@ export async function shownStanding(
   return { phase, why, waitsFor, remedy: remedy || own };
 }
 
-/** The values of all `orderFields`. */
-export async function shownOrder(
-  order: RotationOrder,
-  c: RequesterInTransaction,
-  of: RotationPlace,
-) {
+/** Returns a rotation's position and state in the order, as `orderFields` declares them. */
+export async function shownOrder(order: RotationOrder, c: RequesterInTransaction, of: RotationRef) {
   const after = await namedAfter(order, c.storage, of);
   return {
-    ...(await shownStanding(order, c, of)),
-    nextRotationAtMs: order.look(c.storage, of)?.account.dueAtMs ?? 0,
+    ...(await rotationStatus(order, c, of)),
+    nextRotationAtMs: order.stateOf(c.storage, of)?.account.dueAtMs ?? 0,
     after: after.map(({ name }) => name),
   };
 }
@@ -123,23 +119,23 @@ function phaseOf(found: OrderedRotation | undefined, isWaiting: boolean): string
 export interface ShownWaiting {
   readonly waitsFor: string;
   readonly remedy: string;
-  /** Why it waits, or never gets its turn; "" if nothing blocks it. */
+  /** Why the rotation waits, or never gets its turn; "" if nothing blocks it. */
   readonly because: string;
   readonly isWaiting: boolean;
 }
 
-/** The rotation that this one waits for, as far as the caller may see it. */
+/** Describes what a rotation waits for, as far as the caller may see it. */
 export async function shownWaiting(
   order: RotationOrder,
   c: RequesterInTransaction,
-  of: RotationPlace,
+  of: RotationRef,
 ): Promise<ShownWaiting> {
   const obstacle = order.obstacleOf(c.storage, of, c.nowMs);
   if (obstacle === undefined) return await shownGone(order, c.storage, of);
   const { kind, found } = obstacle;
-  const { place, name } = await named(order, c.storage, of, obstacle.place);
-  const isOwn = name === obstacle.place.name;
-  if (!isOwn && !maySee(order, new CallerRights(c), place))
+  const { ref, name } = await named(order, c.storage, of, obstacle.ref);
+  const isOwn = name === obstacle.ref.name;
+  if (!isOwn && !maySee(order, new CallerRights(c), ref))
     return {
       waitsFor: '',
       isWaiting: true,
@@ -155,11 +151,11 @@ export async function shownWaiting(
   };
 }
 
-/** @throws the error that `refused` creates from the reason, if others have to change first. */
+/** Rejects a requested rotation with the error from `refused` while a predecessor is unfinished. */
 export async function requirePredecessorsRotated(
   order: RotationOrder,
   c: RequesterInTransaction,
-  of: RotationPlace,
+  of: RotationRef,
   refused: (why: string) => StrongroomError,
 ): Promise<void> {
   const { isWaiting, because } = await shownWaiting(order, c, of);
@@ -177,16 +173,16 @@ function reasonOf(kind: Obstacle['kind'], why: string | undefined): string {
 async function shownGone(
   order: RotationOrder,
   storage: StorageView,
-  of: RotationPlace,
+  of: RotationRef,
 ): Promise<ShownWaiting> {
   const all = await namedAfter(order, storage, of);
   const gone = all.filter(({ isGone }) => isGone).length;
   const nothing = { waitsFor: '', remedy: '', because: '', isWaiting: false };
   if (gone === 0) return nothing;
-  const isAlone = gone === all.length && order.look(storage, of)?.isPlanned === false;
+  const isAlone = gone === all.length && order.stateOf(storage, of)?.isPlanned === false;
   return {
     ...nothing,
-    because: `${gone === all.length ? 'All' : `${gone} of ${all.length}`} that "after" names ${gone === 1 && all.length > 1 ? 'is' : 'are'} gone${isAlone ? ': it changes only when somebody asks' : ''}`,
-    remedy: 'Write "after" anew, without what is gone',
+    because: `${gone === all.length ? 'All' : `${gone} of ${all.length}`} that "after" names ${gone === 1 && all.length > 1 ? 'is' : 'are'} gone${isAlone ? ': it changes only on request' : ''}`,
+    remedy: 'Set "after" again, without the rotations that are gone',
   };
 }

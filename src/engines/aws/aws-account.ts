@@ -3,10 +3,10 @@ import {
   type AwsCredentials,
   type AwsEndpoint,
   AwsError,
-  askQueryService,
   assumeWithToken,
   awsCredentials,
   CREDENTIAL_SOURCES,
+  callQueryService,
   endpointOf,
   GLOBAL_STS,
   iamOf,
@@ -16,21 +16,21 @@ import { type Clock, invalidRequest, type Reach, StrongroomError } from '../../l
 import type { AwsRoot } from './records.ts';
 import { RETRIES_BY_DEFAULT } from './root-fields.ts';
 
-/** An account has 5,000 users, unless AWS raises the quota. */
+/** The most items that are read from a list of IAM. An account has at most 5,000 users, unless AWS raises the quota. */
 const LISTED_MAX = 50_000;
 
 type Fields = Readonly<Record<string, string>>;
 
-/** Parts that the clients of all accounts share. */
+/** The dependencies that the clients of all AWS accounts share. */
 export interface AwsParts {
   readonly clock: Clock;
-  /** The addresses that tenants may use. */
+  /** The network addresses that tenants' settings may lead to. */
   readonly outside: Reach;
-  /** Where the identity of this node is found. */
+  /** The environment variables in which the node's AWS identity is found. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Codes with which AWS refuses a key, and not what is done with it. */
+/** The error codes with which AWS rejects an access key itself, as opposed to the requested action. */
 const UNKNOWN_KEY: ReadonlySet<string> = new Set([
   'InvalidClientTokenId',
   'SignatureDoesNotMatch',
@@ -45,13 +45,13 @@ export type MountTokens = (audience: string, ttlMs: number, nowMs: number) => Pr
 const TOKEN_MS = 3_600_000;
 const ASSUME_MS_MAX = 10_000;
 
-/** IAM and STS of one account, as the vault's user may use them. */
+/** A client for IAM and STS of one AWS account, with the rights of the vault's user. */
 export class AwsAccount {
   readonly #parts: AwsParts;
   readonly #root: AwsRoot;
   readonly #own: () => Promise<AwsCredentials>;
 
-  /** @param key undefined: the role that trusts `tokens`, or without them the identity of the node. */
+  /** Without an access key, the client assumes the role that trusts `tokens`, or uses the node's identity. */
   constructor(
     parts: AwsParts,
     root: AwsRoot,
@@ -73,7 +73,7 @@ export class AwsAccount {
     };
   }
 
-  /** Temporary credentials of the role, which trusts the vault's identity tokens. */
+  /** Exchanges an identity token of the mount for temporary credentials of the AWS role that trusts it. */
   async #federated(tokens: MountTokens): Promise<AwsCredentials> {
     const {
       roleArn: role,
@@ -111,6 +111,7 @@ export class AwsAccount {
   }
 
   /**
+   * Calls an action of IAM.
    * @param fields the parameters of the action. Those that are "" are left out.
    * @param options.once the action creates something each time that it runs.
    * @throws StrongroomError `account.refused` with the code in its details, `account.server-unreachable`
@@ -121,10 +122,10 @@ export class AwsAccount {
     signal: AbortSignal,
     options: { readonly once?: boolean } = {},
   ): Promise<QueryAnswer> {
-    return await this.#ask('iam', action, fields, signal, await this.#own(), options.once);
+    return await this.#send('iam', action, fields, signal, await this.#own(), options.once);
   }
 
-  /** The texts at a path of all pages. AWS may return pages that are shorter than their limit. */
+  /** Collects the texts at a path from all pages of an IAM list. AWS may return pages shorter than their limit. */
   async list(
     action: string,
     fields: Fields,
@@ -143,14 +144,14 @@ export class AwsAccount {
   }
 
   async sts(action: string, fields: Fields, signal: AbortSignal): Promise<QueryAnswer> {
-    return await this.#ask('sts', action, fields, signal, await this.#own());
+    return await this.#send('sts', action, fields, signal, await this.#own());
   }
 
-  /** The ARN of the one who has a key; undefined if AWS does not know the key. Nobody needs a right for that. */
+  /** Returns the ARN of an access key's owner; undefined if AWS doesn't know the key. This call needs no permission. */
   async whoHas(key: AwsCredentials | undefined, signal: AbortSignal): Promise<string | undefined> {
     try {
       const own = key ?? (await this.#own());
-      const answer = await this.#ask('sts', 'GetCallerIdentity', {}, signal, own);
+      const answer = await this.#send('sts', 'GetCallerIdentity', {}, signal, own);
       return textIn(answer, 'GetCallerIdentity', 'Arn');
     } catch (error) {
       if (UNKNOWN_KEY.has(codeOf(error))) return undefined;
@@ -158,7 +159,7 @@ export class AwsAccount {
     }
   }
 
-  async #ask(
+  async #send(
     service: 'iam' | 'sts',
     action: string,
     fields: Fields,
@@ -167,9 +168,11 @@ export class AwsAccount {
     isOnce = false,
   ): Promise<QueryAnswer> {
     const { maxRetries, isOutsideOnly } = this.#root;
-    const given = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
+    const parameters = Object.fromEntries(
+      Object.entries(fields).filter(([, value]) => value !== ''),
+    );
     try {
-      return await askQueryService(service, action, given, {
+      return await callQueryService(service, action, parameters, {
         credentials,
         endpoint: service === 'iam' ? iamAt(this.#root) : stsAt(this.#root),
         signal,
@@ -200,7 +203,7 @@ function hintFor(code: string, action: string): string | undefined {
   return `the vault's key needs the right to ${action}${trust}`;
 }
 
-/** The code with which AWS refused; "" for other errors. */
+/** Returns AWS's error code of a refusal; "" for other errors. */
 export function codeOf(error: unknown): string {
   const { code, details } = (error ?? {}) as {
     readonly code?: unknown;
@@ -214,22 +217,25 @@ export function isAbsent(error: unknown): boolean {
   return codeOf(error).startsWith('NoSuchEntity');
 }
 
-/** @throws StrongroomError `account.server-unreachable` if the answer lacks the text. */
+/** Returns a text that AWS's response must contain. @throws StrongroomError `account.server-unreachable` */
 export function textIn(answer: QueryAnswer, action: string, path: string): string {
   const text = answer.textAt(`${action}Response/${action}Result/${path}`);
   if (text !== undefined) return text;
-  throw serverUnreachable(`Cannot use the answer to ${action}`, 'it is none of AWS');
+  throw serverUnreachable(`Cannot use the answer to ${action}`, 'it does not come from AWS');
 }
 
-/** All regions of a partition share one IAM. */
+/** Returns the IAM endpoint for a configuration. All regions of a partition share one. */
 export function iamAt({
   iamEndpoint,
   region,
   stsRegion,
 }: Pick<AwsRoot, 'iamEndpoint' | 'region' | 'stsRegion'>): AwsEndpoint {
   const [, ending = ''] = /^(cn|us-gov)-/.exec(region || stsRegion) ?? [];
-  const usual = iamOf(ending === '' ? 'aws' : `aws-${ending}`);
-  return { region: usual?.region ?? GLOBAL_STS.region, url: iamEndpoint || (usual?.url ?? '') };
+  const defaultEndpoint = iamOf(ending === '' ? 'aws' : `aws-${ending}`);
+  return {
+    region: defaultEndpoint?.region ?? GLOBAL_STS.region,
+    url: iamEndpoint || (defaultEndpoint?.url ?? ''),
+  };
 }
 
 export function stsAt({

@@ -1,4 +1,4 @@
-import { checkPlan, leftByChange, planOf, wakeOfKey } from '../../accounts/index.ts';
+import { checkPlan, orphanedKeyWarnings, planOf, wakeOfKey } from '../../accounts/index.ts';
 import { CREDENTIAL_SOURCES, endpointOf } from '../../aws/index.ts';
 import { safeAddress } from '../../egress/index.ts';
 import { mountIdentity, mountTokens } from '../../features/index.ts';
@@ -12,15 +12,16 @@ import {
   type ProcedureContext,
   revision,
 } from '../../vault/index.ts';
-import { mountField, ownKeyDueMs } from '../own-key.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { ownKeyDueMs } from '../own-key.ts';
 import { accountOf, rootKeys } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
 import { namesOf } from './names.ts';
-import { type AwsRoot, book, ONLY, rootOf, roots } from './records.ts';
+import { type AwsRoot, ONLY, rootOf, roots, userLeases } from './records.ts';
 import { fixedRootFields, RETRIES_BY_DEFAULT, RETRIES_MAX, rootFields } from './root-fields.ts';
 import { staticKeys } from './static-keys.ts';
 
-const LOOK_MS = 10_000;
+const LOOKUP_TIMEOUT_MS = 10_000;
 const face = { pathTemplate: '{mount}/config/root', engine: 'awscredentials' } as const;
 const http = { fixed: fixedRootFields } as const;
 
@@ -46,8 +47,8 @@ export function rootOperations(parts: AwsParts, random: Random): readonly Operat
       capability: 'update',
       addsData: true,
       request,
-      response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
-      run: { kind: 'procedure', handle: (c, asked) => putRoot(parts, random, c, asked) },
+      response: { revision, warnings: warningsField },
+      run: { kind: 'procedure', handle: (c, request) => putRoot(parts, random, c, request) },
     }),
     defineOperation({
       ...face,
@@ -74,18 +75,18 @@ async function putRoot(
   parts: AwsParts,
   random: Random,
   c: ProcedureContext,
-  asked: MessageOf<typeof request>,
+  input: MessageOf<typeof request>,
 ): Promise<{ readonly warnings: readonly string[] }> {
   const { mount } = c;
   const { result: before } = await c.transact((storage) => ({
     root: rootOf({ storage, mount }),
     key: rootKeys.read({ storage, mount }, ONLY)?.key,
   }));
-  const { secretKey, roleArn, accessKey: newKey } = asked;
+  const { secretKey, roleArn, accessKey: newKey } = input;
   const { accessKey, ...settings } = changedFields(
     rootFields,
-    asked,
-    // A new role replaces the key, and a new key the role.
+    input,
+    // Setting a role clears the access key, and setting an access key clears the role.
     {
       ...before.root,
       accessKey: roleArn ? '' : (before.key?.id ?? ''),
@@ -97,7 +98,7 @@ async function putRoot(
   for (const type of ['IAM', 'STS'] as const)
     namesOf(type, settings.usernameTemplate, random, c.nowMs);
   await checkPlan(planOf(settings));
-  // Only the vault knows the secret key after it has changed it.
+  // The same access key id keeps its stored secret, because only the vault knows the secret after a rotation.
   const isSame = accessKey !== '' && accessKey === before.key?.id && secretKey === '';
   const secret = isSame ? (before.key?.secret ?? '') : secretKey;
   if ((accessKey === '') !== (secret === ''))
@@ -131,28 +132,31 @@ async function putRoot(
     const at = { storage, mount };
     const last = rootOf(at);
     const isOther = last !== undefined && (account === '' || last.account !== account);
-    if (isOther && !isSame && ((await book.isAny(at)) || (await staticKeys.isAny(at))))
+    if (isOther && !isSame && ((await userLeases.isAny(at)) || (await staticKeys.isAny(at))))
       throw invalidRequest(
         `Cannot change to another key: the vault still has users in the account ${last.account || 'that was configured'}, and ${account === '' ? 'nobody knows whether this key is for it' : `this key is for ${account}`}. Revoke their leases first, or mount another engine`,
       );
     roots.write(at, [ONLY], { ...root, account: account || (isSame ? (last?.account ?? '') : '') });
     const stored = rootKeys.read(at, ONLY);
-    // A rotation of this key may be in progress.
+    // The stored state of an unchanged key is retained, because a rotation of it may be in progress.
     const own = stored?.key?.id === accessKey ? stored : { createdAtMs: 0 };
     const changed = { ...own, key, dueAtMs };
     rootKeys.write(at, [ONLY], changed, wakeOfKey(changed, { keepsFormer: false }));
-    return own === stored ? [] : leftByChange(stored);
+    return own === stored ? [] : orphanedKeyWarnings(stored);
   });
   return { warnings: [...warnings, ...left] };
 }
 
-/** New keys of IAM are unknown for some seconds, and tools write them here at once. So a refused key is only a warning. */
+/**
+ * Looks up the AWS account of a key. A refused key is only a warning, because IAM doesn't know a new key for some
+ * seconds, and tools write it here at once.
+ */
 async function accountNumber(
   parts: AwsParts,
   known: Parameters<typeof accountOf>[1],
 ): Promise<{ readonly account: string; readonly warnings: readonly string[] }> {
   try {
-    const signal = AbortSignal.timeout(LOOK_MS);
+    const signal = AbortSignal.timeout(LOOKUP_TIMEOUT_MS);
     const arn = await accountOf(parts, known).whoHas(undefined, signal);
     const account = arn?.split(':')[4];
     if (account !== undefined) return { account, warnings: [] };

@@ -2,21 +2,18 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
-import { roleField, roleNames } from './names.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
+import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
 
 export const TYPES = ['assumed_role', 'iam_user', 'federation_token', 'session_token'] as const;
 export type CredentialType = (typeof TYPES)[number];
 
-/** AWS's limits for sessions. */
+/** The shortest lifetime that AWS allows for a session. */
 export const SESSION_MS_MIN = 900_000;
 const ARNS_MAX = 100;
 
@@ -43,14 +40,9 @@ const fields = {
 
 export type AwsRole = MessageOf<typeof fields>;
 
-const roles = new NamedRecords<AwsRole>({
-  type: 'awscredentials',
-  what: 'Role',
+const roles = engineRoles<AwsRole>('awscredentials', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
   names: roleNames,
-  store: storeOf(kinds.role),
   shownFields: fields,
 });
 
@@ -59,15 +51,15 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates a role for credentials, or changes the given settings',
       requestFields: changeOf(fields),
-      changed(_, asked, before) {
-        const role = changedFields(fields, asked, before);
+      changed(_, request, before) {
+        const role = changedFields(fields, request, before);
         const policy = compact(role.policyDocument);
         const all = { ...role, policyDocument: policy };
         check(all);
         return all;
       },
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 
@@ -78,7 +70,7 @@ export function requireRole(...[c, name]: Parameters<typeof roles.read>): AwsRol
   return role;
 }
 
-/** The settings that belong to only some types. */
+/** The role settings that only some credential types allow, with those types. */
 const ONLY_FOR: Readonly<Partial<Record<keyof AwsRole, readonly CredentialType[]>>> = {
   roleArns: ['assumed_role'],
   externalId: ['assumed_role'],
@@ -130,14 +122,14 @@ function check(role: AwsRole): void {
       );
 }
 
-/** AWS limits the length of policies, also that of their white space. */
+/** Removes white space from a policy's JSON, because it counts towards AWS's length limit. */
 function compact(policy: string): string {
   if (policy.trim() === '') return '';
   try {
     const found: unknown = JSON.parse(policy);
     if (typeof found === 'object' && found !== null) return JSON.stringify(found);
   } catch {
-    // Refused below.
+    // Invalid JSON is rejected below.
   }
   throw invalidRequest('policy_document is no JSON object');
 }

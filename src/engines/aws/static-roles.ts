@@ -1,4 +1,4 @@
-import { goesOn, isRefusal, type KeyRotator } from '../../accounts/index.ts';
+import { isRefusal, type KeyRotator, rotationContinues } from '../../accounts/index.ts';
 import { invalidRequest } from '../../lib/index.ts';
 import {
   asDuty,
@@ -13,10 +13,10 @@ import {
   storeOf,
   type WritesMount,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, roleField } from '../common-fields.ts';
 import { knownRoot } from './accounts.ts';
 import type { AwsParts } from './aws-account.ts';
-import { roleField, roleNames } from './names.ts';
+import { roleNames } from './names.ts';
 import { kinds } from './records.ts';
 import { staticKeys, staticRotation, wakeOfStatic } from './static-keys.ts';
 
@@ -37,7 +37,7 @@ const staticRoles = new NamedRecords<MessageOf<typeof fields>>({
   shownFields: fields,
 });
 
-/** Users of IAM that exist already, and whose keys the vault replaces. */
+/** The operations for AWS static roles: existing IAM users whose access keys the vault rotates. */
 export function staticRoleOperations(parts: AwsParts, rotator: KeyRotator): readonly Operation[] {
   return [
     putStaticRole(parts, rotator),
@@ -49,7 +49,7 @@ export function staticRoleOperations(parts: AwsParts, rotator: KeyRotator): read
   ];
 }
 
-/** A new role has a key that works before the request succeeds. */
+/** Creates or changes an AWS static role. A new role gets a working key before the request succeeds. */
 function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
   return defineOperation({
     name: 'awscredentials.putStaticRole',
@@ -62,13 +62,13 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { mount } = c;
-        const name = staticRoles.spelled(asked.name);
+        const name = staticRoles.spelled(request.name);
         const { result } = await c.transact((storage) => {
           const at = { storage, mount };
           const before = staticRoles.read(at, name);
-          const role = changedFields(fields, asked, before);
+          const role = changedFields(fields, request, before);
           const { username, rotationPeriodMs: periodMs } = role;
           if (!/^[\w+=,.@-]{1,64}$/.test(username)) throw invalidRequest('username is no IAM user');
           if (periodMs < PERIOD_MS_MIN) throw invalidRequest('rotation_period is a minute or more');
@@ -95,7 +95,7 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
           const isDropped =
             isRefusal(error) &&
             (await c.transact((storage) => dropUnused({ storage, mount }, name, username))).result;
-          throw isDropped ? error : goesOn(`Static role ${JSON.stringify(name)}`, error);
+          throw isDropped ? error : rotationContinues(`Static role ${JSON.stringify(name)}`, error);
         }
         return {};
       },
@@ -103,7 +103,7 @@ function putStaticRole(parts: AwsParts, rotator: KeyRotator): Operation {
   });
 }
 
-/** Deletes a role without a key, which would be useless. @returns false if there may be a key. */
+/** Deletes a static role whose first key could not be created. Returns false instead if a key may exist. */
 function dropUnused(c: WritesMount, name: string, username: string): boolean {
   const { key, next, before } = staticKeys.read(c, username) ?? {};
   if (key !== undefined || next !== undefined || before !== undefined) return false;

@@ -11,18 +11,18 @@ import { type AzureConfig, cloudOf, credentialsOf, type KnownAzure } from './con
 
 export interface AzureParts {
   readonly clock: Clock;
-  /** Can name the address of the metadata service. */
+  /** The environment variables, which can name the address of Azure's metadata service. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
 type HttpMethod = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
-interface Asked {
+interface AzureRequest {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly json?: object;
   readonly isOnce?: boolean;
-  /** Statuses of refusals for which the answer has no fields but `error`. */
+  /** HTTP error statuses that are not thrown. The response then has only the field `error`. */
   readonly accepts?: readonly number[];
 }
 
@@ -32,12 +32,12 @@ interface Password {
   readonly hint: string;
 }
 
-/** More than anybody needs. Azure limits the size of an application instead. */
+/** The most secrets of the vault's own application. Azure has no such limit, but limits the size of an application. */
 const SECRETS_MAX = 100;
-/** Of the API for roles and their assignments. */
+/** The version of Azure's API for roles and role assignments. */
 const ROLES_VERSION = '2022-04-01';
 
-/** The applications in a tenant that the vault may manage. */
+/** A client for the applications that the vault may manage in an Azure tenant. */
 export class AzureDirectory {
   readonly #parts: AzureParts;
   readonly #config: AzureConfig;
@@ -66,7 +66,7 @@ export class AzureDirectory {
     });
   }
 
-  /** @param id the object id of an application, or "appId=" and its client id. */
+  /** Reads an application's client id and secrets. @param id its object id, or "appId=" and its client id. */
   async describe(
     id: string,
     signal: AbortSignal,
@@ -79,10 +79,13 @@ export class AzureDirectory {
     const { appId, passwordCredentials } = found;
     if (typeof appId === 'string' && Array.isArray(passwordCredentials))
       return { clientId: appId, passwords: passwordCredentials as readonly Password[] };
-    throw serverUnreachable('Cannot read the application', 'the answer is none of Microsoft Graph');
+    throw serverUnreachable(
+      'Cannot read the application',
+      'the answer does not come from Microsoft Graph',
+    );
   }
 
-  /** @param name by which the secret is found if the answer gets lost. */
+  /** Adds a secret to an application, with a display name by which it is found if the response is lost. */
   async addSecret(
     id: string,
     name: string,
@@ -96,22 +99,25 @@ export class AzureDirectory {
     });
     if (typeof keyId === 'string' && typeof secretText === 'string')
       return { id: keyId, secret: secretText };
-    throw serverUnreachable('Cannot create the secret', 'the answer is none of Microsoft Graph');
+    throw serverUnreachable(
+      'Cannot create the secret',
+      'the answer does not come from Microsoft Graph',
+    );
   }
 
-  /** Finds secrets whose ids were lost, because the answer or this node failed. */
+  /** Finds an application's secrets by display name, for when a failure has lost their ids. */
   async secretsNamed(id: string, name: string, signal: AbortSignal): Promise<readonly string[]> {
     try {
       const { passwords } = await this.describe(id, signal);
       return passwords.filter((one) => one.displayName === name).map(({ keyId }) => keyId);
     } catch (error) {
-      // With the application, its secrets are gone.
+      // An application that no longer exists has no secrets.
       if (isRefusal(error) && error.details['code'] === '404') return [];
       throw error;
     }
   }
 
-  /** Succeeds if there is no such secret or application. */
+  /** Deletes a secret of an application. Succeeds if either doesn't exist. */
   async removeSecret(id: string, keyId: string, signal: AbortSignal): Promise<void> {
     await this.graph('POST', `${pathOf(id)}/removePassword`, signal, {
       json: { keyId },
@@ -131,7 +137,7 @@ export class AzureDirectory {
     }
   }
 
-  /** The secrets of the vault's own application. */
+  /** Lets `KeyRotator` rotate the secrets of the vault's own application. */
   ownSecrets(): KeyServer {
     const { clientId, rootPasswordTtlMs } = this.#config;
     const own = `appId=${clientId}`;
@@ -149,14 +155,14 @@ export class AzureDirectory {
         if (hint === undefined) return await this.removeSecret(own, id, signal);
         const { passwords } = await this.describe(own, signal);
         const [found, ...others] = passwords.filter((one) => one.hint === hint);
-        // With two that begin alike, nobody knows which one it was. Both are left for people to decide.
+        // If two secrets begin alike, it is unknown which one the vault had, so neither is deleted.
         if (found !== undefined && others.length === 0)
           await this.removeSecret(own, found.keyId, signal);
       },
     };
   }
 
-  /** The subscription in which roles are looked up by name; "": that of their scope. */
+  /** The subscription in which Azure roles are looked up by name; "": the one in the role's scope. */
   get subscription(): string {
     return this.#config.subscriptionId;
   }
@@ -165,38 +171,38 @@ export class AzureDirectory {
     return azureCloud(this.#config.environment)?.graph ?? '';
   }
 
-  /** Asks Microsoft Graph. */
+  /** Sends a request to Microsoft Graph. */
   async graph(
     method: HttpMethod,
     path: string,
     signal: AbortSignal,
-    options: Asked = {},
+    options: AzureRequest = {},
   ): Promise<Payload> {
-    return await this.#askAt('graph', `/v1.0${path}`, method, signal, options);
+    return await this.#sendTo('graph', `/v1.0${path}`, method, signal, options);
   }
 
-  /** Asks Azure Resource Manager about roles. */
+  /** Sends a request about roles to Azure Resource Manager. */
   async manage(
     method: HttpMethod,
     path: string,
     signal: AbortSignal,
-    { query = {}, ...options }: Asked = {},
+    { query = {}, ...options }: AzureRequest = {},
   ): Promise<Payload> {
     const all = { ...options, query: { ...query, 'api-version': ROLES_VERSION } };
-    return await this.#askAt('management', encodeURI(path), method, signal, all);
+    return await this.#sendTo('management', encodeURI(path), method, signal, all);
   }
 
-  /** Tokens are for the cloud's own address, even if it is reached at another one. */
+  /** Returns the resource that an access token is for: the cloud's own address, even with a custom endpoint. */
   #resource(server: 'graph' | 'management'): string {
     return azureCloud(this.#config.environment)?.[server] ?? '';
   }
 
-  async #askAt(
+  async #sendTo(
     server: 'graph' | 'management',
     path: string,
     method: HttpMethod,
     signal: AbortSignal,
-    { query = {}, headers = {}, ...options }: Asked,
+    { query = {}, headers = {}, ...options }: AzureRequest,
   ): Promise<Payload> {
     const { clock, environment } = this.#parts;
     const nowMs = clock.wallMs();
@@ -206,8 +212,8 @@ export class AzureDirectory {
     const all = { ...headers, authorization: `Bearer ${token}` };
     const request = { method, url: url.href, headers: all, ...options };
     const api = server === 'graph' ? this.#api : this.#manager;
-    const { status, answer } = await api.ask('Cannot manage the application', request, signal);
-    // Accepted refusals count as an answer without content, except for the text of the error.
+    const { status, answer } = await api.send('Cannot manage the application', request, signal);
+    // For an accepted error status, only the field `error` of the response is returned.
     return status < 300 ? answer : { error: answer['error'] };
   }
 }

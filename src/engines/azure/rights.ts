@@ -3,28 +3,28 @@ import { invalidRequest, type Payload } from '../../lib/index.ts';
 import type { AzureDirectory } from './azure-account.ts';
 import { isId } from './config.ts';
 
-/** A role of Azure that applies to a scope, such as a subscription. By the names of Vault's API. */
-export interface GivenRole {
+/** An Azure role with its scope, such as a subscription. The field names are those of Vault's API. */
+export interface AssignedRole {
   readonly role_name: string;
-  /** Its path in Azure Resource Manager. */
+  /** The role's path in Azure Resource Manager. */
   readonly role_id: string;
   readonly scope: string;
 }
 
 /** A group of Microsoft Entra ID. */
-export interface GivenGroup {
+export interface AssignedGroup {
   readonly group_name: string;
   readonly object_id: string;
 }
 
-/** Enough for any program. Each takes a request to Azure while a caller waits. */
+/** The most Azure roles or groups in a role of the vault. Each takes a request to Azure while a caller waits. */
 const RIGHTS_MAX = 20;
 const DEFINITIONS = '/providers/Microsoft.Authorization/roleDefinitions';
 
 /** @throws StrongroomError `request.invalid` */
-export function rolesIn(json: string): readonly GivenRole[] {
+export function rolesIn(json: string): readonly AssignedRole[] {
   return itemsIn('azure_roles', json, ['role_name', 'role_id', 'scope']).map((item) => {
-    const { role_name, role_id, scope } = item as unknown as GivenRole;
+    const { role_name, role_id, scope } = item as unknown as AssignedRole;
     if (!isPath(scope) || (role_id !== '' && !isPath(role_id)) || (role_id || role_name) === '')
       throw invalidRequest(
         'Each item of azure_roles has role_name or role_id, and a scope such as "/subscriptions/ID"',
@@ -34,28 +34,28 @@ export function rolesIn(json: string): readonly GivenRole[] {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function groupsIn(json: string): readonly GivenGroup[] {
+export function groupsIn(json: string): readonly AssignedGroup[] {
   return itemsIn('azure_groups', json, ['group_name', 'object_id']).map((item) => {
-    const { group_name, object_id } = item as unknown as GivenGroup;
+    const { group_name, object_id } = item as unknown as AssignedGroup;
     if (object_id === '' ? group_name === '' : !isId(object_id))
       throw invalidRequest('Each item of azure_groups has group_name, or object_id with a UUID');
     return { group_name, object_id };
   });
 }
 
-/** Completes names and ids. @throws StrongroomError `request.invalid` for a role that doesn't exist, or isn't the only one */
+/** Looks up the missing name or id of each Azure role. @throws StrongroomError if one is unknown or ambiguous. */
 export async function withRoleIds(
   directory: AzureDirectory,
-  given: readonly GivenRole[],
+  requested: readonly AssignedRole[],
   signal: AbortSignal,
-): Promise<readonly GivenRole[]> {
-  const found: GivenRole[] = [];
-  for (const { role_name: name, role_id: id, scope } of given) {
+): Promise<readonly AssignedRole[]> {
+  const found: AssignedRole[] = [];
+  for (const { role_name: name, role_id: id, scope } of requested) {
     const within =
       directory.subscription === '' ? scope : `/subscriptions/${directory.subscription}`;
     const path = id === '' ? `${within}${DEFINITIONS}` : id;
     const query = id === '' ? { $filter: `roleName eq '${name.replaceAll("'", "''")}'` } : {};
-    const answer = await sought(() => directory.manage('GET', path, signal, { query }));
+    const answer = await lookUp(() => directory.manage('GET', path, signal, { query }));
     const one = onlyOne('role', id || name, id === '' ? answer?.['value'] : answer);
     const properties = one['properties'] as { readonly roleName?: string } | undefined;
     const role_name = properties?.roleName ?? name;
@@ -67,21 +67,21 @@ export async function withRoleIds(
   return found;
 }
 
-/** The same for groups. */
+/** Looks up the missing name or id of each Azure group. */
 export async function withGroupIds(
   directory: AzureDirectory,
-  given: readonly GivenGroup[],
+  requested: readonly AssignedGroup[],
   signal: AbortSignal,
-): Promise<readonly GivenGroup[]> {
-  const found: GivenGroup[] = [];
-  for (const { group_name: name, object_id: id } of given) {
+): Promise<readonly AssignedGroup[]> {
+  const found: AssignedGroup[] = [];
+  for (const { group_name: name, object_id: id } of requested) {
     const $select = 'id,displayName';
     const query =
       id === ''
         ? { $select, $filter: `displayName eq '${name.replaceAll("'", "''")}'` }
         : { $select };
     const path = id === '' ? '/groups' : `/groups/${id}`;
-    const answer = await sought(() => directory.graph('GET', path, signal, { query }));
+    const answer = await lookUp(() => directory.graph('GET', path, signal, { query }));
     const one = onlyOne('group', id || name, id === '' ? answer?.['value'] : answer);
     const group = { group_name: String(one['displayName']), object_id: String(one['id']) };
     if (found.some(({ object_id }) => object_id === group.object_id))
@@ -91,10 +91,10 @@ export async function withGroupIds(
   return found;
 }
 
-/** @returns undefined if there is none. */
-async function sought(ask: () => Promise<Payload>): Promise<Payload | undefined> {
+/** Runs a lookup in Azure, and returns undefined if the object doesn't exist. */
+async function lookUp(send: () => Promise<Payload>): Promise<Payload | undefined> {
   try {
-    return await ask();
+    return await send();
   } catch (error) {
     if (isRefusal(error) && error.details['code'] === '404') return undefined;
     throw error;
@@ -110,7 +110,7 @@ function onlyOne(what: string, name: string, answer: unknown): Payload {
   throw invalidRequest(`Azure ${why} ${what} "${name}"${advice}`);
 }
 
-/** Other fields of the items are ignored, as in Vault. */
+/** Parses a JSON list of roles or groups. Unknown fields of the items are ignored, as in Vault. */
 function itemsIn(
   field: string,
   json: string,
@@ -139,7 +139,7 @@ function parsed(json: string): unknown {
   }
 }
 
-/** A path of Azure Resource Manager. It becomes a part of a URL. */
+/** Whether a text is a valid path of Azure Resource Manager, so that it is safe in a URL. */
 function isPath(text: string): boolean {
   return (
     /^\/[^?#%\\]+$/.test(text) && !text.split('/').some((part) => part === '..' || part === '.')

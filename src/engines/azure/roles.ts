@@ -2,29 +2,25 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { lifetimeFields } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { AzureDirectory, type AzureParts } from './azure-account.ts';
 import { isId, kinds, knownAzure } from './config.ts';
 import { groupsIn, rolesIn, withGroupIds, withRoleIds } from './rights.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
-
-/** Who can log in with an application, by the names of Microsoft Graph. */
+/** The sign-in audiences of Microsoft Graph, which say who can log in with an application. */
 const AUDIENCES = [
   'AzureADMyOrg',
   'AzureADMultipleOrgs',
   'AzureADandPersonalMicrosoftAccount',
   'PersonalMicrosoftAccount',
 ];
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 const json = (about: string) => ({ type: 'string', isJson: true, max: 65_536, about }) as const;
 const fields = {
@@ -48,14 +44,13 @@ const fields = {
     about:
       'Delete such an application at once, instead of after 30 days in which it can be restored',
   },
-  ttlMs: { type: 'uint64', about: 'Lifetime without renewal; 0: as set for the mount' },
-  maxTtlMs: { type: 'uint64', about: 'Maximum lifetime; 0: as set for the mount' },
+  ...lifetimeFields,
   explicitMaxTtlMs: { type: 'uint64', about: 'The same, by another name; the shorter one counts' },
 } as const satisfies MessageSpec;
 
 export type AzureRole = MessageOf<typeof fields>;
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that have only one possible value here. Tools write them, read them back and compare. */
 const fixed = {
   persist_app: {
     is: false,
@@ -63,13 +58,8 @@ const fixed = {
   },
 };
 
-export const roles = new NamedRecords<AzureRole>({
-  type: 'azurecredentials',
-  what: 'Role',
+export const roles = engineRoles<AzureRole>('azurecredentials', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
-  store: storeOf(kinds.role),
   shownFields: fields,
   http: { fixed },
 });
@@ -79,20 +69,20 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
     roles.putOutside({
       summary: 'Creates a role for secrets of an application, or changes the given settings',
       requestFields: changeOf(fields),
-      async put(c, asked, name) {
+      async put(c, request, name) {
         const { mount } = c;
         const { result: before } = await c.transact((storage) =>
           roles.read({ storage, mount }, name),
         );
-        const role = changedFields(fields, asked, before);
+        const role = changedFields(fields, request, before);
         check(role);
         const [azureRoles, azureGroups] = [rolesIn(role.azureRoles), groupsIn(role.azureGroups)];
         const stored = { ...role, azureRoles: '[]', azureGroups: '[]' };
         if (azureRoles.length + azureGroups.length > 0) {
-          // An application that exists needs nothing from Azure yet.
+          // Azure is only called to look up roles and groups. A role for an existing application has none.
           const { result: known } = await c.transact((storage) => knownAzure({ storage, mount }));
           const directory = new AzureDirectory(parts, known);
-          const signal = AbortSignal.timeout(LIMIT_MS);
+          const signal = AbortSignal.timeout(TIMEOUT_MS);
           stored.azureRoles = JSON.stringify(await withRoleIds(directory, azureRoles, signal));
           stored.azureGroups = JSON.stringify(await withGroupIds(directory, azureGroups, signal));
         }
@@ -101,18 +91,18 @@ export function roleOperations(parts: AzureParts): readonly Operation[] {
       },
     }),
     ...roles.others({
-      // Roles of earlier builds only have an application.
+      // Roles that older releases stored have neither `azureRoles` nor `azureGroups`.
       shown: ({ azureRoles = '[]', azureGroups = '[]', ...role }: Partial<AzureRole>) => ({
         ...role,
         azureRoles,
         azureGroups,
       }),
-      deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]),
+      deleteWarnings: remainingLeases,
     }),
   ];
 }
 
-/** The maximum lifetime; 0: that of the mount. */
+/** Returns a role's maximum lifetime, the shorter of its two settings; 0: that of the mount. */
 export function longestOf({
   maxTtlMs,
   explicitMaxTtlMs = 0,

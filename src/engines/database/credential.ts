@@ -9,14 +9,14 @@ export const credentialFields = {
 
 export type CredentialFields = MessageOf<typeof credentialFields>;
 
-/** Credentials that Vault supports for some databases, but none of those here. */
+/** Credential types that Vault supports for some databases, but not for any that this engine supports. */
 const OTHERS = ['rsa_private_key', 'client_certificate'];
 
 /** @throws StrongroomError `request.invalid` */
 export function checkCredential<Fields extends CredentialFields>(fields: Fields): Fields {
   const type = fields.credentialType || 'password';
   if (OTHERS.includes(type))
-    throw invalidRequest(`credential_type ${type} is not there: logins have passwords`);
+    throw invalidRequest(`credential_type ${type} is not supported: logins have passwords`);
   if (type !== 'password') throw invalidRequest(`invalid credential_type ${JSON.stringify(type)}`);
   const unknown = Object.keys(fields.credentialConfig).find((name) => name !== 'password_policy');
   if (unknown !== undefined)

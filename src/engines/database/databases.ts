@@ -24,7 +24,7 @@ export class Databases {
   readonly #open: ServerConnections<Database>;
   readonly #outside: Reach;
 
-  /** @param outside the addresses that tenants may use. */
+  /** @param outside the network addresses that tenants' connections may lead to. */
   constructor(kinds: readonly DatabaseKind[], outside: Reach, clock: Clock = systemClock) {
     this.#outside = outside;
     this.#kinds = new Map(
@@ -58,17 +58,20 @@ export class Databases {
     const open = async () => {
       const reach = this.#reachOf(connection);
       const settings = { name, details: connection.details, reach };
-      return await kind.open({ ...settings, login: await this.#holding(kind, settings, root) });
+      return await kind.open({
+        ...settings,
+        login: await this.#workingLogin(kind, settings, root),
+      });
     };
     return await this.#open.use(idOf(at.mount, connection), version, open, work);
   }
 
-  /** Compares only the addresses. */
+  /** Whether two connections lead to the same server, judged only by their addresses. */
   isSameServer(one: Connection, other: Pick<Connection, 'plugin' | 'details'>): boolean {
-    const [places, others] = [one, other].map(({ plugin, details }) =>
-      this.kindOf(plugin).places(details),
+    const [addresses, others] = [one, other].map(({ plugin, details }) =>
+      this.kindOf(plugin).endpoints(details),
     );
-    return places?.some((place) => others?.includes(place)) === true;
+    return addresses?.some((address) => others?.includes(address)) === true;
   }
 
   drop(mount: Pick<MountRef, 'uuid'>, connection: Connection): void {
@@ -102,11 +105,8 @@ export class Databases {
     return isOutsideOnly === true ? this.#outside : undefined;
   }
 
-  /**
-   * The login that works now. After an interrupted change of the vault's own password, this may be the old or the new
-   * one.
-   */
-  async #holding(
+  /** Finds out whether the vault's old or new password works, which is unknown after an interrupted rotation. */
+  async #workingLogin(
     kind: DatabaseKind,
     settings: Omit<DatabaseSettings, 'login'>,
     { login, next }: RotatingAccount,

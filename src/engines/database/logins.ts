@@ -1,4 +1,9 @@
-import { AccountNames, givesAccount, type NamedFor, nameTaken } from '../../accounts/index.ts';
+import {
+  AccountNames,
+  issueAccountOperation,
+  type NamedFor,
+  nameTaken,
+} from '../../accounts/index.ts';
 import {
   invalidRequest,
   isLike,
@@ -14,11 +19,11 @@ import {
   type ProcedureContext,
   type ReadsMount,
 } from '../../vault/index.ts';
+import { mountField, roleField } from '../common-fields.ts';
 import { requireConnection } from './connections.ts';
 import { type Databases, noRoot } from './databases.ts';
 import { GRACE_MS, isThere, type LoginLease, loginLeases } from './login-lease.ts';
-import { mountField, roleField } from './names.ts';
-import { USUAL_PASSWORD } from './passwords.ts';
+import { DEFAULT_PASSWORD_POLICY } from './passwords.ts';
 import { roots } from './records.ts';
 import { roles } from './roles.ts';
 import { statementsIn } from './statement-fields.ts';
@@ -27,7 +32,7 @@ export function issueLogin(databases: Databases, random: Random): Operation {
   const usernames = new KnownTemplates(random);
   return defineOperation({
     name: 'database.login',
-    ...givesAccount,
+    ...issueAccountOperation,
     engine: 'database',
     request: { mount: mountField, name: roleField },
     run: {
@@ -75,8 +80,8 @@ export function issueLogin(databases: Databases, random: Random): Operation {
         // revoked.
         const at = { mount, name: role.dbName };
         return await databases.use(at, connection, root, async (database) => {
-          // Default names are unique. Any other may belong to an existing account, which the vault must not remove
-          // with the lease.
+          // Default names are unique. A name from a custom template may belong to an existing account, which the vault
+          // must not remove with the lease.
           if (isOwnName && (await isThere(database, username))) throw nameTaken(username);
           return await issueLease(c, grant, async ({ endsAtMs }, signal) => {
             const login = { username, password, expiresAtMs: endsAtMs + GRACE_MS };
@@ -117,8 +122,8 @@ class KnownTemplates {
 }
 
 /**
- * People choose their display names. A statement may have the name in nested quotes, as in EXECUTE '.. "{{name}}" ..',
- * where escaping it once is not enough.
+ * Removes quotes from a display name, which people choose themselves. A statement may have the name in nested quotes,
+ * as in EXECUTE '.. "{{name}}" ..', where escaping it once is not enough.
  */
 function withoutQuotes(displayName: string): string {
   return displayName.replace(/['"`\\$;]/g, '-');
@@ -137,11 +142,11 @@ function planned(
   const root = roots.read(at, connection.id);
   if (root === undefined) throw noRoot(role.dbName);
   const policy = role.credentialConfig['password_policy'] ?? connection.passwordPolicy;
-  const password = newPassword({ ...c, storage: at.storage }, policy, USUAL_PASSWORD);
+  const password = newPassword({ ...c, storage: at.storage }, policy, DEFAULT_PASSWORD_POLICY);
   return { role, connection, root, password };
 }
 
-/** An empty list allows no role. */
+/** Whether a connection's `allowed_roles` include a role. An empty list allows none. */
 export function isAllowed(allowed: readonly string[], role: string): boolean {
   return allowed.some((pattern) => isLike(pattern, role));
 }

@@ -1,8 +1,5 @@
-/**
- * The default password policy, which is the same as Vault's. A statement can have such a password in any kind of
- * quotes.
- */
-export const USUAL_PASSWORD = `
+/** The default policy for database passwords, as in Vault. Its characters are safe in any kind of SQL quotes. */
+export const DEFAULT_PASSWORD_POLICY = `
 length = 20
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyz" min-chars = 1 }
 rule "charset" { charset = "ABCDEFGHIJKLMNOPQRSTUVWXYZ" min-chars = 1 }

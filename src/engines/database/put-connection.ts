@@ -2,15 +2,15 @@ import {
   AccountNames,
   beforeNewPlan,
   checkPlan,
-  holdingLogin,
   type Login,
   nextRotationMs,
   ownLogin,
   planOf,
-  unlessOwnHolds,
+  unlessOwnWorks,
   wakeOf,
+  workingLogin,
 } from '../../accounts/index.ts';
-import { invalidRequest, type Payload, randomLetters } from '../../lib/index.ts';
+import { invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
@@ -23,18 +23,19 @@ import {
   revision,
   warningsOfPolicy,
 } from '../../vault/index.ts';
+import { mountField, warningsField } from '../common-fields.ts';
 import { type Details, detailFields, secretFields } from './connection-fields.ts';
 import { type Connection, connections, retireConnection } from './connections.ts';
 import type { DatabaseKind } from './database-kind.ts';
 import type { Databases } from './databases.ts';
-import { connectionField, mountField } from './names.ts';
+import { connectionField } from './names.ts';
 import { roots } from './records.ts';
 import { withKnownPassword } from './shared-logins.ts';
 import { statementsField } from './statement-fields.ts';
 import { checkNames } from './statements.ts';
 import { owners } from './static-role-records.ts';
 
-const ID_LETTERS = 16;
+const ID_LENGTH = 16;
 
 const settings = {
   pluginName: { type: 'string', max: 128, about: 'Such as "postgresql-database-plugin"' },
@@ -56,7 +57,27 @@ const settings = {
 
 const details = { ...detailFields, ...secretFields } as const;
 
-/** Settings that are left out keep their values. */
+const request = {
+  mount: mountField,
+  name: connectionField,
+  ...changeOf(settings),
+  ...changeOf(details),
+  // `verifyConnection` defaults to true on each write, regardless of the stored value.
+  verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
+  username: { type: 'string', max: 512, optional: true, about: 'The account of the vault' },
+  password: {
+    type: 'string',
+    max: 4096,
+    sensitive: true,
+    isTyped: true,
+    optional: true,
+    about: 'Its password; change it with `rotate-root`, so that nobody else knows it',
+  },
+} as const satisfies MessageSpec;
+
+type ConnectionRequest = MessageOf<typeof request>;
+
+/** Creates or changes a database connection. Settings that the request leaves out keep their values. */
 export function putConnection(databases: Databases): Operation {
   return defineOperation({
     name: 'database.putConnection',
@@ -65,75 +86,59 @@ export function putConnection(databases: Databases): Operation {
     capability: 'create-or-update',
     engine: 'database',
     exists: (storage, mount, { name }) => connections.read({ storage, mount }, name) !== undefined,
-    request: {
-      mount: mountField,
-      name: connectionField,
-      ...changeOf(settings),
-      ...changeOf(details),
-      // Defaults to true on each write, whatever is stored.
-      verifyConnection: { type: 'bool', optional: true, about: 'Test it first; default true' },
-      username: { type: 'string', max: 512, optional: true, about: 'The account of the vault' },
-      password: {
-        type: 'string',
-        max: 4096,
-        sensitive: true,
-        isTyped: true,
-        optional: true,
-        about: 'Its password; change it with `rotate-root`, so that nobody else knows it',
-      },
-    },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    request,
+    response: { revision, warnings: warningsField },
     run: {
       kind: 'procedure',
-      handle: (c, asked) => put(databases, c, asked.name, asked),
+      handle: (c, request) => put(databases, c, request.name, request),
     },
   });
 }
 
-type ConnectionRequest = Payload & {
-  readonly verifyConnection: boolean | undefined;
-  readonly username: string | undefined;
-  readonly password: string | undefined;
-};
-
 async function put(
   databases: Databases,
   c: ProcedureContext,
-  given: string,
-  asked: ConnectionRequest,
+  requestedName: string,
+  request: ConnectionRequest,
 ) {
-  const name = connections.spelled(given);
+  const name = connections.spelled(requestedName);
   const { mount } = c;
   const { result: known } = await c.transact((storage) => {
     const before = connections.read({ storage, mount }, name);
     return { before, root: before && roots.read({ storage, mount }, before.id) };
   });
   const { before } = known;
-  const wanted = changedFields(settings, asked, beforeNewPlan(before && settingsOf(before), asked));
+  const wanted = changedFields(
+    settings,
+    request,
+    beforeNewPlan(before && settingsOf(before), request),
+  );
   if (wanted.pluginName === '') throw invalidRequest('empty plugin name');
   const kind = databases.kindOf(wanted.pluginName);
-  const read = kind.read(changedDetails(kind, wanted.pluginName, asked, before));
+  const read = kind.read(changedDetails(kind, wanted.pluginName, request, before));
   checkTemplate(c, kind, read.details.usernameTemplate);
-  const place = { plugin: wanted.pluginName, details: read.details };
-  const told = loginOf(asked, read.login, known.root?.login);
-  const isLeftOut = before === undefined && told.password === '';
-  const wantedLogin = isLeftOut ? await withKnownPassword(databases, c, place, told) : told;
+  const target = { plugin: wanted.pluginName, details: read.details };
+  const requestedLogin = loginOf(request, read.login, known.root?.login);
+  const isLeftOut = before === undefined && requestedLogin.password === '';
+  const wantedLogin = isLeftOut
+    ? await withKnownPassword(databases, c, target, requestedLogin)
+    : requestedLogin;
   const rotation = { ...planOf(wanted), isOff: wanted.disableAutomatedRotation };
   await checkPlan(rotation);
-  const verifyConnection = asked.verifyConnection ?? true;
+  const verifyConnection = request.verifyConnection ?? true;
   const isOutsideOnly = c.caller.namespace.path !== '';
   const check = (one: Login) =>
     databases.check(kind, name, { details: read.details, isOutsideOnly }, one);
   checkNames(wanted.rootRotationStatements);
-  const { login, doubts } = verifyConnection
-    ? await holdingLogin(check, wantedLogin, known.root)
-    : await unlessOwnHolds(check, wantedLogin, known.root);
+  const { login, warnings } = verifyConnection
+    ? await workingLogin(check, wantedLogin, known.root)
+    : await unlessOwnWorks(check, wantedLogin, known.root);
   const dueAtMs = await nextRotationMs(rotation, c.nowMs, c.nowMs);
-  const isSame = before !== undefined && databases.isSameServer(before, place);
+  const isSame = before !== undefined && databases.isSameServer(before, target);
   const connection: Connection = {
-    ...place,
-    id: isSame ? before.id : randomLetters(c.random, ID_LETTERS),
-    version: randomLetters(c.random, ID_LETTERS),
+    ...target,
+    id: isSame ? before.id : randomLetters(c.random, ID_LENGTH),
+    version: randomLetters(c.random, ID_LENGTH),
     pluginVersion: wanted.pluginVersion,
     verifyConnection,
     allowedRoles: wanted.allowedRoles,
@@ -142,23 +147,27 @@ async function put(
     rotation,
     isOutsideOnly,
   };
-  const { result: policyDoubts } = await c.transact(async (storage) => {
+  const { result: policyWarnings } = await c.transact(async (storage) => {
     const at = { storage, mount };
     requireNoRole(at, name, login.username);
     const last = connections.read(at, name);
     const stored = roots.read(at, last?.id ?? connection.id);
     connections.write(at, name, connection);
-    // Logins that were made at the previous server end there.
+    // If the connection moves to another server, the previous one is retained so that its logins can be revoked there.
     if (last !== undefined && last.id !== connection.id) await retireConnection(at, name, last);
     const root = { ...ownLogin(login, known.root, stored), dueAtMs };
     roots.write(at, [connection.id], root, wakeOf(root));
     return warningsOfPolicy({ storage, namespace: c.namespace }, wanted.passwordPolicy);
   });
   databases.drop(mount, connection);
-  return { warnings: [...read.doubts, ...doubts, ...policyDoubts] };
+  return { warnings: [...read.warnings, ...warnings, ...policyWarnings] };
 }
 
-/** The role's next change would lock the vault out. @throws StrongroomError `request.invalid` */
+/**
+ * Rejects an account of a static role as the vault's own login, because the role's next rotation would lock the vault
+ * out.
+ * @throws StrongroomError `request.invalid`
+ */
 function requireNoRole(c: ReadsMount, name: string, username: string): void {
   const owner = username === '' ? undefined : owners.read(c, name, username)?.role;
   if (owner !== undefined)
@@ -168,8 +177,8 @@ function requireNoRole(c: ReadsMount, name: string, username: string): void {
 }
 
 /**
- * Checks a template before a role needs it. Names must be unique, or the vault would later remove an account that it
- * has not made.
+ * Checks that a `username_template` generates unique names. Otherwise the vault would later remove an account that it
+ * has not created.
  * @throws StrongroomError `request.invalid`
  */
 function checkTemplate(c: ProcedureContext, { usernames }: DatabaseKind, template: string): void {
@@ -194,17 +203,20 @@ function settingsOf(connection: Connection): MessageOf<typeof settings> {
   };
 }
 
-/** @throws StrongroomError `request.invalid` for a field that this kind of database does not support. */
+/**
+ * Merges a request's connection details with the stored ones.
+ * @throws StrongroomError `request.invalid` for a field that this kind of database does not support.
+ */
 function changedDetails(
   kind: DatabaseKind,
   plugin: string,
-  asked: Payload,
+  request: ConnectionRequest,
   before: Connection | undefined,
 ): Details {
   for (const field of Object.keys(details) as (keyof Details)[])
-    if (Boolean(asked[field]) && !kind.takes.includes(field))
+    if (Boolean(request[field]) && !kind.takes.includes(field))
       throw invalidRequest(`${plugin} has no ${shown(field)}`);
-  return changedFields(details, asked, before?.plugin === plugin ? before.details : undefined);
+  return changedFields(details, request, before?.plugin === plugin ? before.details : undefined);
 }
 
 function shown(field: string): string {
@@ -216,11 +228,11 @@ function shown(field: string): string {
  * fields.
  */
 function loginOf(
-  asked: ConnectionRequest,
+  request: ConnectionRequest,
   inAddress: Partial<Login>,
   before: Login | undefined,
 ): Login {
   const choose = (field: keyof Login) =>
-    asked[field] || (inAddress[field] ?? asked[field] ?? before?.[field] ?? '');
+    request[field] || (inAddress[field] ?? request[field] ?? before?.[field] ?? '');
   return { username: choose('username'), password: choose('password') };
 }

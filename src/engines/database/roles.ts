@@ -2,16 +2,14 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
+import { recordNames } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { type CredentialFields, checkCredential, credentialFields } from './credential.ts';
-import { mountField, names, roleField } from './names.ts';
 import { kinds } from './records.ts';
 import { statementsField } from './statement-fields.ts';
 import { checkNames } from './statements.ts';
@@ -37,24 +35,19 @@ export interface Role extends MessageOf<typeof fields>, CredentialFields {
   readonly renewalId: string;
 }
 
-export const roles = new NamedRecords<Role>({
-  type: 'database',
-  what: 'Role',
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
-  names,
-  store: storeOf(kinds.role),
+export const roles = engineRoles<Role>('database', kinds.role, {
+  names: recordNames,
   shownFields: fields,
 });
 
-/** Settings that are left out keep their values. */
+/** The operations for database roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates a role for logins, or changes it',
-      requestFields: changeOf(fields) as MessageSpec,
-      changed(c, asked, before, name) {
-        const role = checkCredential(changedFields(fields, asked, before));
+      requestFields: changeOf(fields),
+      changed(c, request, before, name) {
+        const role = checkCredential(changedFields(fields, request, before));
         if (role.dbName === '') throw invalidRequest('database name is required');
         if (role.defaultTtlMs !== 0 && role.maxTtlMs !== 0 && role.defaultTtlMs > role.maxTtlMs)
           throw invalidRequest('default_ttl is longer than max_ttl');
@@ -73,6 +66,6 @@ export function roleOperations(): readonly Operation[] {
       },
       warnings: ({ mount }, role) => lifeTimeWarnings(mount, role),
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { invalidRequest } from '../../lib/index.ts';
 import { MountRecords, type ReadsMount, type WritesMount } from '../../vault/index.ts';
-import { accountKey, placeKey } from './names.ts';
+import { accountKey, dnKey } from './names.ts';
 import { kinds } from './records.ts';
 
 /**
@@ -19,16 +19,19 @@ export interface OwnedAccount {
   readonly dn: string;
 }
 
-/** Includes the account's key, because one entry may have several names. */
+/** The owner of each managed account. A record includes the account's key, because one entry may have several names. */
 const owners = new MountRecords<Owner & { readonly account: string }>(kinds.owner);
 
-/** Distinguished names are hashed, because they may be too long for the name of a record. */
+/** The record paths of an account's owner. Distinguished names are hashed, because they may be too long. */
 function pathsOf({ username, dn }: OwnedAccount): readonly (readonly string[])[] {
-  const place = createHash('sha256').update(placeKey(dn)).digest('hex');
-  return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', place]])];
+  const dnHash = createHash('sha256').update(dnKey(dn)).digest('hex');
+  return [['name', accountKey(username)], ...(dn === '' ? [] : [['dn', dnHash]])];
 }
 
-/** @throws StrongroomError `request.invalid` if the account has another owner, under any of its names. */
+/**
+ * Records a static role or a library as the owner of an account.
+ * @throws StrongroomError `request.invalid` if the account has another owner, under any of its names.
+ */
 export function claimAccount(
   c: WritesMount,
   account: OwnedAccount,
@@ -36,7 +39,7 @@ export function claimAccount(
   root: string,
 ): void {
   const { username, dn } = account;
-  if ([username, dn].some((one) => one !== '' && placeKey(one) === placeKey(root)))
+  if ([username, dn].some((one) => one !== '' && dnKey(one) === dnKey(root)))
     throw invalidRequest(
       `${JSON.stringify(username)} is the vault's own account: rotate-root changes its password`,
     );
@@ -54,7 +57,10 @@ export function claimAccount(
   }
 }
 
-/** The next change of the account's password would lock the vault out. @throws StrongroomError `request.invalid` */
+/**
+ * Rejects a managed account as the vault's own login, because its next rotation would lock the vault out.
+ * @throws StrongroomError `request.invalid`
+ */
 export function requireUnmanaged(c: ReadsMount, binddn: string): void {
   for (const path of pathsOf({ username: binddn, dn: binddn })) {
     const known = owners.read(c, ...path);

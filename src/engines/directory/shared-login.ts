@@ -3,10 +3,10 @@ import { invalidRequest } from '../../lib/index.ts';
 import { isSameSecret, type MountRef, mountsOf, type StorageView } from '../../vault/index.ts';
 import { type DirectoryAccess, readConfig, readRoot, writeRoot } from './config/config.ts';
 import type { DirectoryLogins } from './directory-logins.ts';
-import { placeKey } from './names.ts';
+import { dnKey } from './names.ts';
 import { isSameServer } from './same-account.ts';
 
-/** The logins of this engine's mounts. */
+/** Gives access to the logins with which the directory engine's own mounts log in. */
 export const engineLogins: DirectoryLogins = {
   type: 'directory',
   read(storage, mount) {
@@ -14,16 +14,19 @@ export const engineLogins: DirectoryLogins = {
     const login = readRoot({ storage, mount })?.login;
     return config && login && { url: config.url, binddn: login.username, bindpass: login.password };
   },
-  follow(storage, mount, former, account) {
+  follow(storage, mount, previous, account) {
     const to = { storage, mount };
     const theirs = readRoot(to);
     if (theirs === undefined) return;
-    // The other mount may spell the name differently.
+    // The logins are compared under the other mount's spelling of the account's name, which may differ.
     const named = (login: RotatingAccount['login']) => ({
       ...login,
       username: theirs.login.username,
     });
-    const changed = sharedLogin(theirs, named(former), { ...account, login: named(account.login) });
+    const changed = sharedLogin(theirs, named(previous), {
+      ...account,
+      login: named(account.login),
+    });
     if (changed !== undefined) writeRoot(to, changed, wakeOf(changed));
   },
 };
@@ -50,8 +53,9 @@ export async function sharingMounts(
       const theirs = logins.read(storage, mount);
       if (mount.path === at.mount.path || theirs === undefined) continue;
       if (!isSameSecret(theirs.bindpass, login.password) || !isSameServer(theirs, config)) continue;
-      if (placeKey(theirs.binddn) === placeKey(login.username)) found.push({ mount, logins });
-      // A distinguished name and a login name may belong to the same account.
+      if (dnKey(theirs.binddn) === dnKey(login.username)) found.push({ mount, logins });
+      // A mount with the same password is ambiguous if one has a distinguished name and the other a login name, because
+      // both may be the same account.
       else if (theirs.binddn.includes('=') !== login.username.includes('='))
         throw invalidRequest(
           `Cannot change the password: ${mount.path} has the same one, and may be locked out. If it uses the same account, write the same binddn there as here; otherwise give it another password`,

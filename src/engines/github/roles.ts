@@ -2,18 +2,14 @@ import { invalidRequest } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
-  storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import { kinds } from './config.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
-/** GitHub's limit for one token. */
+/** The most repositories that GitHub allows for one token. */
 const REPOSITORIES_MAX = 500;
 
 const fields = {
@@ -33,13 +29,8 @@ const fields = {
 
 export type GithubRole = MessageOf<typeof fields>;
 
-export const roles = new NamedRecords<GithubRole>({
-  type: 'github',
-  what: 'Role',
+export const roles = engineRoles<GithubRole>('github', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
-  store: storeOf(kinds.role),
   shownFields: fields,
 });
 
@@ -48,8 +39,8 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates a role for tokens, or changes the given settings',
       requestFields: changeOf(fields),
-      changed(_, asked, before) {
-        const role = changedFields(fields, asked, before);
+      changed(_, request, before) {
+        const role = changedFields(fields, request, before);
         check(role);
         return role;
       },
@@ -60,7 +51,7 @@ export function roleOperations(): readonly Operation[] {
               'Tokens of this role may do everything that the App may: set repositories or permissions',
             ],
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 

@@ -15,20 +15,20 @@ interface Policy {
   readonly etag?: string;
 }
 
-/** How often a policy is read again because somebody else has changed it meanwhile. */
+/** How often a change of an IAM policy is retried because somebody else has changed the policy meanwhile. */
 const TRIES_MAX = 10;
 const PAUSE_MS = 200;
-/** Aborted, and "precondition failed". */
+/** The HTTP statuses with which Google reports a concurrent change of an IAM policy. */
 const CHANGED = [409, 412];
-/** Versions below this one hide bindings with conditions, and a write would remove them. */
+/** The version of IAM policies to request. Older ones hide conditional bindings, which a write would remove. */
 const VERSION = 3;
 
-/** @throws StrongroomError `request.invalid` for a resource whose service is not supported. */
+/** Rejects a resource of a service that is not supported. @throws StrongroomError `request.invalid` */
 export function checkResource(resource: string): void {
-  placeOf(resource);
+  policyAddressOf(resource);
 }
 
-/** Gives roles to a member. Everybody else's bindings stay. */
+/** Grants roles on a resource to a member. The bindings of all other members stay. */
 export async function addMember(
   accounts: GoogleAccounts,
   resource: string,
@@ -38,12 +38,12 @@ export async function addMember(
   await changePolicy(accounts, resource, at, (bindings) => {
     const changed = [...bindings];
     for (const role of roles) {
-      const place = changed.findIndex((one) => one.role === role && one.condition === undefined);
-      const binding = changed[place] ?? { role };
+      const index = changed.findIndex((one) => one.role === role && one.condition === undefined);
+      const binding = changed[index] ?? { role };
       const { members = [] } = binding;
       if (members.includes(member)) continue;
       const added = { ...binding, members: [...members, member] };
-      changed.splice(place < 0 ? changed.length : place, 1, added);
+      changed.splice(index < 0 ? changed.length : index, 1, added);
     }
     return changed;
   });
@@ -56,7 +56,7 @@ export async function removeMember(
   email: string,
   at: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<void> {
-  // After an account was deleted, policies name it with its number.
+  // A deleted service account appears in policies with a prefix and its number, so that form matches too.
   const isIts = (member: string) =>
     member === `serviceAccount:${email}` || member.startsWith(`deleted:serviceAccount:${email}?`);
   await changePolicy(accounts, resource, at, (bindings) =>
@@ -75,14 +75,14 @@ async function changePolicy(
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
   change: (bindings: readonly Binding[]) => readonly Binding[],
 ): Promise<void> {
-  const { service, path, reading } = placeOf(resource);
+  const { service, path, reading } = policyAddressOf(resource);
   const isBucket = service === 'storage';
   const read = isBucket ? `${path}/iam` : `${path}getIamPolicy`;
   const options = { options: { requestedPolicyVersion: VERSION } };
   const isOlder = isBucket || service === 'compute';
   const query = isOlder ? 'optionsRequestedPolicyVersion' : 'options.requestedPolicyVersion';
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    const found = await accounts.ask(
+    const found = await accounts.send(
       service,
       reading,
       reading === 'POST' ? read : `${read}?${query}=${VERSION}`,
@@ -90,7 +90,7 @@ async function changePolicy(
       { accepts: [404], ...(reading === 'POST' ? { json: options } : {}) },
     );
     if (found.status === 404) {
-      // Only what is taken away may be gone already.
+      // A missing resource is only tolerated when roles are being removed.
       if (change([]).length === 0) return;
       throw invalidRequest(`Google knows no resource ${resource}`);
     }
@@ -98,8 +98,8 @@ async function changePolicy(
     const changed = change(bindings);
     if (JSON.stringify(changed) === JSON.stringify(bindings)) return;
     const policy = { ...rest, bindings: changed, version: VERSION };
-    // Google refuses the write if the etag is not the present one.
-    const { status } = await accounts.ask(
+    // Google refuses the write if the policy's etag has changed since it was read.
+    const { status } = await accounts.send(
       service,
       isBucket ? 'PUT' : 'POST',
       isBucket ? `${path}/iam` : `${path}setIamPolicy`,
@@ -116,7 +116,7 @@ async function changePolicy(
 }
 
 /** @throws StrongroomError `request.invalid` */
-function placeOf(resource: string) {
+function policyAddressOf(resource: string) {
   const [, service = '', name = ''] =
     /^\/\/([a-z]+)\.googleapis\.com\/([\w.~%+@:/-]+)$/.exec(resource) ?? [];
   const way = Object.hasOwn(SERVICES, service) ? SERVICES[service] : undefined;

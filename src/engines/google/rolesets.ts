@@ -1,4 +1,4 @@
-import { onceKnown } from '../../accounts/index.ts';
+import { retryUntilKnown } from '../../accounts/index.ts';
 import { type Clock, invalidRequest, randomLetters } from '../../lib/index.ts';
 import {
   changedFields,
@@ -6,7 +6,6 @@ import {
   defineOperation,
   endOwnLease,
   holdLease,
-  type LeaseKind,
   leasesLeft,
   type MessageSpec,
   MountRecords,
@@ -16,7 +15,8 @@ import {
   revision,
   storeOf,
 } from '../../vault/index.ts';
-import { mountField } from '../own-key.ts';
+import { mountField, warningsField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import { nameField } from './accounts.ts';
 import { type Bindings, bindingsIn } from './bindings.ts';
 import { kinds, knownGoogle } from './config.ts';
@@ -25,15 +25,15 @@ import { issuingKeys, newKeyFile } from './keys.ts';
 import { addMember, checkResource, removeMember } from './policies.ts';
 import { issuingTokens } from './tokens.ts';
 
-const LIMIT_MS = 20_000;
-/** Statuses for an account that some of Google's servers don't know yet. */
+const TIMEOUT_MS = 20_000;
+/** The HTTP statuses for a new service account that some of Google's servers don't know yet. */
 const UNKNOWN = ['400', '404'];
-const NAME_LETTERS = 16;
-/** The key ends with its account, and the vault can replace it at any time. */
+const NAME_LENGTH = 16;
+/** The lifetime of a roleset's own key. It is long, because the key is deleted together with its account. */
 const KEY_MS = 10 * 365 * 86_400_000;
 const TYPES = ['access_token', 'service_account_key'];
 
-/** Names of service accounts that the vault creates begin with this. They have 30 characters at most. */
+/** The prefix of the service accounts that the vault creates. Their names have 30 characters at most. */
 export const PREFIX = 'strongroom-';
 
 const fields = {
@@ -65,13 +65,13 @@ interface Roleset {
   readonly tokenScopes: readonly string[];
   readonly bindings: string;
   readonly serviceAccountEmail: string;
-  /** The JSON file with the key for tokens; "": it issues keys. */
+  /** The JSON file with the key that the roleset issues access tokens with; "" if the roleset issues keys. */
   readonly file: string;
   /** The lease of the service account, which ends with the roleset. */
   readonly lease: string;
 }
 
-/** The data of that lease. */
+/** The data that a lease stores about a roleset's service account. */
 interface AccountLease {
   readonly email: string;
   readonly resources: readonly string[];
@@ -91,25 +91,24 @@ const rolesets = new NamedRecords<Roleset>({
 /** The leases of service accounts, also of those that are being created. */
 export const accountLeases = new MountRecords<{ readonly lease: string }>(kinds.account);
 
-/** Deletes a service account and its rights. */
-export function accountLease(parts: GoogleParts): LeaseKind {
+/** The lease of a roleset's service account. Revoking it deletes the account and its rights. */
+export function accountLease(parts: GoogleParts): TypedLeaseKind<AccountLease> {
   return {
     server: () => 'google',
     needs: [kinds.config, kinds.ownKey, kinds.account],
     async revoke({ mount, transact }, { data }) {
-      const { email, resources } = data as AccountLease;
+      const { email, resources } = data;
       const known = await transact((storage) => knownGoogle({ storage, mount }));
       await removeAccount(new GoogleAccounts(parts, known), email, resources, {
         clock: parts.clock,
-        signal: AbortSignal.timeout(LIMIT_MS),
+        signal: AbortSignal.timeout(TIMEOUT_MS),
       });
     },
-    forgotten: (storage, mount, { data }) =>
-      accountLeases.delete({ storage, mount }, (data as AccountLease).email),
+    forgotten: (storage, mount, { data }) => accountLeases.delete({ storage, mount }, data.email),
   };
 }
 
-/** The account goes first, because nobody can use it from then on. */
+/** Deletes a service account before its bindings, so that nobody can use it even if the rest fails. */
 export async function removeAccount(
   accounts: GoogleAccounts,
   email: string,
@@ -135,17 +134,19 @@ export function rolesetOperations(parts: GoogleParts): readonly Operation[] {
             'Its roles: resource "//pubsub.googleapis.com/projects/P/topics/T" { roles = ["roles/pubsub.publisher"] }. Other ones take a new account',
         },
       },
-      async put(c, { bindings: given, ...asked }, name) {
+      async put(c, { bindings: bindingsText, ...request }, name) {
         const { mount } = c;
         const { result: before } = await c.transact((storage) =>
           rolesets.read({ storage, mount }, name),
         );
-        const settings = changedFields(fields, asked, before, { secretType: 'access_token' });
+        const settings = changedFields(fields, request, before, { secretType: 'access_token' });
         check(settings, before);
-        if (given === undefined && before === undefined)
+        if (bindingsText === undefined && before === undefined)
           throw invalidRequest('A new roleset needs bindings');
         const bindings =
-          given === undefined ? (before?.bindings ?? '') : JSON.stringify(bindingsIn(given));
+          bindingsText === undefined
+            ? (before?.bindings ?? '')
+            : JSON.stringify(bindingsIn(bindingsText));
         for (const resource of Object.keys(JSON.parse(bindings) as Bindings))
           checkResource(resource);
         if (before?.bindings !== bindings)
@@ -207,7 +208,7 @@ function rotation(
     capability: 'update',
     engine: 'gcpcredentials',
     request: { mount: mountField, name: nameField },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    response: { revision, warnings: warningsField },
     run: {
       kind: 'procedure',
       async handle(c, { name }) {
@@ -221,7 +222,7 @@ function rotation(
   });
 }
 
-/** The roleset uses the account in the same transaction in which it is complete. Its former account ends then. */
+/** Creates a new service account for a roleset. One transaction switches to it and ends the previous one. */
 async function useNewAccount(
   parts: GoogleParts,
   c: ProcedureContext,
@@ -230,7 +231,7 @@ async function useNewAccount(
 ): Promise<void> {
   const { mount } = c;
   const { result: known } = await c.transact((storage) => knownGoogle({ storage, mount }));
-  const id = PREFIX + randomLetters(c.random, NAME_LETTERS).toLowerCase();
+  const id = PREFIX + randomLetters(c.random, NAME_LENGTH).toLowerCase();
   const email = `${id}@${settings.project}.iam.gserviceaccount.com`;
   const bindings = JSON.parse(settings.bindings) as Bindings;
   const data: AccountLease = { email, resources: Object.keys(bindings) };
@@ -249,10 +250,10 @@ async function useNewAccount(
       await accounts.create(email, `Roleset ${name} of Strongroom`, signal);
       for (const [resource, roles] of Object.entries(bindings)) {
         const added = { member: `serviceAccount:${email}`, roles };
-        await onceKnown(() => addMember(accounts, resource, added, at), UNKNOWN, at);
+        await retryUntilKnown(() => addMember(accounts, resource, added, at), UNKNOWN, at);
       }
       if (settings.secretType !== 'access_token') return '';
-      const key = await onceKnown(
+      const key = await retryUntilKnown(
         () => newKeyFile(parts, c.random, { known, email, lastsMs: KEY_MS }),
         UNKNOWN,
         at,
@@ -272,21 +273,23 @@ async function replaceKey(
   parts: GoogleParts,
   c: ProcedureContext,
   name: string,
-  { file: former, serviceAccountEmail: email }: Roleset,
+  { file: previousFile, serviceAccountEmail: email }: Roleset,
 ): Promise<readonly string[]> {
-  if (former === '')
+  if (previousFile === '')
     throw invalidRequest('This roleset has no key: its secret_type is service_account_key');
   const { mount } = c;
   const { result: known } = await c.transact((storage) => knownGoogle({ storage, mount }));
-  const signal = AbortSignal.timeout(LIMIT_MS);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const key = await newKeyFile(parts, c.random, { known, email, lastsMs: KEY_MS });
   const file = await key.add(signal);
   await c.transact((storage) => {
     const last = rolesets.require({ storage, mount }, name);
-    if (last.file !== former) throw invalidRequest('Somebody else has replaced the key meanwhile');
+    if (last.file !== previousFile)
+      throw invalidRequest('Somebody else has replaced the key meanwhile');
     rolesets.write({ storage, mount }, name, { ...last, file });
   });
-  // Also those that an interrupted change has left, because only the vault has keys of this account.
+  // All other keys of the account are deleted, including those from interrupted rotations, because only the vault has
+  // keys of this account.
   const { private_key_id: own } = JSON.parse(file) as { readonly private_key_id: string };
   const accounts = new GoogleAccounts(parts, known);
   for (const id of await accounts.keyIds(email, signal))

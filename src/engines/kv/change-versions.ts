@@ -15,11 +15,11 @@ export function softDelete(
   );
 }
 
-/** Ignores paths and versions that don't exist, as Vault does. The response lists them. */
+/** Deletes, restores or destroys versions. Like Vault, it ignores missing ones, which the response lists. */
 export function changeVersions(
   context: SecretContext,
   path: string,
-  asked: readonly number[],
+  requested: readonly number[],
   kind: SecretRecord['change'],
   make: Parameters<typeof changeSecret>[3],
 ): { readonly passedOver: readonly number[] } {
@@ -34,10 +34,10 @@ export function changeVersions(
     versions.some(
       (one) => one.version === wanted && !(kind === 'undelete' && isDeleted(one, context.nowMs)),
     );
-  return { passedOver: asked.filter((wanted) => !isThere(wanted)) };
+  return { passedOver: requested.filter((wanted) => !isThere(wanted)) };
 }
 
-/** A version that was deleted before it was imported has no data. */
+/** Whether a version's data is stored. A version that was deleted before it was imported has none. */
 function hasData(
   { storage, mount }: SecretContext,
   secret: Secret<WriteContext['storage']>,
@@ -46,7 +46,7 @@ function hasData(
   return storage.has(mount.area(kinds.data), secret.dataPath(version));
 }
 
-/** @returns the versions after the change. */
+/** Applies a change to the chosen versions of one secret, and returns its versions afterwards. */
 export function changeSecret(
   context: SecretContext,
   path: string,

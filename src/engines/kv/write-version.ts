@@ -18,11 +18,11 @@ import type { SecretRecord, StoredVersion } from './secret-record.ts';
 import { withWriter, writerOf } from './writers.ts';
 
 /**
- * Versions that one transaction may delete. It is limited to 4 MiB, and the path of each version can take 8 KiB if it
- * is long and encrypted.
+ * The most versions that one transaction deletes. A transaction is limited to 4 MiB, and the path of each version can
+ * take 8 KiB if it is long and encrypted.
  */
 export const DROPS_MAX = 256;
-/** Fewer for a put, whose transaction also contains the data. The next puts delete the rest. */
+/** The most old versions that a put deletes, because it also writes the data. The next puts delete the rest. */
 const PUT_DROPS_MAX = 64;
 
 /**
@@ -52,7 +52,7 @@ export function writeVersion(
   const overMax = Math.max(0, base.versions.length + 1 - settings.maxVersions);
   const dropped = base.versions.slice(0, Math.min(overMax, PUT_DROPS_MAX));
   const [replaced, ...others] = dropped;
-  const made = {
+  const added = {
     version,
     createdAtMs: nowMs,
     deletedAtMs: endOfVersion(settings, nowMs),
@@ -60,8 +60,8 @@ export function writeVersion(
     place: replaced?.place ?? version,
   };
   for (const one of others) dropData(storage, mount, secret, one);
-  const versions = base.versions.slice(dropped.length).concat(made);
-  storage.put(mount.area(kinds.data), secret.dataPath(made), data);
+  const versions = base.versions.slice(dropped.length).concat(added);
+  storage.put(mount.area(kinds.data), secret.dataPath(added), data);
   const { caller } = context;
   const written = { version, name: caller === undefined ? '' : knownName(caller) };
   const record: SecretRecord = {
@@ -76,12 +76,12 @@ export function writeVersion(
   };
   writeRecord(storage, mount, secret, record);
   return {
-    version: { ...made, writtenBy: writerOf(record, version) },
+    version: { ...added, writtenBy: writerOf(record, version) },
     customMetadata: record.customMetadata,
   };
 }
 
-/** Writes version 1. If there is one already, an interrupted attempt has written it. */
+/** Writes version 1 of a secret, unless an interrupted attempt has already written it. */
 export function writeFirstVersion(
   context: Parameters<typeof writeVersion>[0],
   path: string,

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { defineOperation, pathSegments, revision } from '../../vault/index.ts';
 import { Origins } from '../kv/import/origins.ts';
-import { placeRequest, putRequest } from '../kv/messages.ts';
+import { pathRequest, putRequest } from '../kv/messages.ts';
 import { checkData } from '../kv/secret.ts';
 import { ORIGIN, requireOpen, SECRET } from './plain-secret.ts';
 
 export const origins = new Origins(ORIGIN);
 
-/** Like `kv.import`, but needs only the right to write, because a value has no history that could be forged. */
+/** Imports a secret without versions. The right to write is enough, because there is no history to forge. */
 export const importPlain = defineOperation({
   name: 'kv1.import',
   summary: 'Imports a secret from another vault',
@@ -16,7 +16,7 @@ export const importPlain = defineOperation({
   engine: 'kv1',
   addsData: true,
   request: {
-    ...placeRequest,
+    ...pathRequest,
     data: {
       ...putRequest.data,
       optional: true,
@@ -47,7 +47,7 @@ export const importPlain = defineOperation({
   },
 });
 
-/** Stored with the secret, and never returned. */
+/** Hashes an imported value, to detect later changes. The hash is stored with the secret, and never returned. */
 function digestOf(value: Uint8Array): string {
   return createHash('sha256').update(value).digest('hex');
 }

@@ -1,16 +1,16 @@
 import { StrongroomError } from '../../lib/index.ts';
 import { isGrowing, type MountRef, type StorageTransaction } from '../../vault/index.ts';
 
-/** Kinds of this engine's records. On disk: never renumber. */
+/** The numbers of this engine's kinds of records. They are stored on disk, so never change them. */
 export const SECRET = 1;
 export const CLOSING = 2;
 export const ORIGIN = 3;
 
-/** @throws StrongroomError `store.conflict` while the mount changes to secrets with versions. A retry succeeds soon. */
+/** Rejects writes while the mount is upgraded to versioned secrets. @throws StrongroomError `store.conflict` */
 export function requireOpen(storage: StorageTransaction, at: MountRef): void {
   if (!isGrowing(storage, at, CLOSING)) return;
   throw new StrongroomError(
     'store.conflict',
-    'Cannot write the secret now: all of its engine are being given versions, retry in a moment',
+    'Cannot write the secret now: its mount is being upgraded to versioned secrets, retry in a moment',
   );
 }

@@ -41,7 +41,7 @@ export async function endingSerials(
   return await paged(at, kind, page, inStoredOrder(at, kind));
 }
 
-/** The same for the leader's background jobs, whose transactions would otherwise read a whole hour. */
+/** Lists some serial numbers in stored order, so that a background job doesn't read a whole hour of them. */
 export async function someSerials(
   at: ListIn,
   kind: Kind,
@@ -67,7 +67,7 @@ function inStoredOrder({ storage, mount }: ListIn, kind: Kind): InFolder {
     storage.list(area, [folder], { ...afterName(after), limit, anyOrder: true });
 }
 
-/** Folders per page. The number is low, because each one costs a read even if the result is already full. */
+/** The folders of serial numbers per page. They are few, because each costs a read even if the result is full. */
 const STORED_FOLDERS = 16;
 
 async function storedSerials(
@@ -111,7 +111,8 @@ async function paged(
     return found.more;
   };
   const [first] = pathOfSerial(after);
-  // A complete serial number continues within its folder. The name of a folder begins with that folder.
+  // After a complete serial number, the listing continues within its folder. After the name of a folder, it begins with
+  // that folder.
   const from = after === first ? '' : after;
   if (after !== '' && (await add(first, from))) return { names, more: true };
   const next = after === '' ? '' : await followingHours(first, names, { limit, end }, inFolder);

@@ -1,4 +1,5 @@
 import { leaseAnswer, type MessageSpec, revision } from '../../vault/index.ts';
+import { texts } from '../common-fields.ts';
 import { otherNamesOf } from './references.ts';
 import { keyFields, signatureFields, subjectFields } from './role-fields.ts';
 
@@ -6,14 +7,13 @@ export const mount = { type: 'string', max: 512, about: 'Where the engine is mou
 export const warnings = { type: { list: 'string' }, about: 'Warnings' } as const;
 
 const text = (about: string, max = 512) => ({ type: 'string', max, about }) as const;
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 export const issuerRef = {
   ...text('The issuer: its id or name, or "default"', 128),
   otherNames: otherNamesOf('issuer'),
 } as const;
 
-/** Vault's API has seconds since 1970 here, not a date. */
+/** Converts a time to seconds since 1970, which Vault's API has in these fields instead of a date. */
 const unixSeconds = (field: string) => (_: never, answer: Readonly<Record<string, unknown>>) =>
   Math.floor(Number(answer[field]) / 1000);
 
@@ -45,8 +45,8 @@ export const leafFields = {
 } as const satisfies MessageSpec;
 
 /**
- * Sensitive, because OpenSSL writes a new private key into the same file. A key that is sent by mistake must not appear
- * in the audit log.
+ * Declares a request field with PEM. It is sensitive, because OpenSSL writes a new private key into the same file, and
+ * a key that is sent by mistake must not appear in the audit log.
  */
 export const sentPem = (about: string, max = 64 * 1024) =>
   ({ ...text(about, max), sensitive: true }) as const;
@@ -60,7 +60,7 @@ const endsAtMs = {
 } as const;
 
 const certificate = text('The certificate, or the bundle');
-/** Sensitive, because a bundle also contains the private key. */
+/** The response field for a certificate. It is sensitive, because a bundle also contains the private key. */
 export const certificateWithKey = { ...certificate, sensitive: true } as const;
 const issuingCa = text('The certificate of its issuer');
 const caChain = texts('The certificate and those above it');
@@ -102,7 +102,7 @@ export const leafAnswer = {
   warnings,
 } as const satisfies MessageSpec;
 
-/** null, "" and negative numbers mean no limit. */
+/** Converts `max_path_length` from an HTTP request, where null, "" and negative numbers mean no limit. */
 function pathLengthSent(sent: unknown): unknown {
   const isNone = sent === null || sent === '' || Number(sent) < 0;
   return isNone ? undefined : Number(sent);

@@ -18,13 +18,13 @@ export type WriteIn = In<StorageTransaction>;
 
 type Kind = keyof typeof kinds;
 
-export function readRecord<Kept>(
+export function readRecord<Stored>(
   { storage, mount }: ReadIn,
   kind: Kind,
   path: readonly string[],
-): Kept | undefined {
+): Stored | undefined {
   const bytes = storage.get(mount.area(kinds[kind]), path);
-  return bytes === undefined ? undefined : decodeRecord<Kept>(bytes);
+  return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
 }
 
 export function writeRecord(
@@ -45,7 +45,7 @@ export function deleteRecord(
   storage.delete(mount.area(kinds[kind]), path);
 }
 
-/** All names in a folder. Only for small folders. */
+/** Lists all names in a folder of records. Use it only for small folders. */
 export async function namesIn(
   { storage, mount }: ListIn,
   kind: Kind,

@@ -1,8 +1,8 @@
 import { decodeRecord, type ManagedKeys, type Plugin } from '../../vault/index.ts';
 import { type AcmeOptions, acmeParts } from './acme/acme-parts.ts';
 import { certificateLease } from './certificate-lease.ts';
-import { makeDueCrl } from './crl/crl-duty.ts';
 import { CrlFiles } from './crl/crl-files.ts';
+import { makeDueCrl } from './crl/crl-job.ts';
 import { errors } from './errors.ts';
 import { ocspOperations } from './ocsp/ocsp-operations.ts';
 import {
@@ -57,10 +57,7 @@ export interface PkiOptions extends AcmeOptions {
   readonly isLenient?: boolean;
 }
 
-/**
- * Certificate authorities as a service.
- * @param managedKeys keys in HSMs that authorities may sign with.
- */
+/** The PKI engine, which runs certificate authorities. They may sign with the keys in HSMs of `managedKeys`. */
 export function pkiEngine(managedKeys?: ManagedKeys, options: PkiOptions = {}): Plugin {
   const crlFiles = new CrlFiles();
   const acme = acmeParts(options);

@@ -18,13 +18,13 @@ import { keyUsagesOf, purposesOf } from './usages.ts';
 
 /** A certificate request. The requester has already proven that they have the private key. */
 export interface RequestedCertificate {
-  /** SubjectPublicKeyInfo, in DER. */
+  /** The subject's public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
   readonly names: WantedNames;
   /** Id or name of the issuer; by default that of the role. */
   readonly issuerRef?: string;
   readonly life?: RequestedLife;
-  /** More fields of the subject. */
+  /** The serial number in the subject's name, which is not that of the certificate. */
   readonly serialNumber?: string;
   readonly userIds?: readonly string[];
 }
@@ -38,11 +38,11 @@ export interface PlannedCertificate {
   readonly isStored: boolean;
   readonly role: string;
   readonly life: Life;
-  /** SubjectPublicKeyInfo, in DER. */
+  /** The subject's public key (SubjectPublicKeyInfo), in DER. */
   readonly publicKey: Uint8Array;
-  /** Name, in DER. */
+  /** The subject's name, in DER. */
   readonly subject: Uint8Array;
-  /** Extensions, in DER. */
+  /** The certificate's extensions, each in DER. */
   readonly extensions: readonly Uint8Array[];
 }
 
@@ -58,11 +58,11 @@ export type PlanningContext = Omit<ReadIn, 'mount'> & {
 export function planCertificate(
   c: PlanningContext & { readonly asker: Requester },
   role: Role & { readonly name: string },
-  asked: RequestedCertificate,
+  request: RequestedCertificate,
 ): PlannedCertificate {
-  const issuer = requireSigning(c, asked.issuerRef ?? role.issuerRef, 'issuing-certificates');
-  const { commonName, altNames } = allowNames(role, asked.names, c.asker);
-  const { serialNumber = '', userIds = [] } = asked;
+  const issuer = requireSigning(c, request.issuerRef ?? role.issuerRef, 'issuing-certificates');
+  const { commonName, altNames } = allowNames(role, request.names, c.asker);
+  const { serialNumber = '', userIds = [] } = request;
   if (serialNumber !== '' && !isListed(role.allowedSerialNumbers, serialNumber))
     throw refused(
       `The role does not allow the serial number ${shown(serialNumber)} in the subject`,
@@ -83,14 +83,14 @@ export function planCertificate(
     signature: { bits: role.signatureBits, isPss: role.usePss },
     isStored: !role.noStore,
     role: role.name,
-    life: lifeOf(role, asked.life ?? anyLife, { ...c, issuer }),
-    publicKey: asked.publicKey,
+    life: lifeOf(role, request.life ?? anyLife, { ...c, issuer }),
+    publicKey: request.publicKey,
     subject,
     extensions: extensions.present([
       extensions.keyUsage(keyUsagesOf(role.keyUsage)),
       extensions.extendedKeyUsage(purposesOf(role)),
       role.basicConstraintsValidForNonCa ? extensions.ofNoAuthority() : undefined,
-      ...ofIssuer(c, issuer, asked.publicKey),
+      ...ofIssuer(c, issuer, request.publicKey),
       extensions.altNames(altNames, subject.length > EMPTY_NAME_BYTES),
       extensions.certificatePolicies(role.policyIdentifiers.map(policyIn)),
     ]),
@@ -124,7 +124,7 @@ export function ofIssuer(at: ReadIn, issuer: Issuer, publicKey: Uint8Array): rea
   ];
 }
 
-/** Read from the issuer's certificate, because other programs may compute key ids differently. */
+/** Reads the issuer's key id from its certificate, because other programs may compute key ids differently. */
 export const issuerKeyId = ({ certificate }: Pick<Issuer, 'certificate'>): Uint8Array =>
   subjectKeyIdIn(certificate.extensions) ?? keyIdOf(certificate.publicKey);
 

@@ -1,5 +1,5 @@
-import { askForCrl } from './crl/ask-for-crl.ts';
 import { crlConfig } from './crl/crl-config.ts';
+import { scheduleCrl } from './crl/schedule-crl.ts';
 import { type ReadIn, readRecord, type WriteIn, writeRecord } from './mount-records.ts';
 import type { RevocationRecord } from './records.ts';
 import { pathOfSerial } from './serial-number.ts';
@@ -28,7 +28,7 @@ export function revoke(
   const record: RevocationRecord = { revokedAtMs: at.nowMs, crlId, notAfterMs, ...reason };
   writeRecord(at, 'revocation', pathOfSerial(serial), record);
   writeRecord(at, 'crlNews', [crlId, serial], { revokedAtMs: at.nowMs, ...reason });
-  // With `autoRebuild`, lists are made on a schedule instead.
-  if (!crlConfig(at).autoRebuild) askForCrl(at, crlId, at.nowMs, serial);
+  // A revocation only triggers a new list without `autoRebuild`. With it, lists are built on a schedule.
+  if (!crlConfig(at).autoRebuild) scheduleCrl(at, crlId, at.nowMs, serial);
   return record;
 }

@@ -50,7 +50,7 @@ function filledUrls(urls: AuthorityUrls, issuerId: string, cluster: ClusterConfi
 
 const addresses = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
-/** The addresses of an issuer that its certificates can contain. */
+/** The API fields for the addresses of an issuer that its certificates can contain. */
 export const urlFields = {
   issuingCertificates: addresses('Addresses of its certificate'),
   crlDistributionPoints: addresses('Addresses of its revocation list'),
@@ -58,26 +58,26 @@ export const urlFields = {
   ocspServers: addresses('Addresses of its OCSP responder'),
 } as const satisfies MessageSpec;
 
-/** @returns undefined when nothing is set. @throws StrongroomError `request.invalid` */
-export function requireUrls(given: UrlsConfig): UrlsConfig | undefined {
+/** Validates the addresses of an issuer; returns undefined if none is set. @throws StrongroomError `request.invalid` */
+export function requireUrls(input: UrlsConfig): UrlsConfig | undefined {
   for (const field of Object.keys(urlFields) as (keyof typeof urlFields)[]) {
-    const wrong = given[field].find((url) => !isAddress(url, given.isTemplate));
+    const wrong = input[field].find((url) => !isAddress(url, input.isTemplate));
     if (wrong !== undefined)
       throw refused(`${wrong} in ${field} is no address: write http://example.com/ca`);
   }
   const { issuingCertificates, crlDistributionPoints, deltaCrlDistributionPoints, ocspServers } =
-    given;
+    input;
   const urls = {
     issuingCertificates,
     crlDistributionPoints,
     deltaCrlDistributionPoints,
     ocspServers,
   };
-  const isSet = given.isTemplate || Object.values(urls).some(({ length }) => length > 0);
-  return isSet ? { ...urls, isTemplate: given.isTemplate } : undefined;
+  const isSet = input.isTemplate || Object.values(urls).some(({ length }) => length > 0);
+  return isSet ? { ...urls, isTemplate: input.isTemplate } : undefined;
 }
 
-/** Checking the certificate of an https server could need the same address again (RFC 5280 8). */
+/** Warns about https addresses in certificates, because verifying such a server can be circular (RFC 5280 8). */
 export function httpsWarnings(urls: AuthorityUrls): readonly string[] {
   const { ocspServers, crlDistributionPoints, deltaCrlDistributionPoints } = urls;
   const all = [...ocspServers, ...crlDistributionPoints, ...deltaCrlDistributionPoints];

@@ -1,22 +1,22 @@
-import { givesAccount, nameTaken } from '../../accounts/index.ts';
+import { issueAccountOperation, nameTaken } from '../../accounts/index.ts';
 import type { Random } from '../../lib/index.ts';
 import {
   defineOperation,
   issueLease,
-  type LeaseKind,
   newPassword,
   type Operation,
   type ProcedureContext,
 } from '../../vault/index.ts';
+import { mountField, roleField } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
 import type { Brokers } from './brokers.ts';
-import { mountField, roleField } from './fields.ts';
-import { USUAL_PASSWORD, userNames } from './names-and-passwords.ts';
+import { DEFAULT_PASSWORD_POLICY, userNames } from './names-and-passwords.ts';
 import { deletePreviousBroker, kinds, knownBroker, loginLeases, TIMES, times } from './records.ts';
 import { rightsOf } from './roles.ts';
 import { notConfigured } from './root-login.ts';
 
-/** A broker that takes longer for one login counts as unreachable. */
-const LIMIT_MS = 20_000;
+/** The timeout for creating or removing one login. A slower broker counts as unreachable. */
+const TIMEOUT_MS = 20_000;
 
 /** The data that a lease stores about its login. */
 interface LoginLease {
@@ -24,30 +24,27 @@ interface LoginLease {
   readonly username: string;
 }
 
-/**
- * Logins that are removed with their leases. The broker has no expiry dates, so a renewal does not change anything
- * there.
- */
-export function loginLease(brokers: Brokers): LeaseKind {
+/** The lease of a RabbitMQ login. Revoking removes the login. A renewal changes nothing at the broker. */
+export function loginLease(brokers: Brokers): TypedLeaseKind<LoginLease> {
   return {
-    server: (data) => (data as LoginLease).brokerId,
+    server: (data) => data.brokerId,
     needs: [kinds.broker, kinds.root, kinds.login],
     async revoke(c, { data }) {
-      const { brokerId, username } = data as LoginLease;
+      const { brokerId, username } = data;
       const { mount } = c;
       const { current, former } = await c.transact((storage) => ({
         current: knownBroker({ storage, mount }),
         former: knownBroker({ storage, mount }, brokerId),
       }));
-      // The login may be at either one, because a new address may lead to the same broker.
+      // The login is removed at the current or the previous broker, because a new address may lead to the same broker.
       for (const known of [current, former]) {
         if (known === undefined) continue;
-        const signal = AbortSignal.timeout(LIMIT_MS);
+        const signal = AbortSignal.timeout(TIMEOUT_MS);
         if (await brokers.use(mount, known, (one) => one.dropUser(username, signal))) break;
       }
     },
     async forgotten(storage, mount, { data }) {
-      const { brokerId, username } = data as LoginLease;
+      const { brokerId, username } = data;
       loginLeases.delete({ storage, mount }, brokerId, username);
       await deletePreviousBroker({ storage, mount }, brokerId);
     },
@@ -57,7 +54,7 @@ export function loginLease(brokers: Brokers): LeaseKind {
 export function issueLogin(brokers: Brokers, random: Random): Operation {
   return defineOperation({
     name: 'rabbitmq.login',
-    ...givesAccount,
+    ...issueAccountOperation,
     engine: 'rabbitmq',
     request: { mount: mountField, name: roleField },
     run: {
@@ -70,9 +67,10 @@ export function issueLogin(brokers: Brokers, random: Random): Operation {
           displayName: c.caller.record.displayName,
           roleName: name,
         });
-        // Default names are unique. Any other may belong to an existing login, which the vault must not remove.
+        // Default names are unique. A name from a custom template may belong to an existing login, which the vault must
+        // not remove.
         const isOwnName = broker.usernameTemplate !== '';
-        const signal = AbortSignal.timeout(LIMIT_MS);
+        const signal = AbortSignal.timeout(TIMEOUT_MS);
         if (isOwnName && (await brokers.use(mount, known, (one) => one.hasUser(username, signal))))
           throw nameTaken(username);
         const data: LoginLease = { brokerId: broker.id, username };
@@ -111,7 +109,11 @@ async function planned(c: ProcedureContext, name: string) {
     const rights = rightsOf(at, name);
     const known = knownBroker(at);
     if (known === undefined) throw notConfigured();
-    const password = newPassword({ ...c, storage }, known.broker.passwordPolicy, USUAL_PASSWORD);
+    const password = newPassword(
+      { ...c, storage },
+      known.broker.passwordPolicy,
+      DEFAULT_PASSWORD_POLICY,
+    );
     return { known, rights, password, lasts: times.read(at, TIMES) ?? { ttlMs: 0, maxTtlMs: 0 } };
   });
   return result;

@@ -13,13 +13,13 @@ import {
   type Reach,
   whyNoAnswer,
 } from '../../lib/index.ts';
-import { ask } from './ask.ts';
 import type { Permissions, TopicPermissions } from './permissions.ts';
 import type { Broker } from './records.ts';
+import { send } from './send.ts';
 
-/** The rights of a login. */
+/** The rights of a RabbitMQ login. */
 export interface UserRights {
-  /** Separated by commas. */
+  /** The login's tags, such as "administrator", separated by commas. */
   readonly tags: string;
   readonly vhosts: Readonly<Record<string, Permissions>>;
   readonly vhostTopics: Readonly<Record<string, Readonly<Record<string, TopicPermissions>>>>;
@@ -27,23 +27,23 @@ export interface UserRights {
 
 interface Answer {
   readonly status: number;
-  /** Undefined if the response is not from the broker, but for example from a proxy. */
+  /** The response's JSON; undefined if the response is not from the broker, but for example from a proxy. */
   readonly json: Readonly<Record<string, unknown>> | undefined;
 }
 
 const SALT_BYTES = 4;
 const UNDO_MS = 10_000;
-/** Reasons for a wrong password. Newer releases send the second one. */
+/** The reasons with which the broker reports a wrong password. Newer releases send the second one. */
 const WRONG_PASSWORD = ['Login failed', 'Not_Authorized'] as const;
-/** Reasons that the broker only sends after a correct password. */
+/** The reasons for refusing a login that the broker only sends after a correct password. */
 const CLOSED_TO_LOGIN: readonly unknown[] = [
   'Not management user',
   'User can only log in via localhost',
 ];
-/** By the `reason` in the broker's response. */
+/** Advice to add to errors, by the `reason` in the broker's response. */
 const HINTS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
-    WRONG_PASSWORD.map((reason) => [reason, 'the password of the connection does not hold']),
+    WRONG_PASSWORD.map((reason) => [reason, 'the password of the connection is wrong']),
   ),
   'User can only log in via localhost':
     'the login of the connection may only come from its machine',
@@ -61,7 +61,7 @@ export class Management implements PasswordServer, AsyncDisposable {
   readonly #random: Random;
   readonly #reach: Reach | undefined;
 
-  /** @param reach the addresses that it may connect to; undefined: all. */
+  /** @param reach the network addresses that the client may connect to; undefined: all. */
   constructor(broker: Pick<Broker, 'uri' | 'tlsCa'>, login: Login, random: Random, reach?: Reach) {
     this.#reach = reach;
     this.#broker = broker;
@@ -69,7 +69,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     this.#random = random;
   }
 
-  /** @throws StrongroomError if the login may not manage others. */
+  /** Tests the vault's login at the broker. @throws StrongroomError if it may not manage others. */
   async check(signal: AbortSignal): Promise<void> {
     const what = 'Cannot log in at RabbitMQ';
     const { json } = await this.#done(what, 'GET', '/api/whoami', signal);
@@ -79,19 +79,19 @@ export class Management implements PasswordServer, AsyncDisposable {
 
   async hasUser(username: string, signal: AbortSignal): Promise<boolean> {
     const what = 'Cannot look for the login at RabbitMQ';
-    const answer = await this.#ask(what, 'GET', userPath(username), signal);
+    const answer = await this.#send(what, 'GET', userPath(username), signal);
     if (isAbsent(answer)) return false;
     throwUnlessDone(what, answer);
     return true;
   }
 
-  /** Leaves nothing behind if it fails. */
+  /** Creates a login with its permissions, and leaves nothing behind if that fails. */
   async makeUser(
     { username, password }: Login,
     { tags, vhosts, vhostTopics }: UserRights,
     signal: AbortSignal,
   ): Promise<void> {
-    const what = 'Cannot make the login at RabbitMQ';
+    const what = 'Cannot create the login at RabbitMQ';
     const put = (path: string, body: object) => this.#done(what, 'PUT', path, signal, body);
     try {
       await put(userPath(username), { ...this.#hashed(password), tags });
@@ -110,16 +110,16 @@ export class Management implements PasswordServer, AsyncDisposable {
     }
   }
 
-  /** The broker also closes the login's connections. @returns false if the login does not exist. */
+  /** Deletes a login, whereupon the broker closes its connections. @returns false if the login does not exist. */
   async dropUser(username: string, signal: AbortSignal): Promise<boolean> {
     const what = 'Cannot remove the login at RabbitMQ';
-    const answer = await this.#ask(what, 'DELETE', userPath(username), signal);
+    const answer = await this.#send(what, 'DELETE', userPath(username), signal);
     if (isAbsent(answer)) return false;
     throwUnlessDone(what, answer);
     return true;
   }
 
-  /** The tags have to be sent, too, because an administrator would otherwise lose that role. */
+  /** Changes a login's password. Its tags are sent along, because an administrator would otherwise lose that role. */
   async setPassword({ username, password }: Login, signal: AbortSignal): Promise<void> {
     const what = 'Cannot change the password at RabbitMQ';
     const { json } = await this.#done(what, 'GET', userPath(username), signal);
@@ -129,7 +129,7 @@ export class Management implements PasswordServer, AsyncDisposable {
 
   async tryLogin(login: Login, signal: AbortSignal): Promise<LoginAnswer> {
     const what = 'Cannot try a login at RabbitMQ';
-    const answer = await this.#ask(what, 'GET', '/api/whoami', signal, undefined, login);
+    const answer = await this.#send(what, 'GET', '/api/whoami', signal, undefined, login);
     if (answer.status !== 401) {
       throwUnlessDone(what, answer);
       return 'accepted';
@@ -143,7 +143,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     return Promise.resolve();
   }
 
-  /** The hash that the broker stores. The password itself is not sent. */
+  /** Hashes a password as the broker stores it, so that the password itself is never sent. */
   #hashed(password: string): object {
     const salt = this.#random.bytes(SALT_BYTES);
     const hash = createHash('sha256').update(salt).update(password).digest();
@@ -153,7 +153,7 @@ export class Management implements PasswordServer, AsyncDisposable {
     };
   }
 
-  /** @throws StrongroomError if the request fails. */
+  /** Sends a request that has to succeed. @throws StrongroomError if the request fails. */
   async #done(
     what: string,
     method: 'GET' | 'PUT',
@@ -161,13 +161,13 @@ export class Management implements PasswordServer, AsyncDisposable {
     signal: AbortSignal,
     body?: object,
   ): Promise<Answer> {
-    const answer = await this.#ask(what, method, path, signal, body);
+    const answer = await this.#send(what, method, path, signal, body);
     throwUnlessDone(what, answer);
     return answer;
   }
 
   /** @throws StrongroomError `account.server-unreachable` */
-  async #ask(
+  async #send(
     what: string,
     method: 'GET' | 'PUT' | 'DELETE',
     path: string,
@@ -177,7 +177,7 @@ export class Management implements PasswordServer, AsyncDisposable {
   ): Promise<Answer> {
     const credentials = Buffer.from(`${username}:${password}`).toString('base64');
     try {
-      const { status, text } = await ask(new URL(this.#broker.uri + path), {
+      const { status, text } = await send(new URL(this.#broker.uri + path), {
         method,
         headers: {
           authorization: `Basic ${credentials}`,
@@ -195,14 +195,14 @@ export class Management implements PasswordServer, AsyncDisposable {
   }
 }
 
-/** @throws StrongroomError `request.invalid` for names that would change the path of the URL. */
+/** Returns the API path of a login. @throws StrongroomError for a name that would change the URL's path. */
 function userPath(username: string): string {
   if (username === '.' || username === '..')
     throw invalidRequest(`Cannot use the name "${username}"`);
   return `/api/users/${encodeURIComponent(username)}`;
 }
 
-/** Only accepts an error of the broker itself, because a proxy may also return 404. */
+/** Whether the broker itself says that an object doesn't exist. A 404 alone may also come from a proxy. */
 function isAbsent({ status, json }: Answer): boolean {
   return status === 404 && json?.['error'] !== undefined && json['reason'] !== undefined;
 }
@@ -210,13 +210,14 @@ function isAbsent({ status, json }: Answer): boolean {
 function throwUnlessDone(what: string, { status, json }: Answer): void {
   if (status >= 200 && status < 300) return;
   const isOwn = json?.['error'] !== undefined;
-  if (status >= 500 || !isOwn) throw serverUnreachable(what, `what answers there says ${status}`);
-  // Some reasons are lists that also contain details.
+  if (status >= 500 || !isOwn)
+    throw serverUnreachable(what, `the server at this address answers ${status}`);
+  // The broker's reason may be a list, with details after the first item.
   const [reason] = [json['reason']].flat();
   throw serverRefused(what, String(status), typeof reason === 'string' ? HINTS[reason] : undefined);
 }
 
-/** Releases before 3.9 return a text with commas instead of a list. */
+/** Reads a login's tags. RabbitMQ before 3.9 returns a text with commas instead of a list. */
 function tagsIn(json: Answer['json']): string {
   const tags = json?.['tags'];
   if (Array.isArray(tags)) return tags.join(',');

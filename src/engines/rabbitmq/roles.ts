@@ -1,13 +1,7 @@
 import { invalidRequest } from '../../lib/index.ts';
-import {
-  leasesLeft,
-  type MessageSpec,
-  NamedRecords,
-  type Operation,
-  type ReadsMount,
-  storeOf,
-} from '../../vault/index.ts';
-import { mountField, roleField } from './fields.ts';
+import { type MessageSpec, type Operation, type ReadsMount } from '../../vault/index.ts';
+import { recordNames } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
 import type { UserRights } from './management.ts';
 import { permissionsIn, topicPermissionsIn } from './permissions.ts';
 import { kinds } from './records.ts';
@@ -35,28 +29,13 @@ interface Role {
   readonly vhostTopics: string;
 }
 
-const NAME = /^[\w.@-]{1,128}$/;
-
-const roles = new NamedRecords<Role>({
-  type: 'rabbitmq',
-  what: 'Role',
+const roles = engineRoles<Role>('rabbitmq', kinds.role, {
   isCreatedByEither: true,
-  path: '{mount}/roles/{name}',
-  request: { mount: mountField, name: roleField },
-  names: {
-    isName: (given) => NAME.test(given) && given !== '.' && given !== '..',
-    check(given) {
-      if (NAME.test(given) && given !== '.' && given !== '..') return given;
-      throw invalidRequest(
-        'Cannot take the name: it has 1 to 128 letters, digits, "_", ".", "@" or "-"',
-      );
-    },
-  },
-  store: storeOf(kinds.role),
+  names: recordNames,
   shownFields: fields,
 });
 
-/** A write replaces the whole role. */
+/** The operations for RabbitMQ roles. A write replaces the whole role. */
 export function roleOperations(): readonly Operation[] {
   return [
     roles.put({
@@ -77,7 +56,7 @@ export function roleOperations(): readonly Operation[] {
         };
       },
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 

@@ -11,7 +11,7 @@ import {
 import type { ClusterConfig } from './clusters.ts';
 
 const HINTS: Readonly<Record<number, string>> = {
-  401: 'the token of the configuration does not hold any more',
+  401: 'the token of the configuration is no longer valid',
   403: 'the account of that token may not do this, or would give more than it has itself',
   404: 'there is no such namespace or account',
   409: 'there is one of this name already',
@@ -34,6 +34,7 @@ export class ClusterApi {
   }
 
   /**
+   * Creates a client for a configured cluster.
    * @param outside the addresses that a tenant's cluster may have.
    * @throws StrongroomError `request.invalid` if no address is configured and the vault does not run in a pod.
    */
@@ -41,7 +42,7 @@ export class ClusterApi {
     const host = config.kubernetesHost || podApiServer();
     if (host === undefined)
       throw invalidRequest(
-        'kubernetes_host is not set, and the vault runs in no cluster that it could take',
+        'kubernetes_host is not set, and the vault does not run in a cluster that it could use instead',
       );
     // The pod's own token is only sent to its own cluster, because a user with the right to configure the mount could
     // otherwise steal it.
@@ -49,50 +50,50 @@ export class ClusterApi {
     const [ca, token] = isOwn
       ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file)))
       : [];
-    const holds = config.serviceAccountJwt || token;
-    if (holds === undefined)
+    const bearer = config.serviceAccountJwt || token;
+    if (bearer === undefined)
       throw invalidRequest('service_account_jwt is not set, and the pod has none for this address');
     const reach = config.isOutsideOnly === true ? outside : undefined;
     return new ClusterApi(
       host.replace(/\/$/, ''),
       config.kubernetesCaCert || ca,
-      holds.trim(),
+      bearer.trim(),
       reach,
     );
   }
 
   /** @throws StrongroomError `account.refused`, `account.server-unreachable` */
   async make(what: string, path: string, object: Payload, signal: AbortSignal): Promise<Payload> {
-    const { status, answer } = await this.#ask(what, 'POST', path, signal, object);
+    const { status, answer } = await this.#send(what, 'POST', path, signal, object);
     if (status !== 200 && status !== 201) throw serverRefused(what, String(status), HINTS[status]);
     return answer;
   }
 
-  /** Also false if the vault may not read the object. */
+  /** Whether an object exists in the cluster. Also false if the vault may not read it. */
   async has(what: string, path: string, signal: AbortSignal): Promise<boolean> {
-    return (await this.#ask(what, 'GET', path, signal)).status === 200;
+    return (await this.#send(what, 'GET', path, signal)).status === 200;
   }
 
   async read(what: string, path: string, signal: AbortSignal): Promise<Payload> {
-    const { status, answer } = await this.#ask(what, 'GET', path, signal);
+    const { status, answer } = await this.#send(what, 'GET', path, signal);
     if (status !== 200) throw serverRefused(what, String(status), HINTS[status]);
     return answer;
   }
 
-  /** Succeeds if the object does not exist. */
+  /** Deletes an object in the cluster, and succeeds if it doesn't exist. */
   async remove(what: string, path: string, signal: AbortSignal): Promise<void> {
-    const { status } = await this.#ask(what, 'DELETE', path, signal);
+    const { status } = await this.#send(what, 'DELETE', path, signal);
     if (!DELETED.includes(status)) throw serverRefused(what, String(status), HINTS[status]);
   }
 
-  async #ask(
+  async #send(
     what: string,
     method: 'GET' | 'POST' | 'DELETE',
     path: string,
     signal: AbortSignal,
     body?: Payload,
   ): Promise<{ readonly status: number; readonly answer: Payload }> {
-    const question = {
+    const request = {
       method,
       headers: {
         accept: 'application/json',
@@ -104,12 +105,12 @@ export class ClusterApi {
       reach: this.#reach,
       signal,
     };
-    const found = await askOutside(new URL(`${this.#host}${path}`), question).catch(
+    const found = await askOutside(new URL(`${this.#host}${path}`), request).catch(
       (error: unknown) => {
         throw serverUnreachable(what, whyNoAnswer(error));
       },
     );
-    // The server is starting or overloaded.
+    // These statuses count as unreachable, because the API server is starting or overloaded.
     if (found.status >= 500 || found.status === 429)
       throw serverUnreachable(what, `the API server answers ${found.status}`);
     return { status: found.status, answer: objectOf(found.bytes) };

@@ -4,12 +4,12 @@ import type { Role } from './roles.ts';
 const RBAC = 'rbac.authorization.k8s.io';
 
 /** The objects that a lease has created in a cluster. They all have the same name. */
-export interface MadeObjects {
+export interface CreatedObjects {
   /** The cluster's id. Leases of older releases have none. */
   readonly cluster?: string;
   readonly namespace: string;
   readonly name: string;
-  /** In the order in which they are created. They are deleted in reverse. */
+  /** The kinds of the objects, in the order in which they are created. They are deleted in reverse. */
   readonly kinds: readonly ObjectKind[];
 }
 
@@ -28,7 +28,7 @@ const PLURALS: Readonly<Record<ObjectKind, string>> = {
   ServiceAccount: 'serviceaccounts',
 };
 
-/** The API path of a kind. Each object is below it, by name. */
+/** Returns the Kubernetes API path for a kind of object. Each object is below it, by name. */
 export function folderOf(kind: ObjectKind, namespace: string): string {
   const plural = PLURALS[kind];
   if (kind.startsWith('Cluster')) return `/apis/${RBAC}/v1/${plural}`;
@@ -39,7 +39,7 @@ export function folderOf(kind: ObjectKind, namespace: string): string {
 /** The request body that creates an object. */
 export function objectOf(
   kind: ObjectKind,
-  { namespace, name }: Pick<MadeObjects, 'namespace' | 'name'>,
+  { namespace, name }: Pick<CreatedObjects, 'namespace' | 'name'>,
   role: Role,
   rules: readonly Payload[],
 ): Payload {

@@ -3,19 +3,17 @@ import { invalidRequest, type Payload, type Random } from '../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  eachAlone,
-  leasesLeft,
   type MessageOf,
   type MessageSpec,
-  NamedRecords,
   type Operation,
 } from '../../vault/index.ts';
-import { mountField, roleField, roleNames } from './names.ts';
+import { mountField, recordNames, texts } from '../common-fields.ts';
+import { engineRoles, remainingLeases } from '../engine-roles.ts';
+import { roleField } from './names.ts';
 import { kinds } from './records.ts';
 import { objectIn, readSelector } from './selector.ts';
 
 const text = (about: string, max = 1024) => ({ type: 'string', max, about }) as const;
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 const fields = {
   allowedKubernetesNamespaces: texts('Allowed Kubernetes namespaces; "*": all'),
@@ -42,24 +40,20 @@ const fields = {
 
 export type Role = MessageOf<typeof fields>;
 
-export const roles = new NamedRecords<Role>({
-  type: 'serviceaccount',
-  what: 'Role',
-  path: '{mount}/roles/{name}',
+export const roles = engineRoles<Role>('serviceaccount', kinds.role, {
   request: { mount: mountField, name: roleField },
-  names: roleNames,
-  store: eachAlone(({ mount }) => mount.area(kinds.role)),
+  names: recordNames,
   shownFields: { ...fields, name: text('Its name') },
 });
 
-/** Settings that are left out keep their values. */
+/** The operations for Kubernetes roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(random: Random): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates a role for tokens, or changes it',
-      requestFields: changeOf(fields) as MessageSpec,
-      async changed(c, asked, before) {
-        const role = changedFields(fields, asked, before);
+      requestFields: changeOf(fields),
+      async changed(c, request, before) {
+        const role = changedFields(fields, request, before);
         const type = kindOfRole(role.kubernetesRoleType || 'Role', 'kubernetes_role_type');
         const ref = kindOfRole(role.kubernetesRoleRefType || type, 'kubernetes_role_ref_type');
         const stored: Role = {
@@ -77,21 +71,21 @@ export function roleOperations(random: Random): readonly Operation[] {
     }),
     ...roles.others({
       shown: (role, _, name) => ({ ...role, name }),
-      deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]),
+      deleteWarnings: remainingLeases,
     }),
   ];
 }
 
-/** Names of objects have to be valid host names. */
-const USUAL_NAME =
+/** The default template for the names of Kubernetes objects, which have to be valid host names. */
+const DEFAULT_NAME_TEMPLATE =
   '{{ printf "v-%s-%s-%s-%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (unix_time) (random 24) | truncate 62 | lowercase }}';
 
 /** @throws StrongroomError `request.invalid` */
 export function namesOf({ nameTemplate }: Role, random: Random, nowMs: number): AccountNames {
-  return new AccountNames(nameTemplate || USUAL_NAME, random, 63, () => nowMs);
+  return new AccountNames(nameTemplate || DEFAULT_NAME_TEMPLATE, random, 63, () => nowMs);
 }
 
-/** The rules for a generated role. @throws StrongroomError `request.invalid` */
+/** Parses the rules for the Kubernetes role of each lease. @throws StrongroomError `request.invalid` */
 export async function rulesOf({ generatedRoleRules }: Role): Promise<readonly Payload[]> {
   const what = "failed to parse 'generated_role_rules'";
   const { rules } = await objectIn(generatedRoleRules, what);
@@ -124,9 +118,9 @@ async function check(role: Role): Promise<void> {
   if (selector !== '') await readSelector(selector);
 }
 
-function kindOfRole(given: string, field: string): 'Role' | 'ClusterRole' {
+function kindOfRole(text: string, field: string): 'Role' | 'ClusterRole' {
   const kind = (['Role', 'ClusterRole'] as const).find(
-    (one) => one.toLowerCase() === given.toLowerCase(),
+    (one) => one.toLowerCase() === text.toLowerCase(),
   );
   if (kind !== undefined) return kind;
   throw invalidRequest(`${field} must be either 'Role' or 'ClusterRole'`);

@@ -6,19 +6,20 @@ import {
   defineOperation,
   encodeRecord,
   issueLease,
-  type LeaseKind,
   leaseAnswer,
   type MessageSpec,
   type Operation,
   type ReadsMount,
   revision,
 } from '../../vault/index.ts';
-import { mountField as mount, partsOf, roleField as role } from './names.ts';
+import { mountField as mount, roleField as role } from '../common-fields.ts';
+import { type TypedLeaseKind } from '../typed-lease-kind.ts';
+import { partsOf } from './names.ts';
 import { kinds, roles } from './records.ts';
 import type { Role } from './role-fields.ts';
 import { zeroAddressRoles } from './zero-addresses.ts';
 
-/** A host sends this to test whether its agent reaches the vault. */
+/** The test message with which a host checks that its agent reaches the vault, and the response to it. */
 const ECHO = { question: 'verify-echo-request', answer: 'verify-echo-response' } as const;
 
 /** The host, user and role that a one-time password is valid for. */
@@ -29,13 +30,13 @@ interface Password {
   readonly endsAtMs: number;
 }
 
-/** A plain hash is safe, because the passwords are random. */
+/** Hashes a one-time password for storage. A plain hash is safe, because the passwords are random. */
 const hashOf = (password: string) => hex(sha256(password));
 
-/** Revoking the lease deletes the password, unless it was used or has expired. */
-export const passwordLease: LeaseKind = {
+/** The lease of a one-time password. Revoking it deletes the password, unless that was used or has expired. */
+export const passwordLease: TypedLeaseKind<{ readonly hash: string }> = {
   async revoke({ transact, mount: at }, { data }) {
-    const { hash } = data as { readonly hash: string };
+    const { hash } = data;
     await transact((storage) => storage.delete(at.area(kinds.password), [hash]));
   },
 };
@@ -75,32 +76,37 @@ function create(): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const found = await c.transact((storage) => {
           const at = { storage, mount: c.mount };
-          const stored = roles.read(at, asked.role);
-          if (stored === undefined) throw invalidRequest(`There is no role ${asked.role}`);
+          const stored = roles.read(at, request.role);
+          if (stored === undefined) throw invalidRequest(`There is no role ${request.role}`);
           if (stored.keyType !== 'otp')
             throw invalidRequest(
-              `Role ${asked.role} signs certificates at sign/, and gives no passwords`,
+              `Role ${request.role} signs certificates at sign/, and gives no passwords`,
             );
-          requireHost(stored, zeroAddressRoles(at).includes(asked.role), asked.ip);
-          return { ...stored, user: userFor(stored, asked.username) };
+          requireHost(stored, zeroAddressRoles(at).includes(request.role), request.ip);
+          return { ...stored, user: userFor(stored, request.username) };
         });
         const { user, port } = found.result;
         const key = randomUUID();
         const grant = {
           kind: 'password',
-          path: `creds/${asked.role}`,
+          path: `creds/${request.role}`,
           data: { hash: hashOf(key) },
           renewable: false,
         };
         return issueLease(c, grant, async ({ endsAtMs }) => {
-          const password: Password = { username: user, ip: asked.ip, role: asked.role, endsAtMs };
+          const password: Password = {
+            username: user,
+            ip: request.ip,
+            role: request.role,
+            endsAtMs,
+          };
           await c.transact((storage) =>
             storage.put(c.mount.area(kinds.password), [hashOf(key)], encodeRecord(password)),
           );
-          return { keyType: 'otp', key, username: user, ip: asked.ip, port };
+          return { keyType: 'otp', key, username: user, ip: request.ip, port };
         });
       },
     },
@@ -108,8 +114,8 @@ function create(): Operation {
 }
 
 /** @throws StrongroomError `request.invalid` */
-function userFor({ allowedUsers, defaultUser }: Role, asked: string): string {
-  const user = asked || defaultUser;
+function userFor({ allowedUsers, defaultUser }: Role, requested: string): string {
+  const user = requested || defaultUser;
   if (user === defaultUser || allowedUsers.trim() === '*' || partsOf(allowedUsers).includes(user))
     return user;
   throw invalidRequest(
@@ -127,10 +133,10 @@ function requireHost(found: Role, isAnywhere: boolean, address: string): void {
 }
 
 /** @throws StrongroomError `request.invalid` */
-function requireAddress(given: string): void {
-  if (isIP(given) !== 0) return;
+function requireAddress(address: string): void {
+  if (isIP(address) !== 0) return;
   throw invalidRequest(
-    given === '' ? 'Give the address of the host in ip' : `ip is no address: ${given}`,
+    address === '' ? 'Give the address of the host in ip' : `ip is no address: ${address}`,
   );
 }
 
@@ -139,7 +145,7 @@ function isHostOf({ cidrList, excludeCidrList }: Role, address: string): boolean
   return isIn(cidrList) && !isIn(excludeCidrList);
 }
 
-/** Anonymous, because hosts have no token. Knowing the password is proof enough. */
+/** The operation with which a host verifies a one-time password. Knowing the password replaces a token. */
 function verify(): Operation {
   return defineOperation({
     name: 'ssh.verifyPassword',
@@ -172,7 +178,7 @@ function verify(): Operation {
 }
 
 function unknownPassword(): StrongroomError {
-  return invalidRequest('The password lets nobody in: it was used already, has ended, or is wrong');
+  return invalidRequest('The password is not valid: it was used already, has ended, or is wrong');
 }
 
 function lookup(): Operation {
@@ -186,9 +192,9 @@ function lookup(): Operation {
     response: { revision, roles: { type: { list: 'string' }, about: 'Their names' } },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        requireAddress(asked.ip);
-        return { roles: await rolesFor(c, asked.ip) };
+      async handle(c, request) {
+        requireAddress(request.ip);
+        return { roles: await rolesFor(c, request.ip) };
       },
     },
   });

@@ -6,12 +6,12 @@ import {
   type ReadsMount,
   type WritesMount,
 } from '../../vault/index.ts';
-import { mountField, roleField, roleNames } from './names.ts';
+import { mountField, recordNames, roleField } from '../common-fields.ts';
 import { listedRole, type Role, shownRole } from './role-fields.ts';
 
-/** Kinds of records. On disk: never renumber. */
+/** The numbers of the SSH engine's kinds of records. They are stored on disk, so never change them. */
 export const kinds = {
-  /** By name. */
+  /** Roles, by name. */
   role: 1,
   /** Signing keys, by id. */
   issuer: 2,
@@ -27,26 +27,26 @@ export const roles = new NamedRecords<Role>({
   isCreatedByEither: true,
   path: '{mount}/roles/{role}',
   request: { mount: mountField, role: roleField },
-  names: roleNames,
+  names: recordNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
   shownFields: shownRole,
   listed: listedRole,
 });
 
-/** A setting of the mount. */
-export class Config<Kept extends object> {
+/** One stored setting of an SSH mount. */
+export class Config<Stored extends object> {
   readonly #path: readonly string[];
 
   constructor(name: string) {
     this.#path = [name];
   }
 
-  read({ storage, mount }: ReadsMount): Kept | undefined {
+  read({ storage, mount }: ReadsMount): Stored | undefined {
     const bytes = storage.get(mount.area(kinds.config), this.#path);
-    return bytes === undefined ? undefined : decodeRecord<Kept>(bytes);
+    return bytes === undefined ? undefined : decodeRecord<Stored>(bytes);
   }
 
-  write({ storage, mount }: WritesMount, stored: Kept): void {
+  write({ storage, mount }: WritesMount, stored: Stored): void {
     storage.put(mount.area(kinds.config), this.#path, encodeRecord(stored));
   }
 

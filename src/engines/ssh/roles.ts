@@ -1,11 +1,6 @@
 import { invalidRequest, isNetwork, type StrongroomError } from '../../lib/index.ts';
-import {
-  changedFields,
-  leasesLeft,
-  type MessageOf,
-  type MessageSpec,
-  type Operation,
-} from '../../vault/index.ts';
+import { changedFields, type MessageOf, type Operation } from '../../vault/index.ts';
+import { remainingLeases } from '../engine-roles.ts';
 import { partsOf } from './names.ts';
 import { roles } from './records.ts';
 import { lengthsIn, type Role, roleFields } from './role-fields.ts';
@@ -15,12 +10,12 @@ export function roleOperations(): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates or replaces a role; omitted fields get their defaults',
-      requestFields: roleFields as MessageSpec,
-      changed: (_, asked) => newRole(asked as MessageOf<typeof roleFields>),
+      requestFields: roleFields,
+      changed: (_, request) => newRole(request),
     }),
     ...roles.others({
       dropped: dropZeroAddress,
-      deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]),
+      deleteWarnings: remainingLeases,
     }),
   ];
 }
@@ -30,8 +25,8 @@ const PORT = 22;
 const NOT_BEFORE_MS = 30_000;
 
 /** @throws StrongroomError `request.invalid` */
-function newRole(asked: MessageOf<typeof roleFields>): Role {
-  const role = changedFields(roleFields, asked, undefined);
+function newRole(request: MessageOf<typeof roleFields>): Role {
+  const role = changedFields(roleFields, request, undefined);
   const keyType = role.keyType.toLowerCase();
   if (keyType === 'otp') return { ...passwordRole(role), keyType };
   if (keyType === 'ca') return { ...certificateRole(role), keyType };

@@ -7,7 +7,7 @@ import {
   revision,
   type WritesMount,
 } from '../../vault/index.ts';
-import { mountField } from './names.ts';
+import { mountField } from '../common-fields.ts';
 import { Config, roles } from './records.ts';
 
 const setting = new Config<{ readonly roles: readonly string[] }>('zero-addresses');
@@ -17,7 +17,7 @@ export function zeroAddressRoles(c: ReadsMount): readonly string[] {
   return setting.read(c)?.roles ?? [];
 }
 
-/** Called for a deleted role, because a new role of the same name must be limited to its own networks. */
+/** Removes a deleted role from the zero-address roles, so that a new one of the same name doesn't inherit that. */
 export function dropZeroAddress(c: WritesMount, name: string): void {
   const names = zeroAddressRoles(c);
   if (names.includes(name)) setting.write(c, { roles: names.filter((one) => one !== name) });
@@ -60,7 +60,8 @@ export function zeroAddressOperations(): readonly Operation[] {
         kind: 'read',
         handle(c) {
           const found = setting.read(c);
-          if (found === undefined) throw pluginError('ssh.not-found', 'No role is set to be so');
+          if (found === undefined)
+            throw pluginError('ssh.not-found', 'No zero-address roles are configured');
           return found;
         },
       },

@@ -1,6 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Cancellation, type Payload, StrongroomError } from '../../lib/index.ts';
-import { type MessageSpec, throwIfAborted } from '../../vault/index.ts';
+import { type Cancellation, StrongroomError } from '../../lib/index.ts';
+import {
+  type AnswerOf,
+  type MessageOf,
+  type MessageSpec,
+  throwIfAborted,
+} from '../../vault/index.ts';
 import { invalid } from './keys/faults.ts';
 import { BATCH_MAX } from './messages.ts';
 
@@ -47,30 +52,25 @@ export const partialFailure = {
   },
 } as const satisfies MessageSpec;
 
-/** Clients only check the results for errors if the status is one. */
+/** Returns an error status for a batch with failed items, because only then clients check the results. */
 export function statusOfBatch(
-  answer: Payload,
-  { partialFailureResponseCode: wanted }: Payload,
+  answer: Batched,
+  { partialFailureResponseCode: status = 0 }: Partial<MessageOf<typeof partialFailure>>,
 ): number | undefined {
-  if (!resultsIn(answer).some(hasFailed)) return undefined;
-  return !failsWholly(answer) && Number(wanted) >= 200 ? Number(wanted) : 400;
+  if (!answer.batchResults?.some(hasFailed)) return undefined;
+  return !failsWholly(answer) && status >= 200 ? status : 400;
 }
 
 /** Whether a response has the results of a batch, and all of them are errors. */
-export function failsWholly(answer: Batched): boolean {
-  const results = resultsIn(answer);
-  return results.length > 0 && results.every(hasFailed);
+export function failsWholly({ batchResults = [] }: Batched): boolean {
+  return batchResults.length > 0 && batchResults.every(hasFailed);
 }
 
 interface Batched {
-  readonly batchResults?: unknown;
+  readonly batchResults?: readonly AnswerOf<typeof resultFields>[] | undefined;
 }
 
-function resultsIn({ batchResults = [] }: Batched) {
-  return batchResults as readonly { readonly error?: string }[];
-}
-
-function hasFailed({ error }: { readonly error?: string }): boolean {
+function hasFailed({ error }: AnswerOf<typeof resultFields>): boolean {
   return error !== undefined;
 }
 
@@ -85,9 +85,9 @@ interface Failed {
 }
 
 interface Pace {
-  /** Items after which other work gets a turn on the event loop. */
+  /** How many items of a batch run before other work gets a turn on the event loop. */
   readonly atOnce: number;
-  /** Items that run at the same time, which only helps if other threads do the work. */
+  /** How many items of a batch run at the same time. More than one only helps if other threads do the work. */
   readonly together?: number;
   readonly signal: Cancellation;
 }
@@ -99,22 +99,23 @@ export async function resultsOfItems<Each extends Item, Result extends object>(
   run: (item: Each) => Result | Promise<Result>,
 ): Promise<readonly ResultOf<Result>[]> {
   const results: ResultOf<Result>[] = [];
-  let sinceTurn = 0;
+  let sinceYield = 0;
   for (let at = 0; at < items.length; at += together) {
-    if (sinceTurn >= atOnce) {
+    if (sinceYield >= atOnce) {
       await nextTurn();
-      sinceTurn = 0;
+      sinceYield = 0;
     }
     throwIfAborted(signal);
     const some = items.slice(at, at + together);
-    sinceTurn += some.length;
+    sinceYield += some.length;
     const [first] = some;
     if (together > 1)
       results.push(...(await Promise.all(some.map(async (one) => await resultOf(one, run)))));
     else if (first !== undefined) {
-      // Most results are available at once, and a promise for each would cost as much as a small message.
-      const made = resultOf(first, run);
-      results.push(made instanceof Promise ? await made : made);
+      // A result is only awaited if it is a promise, because most are available at once, and a promise for each would
+      // cost as much as encrypting a small message.
+      const outcome = resultOf(first, run);
+      results.push(outcome instanceof Promise ? await outcome : outcome);
     }
   }
   return results;
@@ -127,9 +128,9 @@ function resultOf<Each extends Item, Result extends object>(
   const { reference, unreadable } = item;
   try {
     if (unreadable !== '') throw invalid(unreadable);
-    const made = run(item);
-    if (!(made instanceof Promise)) return Object.assign(made, { reference });
-    return made.then(
+    const outcome = run(item);
+    if (!(outcome instanceof Promise)) return Object.assign(outcome, { reference });
+    return outcome.then(
       (one) => Object.assign(one, { reference }),
       (error: unknown) => failed(reference, error),
     );

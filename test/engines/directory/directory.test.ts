@@ -95,7 +95,7 @@ describe.runIf(hasDirectory)('the configuration of a directory', () => {
   });
 
   it.each([
-    [{ bindpass: 'wrong' }, 'the directory does not let the vault in'],
+    [{ bindpass: 'wrong' }, "the directory rejects the vault's login"],
     [{ schema: 'oracle' }, 'the configured schema "oracle" is not valid'],
     [{ schema: 'ad', url: 'ldap://127.0.0.1:1' }, 'takes passwords over TLS alone'],
     [{ length: 20, password_policy: 'x' }, "cannot set both 'password_policy' and 'length'"],
@@ -580,7 +580,7 @@ describe.runIf(hasDirectory)("the vault's own account", () => {
     expect((await http.ask('POST /v1/beside/config', {})).status).toBe(204);
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
     const shown = await http.ask('POST /v1/ldap/config', config());
-    expect(warningOf(shown)).toContain('does not hold any more');
+    expect(warningOf(shown)).toContain('is no longer valid');
     expect((await http.ask('GET /v1/ldap/creds/reader')).status).toBe(200);
   });
 

@@ -10,16 +10,13 @@ import { signChallenge } from './ed25519-login.ts';
 import { failureOf, hasNumber, numberOf, READ_ONLY } from './failures.ts';
 
 const CONNECT_MS = 5_000;
-/**
- * A change of rights waits for locks on the tables of rights, such as those of a backup. The server gives up after this
- * time.
- */
+/** How long the server lets a statement wait for locks on the grant tables, such as those that a backup holds. */
 const LOCK_SECONDS = 15;
 const OPEN_MAX = 4;
 const IDLE_MS = 60_000;
 const STILL_THERE_MS = 2_000;
 
-/** Connections that were used before. */
+/** The pooled connections that were used before, and so have to be tested before their next use. */
 const used = new WeakSet<object>();
 
 export type Row = Readonly<Record<string, unknown>>;
@@ -29,7 +26,7 @@ export class MysqlConnections implements AsyncDisposable {
   readonly #settings: DatabaseSettings;
   readonly #address: MysqlAddress;
   readonly #semaphore: Semaphore;
-  /** The address in use comes first. A new password is tested there, because replicas may get it later. */
+  /** The servers, with the one in use first. A new password is tested there, because replicas may get it later. */
   #hosts: readonly MysqlHost[];
   #pool: Promise<Pool> | undefined;
 
@@ -100,7 +97,7 @@ export class MysqlConnections implements AsyncDisposable {
   async tryLogin(login: Login): Promise<number | undefined> {
     try {
       // Logs in without a database, because an account may have no right to any.
-      await this.#first((host) => this.#reach(host, login, ''));
+      await this.#first((host) => this.#probe(host, login, ''));
       return undefined;
     } catch (error) {
       const failure = failureOf(this.#at('Cannot try a login'), error);
@@ -111,7 +108,7 @@ export class MysqlConnections implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const pool = await this.#pool?.catch(() => undefined);
-    // Callers only need the pool to be closed.
+    // Errors in closing the pool are ignored, because nothing uses it afterwards.
     await pool?.end().catch(() => {});
   }
 
@@ -119,7 +116,7 @@ export class MysqlConnections implements AsyncDisposable {
     return `${what} at database ${JSON.stringify(this.#settings.name)}`;
   }
 
-  /** @throws StrongroomError `request.overloaded` if no connection is free in time. */
+  /** Runs work with a pooled connection. @throws StrongroomError `request.overloaded` if none is free in time. */
   #using<T>(
     what: string,
     signal: AbortSignal,
@@ -149,7 +146,7 @@ export class MysqlConnections implements AsyncDisposable {
       // A connection stays usable after a refusal.
       if (failure.code === 'account.refused') connection?.release();
       else connection?.destroy();
-      // After a failover, another server is the primary.
+      // A read-only error means that another server became the primary, so the pool is closed.
       if (hasNumber(failure, READ_ONLY)) this.#close(pool);
       throw failure;
     } finally {
@@ -157,24 +154,24 @@ export class MysqlConnections implements AsyncDisposable {
     }
   }
 
-  /** The server or a firewall may have closed an idle connection, so each is tested before it is used again. */
+  /** Takes a connection from the pool, and tests a used one, because a server or firewall may have closed it. */
   async #ready(pool: Pool, signal: AbortSignal): Promise<PoolConnection> {
     for (;;) {
       signal.throwIfAborted();
       const connection = await pool.getConnection();
-      const isKept = used.has(connection.connection);
+      const isReused = used.has(connection.connection);
       used.add(connection.connection);
       try {
         await connection.query({ sql: this.#prelude(), timeout: STILL_THERE_MS });
         return connection;
       } catch (error) {
         connection.destroy();
-        if (!isKept || failureOf('', error).code === 'account.refused') throw error;
+        if (!isReused || failureOf('', error).code === 'account.refused') throw error;
       }
     }
   }
 
-  /** Backslashes always escape, regardless of the server's settings. */
+  /** The statement that begins each session. It makes backslashes escape, regardless of the server's settings. */
   #prelude(): string {
     const variables = Object.entries(this.#address.session).map(
       ([name, value]) => `${name}=${value}`,
@@ -190,14 +187,14 @@ export class MysqlConnections implements AsyncDisposable {
     if (this.#pool !== undefined) return this.#pool;
     const opened = this.#open();
     this.#pool = opened;
-    // The next request tries again.
+    // A pool that could not be opened is forgotten, so that the next request tries again.
     opened.catch(() => {
       this.#pool = undefined;
     });
     return opened;
   }
 
-  /** The next query looks for a server again. */
+  /** Closes the pool, so that the next query looks for a writable server again. */
   #close(pool: Promise<Pool>): void {
     if (this.#pool !== pool) return;
     this.#pool = undefined;
@@ -208,7 +205,7 @@ export class MysqlConnections implements AsyncDisposable {
     const { default: driver } = await import('mysql2/promise');
     const { login, details } = this.#settings;
     const { options, host: inUse } = await this.#first(async (host) => {
-      const reached = await this.#reach(host, login);
+      const reached = await this.#probe(host, login);
       if (this.#hosts.length > 1) await requireWritable(reached);
       return { options: reached, host };
     });
@@ -228,12 +225,12 @@ export class MysqlConnections implements AsyncDisposable {
     return pool;
   }
 
-  /** Uses the first server that works. If one rejects the login, the others would, too. */
-  async #first<T>(ask: (host: MysqlHost) => Promise<T>): Promise<T> {
+  /** Uses the first server that works. It stops if one rejects the login, because the others would too. */
+  async #first<T>(attempt: (host: MysqlHost) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const host of this.#hosts) {
       try {
-        return await ask(host);
+        return await attempt(host);
       } catch (error) {
         failure = error;
         const refusal = failureOf('', error);
@@ -245,7 +242,7 @@ export class MysqlConnections implements AsyncDisposable {
   }
 
   /** Logs in and out again. @returns the options that worked. @throws the driver's error. */
-  async #reach(
+  async #probe(
     host: MysqlHost,
     login: Login,
     database = this.#address.database,
@@ -269,7 +266,7 @@ export class MysqlConnections implements AsyncDisposable {
   }
 
   #options(
-    place: MysqlHost,
+    target: MysqlHost,
     { username, password }: Login,
     ssl: SslOptions | undefined,
     database: string,
@@ -287,11 +284,11 @@ export class MysqlConnections implements AsyncDisposable {
       ...(ssl === undefined ? { allowPublicKeyRetrieval: true } : { ssl }),
     };
     const { reach } = this.#settings;
-    if ('socketPath' in place) {
-      reach?.require(place.socketPath);
-      return { ...common, socketPath: place.socketPath };
+    if ('socketPath' in target) {
+      reach?.require(target.socketPath);
+      return { ...common, socketPath: target.socketPath };
     }
-    const { host, port } = place;
+    const { host, port } = target;
     reach?.require(host);
     return {
       ...common,
@@ -304,10 +301,10 @@ export class MysqlConnections implements AsyncDisposable {
 
   #tls(): SslOptions | undefined {
     const { tlsCa, tlsCertificateKey, tlsSkipVerify } = this.#settings.details;
-    const isGiven = tlsCa !== '' || tlsCertificateKey !== '';
+    const hasCertificates = tlsCa !== '' || tlsCertificateKey !== '';
     const { tls } = this.#address;
-    if (tls === 'false' && !isGiven) return undefined;
-    const isVerified = !tlsSkipVerify && (isGiven || tls === 'true');
+    if (tls === 'false' && !hasCertificates) return undefined;
+    const isVerified = !tlsSkipVerify && (hasCertificates || tls === 'true');
     return {
       rejectUnauthorized: isVerified,
       verifyIdentity: isVerified,
@@ -317,12 +314,15 @@ export class MysqlConnections implements AsyncDisposable {
   }
 }
 
-/** Compatible servers may not support the query. @throws the error that a read-only server sends for a write. */
+/**
+ * Checks that a server accepts writes. MySQL-compatible servers that don't support the query pass.
+ * @throws the error that a read-only server sends for a write.
+ */
 async function requireWritable(options: ConnectionOptions): Promise<void> {
   const { default: driver } = await import('mysql2/promise');
   const connection = await driver.createConnection(options);
   try {
-    // Replicas of Amazon Aurora may only set the second one.
+    // Both variables are read, because replicas of Amazon Aurora may only set `innodb_read_only`.
     const text = 'SELECT @@GLOBAL.read_only AS own, @@GLOBAL.innodb_read_only AS storage';
     const [rows] = await connection.query(text).catch(() => [[]]);
     const [found = {}] = rows as Row[];

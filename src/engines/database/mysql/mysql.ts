@@ -15,7 +15,7 @@ import { readAddress, withoutPassword } from './address.ts';
 import { hasNumber, NOT_UNDERSTOOD } from './failures.ts';
 import { MysqlConnections } from './mysql-connections.ts';
 import { removeLogin } from './remove-login.ts';
-import { keepsTwoPasswords } from './server-version.ts';
+import { supportsTwoPasswords } from './server-version.ts';
 
 const RULES = {
   hasBackslashes: true,
@@ -25,11 +25,14 @@ const RULES = {
 } as const;
 const TIME = '2006-01-02 15:04:05-0700';
 const UNDO_MS = 10_000;
-const METHODS_TO_KEEP = ['ed25519', 'parsec'] as const;
-/** No account matches, so this changes nothing. The address is reserved for documentation (RFC 5737 3). */
+const PRESERVED_METHODS = ['ed25519', 'parsec'] as const;
+/**
+ * A statement that tests whether the server supports two passwords per account. It changes nothing, because no account
+ * has this address, which is reserved for documentation (RFC 5737 3).
+ */
 const TRY_TWO_PASSWORDS = `ALTER USER IF EXISTS 'strongroom-tries'@'192.0.2.0' DISCARD OLD PASSWORD`;
 
-/** MySQL, MariaDB and compatible services. */
+/** The database kind for MySQL, MariaDB and compatible services. */
 export const mysql: DatabaseKind = {
   plugins: ['mysql-database-plugin', 'mysql-aurora-database-plugin', 'mysql-rds-database-plugin'],
   takes: [
@@ -61,7 +64,7 @@ export const mysql: DatabaseKind = {
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login,
-      doubts: [
+      warnings: [
         ...(login.password === undefined
           ? []
           : [
@@ -69,18 +72,18 @@ export const mysql: DatabaseKind = {
             ]),
         ...(isNear || isVerified
           ? []
-          : ['Nobody looks who answers at that address: give tls_ca, or write ?tls=true']),
+          : ["The server's certificate is not checked: give tls_ca, or write ?tls=true"]),
       ],
     };
   },
-  places: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
+  endpoints: ({ connectionUrl, tlsCa, tlsCertificateKey }) =>
     readAddress(connectionUrl, tlsCa !== '' || tlsCertificateKey !== '').hosts.map((one) =>
       'socketPath' in one ? one.socketPath : `${one.host}:${one.port}`,
     ),
   open: (settings) => Promise.resolve(new MysqlDatabase(settings)),
 };
 
-/** MySQL before 5.7, where names are shorter. */
+/** The database kind for MySQL before 5.7, where user names are shorter. */
 export const legacyMysql: DatabaseKind = {
   ...mysql,
   plugins: ['mysql-legacy-database-plugin'],
@@ -92,9 +95,9 @@ export const legacyMysql: DatabaseKind = {
 
 class MysqlDatabase implements Database {
   readonly #connections: MysqlConnections;
-  /** The vault's own login. */
+  /** The user name of the vault's own login. */
   readonly #own: string;
-  #keepsTwo: boolean | undefined;
+  #supportsTwo: boolean | undefined;
 
   constructor(settings: DatabaseSettings) {
     this.#connections = new MysqlConnections(settings);
@@ -102,12 +105,12 @@ class MysqlDatabase implements Database {
   }
 
   async check(signal: AbortSignal): Promise<readonly string[]> {
-    // Returns a row if the account has the right itself, or may see others that have it.
+    // This query returns a row if the vault's account has the privilege itself, or may see other accounts that have it.
     const text =
       "SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'CREATE USER' LIMIT 1";
     const rows = await this.#connections.query('Cannot log in', text, signal);
     return rows.length === 0
-      ? ['The login of the connection may make no others: give it CREATE USER']
+      ? ['The login of the connection may not create others: grant it CREATE USER']
       : [];
   }
 
@@ -119,9 +122,9 @@ class MysqlDatabase implements Database {
     requireCreation(creation);
     const [making, undoing] = [filled(creation, login), filled(rollback, login)];
     try {
-      await this.#connections.run('Cannot make the login', making, signal);
+      await this.#connections.run('Cannot create the login', making, signal);
     } catch (error) {
-      // Each statement commits by itself, so those before the error have to be undone.
+      // MySQL commits each statement by itself, so the statements before the error have to be undone.
       if (!isAbsent(error)) await this.#undo(login.username, undoing).catch(() => {});
       throw error;
     }
@@ -132,7 +135,7 @@ class MysqlDatabase implements Database {
     statements: readonly string[],
     signal: AbortSignal,
   ): Promise<void> {
-    // Without statements, a login has no expiry date to extend.
+    // A MySQL login has no expiry date, so a renewal only runs the role's own statements.
     if (statements.length > 0)
       await this.#connections.run('Cannot renew the login', filled(statements, login), signal);
   }
@@ -154,29 +157,30 @@ class MysqlDatabase implements Database {
     if (statements.length > 0) return await this.#runEach(what, filled(statements, login), signal);
     const host = await this.#hostToChange(login, signal);
     const account = accountOf(login.username, host);
-    const keepsTwo = await this.#keepsTwoPasswords(signal);
+    const supportsTwo = await this.#supportsTwoPasswords(signal);
     const method = await this.#methodOf(login.username, host, signal);
     const password = quoted(login.password);
     const change = `ALTER USER ${account} IDENTIFIED ${
       method === undefined ? `BY ${password}` : `VIA ${method} USING PASSWORD(${password})`
     }`;
-    const isKept = keepsTwo && former !== undefined;
-    const discard = keepsTwo && !isKept ? [`ALTER USER ${account} DISCARD OLD PASSWORD`] : [];
-    const changes = [isKept ? `${change} RETAIN CURRENT PASSWORD` : change, ...discard];
+    const retainsPrevious = supportsTwo && former !== undefined;
+    const discard =
+      supportsTwo && !retainsPrevious ? [`ALTER USER ${account} DISCARD OLD PASSWORD`] : [];
+    const changes = [retainsPrevious ? `${change} RETAIN CURRENT PASSWORD` : change, ...discard];
     await this.#runEach(what, changes, signal);
   }
 
   keepsFormer(signal: AbortSignal): Promise<boolean> {
-    return this.#keepsTwoPasswords(signal);
+    return this.#supportsTwoPasswords(signal);
   }
 
   async dropPassword(_: Login, current: Login, signal: AbortSignal): Promise<void> {
-    if (!(await this.#keepsTwoPasswords(signal))) return;
+    if (!(await this.#supportsTwoPasswords(signal))) return;
     const account = accountOf(current.username, await this.#hostToChange(current, signal));
-    const what = 'Cannot end the former password';
+    const what = 'Cannot end the previous password';
     await this.#run(what, `ALTER USER ${account} DISCARD OLD PASSWORD`, signal).catch(
       (error: unknown) => {
-        // The account was deleted together with its passwords.
+        // A missing account is no error, because its passwords were deleted with it.
         if (!isAbsent(error)) throw error;
       },
     );
@@ -211,7 +215,7 @@ class MysqlDatabase implements Database {
     await this.#connections.run(what, [statement], signal);
   }
 
-  /** Each statement commits by itself, so the first may have changed the password when the next one fails. */
+  /** Runs the statements of a password change. Each commits, so the password may have changed if one fails. */
   async #runEach(what: string, statements: readonly string[], signal: AbortSignal): Promise<void> {
     let done = 0;
     try {
@@ -227,7 +231,10 @@ class MysqlDatabase implements Database {
     await this.dropLogin(username, [], signal);
   }
 
-  /** The vault's own login may be one of several accounts with this name. Only the one in use is changed. */
+  /**
+   * Returns the host of the account whose password is changed. If several accounts have the name of the vault's own
+   * login, only the one in use is changed.
+   */
   async #hostToChange({ username }: Login, signal: AbortSignal): Promise<string> {
     if (username !== this.#own) return '%';
     const text = 'SELECT CURRENT_USER() AS account';
@@ -236,7 +243,7 @@ class MysqlDatabase implements Database {
     return account.slice(account.lastIndexOf('@') + 1);
   }
 
-  /** MariaDB's authentication method of an account, if a plain change of the password would reset it to the default. */
+  /** Returns a MariaDB account's authentication method, if a plain password change would reset it. */
   async #methodOf(
     username: string,
     host: string,
@@ -246,7 +253,7 @@ class MysqlDatabase implements Database {
     const what = 'Cannot find the login';
     try {
       const [row] = await this.#connections.query(what, text, signal, [username, host]);
-      return METHODS_TO_KEEP.find((one) => one === row?.['plugin']);
+      return PRESERVED_METHODS.find((one) => one === row?.['plugin']);
     } catch (error) {
       if (!hasCode(error, 'account.refused')) throw error;
       return undefined;
@@ -270,15 +277,16 @@ class MysqlDatabase implements Database {
   }
 
   /**
-   * Compatible servers may report a version of MySQL without supporting all of its features, so the feature is tested.
+   * Whether the server supports two passwords per account. The feature is tested, because compatible servers may report
+   * a MySQL version without having all of its features.
    */
-  async #keepsTwoPasswords(signal: AbortSignal): Promise<boolean> {
-    if (this.#keepsTwo === undefined) {
-      const what = 'Cannot ask for the version';
+  async #supportsTwoPasswords(signal: AbortSignal): Promise<boolean> {
+    if (this.#supportsTwo === undefined) {
+      const what = 'Cannot read the version';
       const text = 'SELECT VERSION() AS version';
       const [row] = await this.#connections.query(what, text, signal);
-      this.#keepsTwo =
-        keepsTwoPasswords(String(row?.['version'])) &&
+      this.#supportsTwo =
+        supportsTwoPasswords(String(row?.['version'])) &&
         (await this.#run(what, TRY_TWO_PASSWORDS, signal).then(
           () => true,
           (error: unknown) => {
@@ -287,7 +295,7 @@ class MysqlDatabase implements Database {
           },
         ));
     }
-    return this.#keepsTwo;
+    return this.#supportsTwo;
   }
 }
 

@@ -3,11 +3,11 @@ import { invalidRequest } from '../../../lib/index.ts';
 
 /** The parsed `connection_url`. */
 export interface PostgresAddress {
-  /** In the order in which they are tried. */
+  /** The servers, in the order in which they are tried. */
   readonly hosts: readonly { readonly host: string; readonly port: number }[];
   readonly database: string;
   readonly sslmode: string;
-  /** Settings of each session, by name. */
+  /** The PostgreSQL settings that each session gets, by name. */
   readonly session: Readonly<Record<string, string>>;
   /** More settings in the format of the server's command line; "" for none. */
   readonly options: string;
@@ -21,11 +21,11 @@ export interface PostgresAddress {
 const PORT = 5432;
 const CHANNEL_BINDINGS = ['disable', 'prefer', 'require'];
 const SSLMODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
-/** Any node can become the leader, so certificates belong in the configuration and not in a node's files. */
+/** Address parameters that name certificate files. They are rejected, because any node can become the leader. */
 const FILES = ['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'passfile', 'service'];
 /**
- * Settings of libpq and pgx that the server doesn't know. The vault has its own limits, and always looks for a server
- * that accepts writes.
+ * Address parameters of libpq and pgx that are accepted and ignored. The vault has its own limits, and always looks for
+ * a server that accepts writes.
  */
 const IGNORED: ReadonlySet<string> = new Set(
   `client_encoding connect_timeout default_query_exec_mode description_cache_capacity fallback_application_name gssdelegation
@@ -35,10 +35,10 @@ const IGNORED: ReadonlySet<string> = new Set(
   tcp_user_timeout`.split(/\s+/),
 );
 
-/** @throws StrongroomError `request.invalid` without the address, which may contain a password. */
+/** Parses a PostgreSQL address. @throws StrongroomError without the address, which may contain a password. */
 export function readAddress(text: string, isEscaped = true): PostgresAddress {
   if (text.trim() === '') throw invalidRequest('connection_url is missing');
-  const given = /^postgres(?:ql)?:\/\//.test(text.trim())
+  const parsed = /^postgres(?:ql)?:\/\//.test(text.trim())
     ? fromUri(text.trim(), isEscaped)
     : fromKeywords(text);
   const {
@@ -52,7 +52,7 @@ export function readAddress(text: string, isEscaped = true): PostgresAddress {
     application_name: applicationName = 'strongroom',
     channel_binding: channelBinding = 'prefer',
     ...rest
-  } = given;
+  } = parsed;
   const file = Object.keys(rest).find((name) => FILES.includes(name));
   if (file !== undefined)
     throw invalidRequest(
@@ -94,11 +94,11 @@ export function withoutPassword(text: string): string {
       (all, before: string, value: string) => hidden(all, before, value.replace(/^'|'$/g, '')),
     );
   const login = userinfo?.replace(/^([^:]*:)(.*)$/s, hidden);
-  const place = rest.replace(/([?&]password=)([^&]*)/g, hidden);
-  return `${scheme}${login === undefined ? '' : `${login}@`}${place}`;
+  const location = rest.replace(/([?&]password=)([^&]*)/g, hidden);
+  return `${scheme}${login === undefined ? '' : `${login}@`}${location}`;
 }
 
-/** The login ends at the last "@", because the password may contain others. */
+/** Splits a PostgreSQL URI. The login ends at the last "@", because the password may contain others. */
 const URI = /^(postgres(?:ql)?:\/\/)(?:(.*)@)?([^/?@]*(?:\/[^?]*)?(?:\?.*)?)$/s;
 
 function isOwn(value: string | undefined, name: string): value is string {
@@ -108,9 +108,9 @@ function isOwn(value: string | undefined, name: string): value is string {
 type Settings = Readonly<Record<string, string>>;
 
 function fromUri(text: string, isEscaped: boolean): Settings {
-  const [, , userinfo, place = ''] = URI.exec(text) ?? [];
+  const [, , userinfo, location = ''] = URI.exec(text) ?? [];
   const [, hosts = '', database = '', query = ''] =
-    /^([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(place) ?? [];
+    /^([^/?]*)(?:\/([^?]*))?(?:\?(.*))?$/s.exec(location) ?? [];
   const decoded = (part: string) => {
     try {
       return isEscaped ? decodeURIComponent(part) : part;
@@ -125,11 +125,11 @@ function fromUri(text: string, isEscaped: boolean): Settings {
     settings[pair.slice(0, at)] = decoded(pair.slice(at + 1));
   }
   if (hosts !== '') {
-    const places = hosts.split(',').map((one) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(one));
-    if (places.some((one) => one === null))
-      throw invalidRequest('connection_url has a host that is none');
-    settings['host'] = places.map((one) => (one?.[1] ?? '').replace(/^\[|\]$/g, '')).join(',');
-    settings['port'] = places.map((one) => one?.[2] ?? '').join(',');
+    const endpoints = hosts.split(',').map((one) => /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(one));
+    if (endpoints.some((one) => one === null))
+      throw invalidRequest('connection_url has an invalid host');
+    settings['host'] = endpoints.map((one) => (one?.[1] ?? '').replace(/^\[|\]$/g, '')).join(',');
+    settings['port'] = endpoints.map((one) => one?.[2] ?? '').join(',');
   }
   if (database !== '') settings['dbname'] = decoded(database);
   if (userinfo !== undefined) {

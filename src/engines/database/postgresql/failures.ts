@@ -1,21 +1,21 @@
 import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
-/** Temporary errors of a server that is starting, stopping or overloaded. */
-const PASSING = /^(?:08|57P|53)/;
-/** No SQLSTATE begins with E, unlike EPIPE and EPERM of the operating system. */
+/** The SQLSTATE classes of a server that is starting, stopping or overloaded. */
+const TEMPORARY = /^(?:08|57P|53)/;
+/** Matches a PostgreSQL error code (SQLSTATE). None begins with E, unlike the operating system's EPIPE and EPERM. */
 const SQLSTATE = /^[0-9A-DF-Z][0-9A-Z]{4}$/;
-/** The code of a read-only server, such as a standby. */
+/** The SQLSTATE with which a read-only server, such as a standby, rejects a write. */
 export const READ_ONLY = '25006';
 const HINTS: Readonly<Record<string, string>> = {
-  '28P01': 'the password of the connection does not hold',
-  '28000': 'its rules (pg_hba.conf) let this login in from nowhere here',
+  '28P01': 'the password of the connection is wrong',
+  '28000': 'its rules (pg_hba.conf) reject this login from this node',
   '3D000': 'there is no such database',
   '42501': 'the login of the connection lacks a right',
-  '42601': 'a statement has a mistake',
+  '42601': 'a statement has a syntax error',
   '42704': 'there is no such account or setting',
   '42710': 'there is one of this name already',
-  '0LP01': 'the login of the connection may not give what the statements give',
+  '0LP01': 'the login of the connection may not grant what the statements grant',
   '2BP01': 'something at the server still depends on the account',
   [READ_ONLY]: 'the server is read-only: add the address of the primary to connection_url',
 };
@@ -24,7 +24,7 @@ const HINTS: Readonly<Record<string, string>> = {
 export function failureOf(what: string, error: unknown): StrongroomError {
   if (error instanceof StrongroomError) return error;
   const code = codeOf(error);
-  if (code === undefined || !SQLSTATE.test(code) || PASSING.test(code))
+  if (code === undefined || !SQLSTATE.test(code) || TEMPORARY.test(code))
     return serverUnreachable(what, whyNoAnswer(error));
   return serverRefused(what, code, HINTS[code]);
 }
@@ -32,6 +32,6 @@ export function failureOf(what: string, error: unknown): StrongroomError {
 export function codeOf(error: unknown): string | undefined {
   const { code, errors } = (error ?? {}) as { readonly code?: unknown; readonly errors?: unknown };
   if (typeof code === 'string') return code;
-  // If a name has several addresses, there is one error for each.
+  // If a host name has several addresses, Node reports one error for each, and the first one is used.
   return Array.isArray(errors) ? codeOf(errors[0]) : undefined;
 }

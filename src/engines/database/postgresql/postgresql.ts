@@ -13,7 +13,7 @@ import { eachStatement, filledStatement, requireCreation } from '../statements.t
 import { readAddress, withoutPassword } from './address.ts';
 import { PostgresConnections } from './postgres-connections.ts';
 import { GRANT_LOCK, removeLoginBy, removeLogins } from './remove-logins.ts';
-import { scramVerifier, USUAL_ITERATIONS } from './scram.ts';
+import { DEFAULT_ITERATIONS, scramVerifier } from './scram.ts';
 import { type TakenPasswords, takenPasswords } from './taken-passwords.ts';
 
 const RULES = {
@@ -22,14 +22,14 @@ const RULES = {
   hasHashes: false,
   runsComments: false,
 } as const;
-/** Separates statements. The line break ends a comment at the end of one. */
+/** The separator between SQL statements. Its line break ends a comment at the end of a statement. */
 const NEXT = '\n;\n';
 const TIME = '2006-01-02 15:04:05-0700';
-/** For a batch of logins. The server cancels each statement earlier. */
+/** The timeout for creating or removing a batch of logins. The server cancels each single statement earlier. */
 const TOGETHER_MS = 30_000;
-/** Unlike SET or COMMIT, these statements don't affect others in the same transaction. */
+/** Matches statements that can share a transaction with those of other logins, unlike SET or COMMIT. */
 const HARMLESS = /^(?:CREATE|ALTER|GRANT|REVOKE)\s/i;
-const MAKE = 'Cannot make the login';
+const MAKE = 'Cannot create the login';
 /** At most this many batches create logins at the same time, and as many remove them. */
 const GROUPS = 2;
 
@@ -62,7 +62,7 @@ export const postgresql: DatabaseKind = {
     return {
       details: { ...details, connectionUrl: withoutPassword(connectionUrl) },
       login: address.login,
-      doubts: [
+      warnings: [
         ...(address.login.password === undefined
           ? []
           : [
@@ -70,13 +70,13 @@ export const postgresql: DatabaseKind = {
             ]),
         ...(isOpen
           ? [
-              `sslmode=${address.sslmode}: nobody looks who answers at that address; write sslmode=verify-full and give tls_ca`,
+              `sslmode=${address.sslmode}: the server's certificate is not checked; write sslmode=verify-full and give tls_ca`,
             ]
           : []),
       ],
     };
   },
-  places: ({ connectionUrl, disableEscaping }) =>
+  endpoints: ({ connectionUrl, disableEscaping }) =>
     readAddress(connectionUrl, !disableEscaping).hosts.map(({ host, port }) => `${host}:${port}`),
   open: (settings) => Promise.resolve(new PostgresDatabase(settings)),
 };
@@ -86,7 +86,7 @@ class PostgresDatabase implements Database {
   readonly #passwordAuthentication: string;
   readonly #random = new SystemRandom();
   /** Logins are created in batches, because grants wait for each other and for the disk anyway. */
-  readonly #made: Together<string>;
+  readonly #creations: Together<string>;
   readonly #removed: Together<string>;
   #taken: TakenPasswords | undefined;
 
@@ -94,7 +94,7 @@ class PostgresDatabase implements Database {
     const connections = new PostgresConnections(settings);
     this.#connections = connections;
     this.#passwordAuthentication = settings.details.passwordAuthentication;
-    this.#made = new Together(
+    this.#creations = new Together(
       async (texts) => {
         const text = [GRANT_LOCK, ...texts].join(NEXT);
         await connections.query(MAKE, text, AbortSignal.timeout(TOGETHER_MS));
@@ -113,9 +113,9 @@ class PostgresDatabase implements Database {
     const text =
       'SELECT rolsuper OR rolcreaterole AS may FROM pg_roles WHERE rolname = current_user';
     await this.#connections.query('Cannot log in', 'SELECT 1', signal);
-    const [row] = await this.#askIfKnown(text, signal);
+    const [row] = await this.#queryIfSupported(text, signal);
     return row?.['may'] === false
-      ? ['The login of the connection may make no others: give it CREATEROLE']
+      ? ['The login of the connection may not create others: grant it CREATEROLE']
       : [];
   }
 
@@ -129,7 +129,7 @@ class PostgresDatabase implements Database {
     const isHarmless = creation.every((one) =>
       eachStatement(one, RULES).every((statement) => HARMLESS.test(statement)),
     );
-    if (isHarmless) await this.#made.do(text, signal);
+    if (isHarmless) await this.#creations.do(text, signal);
     else await this.#connections.query(MAKE, GRANT_LOCK + NEXT + text, signal);
   }
 
@@ -138,8 +138,11 @@ class PostgresDatabase implements Database {
     statements: readonly string[],
     signal: AbortSignal,
   ): Promise<void> {
-    const usual = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
-    const text = await this.#filled(statements.length === 0 ? usual : statements, login);
+    const defaultStatements = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
+    const text = await this.#filled(
+      statements.length === 0 ? defaultStatements : statements,
+      login,
+    );
     await this.#connections.query('Cannot renew the login', text, signal);
   }
 
@@ -148,12 +151,16 @@ class PostgresDatabase implements Database {
     signal: AbortSignal,
     { statements }: PasswordChange,
   ): Promise<void> {
-    const usual = [`ALTER ROLE "{{name}}" WITH PASSWORD '{{password}}'`];
-    const text = await this.#filled(statements.length === 0 ? usual : statements, login);
+    const defaultStatements = [`ALTER ROLE "{{name}}" WITH PASSWORD '{{password}}'`];
+    const text = await this.#filled(
+      statements.length === 0 ? defaultStatements : statements,
+      login,
+    );
     try {
       await this.#connections.query('Cannot change the password', text, signal);
     } catch (error) {
-      // The statements run in one transaction, unless they contain a COMMIT.
+      // After an error the password is unchanged, because the statements run in one transaction, unless they contain a
+      // COMMIT.
       throw /\bCOMMIT\b/i.test(text) ? afterChange(error) : error;
     }
   }
@@ -161,7 +168,8 @@ class PostgresDatabase implements Database {
   async tryLogin(login: { readonly username: string; readonly password: string }) {
     const code = await this.#connections.tryLogin(login);
     if (code === '28P01') return 'refused' as const;
-    // The server checks the password before it checks the database and rights.
+    // An error about the database or about rights means that the password was right, because the server checks that
+    // first.
     return code === undefined || !code.startsWith('28') ? 'accepted' : 'undecided';
   }
 
@@ -185,8 +193,8 @@ class PostgresDatabase implements Database {
     await this.#connections[Symbol.asyncDispose]();
   }
 
-  /** Compatible servers may not support the query. */
-  async #askIfKnown(text: string, signal: AbortSignal) {
+  /** Runs a query that PostgreSQL-compatible servers may not support, and returns no rows if the server refuses it. */
+  async #queryIfSupported(text: string, signal: AbortSignal) {
     try {
       return await this.#connections.query('Cannot log in', text, signal);
     } catch (error) {
@@ -195,16 +203,16 @@ class PostgresDatabase implements Database {
     }
   }
 
-  /** How to send the password of a role. The server's administrator can set the number of iterations of its hash. */
+  /** Finds out whether the server takes passwords as plain text or as hashes, and with how many iterations. */
   async #passwordForm(): Promise<TakenPasswords> {
     if (this.#passwordAuthentication === 'password') return { form: 'plain' };
     this.#taken ??= await takenPasswords(async (text) => {
-      const [row] = await this.#askIfKnown(text, AbortSignal.timeout(TOGETHER_MS));
+      const [row] = await this.#queryIfSupported(text, AbortSignal.timeout(TOGETHER_MS));
       return row;
     });
     const isWanted = this.#passwordAuthentication === 'scram-sha-256';
     return isWanted && this.#taken.form === 'plain'
-      ? { form: 'verifier', iterations: USUAL_ITERATIONS }
+      ? { form: 'verifier', iterations: DEFAULT_ITERATIONS }
       : this.#taken;
   }
 

@@ -2,8 +2,8 @@ import { createHash, createHmac, pbkdf2 } from 'node:crypto';
 import { promisify } from 'node:util';
 import type { Random } from '../../../lib/index.ts';
 
-/** The fewest iterations that Java clients accept (RFC 7677 4). */
-export const USUAL_ITERATIONS = 4096;
+/** The default number of SCRAM iterations, which is the fewest that Java clients accept (RFC 7677 4). */
+export const DEFAULT_ITERATIONS = 4096;
 const derive = promisify(pbkdf2);
 
 /**
@@ -15,7 +15,7 @@ const derive = promisify(pbkdf2);
 export async function scramVerifier(
   password: string,
   random: Random,
-  iterations = USUAL_ITERATIONS,
+  iterations = DEFAULT_ITERATIONS,
 ): Promise<string> {
   const salt = random.bytes(16);
   const text = password.normalize('NFKC');

@@ -1,10 +1,10 @@
 import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
-/** Temporary errors of a server that is starting, or whose cluster is in trouble. */
-const PASSING = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|ERR max number of clients)/;
+/** Redis' error codes for a server that is starting, or whose cluster is in trouble. */
+const TEMPORARY = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|ERR max number of clients)/;
 const HINTS: Readonly<Record<string, string>> = {
-  WRONGPASS: 'the password of the connection does not hold',
+  WRONGPASS: 'the password of the connection is wrong',
   NOAUTH: 'it wants a username and a password',
   NOPERM: 'the login of the connection lacks the right to manage accounts: give it +@admin',
 };
@@ -22,13 +22,13 @@ export function failureOf(
   const code = codeOf(error);
   if (code === undefined) return serverUnreachable(what, whyNoAnswer(error));
   const { message } = error as Error;
-  if (PASSING.test(message)) return serverUnreachable(what, `it cannot do it now (${code})`);
+  if (TEMPORARY.test(message)) return serverUnreachable(what, `it cannot do it now (${code})`);
   const meant = words.find((word) => message.includes(`'${word}'`));
   const hint = meant === undefined ? HINTS[code] : `it does not take ${JSON.stringify(meant)}`;
   return serverRefused(what, code, hint);
 }
 
-/** The first word of the server's error; undefined if it sent none. */
+/** Returns Redis' error code, the first word of its error; undefined if the server sent none. */
 export function codeOf(error: unknown): string | undefined {
   return error instanceof Error ? /^([A-Z]{3,}) /.exec(error.message)?.[1] : undefined;
 }

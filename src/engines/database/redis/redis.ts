@@ -18,8 +18,8 @@ import {
   type DatabaseSettings,
   type LoginStatements,
   type NewLogin,
-  PARTLY_AWAY,
   type PasswordChange,
+  UNREACHABLE_SERVERS,
 } from '../database-kind.ts';
 import { aclRules } from './acl-rules.ts';
 import { readAddress, withoutPassword } from './address.ts';
@@ -28,7 +28,7 @@ import { RedisServer } from './redis-server.ts';
 
 const UNDO_MS = 10_000;
 
-/** Redis and Valkey, from release 6. */
+/** The database kind for Redis and Valkey, from release 6. */
 export const redis: DatabaseKind = {
   plugins: ['redis-database-plugin', 'valkey-database-plugin'],
   takes: [
@@ -43,7 +43,7 @@ export const redis: DatabaseKind = {
     'disableEscaping',
   ],
   usernames: {
-    // Usernames can't contain spaces.
+    // The default template replaces spaces, because Redis user names can't contain them.
     template:
       '{{ printf "V_%s_%s_%s_%s" (.DisplayName | truncate 26) (.RoleName | truncate 26) (random 20) (unix_time) | replace " " "_" | uppercase | truncate 100 }}',
     lengthMax: 100,
@@ -55,7 +55,7 @@ export const redis: DatabaseKind = {
     return {
       details: { ...details, connectionUrl: withoutPassword(details.connectionUrl) },
       login,
-      doubts: [
+      warnings: [
         ...(login.password === undefined
           ? []
           : [
@@ -64,11 +64,11 @@ export const redis: DatabaseKind = {
         ...(isNear || isEncrypted
           ? []
           : ['Passwords go over the network in plain text: set tls, and give ca_cert']),
-        ...(details.insecureTls ? ['insecure_tls: nobody looks who answers at that address'] : []),
+        ...(details.insecureTls ? ["insecure_tls: the server's certificate is not checked"] : []),
       ],
     };
   },
-  places: (details) => readAddress(details).nodes.map(({ host, port }) => `${host}:${port}`),
+  endpoints: (details) => readAddress(details).nodes.map(({ host, port }) => `${host}:${port}`),
   open: (settings) => Promise.resolve(new RedisDatabase(settings)),
 };
 
@@ -89,12 +89,12 @@ class RedisDatabase implements Database {
 
   async check(signal: AbortSignal): Promise<readonly string[]> {
     const what = this.#at('Cannot log in');
-    // This command needs the right to manage accounts.
-    const away = await this.#onMost(what, async (server) => {
+    // The check runs an ACL command, which needs the right to manage accounts.
+    const unreachable = await this.#onMost(what, async (server) => {
       await server.send(what, ['ACL', 'USERS'], signal);
     });
     return [
-      ...(away.length === 0 ? [] : [`${away.join(', ')} does not answer`]),
+      ...(unreachable.length === 0 ? [] : [`${unreachable.join(', ')} does not answer`]),
       ...(await this.restartWarnings(signal)),
     ];
   }
@@ -116,7 +116,7 @@ class RedisDatabase implements Database {
     signal: AbortSignal,
   ): Promise<void> {
     const rules = aclRules(creation, username);
-    const what = this.#at('Cannot make the login');
+    const what = this.#at('Cannot create the login');
     await this.#onMost(what, async (server) => {
       if ((await find(server, what, username, signal)) !== null)
         throw refused(what, `there is one of this name already at ${server.name}`);
@@ -133,10 +133,7 @@ class RedisDatabase implements Database {
     }
   }
 
-  /**
-   * Logins have no expiry date in Redis. Servers that lack the login, for example after a restart, get a copy from
-   * another.
-   */
+  /** Copies a login to Redis servers that lack it, such as after a restart. There is no expiry date to extend. */
   async renewLogin(
     { username }: Pick<NewLogin, 'username'>,
     _: readonly string[],
@@ -152,7 +149,7 @@ class RedisDatabase implements Database {
     if (missing.length === 0) return;
     const [holder] = holders;
     if (holder === undefined)
-      throw refused(what, 'it is not there any more, as after a restart without an aclfile');
+      throw refused(what, 'it no longer exists, as after a restart without an aclfile');
     const lines = await holder.send(what, ['ACL', 'LIST'], signal);
     const begin = `user ${username} `;
     const line = (Array.isArray(lines) ? lines : []).find((one) => String(one).startsWith(begin));
@@ -164,7 +161,7 @@ class RedisDatabase implements Database {
     }
   }
 
-  /** The server closes the login's connections at once. */
+  /** Deletes a login on all servers. Redis closes its connections at once. */
   async dropLogin(username: string, _: readonly string[], signal: AbortSignal): Promise<void> {
     const what = this.#at('Cannot remove the login');
     await this.#onEach(what, async (server) => {
@@ -188,7 +185,7 @@ class RedisDatabase implements Database {
     });
     const stored = former === undefined ? [] : [former];
     const { away } = await this.#all(passwordsOf(what, [...stored, login], signal));
-    // These servers may have the old or the new password. A retry sets the same one again.
+    // Servers that didn't answer may have the old or the new password. A retry sets the same new one again.
     if (away.length > 0) throw serverUnreachable(what, `${away.join(', ')} does not answer`);
   }
 
@@ -197,7 +194,7 @@ class RedisDatabase implements Database {
   }
 
   async dropPassword(_: Login, current: Login, signal: AbortSignal): Promise<void> {
-    const what = this.#at('Cannot end the former password');
+    const what = this.#at('Cannot end the previous password');
     await this.#onEach(what, passwordsOf(what, [current], signal));
   }
 
@@ -237,16 +234,20 @@ class RedisDatabase implements Database {
     return `${what} at database ${JSON.stringify(this.#name)}`;
   }
 
-  /** @throws StrongroomError if any server fails. */
+  /** Runs work on every Redis server. @throws StrongroomError if any of them fails. */
   async #onEach(what: string, work: (server: RedisServer) => Promise<void>): Promise<void> {
     const { away, done, why } = await this.#all(work);
     if (away.length === 0) return;
     if (done === 0) throw serverUnreachable(what, why);
-    // A refusal, so that the servers that answer stay in use.
-    throw refused(what, why, { [PARTLY_AWAY]: away.join(', ') });
+    // Unreachable servers are reported as a refusal, so that the servers that answer stay in use.
+    throw refused(what, why, { [UNREACHABLE_SERVERS]: away.join(', ') });
   }
 
-  /** @returns the servers that do not answer. @throws StrongroomError if one of them refuses, or none answers. */
+  /**
+   * Runs work on every Redis server, and tolerates some that don't answer.
+   * @returns the servers that didn't answer.
+   * @throws StrongroomError if one of them refuses, or none answers.
+   */
   async #onMost(
     what: string,
     work: (server: RedisServer) => Promise<void>,
@@ -256,10 +257,7 @@ class RedisDatabase implements Database {
     return away;
   }
 
-  /**
-   * Runs on all servers at the same time, so that a slow one does not hold up the others.
-   * @throws StrongroomError for a refusal.
-   */
+  /** Runs work on all Redis servers at once, so that a slow one holds up no other. Throws if one refuses. */
   async #all(work: (server: RedisServer) => Promise<void>) {
     const away: string[] = [];
     const reasons = new Set<string>();
@@ -281,14 +279,14 @@ function passwordsOf(what: string, logins: readonly Login[], signal: AbortSignal
   const username = logins[0]?.username ?? '';
   const hashes = logins.map(({ password }) => hashOf(password));
   return async (server: RedisServer) => {
-    // `SETUSER` would create an account that was deleted.
+    // The account's existence is checked first, because `SETUSER` would create an account that was deleted.
     if ((await find(server, what, username, signal)) === null) return;
     await server.send(what, ['ACL', 'SETUSER', username, 'resetpass', ...hashes], signal);
     await save(server, signal);
   };
 }
 
-/** @returns null if there is no such account. */
+/** Reads a Redis account; null if it doesn't exist. */
 async function find(server: RedisServer, what: string, username: string, signal: AbortSignal) {
   return await server.send(what, ['ACL', 'GETUSER', username], signal);
 }
@@ -297,7 +295,8 @@ async function find(server: RedisServer, what: string, username: string, signal:
 async function save(server: RedisServer, signal: AbortSignal): Promise<boolean> {
   const send = (...command: string[]) => server.send('Cannot save the logins', command, signal);
   if ((await refusalOf(send('ACL', 'SAVE'))) === undefined) return true;
-  // If the server can't write its aclfile, it would rewrite its configuration, but leave the accounts out.
+  // A server with an `aclfile` that it can't write is not asked to rewrite its configuration, because that would leave
+  // the accounts out.
   const file = await send('CONFIG', 'GET', 'aclfile').catch((error: unknown) => {
     if (!hasCode(error, 'account.refused')) throw error;
     return [];
@@ -306,7 +305,7 @@ async function save(server: RedisServer, signal: AbortSignal): Promise<boolean> 
   return (await refusalOf(send('CONFIG', 'REWRITE'))) === undefined;
 }
 
-/** The server only stores this hash, so it does not need the password. */
+/** Hashes a password as Redis stores it, so that the password itself is never sent. */
 function hashOf(password: string): string {
   return `#${hex(sha256(utf8Bytes(password)))}`;
 }

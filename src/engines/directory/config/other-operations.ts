@@ -1,8 +1,8 @@
 import { invalidRequest } from '../../../lib/index.ts';
 import { defineOperation, type Operation, pluginError, revision } from '../../../vault/index.ts';
+import { mountField } from '../../common-fields.ts';
 import type { Directories } from '../directories.ts';
-import { mountField } from '../names.ts';
-import { accounts, made } from '../records.ts';
+import { accountLeases, accounts } from '../records.ts';
 import { configFields, dropConfig, readConfig, readRoot } from './config.ts';
 
 export function getConfig(): Operation {
@@ -45,7 +45,7 @@ export function getConfig(): Operation {
   });
 }
 
-/** Rejected while there are accounts, because they could not be removed or rotated any more. */
+/** Deletes the directory's configuration, unless the vault still has accounts to remove or rotate there. */
 export function deleteConfig(directories: Directories): Operation {
   return defineOperation({
     name: 'directory.deleteConfig',
@@ -58,7 +58,7 @@ export function deleteConfig(directories: Directories): Operation {
     run: {
       kind: 'write',
       async handle(c) {
-        if (await made.isAny(c))
+        if (await accountLeases.isAny(c))
           throw invalidRequest(
             'Cannot delete the configuration: accounts that the vault has made are still there. Revoke their leases first',
           );

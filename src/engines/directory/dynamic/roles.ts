@@ -5,19 +5,18 @@ import { invalidRequest } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
-  leasesLeft,
   lifeTimeWarnings,
   type MessageOf,
   type MessageSpec,
   MountRecords,
-  NamedRecords,
   type Operation,
   type ReadsMount,
-  storeOf,
   type WritesMount,
 } from '../../../vault/index.ts';
+import { mountField, recordNames } from '../../common-fields.ts';
+import { engineRoles, remainingLeases } from '../../engine-roles.ts';
 import { LdifTemplate } from '../ldif/ldif-template.ts';
-import { mountField, names, roleField } from '../names.ts';
+import { roleField } from '../names.ts';
 import { kinds } from '../records.ts';
 
 const ldif = (about: string) =>
@@ -40,24 +39,21 @@ const fields = {
 } as const satisfies MessageSpec;
 
 export interface Role extends MessageOf<typeof fields> {
-  /** Leases find the LDIF that removes their accounts by this id. */
+  /** The id under which leases find the LDIF that removes their accounts. */
   readonly deletionId: string;
 }
 
-export const roles = new NamedRecords<Role>({
-  type: 'directory',
-  what: 'Role',
+export const roles = engineRoles<Role>('directory', kinds.role, {
   path: '{mount}/role/{name}',
   request: { mount: mountField, name: roleField },
-  names,
-  store: storeOf(kinds.role),
+  names: recordNames,
   shownFields: fields,
 });
 
-/** The same as in Vault. */
-const USUAL_NAME =
+/** The default template for account names, the same as in Vault. */
+const DEFAULT_NAME_TEMPLATE =
   '{{ printf "v_%s_%s_%s_%s" (.DisplayName | truncate 8) (.RoleName | truncate 8) (random 10) (unix_time) }}';
-/** The limit of `cn` in most directories. */
+/** The maximum length of an account name, which is the limit of `cn` in most directories. */
 const NAME_BYTES_MAX = 64;
 
 export function accountNames(
@@ -65,23 +61,28 @@ export function accountNames(
   random: Random,
   nowMs: number,
 ): AccountNames {
-  return new AccountNames(usernameTemplate || USUAL_NAME, random, NAME_BYTES_MAX, () => nowMs);
+  return new AccountNames(
+    usernameTemplate || DEFAULT_NAME_TEMPLATE,
+    random,
+    NAME_BYTES_MAX,
+    () => nowMs,
+  );
 }
 
-/** Settings that are left out keep their values. */
+/** The operations for directory roles. A write keeps the values of settings that it leaves out. */
 export function roleOperations(random: Random): readonly Operation[] {
   return [
     roles.put({
       summary: 'Creates a role for accounts, or changes it',
-      requestFields: changeOf(fields) as MessageSpec,
-      changed(c, asked, before, name) {
-        const role = changedFields(fields, asked, before);
+      requestFields: changeOf(fields),
+      changed(c, request, before, name) {
+        const role = changedFields(fields, request, before);
         check(role, random, c.nowMs, name);
-        return { ...role, deletionId: keepDeletion(c, role.deletionLdif) };
+        return { ...role, deletionId: storeDeletion(c, role.deletionLdif) };
       },
       warnings: ({ mount }, role) => lifeTimeWarnings(mount, role),
     }),
-    ...roles.others({ deleteWarnings: (c, name) => leasesLeft(c, ['creds', name]) }),
+    ...roles.others({ deleteWarnings: remainingLeases }),
   ];
 }
 
@@ -110,7 +111,8 @@ function check(
   const template = (field: string, text: string) =>
     new LdifTemplate(field, text, random, () => nowMs);
   template('creation_ldif', role.creationLdif).fill({ ...data, password: 'example' });
-  // The password is not stored, so it is not available when the account is removed.
+  // The deletion template is tested without a password, because none is stored for the time when the account is
+  // removed.
   template('deletion_ldif', role.deletionLdif).fill(data);
   if (role.rollbackLdif !== '')
     template('rollback_ldif', role.rollbackLdif).fill({ ...data, password: 'example' });
@@ -122,7 +124,7 @@ const deletions = new MountRecords<{ readonly ldif: string }>(kinds.deletion);
  * Stores LDIF for as long as the mount exists, each text once. Accounts are removed as their role said when they were
  * created.
  */
-function keepDeletion(c: WritesMount, text: string): string {
+function storeDeletion(c: WritesMount, text: string): string {
   const id = createHash('sha256').update(text).digest('hex').slice(0, 32);
   if (deletions.read(c, id) === undefined) deletions.write(c, [id], { ldif: text });
   return id;
@@ -132,7 +134,7 @@ export function deletionOf(c: ReadsMount, id: string): string | undefined {
   return deletions.read(c, id)?.ldif;
 }
 
-/** Some clients send base64. LDIF always contains a colon, which base64 never does. */
+/** Decodes LDIF that a client has sent in base64. Plain LDIF is recognized by its colons, which base64 never has. */
 function decoded(sent: unknown): unknown {
   if (typeof sent !== 'string' || !/^[A-Za-z0-9+/\s]+={0,2}\s*$/.test(sent)) return sent ?? '';
   const text = Buffer.from(sent, 'base64').toString();

@@ -8,13 +8,17 @@ import {
   type ReadsMount,
   revision,
 } from '../../../vault/index.ts';
-import { managedAccount, rotationOf } from '../account-rotation.ts';
-import { accountKey, mountField, setField } from '../names.ts';
+import { mountField } from '../../common-fields.ts';
+import { managedAccount } from '../account-rotation.ts';
+import { accountKey, setField } from '../names.ts';
 import type { Parts } from '../parts.ts';
 
 import { type CheckOut, checkOuts, requireSet, sets } from './set-records.ts';
 
-/** @param isForced also returns accounts that others have checked out, which needs a separate right. */
+/**
+ * Returns borrowed accounts to their library, and rotates their passwords.
+ * @param isForced also returns accounts that others have checked out, which needs a separate right.
+ */
 export function checkIn(parts: Parts, isForced: boolean): Operation {
   return defineOperation({
     name: isForced ? 'directory.forceCheckIn' : 'directory.checkIn',
@@ -40,7 +44,7 @@ export function checkIn(parts: Parts, isForced: boolean): Operation {
         const { result: lent } = await c.transact((storage) =>
           chosen(c, { storage, mount }, name, serviceAccountNames, isForced),
         );
-        for (const one of lent) await bringBack(parts, c, one);
+        for (const one of lent) await returnAccount(parts, c, one);
         return { checkIns: lent.map(({ username }) => username) };
       },
     },
@@ -65,10 +69,10 @@ function chosen(
     const checkOut = checkOuts.read(at, accountKey(username));
     return checkOut === undefined ? [] : [{ username, checkOut }];
   });
-  const mayBring = ({ checkOut }: Lent) =>
+  const mayReturn = ({ checkOut }: Lent) =>
     isForced || set.disableCheckInEnforcement || hasIt(c, checkOut);
   if (named.length === 0) {
-    const own = lent.filter(mayBring);
+    const own = lent.filter(mayReturn);
     if (own.length > 1)
       throw invalidRequest(
         'when multiple service accounts are checked out, the "service_account_names" to check in must be provided',
@@ -77,11 +81,11 @@ function chosen(
   }
   const known = new Set(set.serviceAccountNames.map(accountKey));
   const wanted = new Set(named.map(accountKey));
-  const stranger = named.find((one) => !known.has(accountKey(one)));
-  if (stranger !== undefined)
-    throw invalidRequest(`${JSON.stringify(stranger)} is no account of the library`);
+  const unknown = named.find((one) => !known.has(accountKey(one)));
+  if (unknown !== undefined)
+    throw invalidRequest(`${JSON.stringify(unknown)} is no account of the library`);
   const found = lent.filter(({ username }) => wanted.has(accountKey(username)));
-  const others = found.find((one) => !mayBring(one));
+  const others = found.find((one) => !mayReturn(one));
   if (others !== undefined)
     throw invalidRequest(
       `${JSON.stringify(others.username)} can't be checked in because it wasn't checked out by the caller`,
@@ -93,8 +97,8 @@ function hasIt({ caller }: ProcedureContext, { entityId, token }: CheckOut): boo
   return isSameSecret(token, caller.hash) || (entityId !== '' && entityId === caller.identity?.id);
 }
 
-/** An account becomes available once its password has changed, so that the last borrower does not know it. */
-async function bringBack(
+/** Returns a borrowed account. It is only available after a rotation, so that the borrower loses access. */
+async function returnAccount(
   parts: Parts,
   c: ProcedureContext,
   { username, checkOut }: Lent,
@@ -104,11 +108,11 @@ async function bringBack(
   const isLent = (at: ReadsMount) => checkOuts.read(at, key)?.lease === checkOut.lease;
   const { result: account } = await c.transact((storage) =>
     isLent({ storage, mount })
-      ? managedAccount({ storage, mount }, namespace.uuid, key)
+      ? managedAccount(parts, { storage, mount, namespace: namespace.uuid }, key)
       : undefined,
   );
   if (account === undefined) return;
-  await parts.rotator.rotate(asDuty(c, c.mount), rotationOf(parts, account));
+  await parts.rotator.rotate(asDuty(c, c.mount), account.rotation('requested'));
   await c.transact((storage) => {
     if (isLent({ storage, mount })) checkOuts.delete({ storage, mount }, key);
   });

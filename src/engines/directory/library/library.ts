@@ -6,15 +6,15 @@ import { dropAccount, putSet } from './put-set.ts';
 import { sets } from './set-records.ts';
 import { setStatus } from './status.ts';
 
-/** Accounts that people share, but only one person uses at a time. */
+/** The operations for libraries: sets of accounts that people share, each used by one person at a time. */
 export function libraryOperations(parts: Parts): readonly Operation[] {
   return [
     putSet(parts),
     ...sets.others({
       delete: 'Deletes a library whose accounts are all free; the accounts stay',
       shown(set) {
-        const { foundAt: _, ...told } = set;
-        return told;
+        const { foundAt: _, ...settings } = set;
+        return settings;
       },
       dropped(c, _name, set) {
         for (const username of set.serviceAccountNames) dropAccount(c, username, set);

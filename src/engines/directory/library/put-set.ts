@@ -1,4 +1,4 @@
-import { firstAccount, goesOn, isUnchangedAfter } from '../../../accounts/index.ts';
+import { firstAccount, isUnchangedAfter, rotationContinues } from '../../../accounts/index.ts';
 import { invalidRequest } from '../../../lib/index.ts';
 import {
   asDuty,
@@ -11,9 +11,10 @@ import {
   revision,
   type WritesMount,
 } from '../../../vault/index.ts';
+import { mountField } from '../../common-fields.ts';
 import { rotationOf } from '../account-rotation.ts';
-import { type DirectoryAccess, requireReach } from '../config/config.ts';
-import { accountKey, mountField, setField } from '../names.ts';
+import { type DirectoryAccess, requireAccess } from '../config/config.ts';
+import { accountKey, setField } from '../names.ts';
 import { claimAccount, releaseAccount } from '../owners.ts';
 import type { Parts } from '../parts.ts';
 import { accounts, kinds } from '../records.ts';
@@ -21,13 +22,13 @@ import { requireOnlyOne } from '../same-account.ts';
 import { type AccountSet, checkOuts, setFields, sets } from './set-records.ts';
 
 const DAY_MS = 86_400_000;
-const LOOK_MS = 10_000;
-/** Passwords that are changed at the same time, after the first one has succeeded. */
+const LOOKUP_TIMEOUT_MS = 10_000;
+/** How many passwords of a library are rotated at the same time, after the first one has succeeded. */
 const AT_ONCE = 8;
 
 /**
- * Settings that are left out keep their values. The passwords of new accounts are changed before anybody can check them
- * out.
+ * Creates or changes a library. Settings that the request leaves out keep their values. The passwords of new accounts
+ * are rotated before anybody can check them out.
  */
 export function putSet(parts: Parts): Operation {
   return defineOperation({
@@ -42,27 +43,27 @@ export function putSet(parts: Parts): Operation {
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
-        const name = sets.spelled(asked.name);
+      async handle(c, request) {
+        const name = sets.spelled(request.name);
         const { mount } = c;
         const { result: known } = await c.transact((storage) => ({
           before: sets.read({ storage, mount }, name),
-          reach: requireReach({ storage, mount }),
+          access: requireAccess({ storage, mount }),
         }));
-        const { before, reach } = known;
-        const usual = { ttlMs: DAY_MS, maxTtlMs: DAY_MS };
-        const wanted = changedFields(setFields, asked, before, usual);
+        const { before, access } = known;
+        const defaults = { ttlMs: DAY_MS, maxTtlMs: DAY_MS };
+        const wanted = changedFields(setFields, request, before, defaults);
         check(wanted);
         const had = new Set(before?.serviceAccountNames.map(accountKey));
         const added = wanted.serviceAccountNames.filter((one) => !had.has(accountKey(one)));
-        const foundAt = await find(parts, c, reach, added);
+        const foundAt = await find(parts, c, access, added);
         const joining = added.map((username) => ({
           username,
           dn: foundAt[accountKey(username)] ?? '',
         }));
         const at = { namespace: c.namespace.uuid, mount };
         await c.transact((storage) =>
-          requireOnlyOne(storage, at, reach.config, joining, parts.logins),
+          requireOnlyOne(storage, at, access.config, joining, parts.logins),
         );
         await c.transact((storage) => {
           const to = { storage, mount };
@@ -77,20 +78,22 @@ export function putSet(parts: Parts): Operation {
           for (const username of added) {
             const dn = foundAt[accountKey(username)] ?? '';
             const owner = { kind: 'library', name } as const;
-            claimAccount(to, { username, dn }, owner, reach.root.login.username);
+            claimAccount(to, { username, dn }, owner, access.root.login.username);
             accounts.write(to, [accountKey(username)], firstAccount(username, ''));
           }
           sets.write(to, name, { ...wanted, foundAt: { ...before?.foundAt, ...foundAt } });
         });
         try {
-          await changeAll(parts, c, reach, added);
+          await changeAll(parts, c, access, added);
         } catch (error) {
-          // The directory may have accepted a new password, which is only stored here.
-          if (!isUnchangedAfter(error)) throw goesOn(`Library ${JSON.stringify(name)}`, error);
-          // Removes the new accounts again, because nobody could check them out.
+          // The new accounts stay if the directory may have accepted a new password, because the vault has the only
+          // copy.
+          if (!isUnchangedAfter(error))
+            throw rotationContinues(`Library ${JSON.stringify(name)}`, error);
+          // Removes the new accounts again, because their passwords are unknown and nobody could check them out.
           await c.transact((storage) => {
             const from = { storage, mount };
-            // Some were changed, and one of them is already in use.
+            // The accounts stay if one of them was rotated successfully and is already checked out.
             if (added.some((one) => checkOuts.read(from, accountKey(one)) !== undefined)) return;
             for (const username of added) dropAccount(from, username, { foundAt });
             if (before === undefined) storage.delete(mount.area(kinds.set), [name]);
@@ -104,14 +107,14 @@ export function putSet(parts: Parts): Operation {
   });
 }
 
-/** The library without its new accounts. Removed ones stay removed. */
+/** Returns the library without the accounts that a failed request added. Those that it removed stay removed. */
 function withoutAdded(before: AccountSet, wanted: MessageOf<typeof setFields>): AccountSet {
   const stays = new Set(wanted.serviceAccountNames.map(accountKey));
   const stored = before.serviceAccountNames.filter((one) => stays.has(accountKey(one)));
   return { ...before, serviceAccountNames: stored };
 }
 
-/** @throws StrongroomError `request.invalid` if the account is checked out. */
+/** Stops managing a library's account. @throws StrongroomError `request.invalid` if it is checked out. */
 export function dropAccount(
   c: WritesMount,
   username: string,
@@ -141,32 +144,29 @@ function check({ serviceAccountNames, ttlMs, maxTtlMs }: MessageOf<typeof setFie
     );
 }
 
-/**
- * Looks up the accounts before anything is written.
- * @throws StrongroomError `request.invalid` if one does not exist.
- */
+/** Looks up the entries of a library's new accounts. @throws StrongroomError `request.invalid` if one is missing. */
 async function find(
   parts: Parts,
   c: ProcedureContext,
-  reach: DirectoryAccess,
+  access: DirectoryAccess,
   usernames: readonly string[],
 ): Promise<Readonly<Record<string, string>>> {
   const found: Record<string, string> = {};
   for (const username of usernames)
-    found[accountKey(username)] = await parts.directories.use(c.mount, reach, (directory) =>
-      directory.find({ username, dn: '' }, AbortSignal.timeout(LOOK_MS)),
+    found[accountKey(username)] = await parts.directories.use(c.mount, access, (directory) =>
+      directory.find({ username, dn: '' }, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)),
     );
   return found;
 }
 
 /**
- * Changes one password first. If that fails, the others probably would, too, and their current passwords would be lost
- * for nothing.
+ * Rotates the passwords of a library's new accounts, beginning with a single one. If that fails, the others probably
+ * would too, and their current passwords would be lost for nothing.
  */
 async function changeAll(
   parts: Parts,
   c: ProcedureContext,
-  reach: DirectoryAccess,
+  access: DirectoryAccess,
   usernames: readonly string[],
 ): Promise<void> {
   const { mount } = c;
@@ -176,9 +176,8 @@ async function changeAll(
       rotationOf(parts, {
         namespace: c.namespace.uuid,
         mount,
-        reach,
-        place: { username, dn: '' },
-        plan: undefined,
+        access,
+        entry: { username, dn: '' },
       }),
     );
   for (let at = 0; at < usernames.length; ) {

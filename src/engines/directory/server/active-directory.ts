@@ -3,23 +3,23 @@ import { afterChange } from '../../../accounts/index.ts';
 import { causeCodeOf, resultCodes } from '../../../ldap/index.ts';
 import { failureOf } from './failures.ts';
 
-/** Active Directory expects passwords in quotes. */
+/** Encodes a password for `unicodePwd`: Active Directory expects it in quotes. */
 export function quoted(password: string): Buffer {
   return Buffer.from(`"${password}"`, 'utf16le');
 }
 
 /**
- * Resets a password. The previous one stays valid for an hour, but older ones don't. So if it has to end, the new
- * password is set twice.
+ * Resets a password in Active Directory. The previous one stays valid for an hour, but older ones don't. So if the
+ * previous one has to end, the new password is set twice.
  */
 export async function resetPassword(
   client: Client,
   dn: string,
   password: string,
-  endsFormer: boolean,
+  endsPrevious: boolean,
 ): Promise<void> {
   await change(client, dn, [['replace', password]]);
-  if (!endsFormer) return;
+  if (!endsPrevious) return;
   try {
     await change(client, dn, [['replace', password]]);
   } catch (error) {
@@ -28,21 +28,21 @@ export async function resetPassword(
 }
 
 /**
- * Resets the password of the vault's own account. It seldom has the right to do so, and then has to change it as people
- * do, with the previous one.
+ * Resets the password of the vault's own account in Active Directory. If it lacks the right to do so, as it usually
+ * does, it changes the password with the previous one instead.
  */
 export async function resetOwnPassword(
   client: Client,
   dn: string,
   password: string,
-  former: string,
+  previous: string,
 ): Promise<void> {
   try {
     await resetPassword(client, dn, password, true);
   } catch (error) {
     if (causeCodeOf(error) !== resultCodes.insufficientAccessRights) throw error;
     await change(client, dn, [
-      ['delete', former],
+      ['delete', previous],
       ['add', password],
     ]);
   }
@@ -52,7 +52,7 @@ export async function resetOwnPassword(
  * Finds the entry of a login name such as NAME@DOMAIN or DOMAIN\NAME, which may be anywhere in the domain.
  * @returns "" if the directory does not reveal it.
  */
-export async function placeOfLogin(client: Client, login: string): Promise<string> {
+export async function dnOfLogin(client: Client, login: string): Promise<string> {
   const { EqualityFilter } = await import('ldapts');
   const [root] = (await client.search('', { scope: 'base', attributes: ['defaultNamingContext'] }))
     .searchEntries;

@@ -2,7 +2,7 @@ import { serverRefused, serverUnreachable } from '../../../accounts/index.ts';
 import { causeCodeOf, resultCodes } from '../../../ldap/index.ts';
 import { hasCode, StrongroomError, whyNoAnswer } from '../../../lib/index.ts';
 
-/** Temporary errors. */
+/** The LDAP result codes of temporary errors. */
 const LATER: ReadonlySet<number> = new Set([
   resultCodes.timeLimitExceeded,
   resultCodes.busy,
@@ -21,7 +21,7 @@ const HINTS: Readonly<Record<number, string | undefined>> = {
   [resultCodes.invalidCredentials]: 'it does not take binddn and bindpass',
   [resultCodes.insufficientAccessRights]: 'the account in binddn has no right to do that',
   [resultCodes.unwillingToPerform]:
-    'it is unwilling, as where a password does not please Active Directory',
+    'it is unwilling to perform this, for example because Active Directory rejects the password',
   [resultCodes.namingViolation]: 'the entry cannot have this name',
   [resultCodes.objectClassViolation]:
     'an entry would not fit its object classes, as a group without its last member',
@@ -41,11 +41,10 @@ export function failureOf(what: string, error: unknown): StrongroomError {
 }
 
 /**
- * A directory that rejects the vault's own login refuses every request. It is treated as unreachable, so that the work
- * is tried again later.
+ * Reports a directory that rejects the vault's own login as unreachable, so that the work is retried later.
  * @throws StrongroomError `account.server-unreachable`, or what `work` throws.
  */
-export async function untilLetIn<T>(work: Promise<T>): Promise<T> {
+export async function unreachableIfLockedOut<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {

@@ -13,7 +13,7 @@ import {
   type StorageTransaction,
 } from '../../../vault/index.ts';
 import { SECRET } from '../../kv1/plain-secret.ts';
-import { placeRequest } from '../messages.ts';
+import { pathRequest } from '../messages.ts';
 import { moveRotation } from '../rotation/move-rotation.ts';
 import { kinds } from '../secret.ts';
 import { type Carrying, requireCarrying } from './carry-rights.ts';
@@ -22,12 +22,12 @@ import { carryValue, isOfValueAlone, isVersioned } from './carry-value.ts';
 import { secretsBelow } from './secrets-below.ts';
 import type { SecretLocation } from './staging.ts';
 
-/** Secrets per request when a folder is moved or copied. */
+/** The most secrets that one request processes when a folder is moved or copied. */
 const SECRETS_A_STEP = 200;
-/** After this time, a request starts no other secret. */
+/** After this time, a request that moves or copies a folder begins no further secret. */
 const STEP_MS = 5_000;
 
-/** Errors that only affect one secret of a folder. */
+/** The error codes that affect only one secret, so that moving or copying a folder continues with the others. */
 const ABOUT_ONE = [
   'auth.permission-denied',
   'kv.already-there',
@@ -38,8 +38,8 @@ const ABOUT_ONE = [
 const wholePath = { type: 'string', sensitive: true, approversRead: true, max: 4096 } as const;
 
 const carryRequest = message('KvCarryRequest', {
-  ...placeRequest,
-  path: { ...placeRequest.path, about: 'The secret, or with a final "/" a folder' },
+  ...pathRequest,
+  path: { ...pathRequest.path, about: 'The secret, or with a final "/" a folder' },
   to: { ...wholePath, about: 'The new path, such as "secret/new/db"; a folder ends with "/"' },
   after: { ...wholePath, about: 'For a folder: the `after` of the previous answer' },
 });
@@ -57,7 +57,7 @@ const carryResponse = message('KvCarryResponse', {
   after: { ...wholePath, about: 'The last secret that was handled' },
 } satisfies MessageSpec);
 
-/** `kv.move` and `kv.copy`. The caller does not see any values. */
+/** The operations `kv.move` and `kv.copy`. The caller doesn't see any values. */
 export const carryOperations = (order: RotationOrder): readonly Operation[] => [
   carryOperation(
     'move',
@@ -79,7 +79,7 @@ export const carryOperations = (order: RotationOrder): readonly Operation[] => [
   }),
 ];
 
-/** The same operations for secrets without versions. */
+/** The operations that move and copy secrets of mounts without versions. */
 export const plainCarryOperations: readonly Operation[] = [
   carryOperation('move', {
     name: 'kv1.move',
@@ -103,7 +103,7 @@ function carryOperation(
     Parameters<typeof defineOperation>[0],
     'name' | 'summary' | 'pathTemplate' | 'capability' | 'engine'
   >,
-  /** Only moving versioned secrets needs this, because others have no rotation. */
+  /** The rotation order is only needed for moving versioned secrets, because others have no rotation. */
   order = new RotationOrder([]),
 ): Operation {
   return defineOperation({
@@ -113,17 +113,17 @@ function carryOperation(
     response: carryResponse,
     run: {
       kind: 'procedure',
-      async handle(context, asked) {
-        const to = await targetOf(context, asked.to);
-        const from = { mount: context.mount, path: asked.path };
-        const isFolder = asked.path === '' || asked.path.endsWith('/');
+      async handle(context, request) {
+        const to = await targetOf(context, request.to);
+        const from = { mount: context.mount, path: request.path };
+        const isFolder = request.path === '' || request.path.endsWith('/');
         if (isFolder !== (to.path === '' || to.path.endsWith('/'))) {
           throw invalidRequest(
-            'Cannot tell what is meant: a folder, with a final "/", goes to a folder, and a secret to a name of its own',
+            'Source and target do not match: a folder, with a final "/", needs a folder as its target, and a secret needs a name',
           );
         }
         const carrying = { how, order };
-        if (isFolder) return await carryFolder(context, carrying, from, to, asked.after);
+        if (isFolder) return await carryFolder(context, carrying, from, to, request.after);
         const rights = new CallerRights(context);
         await carryOne(context, rights, carrying, { from, to }, () => ({ carried: 1 }));
         return { carried: 1 };
@@ -137,7 +137,7 @@ async function targetOf(context: ProcedureContext, path: string): Promise<Secret
   const { result } = await context.transact((storage) =>
     mountAt(storage, context.namespace.uuid, whole),
   );
-  // Without rights there, the caller gets the same error as for a missing mount.
+  // A caller without rights at the target mount gets the same error as for a missing mount.
   if (result?.mount.type === 'kv' || result?.mount.type === 'kv1') return result;
   new CallerRights(context).demand(whole, 'create');
   throw new StrongroomError(
@@ -176,14 +176,14 @@ async function carryOne(
   const transact: Parameters<typeof carrySecret>[1] = (run, options) =>
     context.transact(run, options);
   const withRotation = (storage: StorageTransaction) => {
-    // The hook gets the new path and may rely on it, so the caller needs the right to set a rotation there.
+    // Moving a rotation needs the right to set one at the new path, because its hook gets that path and may rely on it.
     rights.demand(`${to.mount.path}/rotation/${to.path}`, 'create');
     moveRotation(order, storage, from, to);
   };
   await carrySecret({ how, from, to, id, nowMs, moveRotation: withRotation }, transact, answer);
 }
 
-/** Processes a limited part of a folder. Secrets that fail stay where they are, and the others continue. */
+/** Moves or copies a limited number of a folder's secrets. Those that fail stay, and the others continue. */
 async function carryFolder(
   context: ProcedureContext,
   carrying: HowCarried,
@@ -195,23 +195,25 @@ async function carryFolder(
   refuseInside(from, to);
   const area = from.mount.area(isVersioned(from) ? kinds.metadata : SECRET);
   const folder = folderSegments(from.path, 'path');
-  const look = async <T>(read: Parameters<Parameters<typeof secretsBelow>[0]>[0]) =>
+  const inTransaction = async <T>(read: Parameters<Parameters<typeof secretsBelow>[0]>[0]) =>
     (await context.transact(read)).result as T;
   const passed: { readonly path: string; readonly code: string }[] = [];
   const until = performance.now() + STEP_MS;
   let carried = 0;
   let after = start;
-  for await (const name of secretsBelow(look, area, folder, start)) {
+  for await (const name of secretsBelow(inTransaction, area, folder, start)) {
     if (carried + passed.length >= SECRETS_A_STEP || performance.now() > until)
       return { carried, passedOver: passed, more: true, after };
     const path = from.path + name;
-    const place = to.path + name;
+    const targetPath = to.path + name;
     try {
-      // The new secret would be found again, and moved deeper each time.
-      if (to.mount.path === from.mount.path && place.startsWith(from.path)) throw alreadyInside();
+      // A target inside the source folder is rejected, because the moved secret would be found again and moved deeper
+      // each time.
+      if (to.mount.path === from.mount.path && targetPath.startsWith(from.path))
+        throw alreadyInside();
       await carryOne(context, rights, carrying, {
         from: { mount: from.mount, path },
-        to: { mount: to.mount, path: place },
+        to: { mount: to.mount, path: targetPath },
       });
       carried++;
     } catch (error) {
@@ -224,12 +226,12 @@ async function carryFolder(
 }
 
 function alreadyInside(): StrongroomError {
-  return invalidRequest('It would lie in the folder that is being moved');
+  return invalidRequest('The target is inside the folder that is being moved');
 }
 
-/** Copying a folder into itself would never end. */
+/** Rejects a target folder inside the source folder, because copying a folder into itself would never end. */
 function refuseInside(from: SecretLocation, to: SecretLocation): void {
   const [a, b] = [`${from.mount.path}/${from.path}`, `${to.mount.path}/${to.path}`];
   if (!b.startsWith(a)) return;
-  throw invalidRequest('Cannot put a folder into itself: name one that does not lie in it');
+  throw invalidRequest('Cannot put a folder into itself: name a target outside of it');
 }

@@ -1,8 +1,7 @@
 import { StrongroomError } from '../../../lib/index.ts';
 import type { CallerRights } from '../../../vault/index.ts';
 
-export interface SecretPlace {
-  /** Path of the mount. */
+export interface SecretPath {
   readonly mount: string;
   readonly path: string;
   /** Whether the mount has versions. Otherwise, a single path is used for a secret's data and metadata. */
@@ -24,8 +23,8 @@ export type Carrying = 'move' | 'copy';
 export function requireCarrying(
   rights: CallerRights,
   how: Carrying,
-  from: SecretPlace,
-  to: SecretPlace,
+  from: SecretPath,
+  to: SecretPath,
 ): void {
   // Mounts without versions have no separate path for moving and copying, so these always need the right to read.
   if (!from.isVersioned) rights.demand(at(from, 'data'), 'read');
@@ -34,7 +33,7 @@ export function requireCarrying(
   if (how === 'move') rights.demand(at(from, 'metadata'), 'delete');
   rights.demand(at(to, 'data'), 'create');
   rights.demand(at(to, 'metadata'), 'create');
-  // A read also returns the metadata, so this right is enough.
+  // The right to read a secret's data also covers its metadata, because a read returns both.
   if (rights.may(at(from, 'data'), 'read')) return;
   rights.demand(carrying, 'update', true);
   const seesMetadata = rights.may(at(from, 'metadata'), 'read');
@@ -47,14 +46,14 @@ export function requireCarrying(
   }
 }
 
-/** A write also returns the custom metadata. */
-function wouldSeeMetadata(rights: CallerRights, to: SecretPlace): boolean {
+/** Whether the caller could see a secret's metadata at the new path, also in the response to a write. */
+function wouldSeeMetadata(rights: CallerRights, to: SecretPath): boolean {
   return (
     rights.could(at(to, 'metadata'), 'read') ||
     (['update', 'patch'] as const).some((one) => rights.could(at(to, 'data'), one))
   );
 }
 
-function at({ mount, path, isVersioned }: SecretPlace, what: 'data' | 'metadata'): string {
+function at({ mount, path, isVersioned }: SecretPath, what: 'data' | 'metadata'): string {
   return isVersioned ? `${mount}/${what}/${path}` : `${mount}/${path}`;
 }

@@ -9,13 +9,13 @@ const PAGE_NAMES = 1_000;
  * @param after a path within the folder; "" for the beginning.
  */
 export async function* secretsBelow(
-  list: <T>(look: (storage: StorageView) => Promise<T>) => Promise<T>,
+  list: <T>(read: (storage: StorageView) => Promise<T>) => Promise<T>,
   area: RecordArea,
   folder: readonly string[],
   after: string,
 ): AsyncGenerator<string> {
   const [first = '', ...deeper] = after.split('/');
-  // Continues with the folder in which the last request stopped.
+  // The listing resumes inside the subfolder in which the last request stopped.
   if (deeper.length > 0) {
     for await (const name of secretsBelow(list, area, [...folder, first], deeper.join('/')))
       yield `${first}/${name}`;

@@ -7,12 +7,12 @@ import {
   type WriteContext,
 } from '../../../vault/index.ts';
 
-type Place = Pick<WriteContext, 'storage' | 'mount'>;
+type MountContext = Pick<WriteContext, 'storage' | 'mount'>;
 interface Origin {
   readonly mark: string;
 }
 
-/** How long the records stay after the last import of a secret. */
+/** How long the origin of a secret is retained after its last import. */
 const RETENTION_MS = 365 * 86_400_000;
 
 /**
@@ -23,7 +23,7 @@ export class Origins {
   readonly record: RecordKind;
   readonly #records: Records<Origin>;
 
-  /** @param kind of record. On disk: never renumber. */
+  /** @param kind the number of the records' kind. It is stored on disk, so never change it. */
   constructor(kind: number) {
     this.#records = new MountRecords(kind);
     this.record = {
@@ -35,19 +35,20 @@ export class Origins {
   }
 
   /**
+   * Rejects the import of a secret that has changed in this vault since its last import.
    * @param mark the hash of the secret's current state; undefined if it does not exist.
    * @throws StrongroomError `kv.changed-here`
    */
-  requireSame(c: Place, path: string, mark: string | undefined): void {
+  requireSame(c: MountContext, path: string, mark: string | undefined): void {
     const origin = this.#records.read(c, ...pathSegments(path, 'path'));
     if (origin?.mark !== mark) throw changedHere(mark === undefined);
   }
 
-  note(c: Place & Pick<WriteContext, 'nowMs'>, path: string, mark: string): void {
+  note(c: MountContext & Pick<WriteContext, 'nowMs'>, path: string, mark: string): void {
     this.#records.write(c, pathSegments(path, 'path'), { mark }, c.nowMs + RETENTION_MS);
   }
 
-  forget(c: Place, path: string): void {
+  forget(c: MountContext, path: string): void {
     this.#records.delete(c, ...pathSegments(path, 'path'));
   }
 }
@@ -55,6 +56,6 @@ export class Origins {
 export function changedHere(isGone: boolean): StrongroomError {
   return new StrongroomError(
     'kv.changed-here',
-    `Cannot import the secret: somebody has ${isGone ? 'deleted' : 'changed'} it here, and nobody said that it may be written over`,
+    `Cannot import the secret: somebody has ${isGone ? 'deleted' : 'changed'} it here, and overwriting was not requested`,
   );
 }

@@ -52,8 +52,8 @@ export async function watchCanary(
 }
 
 /**
- * Schedules a return to the previous value. This is a normal change: the leader tests the value, sets it again if it
- * does not work any more, and then publishes it.
+ * Schedules a return to the secret's previous value after a failed trial. The leader tests that value, sets it again if
+ * it no longer works, and then publishes it.
  */
 export function goBack(
   storage: StorageTransaction,
@@ -82,8 +82,8 @@ export function promote(
   changeForAll(storage, { mount, path }, canary.version, valuesOf(state.login), nowMs);
   const untilMs = nowMs + Math.max(1_000, rotation.graceMs);
   const hasHook = rotation.hookUrl !== '' || rotation.hookProgram !== '';
-  const former = hasHook ? { former: { ...canary.former, untilMs } } : {};
-  const wakeAtMs = firstOf(state.dueAtMs, former.former?.untilMs);
-  states.write(at, path, { ...state, ...former }, wakeAtMs);
+  const previous = hasHook ? { former: { ...canary.former, untilMs } } : {};
+  const wakeAtMs = firstOf(state.dueAtMs, previous.former?.untilMs);
+  states.write(at, path, { ...state, ...previous }, wakeAtMs);
   order.passOn(storage, { mount, name: path }, nowMs);
 }

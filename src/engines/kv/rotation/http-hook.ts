@@ -5,18 +5,18 @@ import { ANSWER_BYTES_MAX, type Hook, type HookAnswer, readReply } from './hook.
 
 /** Pauses between retries. */
 const PAUSES_MS = [200, 1_000];
-/** Statuses of temporary errors. */
+/** The HTTP statuses of temporary errors, after which a hook is called again. */
 const LATER: ReadonlySet<number> = new Set([408, 425, 429]);
 /** The prefix of signature keys (Standard Webhooks 1.0). */
 export const KEY_PREFIX = 'whsec_';
 
-const NOT_ALLOWED = 'this node does not go to its address';
+const NOT_ALLOWED = 'this node may not connect to its address';
 
 export interface HttpHookOptions {
   readonly url: string;
-  /** With its prefix, in base64. */
+  /** The key that signs the requests, in base64 after its prefix. */
   readonly key: string;
-  /** In PEM; "" for the system's CAs. */
+  /** The CA certificate of the hook's server in PEM; "" for the system's CAs. */
   readonly ca: string;
   /** Time limit for a request with all its retries. */
   readonly timeoutMs: number;
@@ -30,25 +30,25 @@ export interface HttpHookOptions {
  */
 export function httpHook(options: HttpHookOptions): Hook {
   const { timeoutMs, allowAddresses } = options;
-  const mayAsk = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
+  const mayConnect = (address: string) => isOutsideAddress(address) || allowAddresses.has(address);
   const url = new URL(options.url);
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
-  return async (question) => {
-    if (!mayAsk(host)) return { kind: 'silent', why: NOT_ALLOWED };
+  return async (request) => {
+    if (!mayConnect(host)) return { kind: 'silent', why: NOT_ALLOWED };
     const signal = AbortSignal.timeout(timeoutMs);
-    const ask = async (): Promise<HookAnswer> => {
+    const send = async (): Promise<HookAnswer> => {
       try {
         const { status, bytes } = await askOutside(url, {
           method: 'POST',
-          headers: signedHeaders(question.id, question.body, options.key),
-          body: question.body,
+          headers: signedHeaders(request.id, request.body, options.key),
+          body: request.body,
           ca: options.ca,
           answerBytesMax: ANSWER_BYTES_MAX,
-          lookup: lookUpOnly(mayAsk),
+          lookup: lookUpOnly(mayConnect),
           mayUseProxy: true,
           signal,
         });
-        const reply = readReply(Buffer.from(bytes).toString(), question);
+        const reply = readReply(Buffer.from(bytes).toString(), request);
         const isDone = status >= 200 && status < 300;
         if (isDone && reply !== undefined) return { kind: 'done', values: reply.values };
         if (isDone) return { kind: 'silent', why: 'its answer is no JSON' };
@@ -61,13 +61,13 @@ export function httpHook(options: HttpHookOptions): Hook {
       }
     };
     for (const pauseMs of PAUSES_MS) {
-      const answer = await ask();
+      const answer = await send();
       const isFinal = answer.kind !== 'silent' || answer.why === NOT_ALLOWED;
       if (isFinal || signal.aborted) return answer;
       await sleep(systemClock, pauseMs);
-      if (!(await question.isWanted())) return answer;
+      if (!(await request.isWanted())) return answer;
     }
-    return await ask();
+    return await send();
   };
 }
 

@@ -3,14 +3,14 @@ import { pathSegments } from '../../../vault/index.ts';
 import { kinds } from '../secret.ts';
 import { rotations, states } from './rotation-records.ts';
 
-/** Makes secrets available to the order of rotations. */
+/** Lets the rotations of secrets take part in the rotation order. */
 export const orderedSecrets: OrderedRotations = {
   engine: 'kv',
   folder: '',
   kind: kinds.rotationFollowers,
   segments: (path) => pathSegments(path, 'path'),
   seenBy: (path) => [`rotation/${path}`, `rotate/${path}`],
-  look(at, path) {
+  stateOf(at, path) {
     const rotation = rotations.read(at, path);
     const account = states.read(at, path);
     if (rotation === undefined || account === undefined) return undefined;

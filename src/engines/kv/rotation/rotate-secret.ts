@@ -14,7 +14,7 @@ import {
 } from './rotation-records.ts';
 import { SecretAccount } from './secret-account.ts';
 
-/** A refusal, and an unknown result. */
+/** The error codes of a failed rotation: a refusal, and an unknown outcome. */
 const FAILURES = ['account.refused', 'account.server-unreachable'] as const;
 const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
 
@@ -22,7 +22,7 @@ const PAUSE = { minMs: 10_000, maxMs: 3_600_000 };
 export function rotationStateRecords(parts: RotationParts): RecordKind {
   return {
     number: kinds.rotationState,
-    // A slow hook must not hold up the others.
+    // Many secrets are rotated at the same time, so that a slow hook doesn't hold up the others.
     atOnce: { all: 32, inFolder: 32 },
     ended: (c, path) => rotateWhenDue(parts, c, path.join('/')),
   };
@@ -34,7 +34,7 @@ async function rotateWhenDue(
   c: SecretRotationContext,
   path: string,
 ): Promise<void> {
-  const found = await look(c, path);
+  const found = await readRotation(c, path);
   if (found === undefined) return;
   const { rotation, state } = found;
   if (state.canary !== undefined && state.canary.why === undefined) {
@@ -53,13 +53,13 @@ async function rotateWhenDue(
   if (isReady) await worked(parts, c, path, state, () => goOn(parts, c, account));
 }
 
-/** Retires the previous value first, because the next change would forget it. */
+/** Continues a secret's rotation. It retires the previous value first, because the next change would lose it. */
 async function goOn(
   parts: RotationParts,
   c: SecretRotationContext,
   account: SecretAccount,
 ): Promise<void> {
-  await account.retireFormer();
+  await account.retirePrevious();
   await parts.rotator.rotateWhenDue(c, account);
 }
 
@@ -74,20 +74,20 @@ export async function rotateNow(
   path: string,
   isLeaked = false,
 ): Promise<void> {
-  const found = await look(c, path);
+  const found = await readRotation(c, path);
   if (found === undefined) return;
   const { state } = found;
   await c.transact((storage) => {
     const { canary } = state;
     if (canary !== undefined && (!isLeaked || canary.why !== undefined)) throw isTried();
-    if (isLeaked) noteLeak(storage, parts, c, path);
+    if (isLeaked) recordLeak(storage, parts, c, path);
   });
-  const { rotation } = (await look(c, path)) ?? found;
+  const { rotation } = (await readRotation(c, path)) ?? found;
   const account = new SecretAccount(parts, c, path, rotation);
-  const lookAgain = async () => (await look(c, path))?.state ?? state;
+  const rereadState = async () => (await readRotation(c, path))?.state ?? state;
   await c.transact((storage) => retireSoon(storage, c, path));
   await worked(parts, c, path, state, () => goOn(parts, c, account));
-  const after = await lookAgain();
+  const after = await rereadState();
   if (isRotated(state, after)) return;
   if (state.next !== undefined) throw notYet(after);
   await worked(parts, c, path, after, async () => {
@@ -95,7 +95,7 @@ export async function rotateNow(
       await parts.rotator.rotate(c, account);
     } catch (error) {
       if (!hasCode(error, ...FAILURES)) throw error;
-      throw notYet(await lookAgain());
+      throw notYet(await rereadState());
     }
   });
 }
@@ -114,7 +114,7 @@ export async function takeBack(
     if (canary === undefined)
       throw new StrongroomError(
         'kv.rotation-under-way',
-        'Cannot take the new value back: it is not tried by some alone; run the rotation for another one',
+        'Cannot take the new value back: no canary trial is in progress; run the rotation for another one',
       );
     if (canary.why === undefined) goBack(storage, c, path, 'somebody stopped it', parts.random);
   });
@@ -128,12 +128,12 @@ function isTried(): StrongroomError {
   );
 }
 
-/** The error with the reason from the hook. */
+/** Creates the error for a rotation that has not succeeded, with the reason from the hook. */
 function notYet({ next, why = 'Cannot change the secret' }: RotationState): StrongroomError {
   return new StrongroomError(FAILURES[next === undefined ? 0 : 1], why);
 }
 
-function look(c: SecretRotationContext, path: string) {
+function readRotation(c: SecretRotationContext, path: string) {
   return c.transact((storage) => {
     const at = { storage, mount: c.mount };
     const [rotation, state] = [rotations.read(at, path), states.read(at, path)];
@@ -142,14 +142,14 @@ function look(c: SecretRotationContext, path: string) {
   });
 }
 
-/** Settings for a leaked secret. */
+/** The settings that replace a rotation's own for a leaked secret: no grace period and no canary. */
 const atOnce = { graceMs: 0, canaryConsumers: [], canaryPercent: 0 } as const;
 
 /**
- * Makes the rotation due now, so that a new leader would continue it. If there is a trial, everybody gets its value
- * first.
+ * Marks a secret as leaked and its rotation as due now, so that a new leader would continue it. If there is a trial,
+ * everybody gets its value first.
  */
-function noteLeak(
+function recordLeak(
   storage: StorageTransaction,
   { order }: RotationParts,
   c: SecretRotationContext,
@@ -165,7 +165,7 @@ function noteLeak(
   states.write(at, path, { ...state, isLeaked: true, dueAtMs: c.nowMs }, c.nowMs);
 }
 
-/** Counts the result, and stores errors that the rotator does not. */
+/** Runs a step of a secret's rotation, counts its result, and stores errors that the rotator doesn't store itself. */
 async function worked(
   { count }: RotationParts,
   c: SecretRotationContext,
@@ -177,13 +177,13 @@ async function worked(
     await work();
   } catch (error) {
     if (!hasCode(error, ...FAILURES)) throw error;
-    // The rotator stores failed changes itself. This is for a previous value that could not be retired.
-    await c.transact((storage) => noteStuck(storage, c, path, error.message));
+    // This records a previous value that could not be retired. The rotator stores failed changes itself.
+    await c.transact((storage) => recordStuck(storage, c, path, error.message));
     throw error;
   } finally {
-    const { state: after } = (await look(c, path)) ?? {};
+    const { state: after } = (await readRotation(c, path)) ?? {};
     const isFailed = (after?.failures ?? 0) > (before.failures ?? 0);
-    // A trial is counted when it has ended.
+    // A rotation with a trial is only counted when the trial has ended.
     const isDone = after !== undefined && isRotated(before, after) && after.canary === undefined;
     if (isFailed) count('failed');
     else if (isDone) count('done');
@@ -201,7 +201,7 @@ interface Prepared {
   readonly random: Random;
 }
 
-/** @returns whether the rotator has something to do. */
+/** Prepares a secret's state for the rotator, and returns whether the rotator has something to do. */
 async function prepare(
   storage: StorageTransaction,
   c: SecretRotationContext,
@@ -240,7 +240,7 @@ async function prepare(
   return true;
 }
 
-/** The reason why no new value can be generated, such as a missing password policy. */
+/** Returns the reason why no new value can be generated for a secret, such as a missing password policy. */
 function faultOf(storage: StorageTransaction, account: SecretAccount): string | undefined {
   try {
     account.fresh(storage);
@@ -264,7 +264,7 @@ function retireSoon(
   states.write(at, path, { ...state, former: { ...state.former, untilMs: nowMs } }, nowMs);
 }
 
-function noteStuck(
+function recordStuck(
   storage: StorageTransaction,
   { mount, nowMs, log }: SecretRotationContext,
   path: string,

@@ -1,14 +1,14 @@
 import {
   beforeNewPlan,
+  followerWarnings,
   hasCanary,
-  leftBehind,
   namedAfter,
   putAfter,
   requesterIn,
   requirePredecessorsRotated,
-  shownStanding,
+  rotationStatus,
 } from '../../../accounts/index.ts';
-import { type Payload, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
+import { StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import {
   asDuty,
   CallerRights,
@@ -28,6 +28,7 @@ import {
   type StorageView,
   type WriteContext,
 } from '../../../vault/index.ts';
+import { warningsField } from '../../common-fields.ts';
 import * as messages from '../messages.ts';
 import { kinds, readConfig, Secret, secretNotFound, settingsInForce } from '../secret.ts';
 import { writeVersion } from '../write-version.ts';
@@ -45,11 +46,11 @@ import {
 } from './rotation-fields.ts';
 import { firstOf, type RotationState, rotations, states, valuesOf } from './rotation-records.ts';
 import { shownState, stateFields } from './rotation-state.ts';
-import { usualPassword } from './secret-account.ts';
+import { defaultPasswordPolicy } from './secret-account.ts';
 
-const place = messages.placeRequest;
+const location = messages.pathRequest;
 const ROTATION = '{mount}/rotation/{path}';
-/** A separate path, so that a policy can allow running a rotation without changing its settings. */
+/** The path that runs a rotation. It is separate, so that a policy can allow this without changes of settings. */
 const ROTATE = '{mount}/rotate/{path}';
 const KEY_BYTES = 32;
 
@@ -81,7 +82,7 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
     engine: 'kv',
     exists: (storage, mount, { path }) => rotations.read({ storage, mount }, path) !== undefined,
     request: {
-      ...place,
+      ...location,
       ...changeOf(rotationFields),
       hookKey: {
         type: 'string',
@@ -101,31 +102,32 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
     },
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const { path, hookKey } = asked;
+      async handle(c, request) {
+        const { path, hookKey } = request;
         const rights = new CallerRights(c);
         for (const capability of ['read', 'update'] as const)
           rights.demand(`${c.mount.path}/data/${path}`, capability);
         const before = rotations.read(c, path);
-        const given = changedFields(rotationFields, asked, beforeNewPlan(before, asked));
-        const isUsual = given.fields.length === 0 && given.hookFields.length === 0;
-        const settings = isUsual ? { ...given, fields: ['password'] } : given;
+        const merged = changedFields(rotationFields, request, beforeNewPlan(before, request));
+        const usesDefaultField = merged.fields.length === 0 && merged.hookFields.length === 0;
+        const settings = usesDefaultField ? { ...merged, fields: ['password'] } : merged;
         await checkSettings(settings);
         hooks.requireProgram(settings.hookProgram);
         if (hookKey !== '') checkKey(hookKey);
-        // Reports a missing policy now, and not when the secret has to change.
-        newPassword(c, settings.passwordPolicy, usualPassword(settings.length));
+        // Generates a password as a test, so that a missing policy is reported now and not when the secret has to
+        // change.
+        newPassword(c, settings.passwordPolicy, defaultPasswordPolicy(settings.length));
         if (dataNow(c.storage, { mount: c.mount, path }, c.nowMs) === undefined)
           throw secretNotFound();
         if (hasCanary(settings)) requireTwoVersions(c, path);
         const own = { mount: c.mount, name: path };
-        const isOrdered = asked.after !== undefined;
-        await putAfter(order, c, own, asked.after?.items);
+        const isOrdered = request.after !== undefined;
+        await putAfter(order, c, own, request.after?.items);
         const isKeyNeeded = settings.hookUrl !== '';
         const known = hookKey || before?.hookKey || '';
-        const isMade = isKeyNeeded && known === '';
-        const made = isMade ? newKey(random.bytes(KEY_BYTES)) : '';
-        const key = isKeyNeeded ? known || made : '';
+        const isGenerated = isKeyNeeded && known === '';
+        const generatedKey = isGenerated ? newKey(random.bytes(KEY_BYTES)) : '';
+        const key = isKeyNeeded ? known || generatedKey : '';
         rotations.write(c, path, {
           ...settings,
           after: isOrdered ? [] : settings.after,
@@ -139,13 +141,13 @@ function putRotation({ hooks, random, order }: RotationParts): Operation {
         const isBegun = state.next !== undefined || state.canary !== undefined;
         const wakeAtMs = isBegun ? 1 : firstOf(dueAtMs, state.former?.untilMs);
         states.write(c, path, { ...state, dueAtMs }, wakeAtMs);
-        return { hookKey: made };
+        return { hookKey: generatedKey };
       },
     },
   });
 }
 
-/** During a trial, the other consumers read the previous version. */
+/** Requires a secret with a canary to retain two versions, because most consumers read the previous one. */
 function requireTwoVersions({ storage, mount }: WriteContext, path: string): void {
   const own = new Secret(storage, mount, path).requireRecord();
   if (settingsInForce(own, readConfig(storage, mount)).maxVersions < 2)
@@ -163,16 +165,16 @@ const getRotation = ({ order }: RotationParts): Operation =>
     pathTemplate: ROTATION,
     capability: 'read',
     engine: 'kv',
-    request: place,
+    request: location,
     response: { revision, ...rotationFields },
     run: {
       kind: 'read',
       async handle(c, { path }) {
         const found = rotations.read(c, path);
         if (found === undefined) throw rotationNotFound();
-        const { hookKey: _, namespacePath: __, asked: ___, ...told } = found;
+        const { hookKey: _, namespacePath: __, asked: ___, ...settings } = found;
         const after = await namedAfter(order, c.storage, { mount: c.mount, name: path });
-        return { ...told, after: after.map(({ name }) => name) };
+        return { ...settings, after: after.map(({ name }) => name) };
       },
     },
   });
@@ -185,14 +187,14 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
     capability: 'delete',
     engine: 'kv',
     request: {
-      ...place,
+      ...location,
       force: {
         type: 'bool',
         about:
           'Even while two values may work, one of which then stays valid; a value that nobody has read yet is kept as the previous version',
       },
     },
-    response: { revision, warnings: { type: { list: 'string' }, about: 'Warnings' } },
+    response: { revision, warnings: warningsField },
     run: {
       kind: 'write',
       async handle(c, { path, force }) {
@@ -204,8 +206,8 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
             'Cannot delete the rotation: two values of the secret may work, and nobody would retire the other one; wait for that, or use force and do it yourself',
           );
         markChanging(c.storage, { mount: c.mount, path }, false);
-        if (state?.next !== undefined) keepUnsure(c, path, state);
-        const warnings = await leftBehind(order, c, { mount: c.mount, name: path });
+        if (state?.next !== undefined) storePendingValue(c, path, state);
+        const warnings = await followerWarnings(order, c, { mount: c.mount, name: path });
         forgetRotation(order, c.storage, { mount: c.mount, path });
         return { warnings };
       },
@@ -213,16 +215,16 @@ const deleteRotation = ({ order }: RotationParts): Operation =>
   });
 
 /**
- * It is unknown which of the two values works, and only the vault has the new one. So that is stored as the previous
- * version.
+ * Stores the pending value of an interrupted rotation as the secret's previous version, because it is unknown which
+ * value works and only the vault has the new one.
  */
-function keepUnsure(c: WriteContext, path: string, { next, answered }: RotationState): void {
-  const place = { mount: c.mount, path };
-  const before = dataNow(c.storage, place, c.nowMs);
+function storePendingValue(c: WriteContext, path: string, { next, answered }: RotationState): void {
+  const location = { mount: c.mount, path };
+  const before = dataNow(c.storage, location, c.nowMs);
   if (before === undefined || next === undefined) return;
   const { id, values } = valuesOf(next);
   const shown = answered?.id === id ? answered.values : {};
-  const { version } = publish(c.storage, place, { id, values: { ...values, ...shown } }, c);
+  const { version } = publish(c.storage, location, { id, values: { ...values, ...shown } }, c);
   writeVersion(c, path, utf8Bytes(before), version);
 }
 
@@ -279,7 +281,7 @@ function takeBackRotation(parts: RotationParts): Operation {
     capability: 'delete',
     engine: 'kv',
     makesNew: true,
-    request: place,
+    request: location,
     response: { revision, ...stateFields },
     run: {
       kind: 'procedure',
@@ -291,7 +293,7 @@ function takeBackRotation(parts: RotationParts): Operation {
   });
 }
 
-async function stateNow(parts: RotationParts, c: ProcedureContext, path: string): Promise<Payload> {
+async function stateNow(parts: RotationParts, c: ProcedureContext, path: string) {
   const read = (storage: StorageView) =>
     stateAt(parts, { ...requesterIn(c, storage), mount: c.mount }, path);
   return (await c.transact(read, { answer: (shown) => shown })).result;
@@ -304,10 +306,10 @@ function runRotation(parts: RotationParts): Operation {
     pathTemplate: ROTATE,
     capability: 'update',
     engine: 'kv',
-    // Writes to the secret don't have to wait for the hook, which may be slow.
+    // Marked as `makesNew`, so that writes to the secret don't have to wait for the hook, which may be slow.
     makesNew: true,
     request: {
-      ...place,
+      ...location,
       leaked: {
         type: 'bool',
         about: 'The value has leaked: give everybody the new one at once, then end the old one',
@@ -344,7 +346,7 @@ const getState = (parts: RotationParts): Operation =>
     pathTemplate: ROTATE,
     capability: 'read',
     engine: 'kv',
-    request: place,
+    request: location,
     response: { revision, ...stateFields },
     run: {
       kind: 'read',
@@ -357,11 +359,11 @@ const getState = (parts: RotationParts): Operation =>
 
 async function stateAt(
   { order }: RotationParts,
-  c: Parameters<typeof shownStanding>[1] & ReadsMount & { readonly mount: MountRef },
+  c: Parameters<typeof rotationStatus>[1] & ReadsMount & { readonly mount: MountRef },
   path: string,
 ) {
-  const standing = await shownStanding(order, c, { mount: c.mount, name: path });
-  return shownState(states.read(c, path) ?? never, standing);
+  const status = await rotationStatus(order, c, { mount: c.mount, name: path });
+  return shownState(states.read(c, path) ?? never, status);
 }
 
 function notYet(why: string): StrongroomError {

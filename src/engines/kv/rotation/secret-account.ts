@@ -26,12 +26,12 @@ import {
   valuesOf,
 } from './rotation-records.ts';
 
-/** More than 0, so that a crash between the change and its end leaves a record of the previous value. */
+/** The shortest grace period. It is not 0, so that a crash in a change leaves a record of the previous value. */
 const GRACE_MS_MIN = 1_000;
 const LENGTH = 32;
-/** The rotator uses this deadline for a change that has begun. */
+/** The wake-up time with which the rotator marks a change that has begun. */
 const BEGUN = 1;
-/** After this time, readers get a value even if the change has not ended. */
+/** The longest time that readers wait for a rotation. After it, they get a value even if the change has not ended. */
 const HOLD_MS = 30_000;
 const AGAIN_MS = 60_000;
 
@@ -52,8 +52,8 @@ export class SecretAccount implements RotationOf {
   readonly #fields: readonly string[];
 
   constructor(parts: RotationParts, c: SecretRotationContext, path: string, rotation: Rotation) {
-    const ask = parts.hooks.of(rotation);
-    this.#hook = ask && new HookServer(c, path, rotation, { ask, random: parts.random });
+    const hook = parts.hooks.of(rotation);
+    this.#hook = hook && new HookServer(c, path, rotation, { hook, random: parts.random });
     this.id = rotationId(c.mount, path);
     this.graceMs = Math.max(GRACE_MS_MIN, rotation.graceMs);
     this.windowMs = rotation.rotationWindowMs;
@@ -71,7 +71,7 @@ export class SecretAccount implements RotationOf {
     if (state === undefined || state.next !== undefined) return state;
     const data = dataNow(storage, { mount, path: this.#path }, nowMs);
     if (data === undefined) return undefined;
-    // Someone may have written other values since the last change.
+    // The current values are read from the secret, because somebody may have written others since the last rotation.
     const found = valuesIn(data, this.#fields);
     const isOurs = JSON.stringify(valuesOf(state.login).values) === JSON.stringify(found.values);
     return isOurs ? state : { ...state, login: loginOf(found) };
@@ -81,18 +81,18 @@ export class SecretAccount implements RotationOf {
     const { mount } = this.#c;
     const before = states.read({ storage, mount }, this.#path);
     if (isPublished(before, account)) this.#publish(storage, account, before, wakeAtMs);
-    else this.#note(storage, account, before, wakeAtMs);
+    else this.#recordChange(storage, account, before, wakeAtMs);
   }
 
   /**
    * Retires the previous value before the secret changes again, so that at most two values work.
    * @throws StrongroomError `account.refused`, `account.server-unreachable`
    */
-  async retireFormer(): Promise<void> {
+  async retirePrevious(): Promise<void> {
     const { mount, nowMs } = this.#c;
     const found = await this.#c.transact((storage) => {
       const state = states.read({ storage, mount }, this.#path);
-      // Also works for a deleted secret.
+      // The stored state is the fallback, so that the previous value of a deleted secret is retired too.
       return state && { former: state.former, login: (this.read(storage) ?? state).login };
     });
     const { former, login } = found ?? {};
@@ -112,18 +112,18 @@ export class SecretAccount implements RotationOf {
     const { random } = this.#parts;
     const { fields, length, passwordPolicy } = this.#rotation;
     const from = { storage, namespace: { uuid: this.#c.namespace }, random };
-    const usual = usualPassword(length);
-    const made = () => newPassword(from, passwordPolicy, usual);
-    const values = fields.map((field): [string, string] => [field, made()]);
+    const defaultPolicy = defaultPasswordPolicy(length);
+    const generate = () => newPassword(from, passwordPolicy, defaultPolicy);
+    const values = fields.map((field): [string, string] => [field, generate()]);
     return loginOf({ id: hex(random.bytes(12)), values: Object.fromEntries(values) });
   }
 
-  /** A leaked secret changes at once, regardless of the order. */
+  /** Whether the rotation has to wait for its predecessors. That of a leaked secret never does. */
   isHeldUp(storage: StorageTransaction, nowMs: number): boolean {
     const at = { storage, mount: this.#c.mount };
     if (states.read(at, this.#path)?.isLeaked === true) return false;
-    const place = { mount: this.#c.mount, name: this.#path };
-    return this.#parts.order.obstacleOf(storage, place, nowMs) !== undefined;
+    const ref = { mount: this.#c.mount, name: this.#path };
+    return this.#parts.order.obstacleOf(storage, ref, nowMs) !== undefined;
   }
 
   plan(atMs: number): Promise<number> {
@@ -131,7 +131,7 @@ export class SecretAccount implements RotationOf {
   }
 
   /** Records that a change has begun or failed. */
-  #note(
+  #recordChange(
     storage: StorageTransaction,
     account: RotatingAccount,
     before: RotationState | undefined,
@@ -141,7 +141,8 @@ export class SecretAccount implements RotationOf {
     const at = { storage, mount };
     const state = withReason(account, this.#hook?.why ?? '');
     if (before?.canary !== undefined) {
-      // The previous value has to be restored, regardless of the schedule.
+      // After a failed trial the record stays due, because the previous value has to be restored regardless of the
+      // schedule.
       states.write(at, this.#path, state, wakeAtMs || nowMs + AGAIN_MS);
       return;
     }
@@ -201,7 +202,7 @@ export function rotationId(mount: Pick<MountRef, 'uuid'>, path: string): string 
   return `${hex(mount.uuid)} ${path}`;
 }
 
-/** Used without a hook, because no other system knows the value. */
+/** The server for secrets without a hook. It accepts everything, because no other system knows the value. */
 const nobodyElse: PasswordServer = {
   isSure: true,
   setPassword: () => Promise.resolve(),
@@ -213,14 +214,14 @@ function isPublished(before: RotationState | undefined, account: RotatingAccount
   return valuesOf(account.login).id === valuesOf(before.next).id;
 }
 
-/** The hook's reason is more specific than the rotator's. */
+/** Replaces the rotator's reason for a failure with the hook's, which is more specific. */
 function withReason(account: RotatingAccount, why: string): RotatingAccount {
   if (account.why === undefined || why === '') return account;
   return { ...account, why: `Cannot change the secret: ${why}` };
 }
 
-/** @param length 0 for the default. */
-export function usualPassword(length: number): string {
+/** Returns the default password policy for rotated secrets. @param length 0 for the default. */
+export function defaultPasswordPolicy(length: number): string {
   return `
 length = ${length || LENGTH}
 rule "charset" { charset = "abcdefghijklmnopqrstuvwxyz" min-chars = 1 }

@@ -15,7 +15,7 @@ const DAY_MS = 86_400_000;
  * names are not ready yet, and clients don't register again by themselves.
  */
 const UNUSED_MS = 90 * DAY_MS;
-/** How long other accounts are stored after their last certificate has ended, because their owner may be away. */
+/** How long an ACME account is stored after its last certificate has expired, because its owner may come back. */
 const IDLE_MS = 365 * DAY_MS;
 const CONTACTS_MAX = 10;
 const fromOneAddress = { atOnce: 50, perHour: 50 };
@@ -25,7 +25,7 @@ const fromAll = { atOnce: 1_000, perHour: 1_000 };
 export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
   const { sender, directory, nowMs } = r;
   const { key, fields = {} } = sender;
-  if (sender.account !== undefined) throw malformed('A new account is asked for with "jwk"');
+  if (sender.account !== undefined) throw malformed('A request for a new account needs "jwk"');
   const contacts = contactsIn(fields['contact']) ?? [];
   const id = newUuid(r.random);
   let isCounted = false;
@@ -34,7 +34,7 @@ export async function newAccount(r: AcmeRequest): Promise<AcmeReply> {
     if (known !== undefined) return shown(directory, known);
     if (fields['onlyReturnExisting'] === true)
       throw new AcmeProblem('accountDoesNotExist', 'No account has this key');
-    const binding = useBinding(at, directory, { given: fields['externalAccountBinding'], key });
+    const binding = useBinding(at, directory, { binding: fields['externalAccountBinding'], key });
     if (!isCounted) {
       r.allowances.take(`account ${r.place} ${r.address}`, fromOneAddress, nowMs);
       r.allowances.take(`account ${r.place}`, fromAll, nowMs);
@@ -65,13 +65,13 @@ export function writeAccount(at: WriteIn, { id, record }: Account): void {
 }
 
 /** Extends the life of an account beyond that of its latest certificate. */
-export function keepAccount(
+export function extendAccount(
   at: WriteIn,
   { id, record }: Account,
   certificateEndsAtMs: number,
 ): void {
   const endsAtMs = certificateEndsAtMs + IDLE_MS;
-  // Saves writes: at most one a day, however many certificates are issued.
+  // The account's end is only updated in steps of a day, so that issuing many certificates doesn't write it each time.
   if (record.endsAtMs + DAY_MS < endsAtMs)
     writeAccount(at, { id, record: { ...record, endsAtMs } });
 }
@@ -79,7 +79,8 @@ export function keepAccount(
 /** Returns an account, changes its contacts, or deactivates it (RFC 8555 7.3.2, 7.3.6). */
 export async function changeAccount(r: AcmeRequest): Promise<AcmeReply> {
   const own = accountOf(r.sender);
-  if (own.id !== r.id) throw new AcmeProblem('unauthorized', 'This account is another one');
+  if (own.id !== r.id)
+    throw new AcmeProblem('unauthorized', 'The message is signed by another account');
   const { fields } = r.sender;
   if (fields === undefined) return shown(r.directory, own);
   const contacts = contactsIn(fields['contact']);
@@ -145,13 +146,13 @@ function shown(directory: Directory, { id, record }: Account): AcmeReply {
   };
 }
 
-/** @throws AcmeProblem */
-function contactsIn(given: unknown): readonly string[] | undefined {
-  if (given === undefined) return undefined;
-  const isList = Array.isArray(given) && given.length <= CONTACTS_MAX;
-  if (!isList || !given.every((one) => typeof one === 'string'))
+/** Validates the contact addresses of an ACME account. @throws AcmeProblem */
+function contactsIn(input: unknown): readonly string[] | undefined {
+  if (input === undefined) return undefined;
+  const isList = Array.isArray(input) && input.length <= CONTACTS_MAX;
+  if (!isList || !input.every((one) => typeof one === 'string'))
     throw malformed(`"contact" has to be a list of up to ${CONTACTS_MAX} texts`);
-  for (const one of given as readonly string[]) {
+  for (const one of input as readonly string[]) {
     if (!one.startsWith('mailto:'))
       throw new AcmeProblem(
         'unsupportedContact',
@@ -160,5 +161,5 @@ function contactsIn(given: unknown): readonly string[] | undefined {
     if (!/^mailto:[^\s,?@]{1,64}@[\w.-]{1,255}$/.test(one))
       throw new AcmeProblem('invalidContact', 'A contact is no single address of e-mail');
   }
-  return given as readonly string[];
+  return input as readonly string[];
 }

@@ -7,6 +7,7 @@ import {
   type Operation,
   revision,
 } from '../../../vault/index.ts';
+import { flag, texts } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { requireIssuer } from '../issuers.ts';
 import { mount } from '../messages.ts';
@@ -14,9 +15,7 @@ import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
 import { requireRole } from '../roles.ts';
 import { clusterConfig } from '../urls.ts';
 
-const flag = (about: string) => ({ type: 'bool', about }) as const;
 const text = (about: string) => ({ type: 'string', max: 256, about }) as const;
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 const fields = {
   enabled: flag('Whether ACME clients are served'),
@@ -36,7 +35,7 @@ const fields = {
 
 export type AcmeConfig = MessageOf<typeof fields>;
 
-const usual: AcmeConfig = {
+const defaults: AcmeConfig = {
   enabled: false,
   allowedIssuers: ['*'],
   allowedRoles: ['*'],
@@ -46,13 +45,13 @@ const usual: AcmeConfig = {
   eabPolicy: 'not-required',
 };
 
-/** With the key by which nodes recognize each other's nonces. */
+/** The stored ACME configuration, with the key by which nodes verify each other's nonces. */
 interface StoredConfig extends AcmeConfig {
   readonly nonceKey: string;
 }
 
 export function acmeConfig(at: ReadIn): StoredConfig {
-  return readRecord<StoredConfig>(at, 'config', ['acme']) ?? { ...usual, nonceKey: '' };
+  return readRecord<StoredConfig>(at, 'config', ['acme']) ?? { ...defaults, nonceKey: '' };
 }
 
 export const acmeConfigOperations: readonly Operation[] = [
@@ -76,9 +75,9 @@ export const acmeConfigOperations: readonly Operation[] = [
     response: { revision, ...fields },
     run: {
       kind: 'write',
-      handle(c, asked) {
+      handle(c, request) {
         const before = acmeConfig(c);
-        const config = changedFields(fields, asked, before);
+        const config = changedFields(fields, request, before);
         requireFitting(c, config);
         const nonceKey = before.nonceKey || Buffer.from(c.random.bytes(32)).toString('base64');
         writeRecord(c, 'config', ['acme'], { ...config, nonceKey } satisfies StoredConfig);
@@ -88,7 +87,7 @@ export const acmeConfigOperations: readonly Operation[] = [
   }),
 ];
 
-/** The role in "role:NAME"; undefined for other policies. */
+/** Returns the role that a default directory policy "role:NAME" names; undefined for other policies. */
 export const defaultRoleOf = ({ defaultDirectoryPolicy }: AcmeConfig): string | undefined =>
   /^role:(.+)$/s.exec(defaultDirectoryPolicy)?.[1];
 

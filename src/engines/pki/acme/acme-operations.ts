@@ -1,5 +1,4 @@
-import type { Payload } from '../../../lib/index.ts';
-import { defineOperation, type Operation } from '../../../vault/index.ts';
+import { defineOperation, type MessageOf, type Operation } from '../../../vault/index.ts';
 import { mount } from '../messages.ts';
 import { changeAccount, changeKey, newAccount } from './accounts.ts';
 import { acmeConfigOperations } from './acme-config.ts';
@@ -11,12 +10,12 @@ import { finalize } from './finalize.ts';
 import { getOrder, listOrders, newOrder } from './orders.ts';
 import { AcmeProblem, problemText } from './problem.ts';
 import {
-  type AcmeQuestion,
+  type AcmeReadRequest,
   type AcmeReply,
   type AcmeRequest,
   answerAnybody,
   answerOf,
-  answerQuestion,
+  answerRead,
   answerRequest,
   type Memory,
 } from './serve.ts';
@@ -36,10 +35,10 @@ const jws = {
   about: 'The message with its signature, as flattened JWS (RFC 8555 6.2)',
 } as const;
 
-const rawAnswer = ({ status, type, headers, body }: Payload) => ({
-  status: Number(status),
-  headers: headers as Readonly<Record<string, string>>,
-  ...(body === '' ? {} : { type: String(type), body: String(body) }),
+const rawAnswer = ({ status, type, headers, body }: MessageOf<typeof answer>) => ({
+  status,
+  headers,
+  ...(body === '' ? {} : { type, body }),
 });
 
 type Face = readonly [name: string, below: string, summary: string];
@@ -48,7 +47,7 @@ const shared = { engine: 'pki', access: 'anonymous', response: answer } as const
 
 /** ACME (RFC 8555): clients that prove control of a name get a certificate for it, without a token. */
 export function acmeOperations(memory: Memory): readonly Operation[] {
-  /** The leader answers these requests, because they may write, or read what was just written. */
+  /** Declares an ACME operation that the leader answers, because it may write, or read what was just written. */
   const request = (
     [name, below, summary]: Face,
     run: (request: AcmeRequest) => Promise<AcmeReply>,
@@ -63,12 +62,13 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
       request: { mount, ...directoryFields, ...named, jws },
       run: {
         kind: 'procedure',
-        handle: (c, asked) => answerRequest(c, asked, { below: filled(below, asked), memory }, run),
+        handle: (c, request) =>
+          answerRequest(c, request, { below: filled(below, request), memory }, run),
       },
     });
-  const question = (
+  const readOperation = (
     [name, below, summary]: Face,
-    run: (question: AcmeQuestion) => AcmeReply | Promise<AcmeReply>,
+    run: (readOperation: AcmeReadRequest) => AcmeReply | Promise<AcmeReply>,
   ): Operation =>
     defineOperation({
       ...shared,
@@ -79,7 +79,7 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
       request: { mount, ...directoryFields, ...named, jws },
       run: {
         kind: 'read',
-        handle: (c, asked) => answerQuestion(c, asked, filled(below, asked), run),
+        handle: (c, request) => answerRead(c, request, filled(below, request), run),
       },
     });
   return [
@@ -90,22 +90,25 @@ export function acmeOperations(memory: Memory): readonly Operation[] {
     request(['acmeNewAccount', 'new-account', 'Creates an ACME account'], newAccount),
     request(['acmeAccount', 'account/{id}', 'Shows or changes an ACME account'], changeAccount),
     request(['acmeKeyChange', 'key-change', 'Gives an ACME account another key'], changeKey),
-    question(
+    readOperation(
       ['acmeOrders', 'account/{id}/orders', 'Lists the orders of an ACME account'],
       listOrders,
     ),
-    question(
+    readOperation(
       ['acmeMoreOrders', 'account/{id}/orders/{part}', 'Lists more orders of an ACME account'],
       listOrders,
     ),
     request(['acmeNewOrder', 'new-order', 'Orders a certificate by ACME'], newOrder),
-    question(['acmeOrder', 'order/{id}', 'Shows an order'], getOrder),
+    readOperation(['acmeOrder', 'order/{id}', 'Shows an order'], getOrder),
     request(
       ['acmeFinalize', 'order/{id}/finalize', 'Requests the certificate of an order'],
       finalize,
     ),
-    question(['acmeCertificate', 'order/{id}/cert', 'Fetches the certificate'], getCertificate),
-    question(
+    readOperation(
+      ['acmeCertificate', 'order/{id}/cert', 'Fetches the certificate'],
+      getCertificate,
+    ),
+    readOperation(
       ['acmeOtherChain', 'order/{id}/cert/{part}', 'The same with the chain of another issuer'],
       getCertificate,
     ),
@@ -135,11 +138,11 @@ const POSTED = [
   'revoke-cert',
 ] as const;
 
-const { told: notAllowed } = new AcmeProblem('malformed', 'Send a signed message by POST', {
+const { document: notAllowed } = new AcmeProblem('malformed', 'Send a signed message by POST', {
   status: 405,
 });
 
-/** RFC 8555 6.3 requires this answer. */
+/** Rejects a GET request to a path that only accepts signed POST messages, as RFC 8555 6.3 requires. */
 const postOnly: Operation = defineOperation({
   ...shared,
   ...inEachDirectory(POSTED[0], { rawAnswer }),
@@ -174,8 +177,8 @@ const openOperations: readonly Operation[] = [
     request: { mount, ...directoryFields },
     run: {
       kind: 'read',
-      handle: (c, asked) =>
-        answerAnybody(c, asked, ({ base, config }) => ({
+      handle: (c, request) =>
+        answerAnybody(c, request, ({ base, config }) => ({
           json: {
             newNonce: `${base}new-nonce`,
             newAccount: `${base}new-account`,
@@ -191,17 +194,17 @@ const openOperations: readonly Operation[] = [
   defineOperation({
     ...shared,
     ...inEachDirectory('new-nonce', {
-      rawAnswer: (shown, { method }) => ({
-        ...rawAnswer(shown),
-        // RFC 8555 7.2.
-        ...(method === 'HEAD' || Number(shown['status']) !== 200 ? {} : { status: 204 }),
+      rawAnswer: (reply: MessageOf<typeof answer>, { method }) => ({
+        ...rawAnswer(reply),
+        // A new nonce comes with status 200 for HEAD, and with 204 for GET (RFC 8555 7.2).
+        ...(method === 'HEAD' || reply.status !== 200 ? {} : { status: 204 }),
       }),
     }),
     name: 'pki.acmeNewNonce',
     summary: 'Gives an ACME client a nonce for its next message',
     capability: 'read',
     request: { mount, ...directoryFields },
-    run: { kind: 'read', handle: (c, asked) => answerAnybody(c, asked, () => ({})) },
+    run: { kind: 'read', handle: (c, request) => answerAnybody(c, request, () => ({})) },
   }),
   defineOperation({
     ...shared,
@@ -216,7 +219,7 @@ const openOperations: readonly Operation[] = [
     },
     run: {
       kind: 'read',
-      handle: (c, asked) => answerAnybody(c, asked, () => renewalInfo(c, asked.name)),
+      handle: (c, request) => answerAnybody(c, request, () => renewalInfo(c, request.name)),
     },
   }),
 ];

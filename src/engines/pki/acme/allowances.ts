@@ -1,7 +1,7 @@
 import { RecentCache } from '../../../lib/index.ts';
 import { AcmeProblem } from './problem.ts';
 
-/** How often a client without a token may write. */
+/** A rate limit for writes by ACME clients, which have no token. */
 export interface Allowance {
   readonly atOnce: number;
   readonly perHour: number;
@@ -14,7 +14,7 @@ const ASKERS_MAX = 10_000;
 export class Allowances {
   readonly #left = new RecentCache<string, { left: number; atMs: number }>({ sizeMax: ASKERS_MAX });
 
-  /** @param who identifies the clients that share the allowance. @throws AcmeProblem `rateLimited` */
+  /** Counts one write against the rate limit of the clients that `who` names. @throws AcmeProblem `rateLimited` */
   take(who: string, { atOnce, perHour }: Allowance, nowMs: number): void {
     const known = this.#left.get(who) ?? { left: atOnce, atMs: nowMs };
     const sinceMs = Math.max(0, nowMs - known.atMs);
@@ -23,15 +23,15 @@ export class Allowances {
     this.#left.set(who, known);
     if (known.left < 1) {
       const seconds = Math.ceil(((1 - known.left) * HOUR_MS) / perHour / 1000);
-      throw new AcmeProblem('rateLimited', `Too many of these: go on in ${seconds} seconds`, {
+      throw new AcmeProblem('rateLimited', `Too many requests: retry in ${seconds} seconds`, {
         headers: { 'retry-after': String(seconds) },
       });
     }
     known.left--;
   }
 
-  /** Returns a part of the allowance after the record was deleted. */
-  giveBack(who: string, { atOnce }: Allowance): void {
+  /** Gives one write back to a rate limit, after the record that it created was deleted. */
+  refund(who: string, { atOnce }: Allowance): void {
     const known = this.#left.get(who);
     if (known !== undefined) known.left = Math.min(atOnce, known.left + 1);
   }

@@ -10,10 +10,7 @@ import { AcmeProblem, malformed } from './problem.ts';
 import { accountOf } from './sender.ts';
 import type { AcmeReply, AcmeRequest } from './serve.ts';
 
-/**
- * Names of one account that can be checked or wait for a retry at the same time. The leader has capacity for several
- * such accounts.
- */
+/** The most pending challenges of one ACME account. The leader has capacity for several such accounts. */
 const UNDER_WAY_MAX = 250;
 const ID = /^[0-9a-f-]{36}$/;
 
@@ -34,12 +31,12 @@ export function requireAuthorization(
 export async function authorization(r: AcmeRequest): Promise<AcmeReply> {
   const { id, sender, directory, nowMs } = r;
   const { id: accountId } = accountOf(sender);
-  const isGivenUp = sender.fields?.['status'] === 'deactivated';
-  if (sender.fields !== undefined && !isGivenUp)
+  const isDeactivation = sender.fields?.['status'] === 'deactivated';
+  if (sender.fields !== undefined && !isDeactivation)
     throw malformed('An authorization can only be "deactivated"');
   return await r.transact((at) => {
     const found = requireAuthorization(at, accountId, id);
-    if (!isGivenUp) return shownAuthorization(directory, id, found, nowMs);
+    if (!isDeactivation) return shownAuthorization(directory, id, found, nowMs);
     const changed: AuthorizationRecord = { ...found, status: 'deactivated' };
     writeRecord(at, 'acmeAuthorization', [accountId, id], changed);
     return shownAuthorization(directory, id, changed, nowMs);
@@ -66,18 +63,22 @@ export async function challenge(r: AcmeRequest): Promise<AcmeReply> {
   });
 }
 
-/** In its own transaction, so that concurrent challenges don't conflict. */
+/** Limits an account's pending challenges, in a separate transaction so that concurrent ones don't conflict. */
 async function requireFewUnderWay(r: AcmeRequest, accountId: string): Promise<void> {
   const names = await r.transact((at) =>
     someNames(at, 'acmeValidation', [accountId], UNDER_WAY_MAX),
   );
   if (names.length < UNDER_WAY_MAX) return;
-  throw new AcmeProblem('rateLimited', `${names.length} names of this account are looked at now`, {
-    headers: { 'retry-after': '10' },
-  });
+  throw new AcmeProblem(
+    'rateLimited',
+    `${names.length} names of this account are being validated`,
+    {
+      headers: { 'retry-after': '10' },
+    },
+  );
 }
 
-/** @param atMs time of the check. */
+/** Schedules the validation of a challenge. @param atMs when it runs. */
 export function writeValidation(
   at: WriteIn,
   path: readonly string[],
@@ -101,7 +102,7 @@ function reply(
 ): AcmeReply {
   return {
     json: shownChallenge(directory, id, record, type),
-    headers: { link: `<${directory.base}authorization/${id}>;rel="up"`, ...soon(record) },
+    headers: { link: `<${directory.base}authorization/${id}>;rel="up"`, ...retryHeaders(record) },
   };
 }
 
@@ -113,10 +114,10 @@ function shownAuthorization(
 ): AcmeReply {
   const { identifier, isWildcard, status, endsAtMs, chosen } = record;
   const isOver = status === 'pending' && endsAtMs <= nowMs;
-  // After a decision, only the challenge that led to it is returned (RFC 8555 7.1.4).
+  // Once an authorization is decided, only the challenge that decided it is returned (RFC 8555 7.1.4).
   const types = status === 'pending' || chosen === undefined ? typesFor(record) : [chosen];
   return {
-    headers: soon(record),
+    headers: retryHeaders(record),
     json: {
       identifier,
       status: isOver ? 'invalid' : status,
@@ -127,8 +128,8 @@ function shownAuthorization(
   };
 }
 
-/** Asks the client to poll again after this many seconds, while the check is under way. */
-const soon = ({ status, chosen }: AuthorizationRecord): Readonly<Record<string, string>> =>
+/** Adds a Retry-After header while a challenge is being validated, so that the client polls again. */
+const retryHeaders = ({ status, chosen }: AuthorizationRecord): Readonly<Record<string, string>> =>
   status === 'pending' && chosen !== undefined ? { 'retry-after': '1' } : {};
 
 function shownChallenge(

@@ -1,7 +1,7 @@
 import type { OperationFace } from '../../../vault/index.ts';
 import { type DirectoryRef, directoryPath } from './directory.ts';
 
-/** The path selects one of the mount's directories. */
+/** The path fields that select one of the mount's ACME directories. */
 export const directoryFields = {
   issuerRef: { type: 'string', max: 128, about: 'Issuer that the directory belongs to, if any' },
   role: { type: 'string', max: 128, about: 'Role that the directory belongs to, if any' },
@@ -21,13 +21,13 @@ export function inEachDirectory(below: string, http: NonNullable<OperationFace['
   return {
     pathTemplate: `{mount}/acme/${below}`,
     alsoInPath: ['issuerRef', 'role'] as const,
-    policyPath: (asked: DirectoryRequest) =>
-      `${asked.mount}/${directoryPath(asked)}/${filled(below, asked)}`,
+    policyPath: (request: DirectoryRequest) =>
+      `${request.mount}/${directoryPath(request)}/${filled(below, request)}`,
     http: { ...http, alsoAt: others.map((one) => `{mount}/${one}/acme/${below}`) },
   };
 }
 
 /** Fills in the fields of a path: "order/{id}" becomes "order/7". */
-export function filled(below: string, asked: Readonly<Record<string, unknown>>): string {
-  return below.replace(/\{(\w+)\}/g, (_, field: string) => String(asked[field]));
+export function filled(below: string, request: Readonly<Record<string, unknown>>): string {
+  return below.replace(/\{(\w+)\}/g, (_, field: string) => String(request[field]));
 }

@@ -4,7 +4,7 @@ import { isOutsideAddress } from '../../../egress/index.ts';
 import { type Cancellation, Networks } from '../../../lib/index.ts';
 import { AcmeProblem } from './problem.ts';
 
-/** Limits the connections for checking challenges. Only the node's own configuration sets them. */
+/** The limits on connections for validating ACME challenges. Only the node's own configuration sets them. */
 export interface OutsideOptions {
   /** Networks that may be reached although they are loopback, link-local, or have a cloud's metadata service. */
   readonly allowAddresses: readonly string[];
@@ -12,7 +12,7 @@ export interface OutsideOptions {
   readonly tlsPort: number;
 }
 
-export const usualOutside: OutsideOptions = { allowAddresses: [], httpPort: 80, tlsPort: 443 };
+export const outsideDefaults: OutsideOptions = { allowAddresses: [], httpPort: 80, tlsPort: 443 };
 
 const LOOK_UP_MS = 5_000;
 
@@ -42,10 +42,10 @@ export class Outside {
     if (first !== undefined) return first;
     throw addresses.length === 0
       ? new AcmeProblem('dns', `There is no address for ${host}`)
-      : new AcmeProblem('connection', `This server does not go to the address of ${host}`);
+      : new AcmeProblem('connection', `This server may not connect to the address of ${host}`);
   }
 
-  /** @throws AcmeProblem */
+  /** Looks up the TXT records of a name. @throws AcmeProblem */
   async textsOf(name: string, resolver: string, signal: Cancellation): Promise<readonly string[]> {
     const records = await queryDns(resolver, signal, name, (server) => server.resolveTxt(name));
     return records.map((parts) => parts.join(''));
@@ -58,7 +58,7 @@ async function addressesOf(
   signal: Cancellation,
 ): Promise<readonly string[]> {
   if (resolver === '') {
-    // The system's resolver also knows local names, for example from its hosts file.
+    // The system's resolver is used here, because it also knows local names, for example from its hosts file.
     const found = await lookup(host, { all: true }).catch((error: unknown) => {
       throw unknownName(host, error);
     });
@@ -79,14 +79,14 @@ async function queryDns<T>(
   resolver: string,
   signal: Cancellation,
   name: string,
-  ask: (server: Resolver) => Promise<T>,
+  query: (server: Resolver) => Promise<T>,
 ): Promise<T> {
   const server = new Resolver({ timeout: LOOK_UP_MS / 2, tries: 2 });
   if (resolver !== '') server.setServers([resolver]);
   const cancel = () => server.cancel();
   signal.addEventListener('abort', cancel, { once: true });
   try {
-    return await ask(server);
+    return await query(server);
   } catch (error) {
     throw unknownName(name, error);
   } finally {

@@ -16,17 +16,17 @@ import { readSignedMessage } from './signed-message.ts';
 
 /** The response to an ACME client. */
 export interface AcmeReply {
-  /** 200 by default. */
+  /** The HTTP status; 200 by default. */
   readonly status?: number;
   readonly json?: object;
-  /** Instead of JSON. */
+  /** A body of another media type than JSON. */
   readonly text?: { readonly type: string; readonly body: string };
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** The fields that all ACME operations share. */
 export interface AsSent extends DirectoryRef {
-  /** The ids from the URL. */
+  /** The ids of the requested object, from the URL. */
   readonly id: string;
   readonly part: string;
   readonly jws: Uint8Array;
@@ -36,19 +36,18 @@ export interface AsSent extends DirectoryRef {
 interface SignedRequest {
   readonly directory: Directory;
   readonly sender: Sender;
-  /** The URL of the request. */
   readonly url: string;
   readonly id: string;
   readonly part: string;
   readonly nowMs: number;
 }
 
-/** A request that only reads, so any node can answer it. */
-export interface AcmeQuestion extends SignedRequest {
+/** A signed ACME request that only reads, so any node can answer it. */
+export interface AcmeReadRequest extends SignedRequest {
   readonly at: ReadContext & ReadIn;
 }
 
-/** A request that may write. */
+/** A signed ACME request that may write, so the leader answers it. */
 export interface AcmeRequest extends SignedRequest {
   readonly mount: MountRef;
   readonly random: Random;
@@ -57,13 +56,13 @@ export interface AcmeRequest extends SignedRequest {
   readonly place: string;
   /** The group of addresses that share a rate limit. */
   readonly address: string;
-  /** For work that needs more than a transaction, such as signing. */
+  /** The procedure's context, for work that needs more than a transaction, such as signing. */
   readonly procedure: ProcedureContext;
-  /** Fails if the sender's account is not valid any more. */
+  /** Runs a transaction, which fails if the sender's account is no longer valid. */
   transact<T>(run: (at: WriteIn) => T | Promise<T>): Promise<T>;
 }
 
-/** State that the leader has in memory for its clients. */
+/** The state that the leader holds in memory for ACME clients: used nonces and rate limits. */
 export interface Memory {
   readonly usedNonces: UsedNonces;
   readonly allowances: Allowances;
@@ -71,47 +70,47 @@ export interface Memory {
 
 type Answer = { status: number; type: string; headers: Record<string, string>; body: string };
 
-/** @param below the rest of the URL, after the directory's. */
-export async function answerQuestion(
+/** Verifies and answers a signed ACME request that only reads. `below` is its URL after the directory's. */
+export async function answerRead(
   c: ReadContext,
-  asked: AsSent,
+  request: AsSent,
   below: string,
-  answer: (question: AcmeQuestion) => AcmeReply | Promise<AcmeReply>,
+  answer: (request: AcmeReadRequest) => AcmeReply | Promise<AcmeReply>,
 ): Promise<Answer> {
   return await shown(c, (at) => {
-    const directory = openDirectory(c, asked);
+    const directory = openDirectory(c, request);
     at.directory = directory;
     const url = directory.base + below;
-    const sender = senderOf(c, readSignedMessage(asked.jws), { directory, url, nowMs: c.nowMs });
+    const sender = senderOf(c, readSignedMessage(request.jws), { directory, url, nowMs: c.nowMs });
     if (sender.fields !== undefined)
       throw new AcmeProblem('malformed', 'Nothing can be changed here: send an empty payload');
-    return answer({ ...asked, directory, sender, url, nowMs: c.nowMs, at: c });
+    return answer({ ...request, directory, sender, url, nowMs: c.nowMs, at: c });
   });
 }
 
-/** The same for requests without a signed message. */
+/** Answers an ACME request that needs no signed message. */
 export async function answerAnybody(
   c: ReadContext,
-  asked: DirectoryRef,
+  request: DirectoryRef,
   answer: (directory: Directory) => AcmeReply,
 ): Promise<Answer> {
   return await shown(c, (at) => {
-    at.directory = openDirectory(c, asked);
+    at.directory = openDirectory(c, request);
     return answer(at.directory);
   });
 }
 
 export async function answerRequest(
   c: ProcedureContext,
-  asked: AsSent,
+  input: AsSent,
   { below, memory }: { readonly below: string; readonly memory: Memory },
   answer: (request: AcmeRequest) => Promise<AcmeReply>,
 ): Promise<Answer> {
   const { mount, nowMs, random } = c;
   return await shown(c, async (at) => {
-    const message = readSignedMessage(asked.jws);
+    const message = readSignedMessage(input.jws);
     const { result } = await c.transact((storage) => {
-      const directory = openDirectory({ storage, mount }, asked);
+      const directory = openDirectory({ storage, mount }, input);
       at.directory = directory;
       const url = directory.base + below;
       return {
@@ -127,8 +126,8 @@ export async function answerRequest(
       directory,
       url,
       sender,
-      id: asked.id,
-      part: asked.part,
+      id: input.id,
+      part: input.part,
       nowMs,
       mount,
       random,
@@ -139,7 +138,7 @@ export async function answerRequest(
       async transact(run) {
         const done = await c.transact((storage) => {
           const writing = { storage, mount };
-          // The account may have been deactivated since.
+          // The account is checked in each transaction, because it may have been deactivated since the request began.
           if (account !== undefined) requireAccount(writing, directory, account.id);
           return run(writing);
         });
@@ -165,8 +164,8 @@ async function shown(
     const problem = problemOf(error);
     if (problem === undefined) throw error;
     reply = {
-      status: problem.told.status,
-      text: problemText(problem.told, problem.members),
+      status: problem.document.status,
+      text: problemText(problem.document, problem.members),
       headers: problem.headers,
     };
   }
@@ -195,7 +194,7 @@ export function answerOf(
 
 function problemOf(error: unknown): AcmeProblem | undefined {
   if (error instanceof AcmeProblem) return error;
-  // A refusal of the role or the issuer.
+  // A refusal by the role or the issuer becomes an ACME problem, too.
   if (hasCode(error, 'request.invalid') && error instanceof StrongroomError)
     return new AcmeProblem('malformed', error.message);
   return undefined;

@@ -19,14 +19,14 @@ import {
 } from './crl-state.ts';
 import { crlEntry, entriesIn, serialOfEntry, signList } from './signed-list.ts';
 
-/** The context of the leader's background jobs. */
+/** The parts of a background job's context that building a revocation list needs. */
 export interface CrlContext {
   readonly mount: MountRef;
   readonly nowMs: number;
   readonly transact: <T>(run: (storage: StorageTransaction) => T | Promise<T>) => Promise<T>;
 }
 
-/** Revocations that one transaction adds. */
+/** The most revocations that one transaction adds to a revocation list. */
 const REVOCATIONS_AT_ONCE = 500;
 
 /**
@@ -85,15 +85,15 @@ function wantedList(
   const { complete, delta, series } = state;
   const isOld = complete !== undefined && renewalOf(complete, config) <= nowMs;
   const isOther = complete?.series !== series.number;
-  const hasNews = complete !== undefined && complete.to !== series.bytes && !config.disable;
-  if (forced === 'complete' || isOld || isOther || (hasNews && !config.autoRebuild))
+  const hasNewEntries = complete !== undefined && complete.to !== series.bytes && !config.disable;
+  if (forced === 'complete' || isOld || isOther || (hasNewEntries && !config.autoRebuild))
     return 'complete';
   if (!config.enableDelta || !config.autoRebuild) return undefined;
   const isLate = delta === undefined || delta.thisUpdateMs + config.deltaRebuildIntervalMs <= nowMs;
   return isLate || forced === 'delta' ? 'delta' : undefined;
 }
 
-/** When the next list has to be made, so that clients never have an expired one. */
+/** Returns when a revocation list has to be rebuilt, so that clients never have an expired one. */
 function renewalOf({ thisUpdateMs, nextUpdateMs }: SignedList, config: CrlConfig): number {
   const lifeMs = nextUpdateMs - thisUpdateMs;
   return nextUpdateMs - Math.min(config.autoRebuildGracePeriodMs, lifeMs / 2);
@@ -106,7 +106,7 @@ function dueAt({ complete, delta }: CrlState, config: CrlConfig, nowMs: number):
     : Math.min(completeMs, delta.thisUpdateMs + config.deltaRebuildIntervalMs);
 }
 
-/** @returns false if another list was published in the meantime. */
+/** Stores a signed revocation list as the current one. @returns false if another list was published in the meantime. */
 async function publish(
   c: CrlContext,
   crlId: string,
@@ -158,7 +158,8 @@ async function appendNewRevocations(
   crlId: string,
   after: string | undefined,
 ): Promise<string | undefined> {
-  // Read in its own transaction, so that concurrent revocations don't conflict with the write.
+  // The pending revocations are listed in a separate transaction, so that concurrent revocations don't conflict with
+  // the write.
   const names = await c.transact((storage) =>
     someNames({ storage, mount: c.mount }, 'crlNews', [crlId], REVOCATIONS_AT_ONCE, after),
   );
@@ -184,7 +185,7 @@ const newRevocationKey = (at: ReadIn, crlId: string, serial: string) =>
   readRecord<Pick<RevocationRecord, 'revokedAtMs' | 'reason'>>(at, 'crlNews', [crlId, serial]);
 
 /**
- * Copies one part into the next series, without the entries that were cleaned up.
+ * Copies one part of a revocation list's entries into the next series, without those that were tidied up.
  * @returns whether there is more to copy.
  */
 async function copyPart(c: CrlContext, crlId: string): Promise<boolean> {

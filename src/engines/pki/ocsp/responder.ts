@@ -15,7 +15,7 @@ export interface StatusContext {
   readonly nowMs: number;
 }
 
-/** How long a signed response is reused while the status is the same. With a short validity, this is half of it. */
+/** The longest time that a signed OCSP response is reused. It is also limited to half of its validity. */
 const REUSE_MS_MAX = 3_600_000;
 const CACHED_ANSWERS_MAX = 10_000;
 const CACHED_ISSUERS_MAX = 1_000;
@@ -31,20 +31,20 @@ interface StoredAnswer {
  */
 export class OcspResponder {
   readonly #answers = new RecentCache<string, StoredAnswer>({ sizeMax: CACHED_ANSWERS_MAX });
-  /** Ids of issuers by the hashes in requests. */
+  /** Caches the ids of issuers by the hashes that OCSP requests name them with. */
   readonly #issuers = new RecentCache<string, string>({ sizeMax: CACHED_ISSUERS_MAX });
 
   async answer(c: StatusContext, request: Uint8Array): Promise<Uint8Array> {
     const { ocspDisable, ocspExpiryMs } = crlConfig(c);
     if (ocspDisable) return refusedResponse('unauthorized');
-    let asked: OcspRequest;
+    let requested: OcspRequest;
     try {
-      asked = readOcspRequest(request);
+      requested = readOcspRequest(request);
     } catch (error) {
       if (error instanceof RangeError) return refusedResponse('malformed');
       throw error;
     }
-    const [first] = asked.certificates;
+    const [first] = requested.certificates;
     const issuer = first && (await this.#issuerOf(c, first));
     // For an unknown issuer, the default issuer signs the status "unknown".
     const signer = issuer ?? issuerOfId(c, issuersConfig(c).defaultId);
@@ -52,7 +52,7 @@ export class OcspResponder {
     const key = keyId === undefined ? undefined : readKey(c, keyId)?.key;
     if (key === undefined || !usages.includes('ocsp-signing'))
       return refusedResponse('unauthorized');
-    const states = asked.certificates.map((id) => ({
+    const states = requested.certificates.map((id) => ({
       id: id.whole,
       state: stateOf(c, issuer, id),
     }));
@@ -63,12 +63,12 @@ export class OcspResponder {
           states,
           nowMs,
           nextUpdateMs: ocspExpiryMs === 0 ? undefined : nowMs + ocspExpiryMs,
-          nonce: asked.nonce,
+          nonce: requested.nonce,
         },
         key,
         signatureNamed(crlSignature),
       );
-    if (asked.nonce !== undefined) return await sign();
+    if (requested.nonce !== undefined) return await sign();
     const says = [hex(key.publicKey), crlSignature, ocspExpiryMs, ...states.map(shown)].join(' ');
     const stored = this.#answers.get(says);
     const reuseMs = Math.min(ocspExpiryMs === 0 ? REUSE_MS_MAX : ocspExpiryMs / 2, REUSE_MS_MAX);
@@ -98,7 +98,7 @@ const maySign = ({ record }: Issuer): boolean =>
 
 function isNamedBy({ certificate }: Issuer, id: CertificateId): boolean {
   const hash = (bytes: Uint8Array) => createHash(id.digest).update(bytes).digest();
-  // The key without the first byte of the bit string, which counts unused bits.
+  // The hash covers the public key without the first byte of its bit string, which counts unused bits.
   const key = derInside(certificate.publicKey)[1]?.content.subarray(1) ?? new Uint8Array();
   return (
     equalBytes(hash(certificate.subject), id.issuerNameHash) &&
@@ -109,7 +109,7 @@ function isNamedBy({ certificate }: Issuer, id: CertificateId): boolean {
 function stateOf(at: ReadIn, issuer: Issuer | undefined, id: CertificateId): SingleState['state'] {
   if (issuer === undefined || !isNamedBy(issuer, id)) return { kind: 'unknown' };
   const revocation = revocationOf(at, id.serial);
-  // Another issuer may have used the same serial number.
+  // A revocation only counts if it belongs to this issuer, because another issuer may have used the same serial number.
   if (revocation?.crlId !== issuer.record.crlId) return { kind: 'good' };
   return { kind: 'revoked', atMs: revocation.revokedAtMs, reason: revocation.reason };
 }

@@ -1,4 +1,5 @@
 import {
+  type AnswerOf,
   asDuty,
   changedFields,
   changeOf,
@@ -6,10 +7,10 @@ import {
   type Operation,
   revision,
 } from '../../../vault/index.ts';
-import { askForCrl } from '../crl/ask-for-crl.ts';
 import { buildCrl, type ListKind } from '../crl/build-crl.ts';
 import { type CrlConfig, crlConfig, crlConfigFields } from '../crl/crl-config.ts';
 import type { CrlFiles } from '../crl/crl-files.ts';
+import { scheduleCrl } from '../crl/schedule-crl.ts';
 import { failure, refused } from '../errors.ts';
 import { allIssuers, issuersConfig, requireIssuer } from '../issuers.ts';
 import { issuerRef, mount } from '../messages.ts';
@@ -36,11 +37,11 @@ export const putCrlConfig: Operation = defineOperation({
   response: { revision, ...crlConfigFields },
   run: {
     kind: 'write',
-    async handle(c, asked) {
-      const config = changedFields(crlConfigFields, asked, crlConfig(c));
+    async handle(c, request) {
+      const config = changedFields(crlConfigFields, request, crlConfig(c));
       requireSound(config);
       writeRecord(c, 'config', ['crl'], config);
-      await askForAll(c, c.nowMs);
+      await scheduleAll(c, c.nowMs);
       return config;
     },
   },
@@ -61,9 +62,9 @@ function requireSound(config: CrlConfig): void {
     throw refused('delta_rebuild_interval has to be from one second to less than expiry');
 }
 
-async function askForAll(at: WriteIn, nowMs: number): Promise<void> {
+async function scheduleAll(at: WriteIn, nowMs: number): Promise<void> {
   const crlIds = new Set((await allIssuers(at)).map(({ record }) => record.crlId));
-  for (const crlId of crlIds) askForCrl(at, crlId, nowMs, `config ${nowMs}`);
+  for (const crlId of crlIds) scheduleCrl(at, crlId, nowMs, `config ${nowMs}`);
 }
 
 const rotate = (kind: ListKind, about: Pick<Operation, 'name' | 'pathTemplate' | 'summary'>) =>
@@ -105,6 +106,12 @@ const FORMS: Readonly<Record<string, { readonly isDelta: boolean; readonly isPem
   'delta/pem': { isDelta: true, isPem: true },
 };
 
+const crlFile = {
+  revision,
+  type: { type: 'string', about: 'Its media type' },
+  body: { type: 'bytes', about: 'The list; empty: there is none' },
+} as const;
+
 /** The revocation list as a file. Any node can return it, because no key is needed. */
 export function readCrlFile(files: CrlFiles): Operation {
   return defineOperation({
@@ -113,10 +120,8 @@ export function readCrlFile(files: CrlFiles): Operation {
     pathTemplate: '{mount}/crl',
     http: {
       alsoAt: ['{mount}/issuer/{issuerRef}/crl/{format}', '{mount}/crl/{format}'],
-      rawAnswer: ({ type, body }: Readonly<Record<string, unknown>>) =>
-        (body as Uint8Array | undefined)?.length
-          ? { type: String(type), body: body as Uint8Array }
-          : { status: 204, type: 'application/pkix-crl' },
+      rawAnswer: ({ type = '', body }: AnswerOf<typeof crlFile>) =>
+        body?.length ? { type, body } : { status: 204, type: 'application/pkix-crl' },
     },
     capability: 'read',
     access: 'anonymous',
@@ -126,20 +131,16 @@ export function readCrlFile(files: CrlFiles): Operation {
       issuerRef,
       format: { type: 'string', max: 16, about: '"der" (default), "pem", "delta" or "delta/pem"' },
     },
-    response: {
-      revision,
-      type: { type: 'string', about: 'Its media type' },
-      body: { type: 'bytes', about: 'The list; empty: there is none' },
-    },
+    response: crlFile,
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const form = FORMS[asked.format];
+      async handle(c, request) {
+        const form = FORMS[request.format];
         if (form === undefined)
           throw failure('pki.not-found', 'Cannot find the file: there is no such form of a list');
-        const isDefault = asked.issuerRef === '' || asked.issuerRef === 'default';
+        const isDefault = request.issuerRef === '' || request.issuerRef === 'default';
         if (isDefault && issuersConfig(c).defaultId === '') return {};
-        const { crlId } = requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer').record;
+        const { crlId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
         const kind = form.isDelta ? 'delta' : 'complete';
         const file = await (form.isPem
           ? files.readPem(c, crlId, kind)
@@ -171,8 +172,8 @@ export const getCrl = (files: CrlFiles): readonly Operation[] =>
       response: { revision, crl: { type: 'string', about: 'In PEM; empty: there is none' } },
       run: {
         kind: 'read',
-        async handle(c, asked) {
-          const { crlId } = requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer').record;
+        async handle(c, request) {
+          const { crlId } = requireIssuer(c, request.issuerRef, 'pki.unknown-issuer').record;
           return { crl: (await files.readPem(c, crlId, kind))?.toString('latin1') ?? '' };
         },
       },

@@ -11,7 +11,7 @@ import {
   readRequestPem,
 } from '../../../x509/index.ts';
 import { certificateNames } from '../certificate-names.ts';
-import { refreshCrl } from '../crl/crl-duty.ts';
+import { refreshCrl } from '../crl/crl-job.ts';
 import { refused } from '../errors.ts';
 import { issueCertificate } from '../issue-certificate.ts';
 import { issuersConfig, requireIssuer } from '../issuers.ts';
@@ -27,11 +27,19 @@ import { requireRole } from '../roles.ts';
 import { folderOfHour, pathOfSerial, serialIn, shownSerial } from '../serial-number.ts';
 import { issuing } from './issue.ts';
 
-/** Certificates that one transaction reads while it looks for a device. */
-const LOOKED_AT = 500;
+/** The most certificates that one transaction reads while it searches for those of a device. */
+const READS_MAX = 500;
 
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
 const role = { type: 'string', max: 128, about: 'The role' } as const;
+
+export const enrollAnswer = {
+  revision,
+  certificate: { type: 'string', about: 'In PEM' },
+  bag,
+  serial: { type: 'string', httpName: 'serial_number', about: 'Its number, such as "4f:01:…"' },
+  endsAtMs: { type: 'uint64', about: 'When it ends' },
+} as const;
 
 /**
  * Issues a certificate to a device. A token that belongs to one device can only get certificates for that one: the
@@ -46,17 +54,11 @@ export const enroll: Operation = defineOperation({
   addsData: true,
   makesNew: true,
   request: { mount, role, csr },
-  response: {
-    revision,
-    certificate: { type: 'string', about: 'In PEM' },
-    bag,
-    serial: { type: 'string', httpName: 'serial_number', about: 'Its number, such as "4f:01:…"' },
-    endsAtMs: { type: 'uint64', about: 'When it ends' },
-  },
+  response: enrollAnswer,
   run: {
     kind: 'procedure',
-    async handle(c, asked) {
-      const request = readRequestPem(asked.csr);
+    async handle(c, input) {
+      const request = readRequestPem(input.csr);
       const [commonName = ''] = request.subjectParts.commonName ?? [];
       const { dns, emails, ips, uris, others } = request.altNames;
       if (others.length > 0)
@@ -69,7 +71,7 @@ export const enroll: Operation = defineOperation({
           return run(storage);
         }, options);
       const { result: rules } = await transact((storage) =>
-        requireRole({ storage, mount: c.mount }, asked.role),
+        requireRole({ storage, mount: c.mount }, input.role),
       );
       requireFitting(rules, request.key);
       const wanted = {
@@ -123,7 +125,8 @@ function presentCertificate(at: ReadAt, commonName: string, number: string) {
   const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));
   if (record === undefined) return undefined;
   const names = certificateNames(Buffer.from(record.certificate, 'base64'));
-  // A manufacturer chooses its own serial numbers, so the same number can belong to another device.
+  // The certificate must also have the device's name, because a manufacturer chooses its own serial numbers, and the
+  // same number can belong to another device.
   return names.includes(commonName) ? { names, issuedAtMs: record.issuedAtMs } : undefined;
 }
 
@@ -168,14 +171,14 @@ export const revokeDevice: Operation = defineOperation({
     kind: 'procedure',
     async handle(c, { name }) {
       if (name === '') throw refused('Say which device was lost: send name');
-      // First, so that the device can't renew a certificate during the search.
+      // The device is marked as lost first, so that it can't renew a certificate during the search.
       await c.transact((storage) => markLost({ storage, mount: c.mount }, name, c.nowMs));
       const serials: string[] = [];
       const lists = new Set<string>();
       for (let after = folderOfHour(c.nowMs); after !== ''; ) {
         const { result } = await c.transact(async (storage) => {
           const at = { storage, mount: c.mount, nowMs: c.nowMs };
-          const page = { after, limit: LOOKED_AT, last: folderOfHour(Number.MAX_SAFE_INTEGER) };
+          const page = { after, limit: READS_MAX, last: folderOfHour(Number.MAX_SAFE_INTEGER) };
           const { names, more } = await endingSerials(at, 'certificate', page);
           const found = names.flatMap((serial) => {
             const record = readRecord<CertificateRecord>(at, 'certificate', pathOfSerial(serial));

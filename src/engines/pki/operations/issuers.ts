@@ -1,8 +1,8 @@
-import { type Payload } from '../../../lib/index.ts';
 import {
   changedFields,
   changeOf,
   defineOperation,
+  type MessageOf,
   type MessageSpec,
   message,
   moreField,
@@ -13,7 +13,7 @@ import {
   type WriteContext,
 } from '../../../vault/index.ts';
 import { certificatePem, commonNamesIn } from '../../../x509/index.ts';
-import { askForCrl } from '../crl/ask-for-crl.ts';
+import { scheduleCrl } from '../crl/schedule-crl.ts';
 import { withoutEmptyTexts } from '../empty-texts.ts';
 import { refused } from '../errors.ts';
 import {
@@ -42,7 +42,8 @@ const listedIssuer = message('PkiListedIssuer', {
   endsAtMs: {
     type: 'uint64',
     httpName: 'expiration',
-    toHttp: (_: never, { endsAtMs }: Payload) => Math.floor(Number(endsAtMs) / 1000),
+    toHttp: (_: never, { endsAtMs = 0 }: { readonly endsAtMs?: number }) =>
+      Math.floor(endsAtMs / 1000),
     about: 'When its certificate expires',
   },
 });
@@ -63,9 +64,9 @@ export const listIssuers: Operation = defineOperation({
   },
   run: {
     kind: 'read',
-    async handle(c, asked) {
+    async handle(c, request) {
       const { defaultId } = issuersConfig(c);
-      const { names, more } = await c.storage.list(c.mount.area(kinds.issuer), [], pageOf(asked));
+      const { names, more } = await c.storage.list(c.mount.area(kinds.issuer), [], pageOf(request));
       const issuers = names.flatMap((id) => {
         const issuer = readIssuer(c, id);
         if (issuer === undefined) return [];
@@ -90,7 +91,7 @@ const settings = {
   ),
   usage: {
     type: { list: 'string' },
-    toHttp: (shown: never) => [...(shown as readonly string[])].sort().join(),
+    toHttp: (usages: readonly string[]) => usages.toSorted().join(),
     about: 'Its allowed uses: issuing-certificates, crl-signing, ocsp-signing, read-only',
   },
   manualChain: {
@@ -109,7 +110,7 @@ const settings = {
   },
 } as const satisfies MessageSpec;
 
-const usual = { leafNotAfterBehavior: 'err', usage: issuerUsages };
+const defaults = { leafNotAfterBehavior: 'err', usage: issuerUsages };
 
 const issuerAnswer = message(
   'PkiIssuer',
@@ -152,6 +153,7 @@ function shown(at: ReadIn, issuer: Issuer) {
   };
 }
 
+const changes = changeOf(settings);
 const face = { pathTemplate: '{mount}/issuer/{issuerRef}', engine: 'pki' } as const;
 
 export const getIssuer: Operation = defineOperation({
@@ -163,7 +165,7 @@ export const getIssuer: Operation = defineOperation({
   response: issuerAnswer,
   run: {
     kind: 'read',
-    handle: (c, asked) => shown(c, requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer')),
+    handle: (c, request) => shown(c, requireIssuer(c, request.issuerRef, 'pki.unknown-issuer')),
   },
 });
 
@@ -172,9 +174,9 @@ export const putIssuerSettings: Operation = defineOperation({
   name: 'pki.putIssuer',
   summary: 'Sets all settings of an issuer; omitted fields get their defaults',
   capability: 'update',
-  request: { mount, issuerRef, ...changeOf(settings) },
+  request: { mount, issuerRef, ...changes },
   response: issuerAnswer,
-  run: { kind: 'write', handle: (c, asked) => change(c, asked.issuerRef, asked, undefined) },
+  run: { kind: 'write', handle: (c, request) => change(c, request.issuerRef, request, undefined) },
 });
 
 export const patchIssuer: Operation = defineOperation({
@@ -182,9 +184,9 @@ export const patchIssuer: Operation = defineOperation({
   name: 'pki.patchIssuer',
   summary: 'Changes settings of an issuer; omitted fields keep their values',
   capability: 'patch',
-  request: { mount, issuerRef, ...changeOf(settings) },
+  request: { mount, issuerRef, ...changes },
   response: issuerAnswer,
-  run: { kind: 'write', handle: (c, asked) => change(c, asked.issuerRef, asked, settingsOf) },
+  run: { kind: 'write', handle: (c, request) => change(c, request.issuerRef, request, settingsOf) },
 });
 
 const LEAF_BEHAVIOR = ['err', 'truncate', 'permit'] as const;
@@ -192,11 +194,11 @@ const LEAF_BEHAVIOR = ['err', 'truncate', 'permit'] as const;
 async function change(
   c: WriteContext,
   ref: string,
-  asked: Payload,
+  request: MessageOf<typeof changes>,
   before: typeof settingsOf | undefined,
 ) {
   const { id, record } = requireIssuer(c, ref);
-  const wanted = withoutEmptyTexts(changedFields(settings, asked, before?.(record), usual));
+  const wanted = withoutEmptyTexts(changedFields(settings, request, before?.(record), defaults));
   const leafNotAfter = LEAF_BEHAVIOR.find((one) => one === wanted.leafNotAfterBehavior);
   if (leafNotAfter === undefined)
     throw refused('leaf_not_after_behavior can be err, truncate or permit');
@@ -224,7 +226,7 @@ async function change(
     ...(urls === undefined ? {} : { urls }),
   });
   await linkChains(c);
-  askForCrl(c, record.crlId, c.nowMs, `issuer ${c.nowMs}`);
+  scheduleCrl(c, record.crlId, c.nowMs, `issuer ${c.nowMs}`);
   return shown(c, requireIssuer(c, id));
 }
 
@@ -237,8 +239,8 @@ export const deleteIssuer: Operation = defineOperation({
   response: { revision, warnings },
   run: {
     kind: 'write',
-    async handle(c, asked) {
-      const found = findIssuer(c, asked.issuerRef);
+    async handle(c, request) {
+      const found = findIssuer(c, request.issuerRef);
       if (found === undefined) return {};
       const { id, record } = found;
       deleteRecord(c, 'issuer', [id]);
@@ -271,10 +273,10 @@ export const readIssuerJson: Operation = defineOperation({
   },
   run: {
     kind: 'read',
-    handle(c, asked) {
+    handle(c, request) {
       const { certificate, caChain, issuerId, issuerName } = shown(
         c,
-        requireIssuer(c, asked.issuerRef, 'pki.unknown-issuer'),
+        requireIssuer(c, request.issuerRef, 'pki.unknown-issuer'),
       );
       return { certificate, caChain, issuerId, issuerName };
     },

@@ -1,4 +1,5 @@
 import {
+  type AnswerOf,
   anyOrder,
   defineOperation,
   message,
@@ -59,10 +60,10 @@ export function getCertificate(files: CrlFiles): Operation {
     response: certificateAnswer,
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const ofDefault = await ofDefaultIssuer(c, asked.serial, files);
+      async handle(c, request) {
+        const ofDefault = await ofDefaultIssuer(c, request.serial, files);
         if (ofDefault !== undefined) return ofDefault;
-        const { number, der } = requireCertificate(c, asked.serial);
+        const { number, der } = requireCertificate(c, request.serial);
         return {
           certificate: certificatePem(der),
           revokedAtMs: revocationOf(c, number)?.revokedAtMs ?? 0,
@@ -72,7 +73,7 @@ export function getCertificate(files: CrlFiles): Operation {
   });
 }
 
-/** Some names in place of a serial number return the default issuer's certificate, chain or revocation list. */
+/** Returns the default issuer's certificate, chain or revocation list for a special name in place of a serial. */
 async function ofDefaultIssuer(at: ReadIn, name: string, files: CrlFiles) {
   if (!['ca', 'ca_chain', 'crl', 'delta-crl'].includes(name)) return undefined;
   const issuer = requireIssuer(at, 'default');
@@ -86,17 +87,15 @@ async function ofDefaultIssuer(at: ReadIn, name: string, files: CrlFiles) {
   return { certificate: list.toString('latin1') };
 }
 
-/** A whole file, for programs that don't know this API. */
+/** The response with a certificate or list as a plain file, for programs that don't know this API. */
 const file = {
   revision,
   type: { type: 'string', about: 'Its media type' },
   body: { type: 'bytes', about: 'The content' },
 } as const;
 const fileForm = {
-  rawAnswer: ({ type, body }: Readonly<Record<string, unknown>>) =>
-    (body as Uint8Array | undefined)?.length
-      ? { type: String(type), body: body as Uint8Array }
-      : { status: 204, type: typeof type === 'string' ? type : DER },
+  rawAnswer: ({ type = DER, body }: AnswerOf<typeof file>) =>
+    body?.length ? { type, body } : { status: 204, type },
 };
 const DER = 'application/pkix-cert';
 const PEM = 'application/pem-certificate-chain';
@@ -104,7 +103,10 @@ const PEM = 'application/pem-certificate-chain';
 function certificateFile(der: Uint8Array, format: string) {
   if (format === '' || format === 'der') return { type: DER, body: der };
   if (format === 'pem') return { type: PEM, body: Buffer.from(certificatePem(der)) };
-  throw failure('pki.not-found', 'Cannot find the file: a certificate is there as "der" and "pem"');
+  throw failure(
+    'pki.not-found',
+    'Cannot find the file: a certificate is available as "der" and "pem"',
+  );
 }
 
 const format = { type: 'string', max: 16, about: '"der" (default) or "pem"' } as const;
@@ -121,9 +123,9 @@ export const readCertificateFile: Operation = defineOperation({
   response: file,
   run: {
     kind: 'read',
-    handle(c, asked) {
-      if (asked.serial === 'ca') return issuerFile(c, 'default', asked.format);
-      return certificateFile(requireCertificate(c, asked.serial).der, asked.format);
+    handle(c, request) {
+      if (request.serial === 'ca') return issuerFile(c, 'default', request.format);
+      return certificateFile(requireCertificate(c, request.serial).der, request.format);
     },
   },
 });
@@ -145,7 +147,7 @@ export const readAuthorityFile: Operation = defineOperation({
     format,
   },
   response: file,
-  run: { kind: 'read', handle: (c, asked) => issuerFile(c, asked.issuerRef, asked.format) },
+  run: { kind: 'read', handle: (c, request) => issuerFile(c, request.issuerRef, request.format) },
 });
 
 export const readChainFile: Operation = defineOperation({
@@ -163,13 +165,13 @@ export const readChainFile: Operation = defineOperation({
     handle(c) {
       if (issuersConfig(c).defaultId === '') return {};
       const chain = chainOf(c, requireIssuer(c, 'default')).map(certificatePem);
-      // The media type is the same as Vault's, although the body is text.
+      // The chain has the DER media type as in Vault, although its body is PEM.
       return { type: DER, body: Buffer.from(chain.join('\n')) };
     },
   },
 });
 
-/** Empty if the mount has no issuer yet, because clients use this to check for one. */
+/** Returns an issuer's certificate as a file. Without an issuer it is empty, which clients use as a check. */
 function issuerFile(at: ReadIn, ref: string, form: string) {
   const isDefault = ref === '' || ref === 'default';
   if (isDefault && issuersConfig(at).defaultId === '') return { type: form === 'pem' ? PEM : DER };
@@ -216,9 +218,9 @@ function listing(
     },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const after = asked.after === '' ? '' : (serialIn(asked.after) ?? asked.after);
-        const { names, more } = await listedSerials(c, kind, pageOf({ ...asked, after }));
+      async handle(c, request) {
+        const after = request.after === '' ? '' : (serialIn(request.after) ?? request.after);
+        const { names, more } = await listedSerials(c, kind, pageOf({ ...request, after }));
         return { keys: names.map(shownSerial), more };
       },
     },

@@ -1,5 +1,5 @@
 import { defineOperation, type Operation, revision } from '../../../vault/index.ts';
-import { refreshCrl } from '../crl/crl-duty.ts';
+import { refreshCrl } from '../crl/crl-job.ts';
 import { allIssuers, hasSigned, requireIssuer } from '../issuers.ts';
 import { issuerRef, mount } from '../messages.ts';
 import { writeRecord } from '../mount-records.ts';
@@ -25,11 +25,11 @@ export const revokeIssuer: Operation = defineOperation({
   },
   run: {
     kind: 'procedure',
-    async handle(c, asked) {
+    async handle(c, request) {
       const { result } = await c.transact(
         async (storage) => {
           const at = { storage, mount: c.mount, nowMs: c.nowMs };
-          const issuer = requireIssuer(at, asked.issuerRef);
+          const issuer = requireIssuer(at, request.issuerRef);
           const { serial, notAfterMs } = issuer.certificate;
           const above = (await allIssuers(at)).find(
             (one) => one.record.crlId !== issuer.record.crlId && hasSigned(one, issuer),
@@ -38,15 +38,16 @@ export const revokeIssuer: Operation = defineOperation({
           const usages = issuer.record.usages.filter((one) => one !== 'issuing-certificates');
           const revokedAtMs = issuer.record.revokedAtMs ?? c.nowMs;
           writeRecord(at, 'issuer', [issuer.id], { ...issuer.record, usages, revokedAtMs });
-          // A root could only be on its own revocation list, which nobody would trust after the revocation.
+          // A revoked root is put on no revocation list, because it could only be on its own, which nobody would trust
+          // any more.
           if (crlId !== undefined) revoke(at, { serial, crlId, notAfterMs });
           return { issuerId: issuer.id, revokedAtMs, crlId };
         },
         { answer: ({ issuerId, revokedAtMs }) => ({ issuerId, revokedAtMs }) },
       );
-      const { crlId, ...told } = result;
+      const { crlId, ...response } = result;
       if (crlId !== undefined) await refreshCrl(c, crlId);
-      return told;
+      return response;
     },
   },
 });

@@ -24,7 +24,7 @@ import { allIssuers } from '../issuers.ts';
 import { readRecord } from '../mount-records.ts';
 import type { CertificateRecord } from '../records.ts';
 import { pathOfSerial, serialIn } from '../serial-number.ts';
-import { formerAnswer, transactionOf } from './answers.ts';
+import { earlierAnswer, transactionOf } from './answers.ts';
 import { type RegistrationKey, registrationKeys, signerOf } from './authority.ts';
 import { challengeIn, enrollDevice, Refusal } from './enroll-device.ts';
 import type { ScepConfig } from './scep-config.ts';
@@ -35,7 +35,7 @@ import {
   type ScepRequest,
 } from './scep-message.ts';
 
-export interface ScepQuestion {
+export interface ScepCall {
   readonly role: string;
   readonly issuerId: string;
   readonly config: ScepConfig;
@@ -44,7 +44,7 @@ export interface ScepQuestion {
 }
 
 export interface ScepAnswer {
-  /** In DER. */
+  /** The SCEP response, in DER. */
   readonly message: Uint8Array;
   /** Why the request failed; "" if it didn't. */
   readonly failure: string;
@@ -54,15 +54,15 @@ export interface ScepAnswer {
  * Answers a message of a SCEP client (RFC 8894 3.3).
  * @throws StrongroomError `request.invalid` for other data, and errors after which the client should retry.
  */
-export async function answerMessage(c: ProcedureContext, asked: ScepQuestion): Promise<ScepAnswer> {
-  const request = requestIn(asked.message);
-  const keys = await registrationKeys(asDuty(c, c.mount), asked.issuerId);
-  const { allowedDigestAlgorithms } = asked.config;
+export async function answerMessage(c: ProcedureContext, input: ScepCall): Promise<ScepAnswer> {
+  const request = requestIn(input.message);
+  const keys = await registrationKeys(asDuty(c, c.mount), input.issuerId);
+  const { allowedDigestAlgorithms } = input.config;
   const digest = request.message.digest ?? 'sha-256';
   const answerDigest: DigestName = allowedDigestAlgorithms.includes(digest) ? digest : 'sha-256';
   const opened = openedBy(keys, request);
   try {
-    const content = await contentFor(c, asked, request, opened);
+    const content = await contentFor(c, input, request, opened);
     const [certificate] = request.message.certificates;
     const key = readPublicKey(readCertificate(certificate).publicKey);
     const encrypted = encryptMessage(content, { certificate, key }, opened.cipher);
@@ -92,7 +92,7 @@ function requestIn(message: Uint8Array): ScepRequest {
 }
 
 interface Opened {
-  /** The key that the client knows, which signs the answer. */
+  /** The registration key that the client knows, which signs the response. */
   readonly key: RegistrationKey;
   readonly encrypted: EncryptedMessage | undefined;
   readonly cipher: CipherName;
@@ -119,12 +119,12 @@ function openedBy(
 /** The content of the response, before it is encrypted. @throws Refusal */
 async function contentFor(
   c: ProcedureContext,
-  asked: ScepQuestion,
+  input: ScepCall,
   request: ScepRequest,
   { key, encrypted }: Opened,
 ): Promise<Uint8Array> {
   const { message, type } = request;
-  const { config } = asked;
+  const { config } = input;
   requireAllowed('digest', message.digest, config.allowedDigestAlgorithms);
   requireRsa(message.certificates[0]);
   if (!message.isSigned()) throw new Refusal('badMessageCheck', 'The signature is wrong');
@@ -135,9 +135,9 @@ async function contentFor(
     );
   requireAllowed('cipher', encrypted.cipher, config.allowedEncryptionAlgorithms);
   const data = readData(encrypted, key, type);
-  if (data.kind === 'lookup') return await lookedUp(c, asked, request, data.named);
+  if (data.kind === 'lookup') return await lookUp(c, input, request, data.named);
   const { csr, challenge } = data;
-  const { role } = asked;
+  const { role } = input;
   return certificateBag([await enrollDevice(c, { role, config, request, csr, challenge })]);
 }
 
@@ -151,7 +151,7 @@ function requireAllowed(what: string, name: string | undefined, allowed: readonl
 
 const RSA_BITS_MIN = 2048;
 
-/** The answer is encrypted for this key. */
+/** Requires the client's certificate to have an RSA key, because the response is encrypted for it. */
 function requireRsa(certificate: Uint8Array): void {
   try {
     const key = readPublicKey(readCertificate(certificate).publicKey);
@@ -176,7 +176,11 @@ const enrolling: ReadonlySet<number> = new Set([
   messageTypes.update,
 ]);
 
-/** Every problem with the encrypted part has the same error, for the reason in `decryptMessage`. @throws Refusal */
+/**
+ * Decrypts the content of a SCEP request. Every problem causes the same error, so that an attacker learns nothing about
+ * the padding (see `decryptMessage`).
+ * @throws Refusal
+ */
 function readData(encrypted: EncryptedMessage, key: RegistrationKey, type: number): Data {
   try {
     const value = firstValue(decryptMessage(encrypted, key));
@@ -192,17 +196,18 @@ function readData(encrypted: EncryptedMessage, key: RegistrationKey, type: numbe
   }
 }
 
-/** @throws Refusal */
-async function lookedUp(
+/** Finds the certificate or revocation list that a SCEP client requests. @throws Refusal */
+async function lookUp(
   c: ProcedureContext,
-  { role, crlFiles }: ScepQuestion,
+  { role, crlFiles }: ScepCall,
   request: ScepRequest,
   [issuer, other]: readonly [DerValue, DerValue],
 ): Promise<Uint8Array> {
   const { type } = request;
   let found: Uint8Array | undefined;
   if (type === messageTypes.poll) {
-    const certificate = (await formerAnswer(c, transactionOf(role, request), request))?.certificate;
+    const certificate = (await earlierAnswer(c, transactionOf(role, request), request))
+      ?.certificate;
     found = certificate && certificateBag([certificate]);
   } else if (type === messageTypes.certificate || type === messageTypes.revocations) {
     const { result } = await c.transact(async (storage) => {

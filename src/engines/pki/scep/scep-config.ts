@@ -9,12 +9,11 @@ import {
   revision,
   type StorageView,
 } from '../../../vault/index.ts';
+import { texts } from '../../common-fields.ts';
 import { refused } from '../errors.ts';
 import { mount } from '../messages.ts';
 import { type ReadIn, readRecord, writeRecord } from '../mount-records.ts';
 import { requireRole } from '../roles.ts';
-
-const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 
 const fields = {
   enabled: { type: 'bool', about: 'Whether SCEP clients are served' },
@@ -44,7 +43,7 @@ type StoredConfig = ScepConfig & { readonly updatedAtMs: number };
 const CIPHERS = ['aes128-cbc', 'aes256-cbc', '3des-cbc'];
 const DIGESTS = ['sha-256', 'sha-384', 'sha-512', 'sha-1'];
 
-const usual: StoredConfig = {
+const defaults: StoredConfig = {
   enabled: false,
   defaultPathPolicy: '',
   authenticators: '{}',
@@ -55,7 +54,7 @@ const usual: StoredConfig = {
 };
 
 export const scepConfig = (at: ReadIn): StoredConfig =>
-  readRecord<StoredConfig>(at, 'config', ['scep']) ?? usual;
+  readRecord<StoredConfig>(at, 'config', ['scep']) ?? defaults;
 
 const response = {
   revision,
@@ -63,7 +62,7 @@ const response = {
   updatedAtMs: { type: 'uint64', httpName: 'last_updated', about: 'When it was last changed' },
 } as const;
 
-/** Settings of Vault Enterprise that have one possible value here. */
+/** SCEP settings of Vault Enterprise that have only one possible value here. */
 const http = {
   fixed: {
     external_validation: { is: {}, why: 'devices have a one-time code or a static challenge' },
@@ -94,8 +93,8 @@ export const scepConfigOperations: readonly Operation[] = [
     response,
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const changed = changedFields(fields, asked, scepConfig(c));
+      async handle(c, request) {
+        const changed = changedFields(fields, request, scepConfig(c));
         const config: StoredConfig = { ...changed, updatedAtMs: c.nowMs };
         const role = defaultRoleOf(config);
         if (role !== undefined) requireRole(c, role);
@@ -110,10 +109,7 @@ export const scepConfigOperations: readonly Operation[] = [
   }),
 ];
 
-/**
- * The role of requests that name none.
- * @throws StrongroomError `request.invalid`
- */
+/** Returns the role for SCEP requests that name none. @throws StrongroomError `request.invalid` */
 export function defaultRoleOf({ defaultPathPolicy }: ScepConfig): string | undefined {
   if (defaultPathPolicy === '') return undefined;
   const role = /^role:(.+)$/s.exec(defaultPathPolicy)?.[1];
@@ -136,7 +132,7 @@ export type AuthenticatorType = keyof typeof types;
 export interface Authenticator {
   readonly type: AuthenticatorType;
   readonly accessor: string;
-  /** "": any that fits. */
+  /** The auth method's role for logins of devices; "": any that fits. */
   readonly role: string;
 }
 
@@ -150,14 +146,14 @@ export function authenticatorsIn({
   } catch {
     throw refused('authenticators is no JSON');
   }
-  return Object.entries(parsed ?? {}).map(([type, given]) => {
+  return Object.entries(parsed ?? {}).map(([type, settings]) => {
     if (type !== 'cert' && type !== 'scep')
       throw refused(`authenticators can have "cert" and "scep", and not ${JSON.stringify(type)}`);
     const {
       accessor,
       [types[type]]: role = '',
       ...others
-    } = (given ?? {}) as Readonly<Record<string, unknown>>;
+    } = (settings ?? {}) as Readonly<Record<string, unknown>>;
     const [unknown] = Object.keys(others);
     if (typeof accessor !== 'string' || typeof role !== 'string' || unknown !== undefined)
       throw refused(`authenticators.${type} needs an accessor, and can have ${types[type]}`);

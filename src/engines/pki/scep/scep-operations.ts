@@ -1,6 +1,6 @@
-import type { Payload } from '../../../lib/index.ts';
 import {
   defineOperation,
+  type MessageOf,
   type Operation,
   type Plugin,
   type ProcedureContext,
@@ -15,7 +15,7 @@ import { kinds } from '../records.ts';
 import { requireRole } from '../roles.ts';
 import { defaultRoleOf, type ScepConfig, scepConfig, scepConfigOperations } from './scep-config.ts';
 
-/** A request with a key of 4096 bits and a chain of certificates has a fifth of this. */
+/** The maximum size of a SCEP message: five times that of a request with a 4096-bit key and a chain. */
 const MESSAGE_BYTES_MAX = 48 * 1024;
 
 const role = {
@@ -30,9 +30,9 @@ const answer = {
   failure: { type: 'string', about: 'Why a message failed; empty: it did not' },
 } as const;
 
-const rawAnswer = ({ type, body }: Payload) => ({ type: String(type), body: body as Uint8Array });
+const rawAnswer = ({ type, body }: MessageOf<typeof answer>) => ({ type, body });
 
-/** Devices add different endings to the address that people type. */
+/** The endings that devices add to the SCEP address that people type. */
 const ENDINGS = ['', '/pkiclient.exe', '/cgi-bin/pkiclient.exe'];
 const [pathTemplate = '', ...alsoAt] = ['{mount}/scep', '{mount}/roles/{role}/scep'].flatMap(
   (path) => ENDINGS.map((ending) => `${path}${ending}`),
@@ -43,8 +43,8 @@ const shared = {
   access: 'anonymous',
   pathTemplate,
   alsoInPath: ['role'],
-  policyPath: (asked: { readonly mount: string; readonly role: string }) =>
-    asked.role === '' ? `${asked.mount}/scep` : `${asked.mount}/roles/${asked.role}/scep`,
+  policyPath: (request: { readonly mount: string; readonly role: string }) =>
+    request.role === '' ? `${request.mount}/scep` : `${request.mount}/roles/${request.role}/scep`,
   response: answer,
 } as const;
 
@@ -53,11 +53,11 @@ const shared = {
  * loaded with the first request.
  */
 export function scepOperations(crlFiles: CrlFiles): readonly Operation[] {
-  const answerTo = async (c: ProcedureContext, place: Place, message: Uint8Array) => {
+  const answerTo = async (c: ProcedureContext, target: ScepTarget, message: Uint8Array) => {
     if (message.length > MESSAGE_BYTES_MAX)
       throw refused(`A SCEP message has ${MESSAGE_BYTES_MAX} bytes at most`);
     const { answerMessage } = await import('./answer-message.ts');
-    const answered = await answerMessage(c, { ...place, message, crlFiles });
+    const answered = await answerMessage(c, { ...target, message, crlFiles });
     return {
       type: 'application/x-pki-message',
       body: answered.message,
@@ -89,20 +89,20 @@ export function scepOperations(crlFiles: CrlFiles): readonly Operation[] {
       },
       run: {
         kind: 'procedure',
-        async handle(c, asked) {
-          const place = await placeOf(c, asked.role);
-          if (asked.operation === 'GetCACaps')
-            return { type: 'text/plain', body: Buffer.from(capabilitiesOf(place.config)) };
-          if (asked.operation === 'GetCACert') {
+        async handle(c, request) {
+          const target = await targetOf(c, request.role);
+          if (request.operation === 'GetCACaps')
+            return { type: 'text/plain', body: Buffer.from(capabilitiesOf(target.config)) };
+          if (request.operation === 'GetCACert') {
             const { authoritiesFor } = await import('./answer-message.ts');
-            const body = await authoritiesFor(c, place.issuerId, place.chain);
+            const body = await authoritiesFor(c, target.issuerId, target.chain);
             return { type: 'application/x-x509-ca-ra-cert', body };
           }
-          if (asked.operation !== 'PKIOperation')
+          if (request.operation !== 'PKIOperation')
             throw refused('Send operation=GetCACaps, GetCACert or PKIOperation');
-          // Some clients don't encode "+", which is a space in a query.
-          const message = Buffer.from(asked.message.replaceAll(' ', '+'), 'base64');
-          return await answerTo(c, place, message);
+          // Spaces in the base64 become "+" again, because some clients don't encode that character in the query.
+          const message = Buffer.from(request.message.replaceAll(' ', '+'), 'base64');
+          return await answerTo(c, target, message);
         },
       },
     }),
@@ -120,13 +120,13 @@ export function scepOperations(crlFiles: CrlFiles): readonly Operation[] {
       },
       run: {
         kind: 'procedure',
-        handle: async (c, asked) => answerTo(c, await placeOf(c, asked.role), asked.message),
+        handle: async (c, request) => answerTo(c, await targetOf(c, request.role), request.message),
       },
     }),
   ];
 }
 
-interface Place {
+interface ScepTarget {
   readonly role: string;
   readonly config: ScepConfig;
   readonly issuerId: string;
@@ -134,14 +134,17 @@ interface Place {
   readonly chain: readonly Uint8Array[];
 }
 
-/** @throws StrongroomError `pki.not-found` if SCEP is off, `request.invalid` */
-async function placeOf(c: ProcedureContext, asked: string): Promise<Place> {
+/**
+ * Reads the configuration, role and issuer that a SCEP request uses.
+ * @throws StrongroomError `pki.not-found` if SCEP is off, `request.invalid`
+ */
+async function targetOf(c: ProcedureContext, requested: string): Promise<ScepTarget> {
   const { result } = await c.transact((storage) => {
     const at = { storage, mount: c.mount };
     const config = scepConfig(at);
     if (!config.enabled)
       throw failure('pki.not-found', 'SCEP is off here: set enabled at config/scep');
-    const name = asked || defaultRoleOf(config);
+    const name = requested || defaultRoleOf(config);
     if (name === undefined)
       throw refused('Name a role in the address, such as pki/roles/ROLE/scep');
     const { issuerRef } = requireRole(at, name);
@@ -152,7 +155,7 @@ async function placeOf(c: ProcedureContext, asked: string): Promise<Place> {
   return result;
 }
 
-/** What clients may use (RFC 8894 3.5.2). */
+/** Lists the features that SCEP clients may use (GetCACaps, RFC 8894 3.5.2). */
 function capabilitiesOf({
   allowedEncryptionAlgorithms: ciphers,
   allowedDigestAlgorithms: digests,
@@ -165,7 +168,7 @@ function capabilitiesOf({
     ['Renewal', true],
     ['SHA-1', digests.includes('sha-1')],
     ['SHA-256', digests.includes('sha-256')],
-    // The RFC doesn't name it, but strongSwan 5.9 needs it to recognize the others.
+    // SHA-384 is not in the RFC, but strongSwan 5.9 needs it to recognize the other digests.
     ['SHA-384', digests.includes('sha-384')],
     ['SHA-512', digests.includes('sha-512')],
     ['SCEPStandard', hasAes && digests.includes('sha-256')],

@@ -1,11 +1,11 @@
 import type { MessageOf, MessageSpec } from '../../../vault/index.ts';
+import { flag } from '../../common-fields.ts';
 import { shortDuration } from '../crl/crl-config.ts';
 import { type ReadIn, readRecord } from '../mount-records.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
-const flag = (about: string) => ({ type: 'bool', about }) as const;
 const duration = (about: string) => ({ type: 'uint64', about }) as const;
 
 /** The kinds of records to clean up, and how long they are stored after their end. */
@@ -24,7 +24,7 @@ export const tidyFields = {
 
 export type TidyOptions = MessageOf<typeof tidyFields>;
 
-export const usualTidy: Partial<TidyOptions> = {
+export const tidyDefaults: Partial<TidyOptions> = {
   safetyBufferMs: 3 * DAY_MS,
   revokedSafetyBufferMs: 3 * DAY_MS,
   issuerSafetyBufferMs: 365 * DAY_MS,
@@ -38,9 +38,12 @@ export const autoTidyFields = {
 
 export type AutoTidy = MessageOf<typeof autoTidyFields>;
 
-export const usualAutoTidy: Partial<AutoTidy> = { ...usualTidy, intervalDurationMs: 12 * HOUR_MS };
+export const autoTidyDefaults: Partial<AutoTidy> = {
+  ...tidyDefaults,
+  intervalDurationMs: 12 * HOUR_MS,
+};
 
-/** The progress of the current run, or the result of the last one. */
+/** The progress of the current tidy run, or the result of the last one. */
 export interface TidyStatus {
   readonly options: TidyOptions;
   readonly state: 'Running' | 'Finished' | 'Cancelled';

@@ -4,8 +4,8 @@ import { can, cipherOf, DEFAULT_TYPE, type KeyType, keyTypes } from './key-type.
 
 const HOUR_MS = 3_600_000;
 
-/** Settings of a new key, whether it is created here or imported. */
-export const madeWith = {
+/** The request fields for the settings of a new key, whether it is created here or imported. */
+export const keySettingFields = {
   type: { type: 'string', max: 32, about: `"${keyTypes.join('", "')}"; ${DEFAULT_TYPE} if empty` },
   derived: { type: 'bool', about: 'Derive a different key for each context' },
   exportable: { type: 'bool', about: "Allow export; this can't be undone" },
@@ -29,27 +29,27 @@ export interface RequestedKey {
  * The record of a requested key, without versions yet.
  * @throws StrongroomError `request.invalid` for settings that contradict each other.
  */
-export function newKeyRecord(asked: RequestedKey, keySize = 0): KeyRecord {
-  const type = keyTypes.find((one) => one === (asked.type || DEFAULT_TYPE));
-  if (type === undefined) throw invalid(`there is no type ${JSON.stringify(asked.type)}`);
-  requireSense(type, asked, keySize);
-  requirePeriod(asked.autoRotatePeriodMs);
+export function newKeyRecord(request: RequestedKey, keySize = 0): KeyRecord {
+  const type = keyTypes.find((one) => one === (request.type || DEFAULT_TYPE));
+  if (type === undefined) throw invalid(`there is no type ${JSON.stringify(request.type)}`);
+  requireSense(type, request, keySize);
+  requirePeriod(request.autoRotatePeriodMs);
   return {
     type,
     latest: 0,
     latestAtMs: 0,
     minDecryption: 1,
-    ...(asked.derived && { isDerived: true }),
-    ...(asked.convergentEncryption === true && { isConvergent: true }),
-    ...(asked.exportable && { isExportable: true }),
-    ...(asked.allowPlaintextBackup && { mayBackUp: true }),
-    ...(asked.autoRotatePeriodMs > 0 && { rotateMs: asked.autoRotatePeriodMs }),
+    ...(request.derived && { isDerived: true }),
+    ...(request.convergentEncryption === true && { isConvergent: true }),
+    ...(request.exportable && { isExportable: true }),
+    ...(request.allowPlaintextBackup && { mayBackUp: true }),
+    ...(request.autoRotatePeriodMs > 0 && { rotateMs: request.autoRotatePeriodMs }),
     ...(type === 'hmac' && { keyBytes: keySize || 32 }),
   };
 }
 
-function requireSense(type: KeyType, asked: RequestedKey, keySize: number): void {
-  const { derived, convergentEncryption: isConvergent = false } = asked;
+function requireSense(type: KeyType, request: RequestedKey, keySize: number): void {
+  const { derived, convergentEncryption: isConvergent = false } = request;
   if (derived && !can.derive(type)) throw invalid(`keys of the type ${type} cannot be derived`);
   if (isConvergent && !derived)
     throw invalid('convergent encryption requires derivation to be enabled');
@@ -64,13 +64,13 @@ export function requirePeriod(ms: number): void {
   if (ms > 0 && ms < HOUR_MS) throw invalid('"autoRotatePeriodMs" is less than an hour, and not 0');
 }
 
-/** Rejects settings that would have no effect. */
+/** Rejects settings that would have no effect for a key of this type. */
 export function requireEffect(key: KeyRecord): void {
   const { isManaged, isExportable, mayBackUp, rotateMs = 0 } = key;
   if (isManaged === true && (isExportable === true || mayBackUp === true))
     throw invalid('its private key never leaves the HSM, and so cannot be exported');
   if (rotateMs > 0 && !isRotatable(key))
-    throw invalid('its versions are made elsewhere, so it does not rotate by itself');
+    throw invalid('its versions are created outside the vault, so it does not rotate by itself');
 }
 
 /** Checks the length of an imported symmetric key. */

@@ -31,7 +31,7 @@ export class OpenKey {
     this.record = record;
   }
 
-  /** @throws StrongroomError `request.invalid` if there is no such version. */
+  /** Returns a version of the key, cached if possible. @throws StrongroomError `request.invalid` if it is missing. */
   version(c: InMount<Pick<StorageView, 'get'>>, name: string, number: number): OpenVersion {
     const open = this.#versions.get(number);
     if (open !== undefined) return open;
@@ -43,7 +43,7 @@ export class OpenKey {
   }
 }
 
-/** A single function, because the storage's cache uses it as a part of its key. */
+/** Parses a key's record. It must always be this same function, because the storage's cache is keyed by it. */
 const open = (bytes: Uint8Array): OpenKey => new OpenKey(decodeRecord<KeyRecord>(bytes));
 
 export function readKey(
@@ -76,14 +76,17 @@ export class OpenVersion {
     this.#record = record;
   }
 
-  /** @throws StrongroomError `request.invalid` if the key needs a context and there is none. */
+  /**
+   * Returns the key that encrypts for a context, which is derived if the key's settings say so.
+   * @throws StrongroomError `request.invalid` if the key needs a context and there is none.
+   */
   cipherKey(context: Uint8Array): CipherKey {
     if (this.#key.isDerived === true) return this.#derivedCipherKey(context);
     this.#cipherKey ??= { traits: this.#traits(), key: secretKey(this.#bytes()) };
     return this.#cipherKey;
   }
 
-  /** @throws StrongroomError `request.invalid` for a public key from a backup without an HMAC key. */
+  /** The version's key for HMACs. @throws StrongroomError for a restored public key that has none. */
   get hmacKey(): Buffer {
     const { key, hmacKey = key } = this.#record;
     if (hmacKey === undefined) throw invalid('this version has no key for HMACs');
@@ -96,7 +99,7 @@ export class OpenVersion {
     return this.#record.managedKey;
   }
 
-  /** Undefined if only the public key is stored. */
+  /** The version's private key; undefined if only the public key is stored. */
   get privateKey(): PrivateKey | undefined {
     this.#privateKey ??= openPrivateKey(this.#record);
     return this.#privateKey;
@@ -130,9 +133,11 @@ export class OpenVersion {
     const key = secretKey(bytes.subarray(0, keyBytes));
     const plain = bytes.subarray(keyBytes, keyBytes + 32);
     const withData = bytes.subarray(keyBytes + 32);
-    const made = isConvergent ? { traits, key, nonceKeys: { plain, withData } } : { traits, key };
-    this.#derived.set(id, made);
-    return made;
+    const cipherKey = isConvergent
+      ? { traits, key, nonceKeys: { plain, withData } }
+      : { traits, key };
+    this.#derived.set(id, cipherKey);
+    return cipherKey;
   }
 
   #traits() {

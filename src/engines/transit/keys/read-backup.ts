@@ -25,7 +25,7 @@ export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly
   const { policy, archived_keys: archived } = parsed(backup);
   const type = typeOf(policy);
   const { latest_version: latest, min_available_version: minAvailable } = policy;
-  if (policy.derived && policy.kdf !== HKDF) throw unusable('it derives keys in a way of old');
+  if (policy.derived && policy.kdf !== HKDF) throw unusable('it uses an obsolete key derivation');
   const first = Math.max(1, minAvailable);
   const versions: VersionRecord[] = [];
   for (let number = first; number <= latest; number++) {
@@ -33,7 +33,7 @@ export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly
     if (version === undefined) throw unusable(`version ${number} is missing`);
     const convergent = version.convergent_version || policy.convergent_version;
     if (policy.convergent_encryption && convergent !== CONVERGENT)
-      throw unusable('its convergent encryption is one of old, which is not safe');
+      throw unusable('its convergent encryption is an obsolete version, which is not safe');
     versions.push(versionOf(type, version));
     if (versions.length % atOnce(type) === 0) await nextTurn();
   }
@@ -42,7 +42,7 @@ export async function keyOfBackup(backup: string): Promise<WholeKey & { readonly
   return { name: policy.name, key: keyOf(type, policy, last), versions };
 }
 
-/** Versions after which other work gets a turn on the event loop. */
+/** How many versions of a key are checked before other work gets a turn on the event loop. */
 function atOnce(type: KeyType): number {
   return pairTypeOf(type) === undefined ? 256 : 1;
 }
@@ -51,10 +51,11 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
   const { latest_version: latest, min_available_version: minAvailable } = policy;
   const minDecryption = Math.max(1, minAvailable, policy.min_decryption_version);
   const minEncryption = policy.min_encryption_version;
-  // One more than the latest is allowed, because that one may have reached its limit of messages.
+  // `minEncryption` may be one more than the latest version, because that version may have reached its limit of
+  // messages.
   if (minDecryption > latest || minEncryption > latest + 1)
     throw unusable(`its settings name versions after its latest, which is ${latest}`);
-  const asked = {
+  const requested = {
     type,
     derived: policy.derived,
     convergentEncryption: policy.convergent_encryption,
@@ -64,7 +65,7 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
   };
   const { backup_info: backedUp } = policy;
   return {
-    ...newKeyRecord(asked, type === 'hmac' ? Buffer.from(last.key ?? '', 'base64').length : 0),
+    ...newKeyRecord(requested, type === 'hmac' ? Buffer.from(last.key ?? '', 'base64').length : 0),
     latest,
     latestAtMs: last.atMs,
     minDecryption,
@@ -77,7 +78,7 @@ function keyOf(type: KeyType, policy: Backup['policy'], last: VersionRecord): Ke
   };
 }
 
-/** Other servers write the year 1 for versions that were never created. */
+/** Parses a time in a backup. Other servers write the year 1 for versions that were never created. */
 function timeOf(text: string): number {
   return Math.max(0, Date.parse(text) || 0);
 }
@@ -85,18 +86,18 @@ function timeOf(text: string): number {
 function parsed(backup: string): Backup {
   try {
     const text = Buffer.from(backup, 'base64').toString();
-    // Quotes numbers that JavaScript can't represent exactly.
+    // Long numbers are put in quotes before parsing, because JavaScript can't represent them exactly.
     const json = text.replace(/([:[,]\s*)(\d{16,})(?=\s*[,\]}])/g, '$1"$2"');
     return backupForm.parse(JSON.parse(json));
   } catch {
-    // The message must not quote the text, because it may contain keys.
-    throw unusable('it is none, or was cut off or changed');
+    // The error must not quote the backup, because that contains keys.
+    throw unusable('it is not a backup, or was cut off or changed');
   }
 }
 
 /**
- * Vault and OpenBao use one number for two different types. An HMAC key can be recognized because `key` and `hmac_key`
- * are equal.
+ * Returns the type of a backup's key. Vault and OpenBao use one number for two different types. An HMAC key can be
+ * recognized because `key` and `hmac_key` are equal.
  */
 function typeOf({ type, keys }: Backup['policy']): KeyType {
   const named = typeNumbers[type];
@@ -136,7 +137,7 @@ function versionOf(type: KeyType, stored: StoredVersion): VersionRecord {
   return { ...common, key, publicKey };
 }
 
-/** Node only checks the format, so this checks that the numbers of a key belong together. @throws if they don't. */
+/** Opens a key pair from a backup. Throws if its numbers don't belong together, which Node doesn't check. */
 function openedPair(type: KeyType, stored: StoredVersion): KeyObject {
   if (type === 'ed25519') return openedEd25519(stored);
   return isRsa(type) ? openedRsa(stored) : openedEcdsa(type, stored);

@@ -46,18 +46,18 @@ export function decryptOperation(managed: ManagedKeys): Operation {
     response: { revision, ...opened, batchResults: resultsOf(result) },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const key = useKey(c, asked.name, managed);
+      async handle(c, request) {
+        const key = useKey(c, request.name, managed);
         const run = (one: Sealed) => {
           const opened = decryptWith(key, one);
           return opened instanceof Promise
             ? opened.then((bytes) => ({ plaintext: bytes }))
             : { plaintext: opened };
         };
-        if (asked.batchInput.length === 0) return run(asked);
+        if (request.batchInput.length === 0) return run(request);
         return {
           batchResults: await resultsOfItems(
-            asked.batchInput,
+            request.batchInput,
             { atOnce: key.usesAtOnce, signal: c.signal },
             run,
           ),
@@ -67,14 +67,17 @@ export function decryptOperation(managed: ManagedKeys): Operation {
   });
 }
 
-/** Returns a promise only for RSA keys, which are slower or in an HSM. @throws StrongroomError `request.invalid` */
-export function decryptWith(key: KeyInUse, asked: Sealed): Uint8Array | Promise<Uint8Array> {
-  if (asked.ciphertext === '') throw invalid('there is no "ciphertext"');
+/**
+ * Decrypts one item. It returns a promise only for RSA keys, which are slower or in an HSM.
+ * @throws StrongroomError `request.invalid`
+ */
+export function decryptWith(key: KeyInUse, request: Sealed): Uint8Array | Promise<Uint8Array> {
+  if (request.ciphertext === '') throw invalid('there is no "ciphertext"');
   key.require('encrypt');
-  const { version: number, bytes } = untagged(asked.ciphertext, 'ciphertext');
+  const { version: number, bytes } = untagged(request.ciphertext, 'ciphertext');
   const version = key.forReading(number);
   if (isRsa(key.record.type)) return decryptRsa(key.privateKey(version), bytes);
-  const opened = decrypt(version.cipherKey(asked.context), bytes, asked.associatedData);
+  const opened = decrypt(version.cipherKey(request.context), bytes, request.associatedData);
   if (opened === undefined) throw wrongCiphertext();
   return opened;
 }
@@ -83,7 +86,7 @@ async function decryptRsa(privateKey: PrivateKey, bytes: Uint8Array): Promise<Ui
   try {
     return await privateKey.decrypt(bytes, { hash: 'sha256' });
   } catch (error) {
-    // Errors of an HSM already have a clear message.
+    // Errors of an HSM are passed on unchanged, because they already have a clear message.
     if (error instanceof StrongroomError) throw error;
     throw wrongCiphertext();
   }

@@ -36,35 +36,35 @@ export function exportWrappedOperation(): Operation {
     },
     run: {
       kind: 'read',
-      handle(c, asked) {
-        const key = usable(keys.require(c, asked.name));
+      handle(c, request) {
+        const key = usable(keys.require(c, request.name));
         if (key.isExportable !== true)
           throw refused('export', 'private key material is not exportable');
-        const destination = useKey(c, asked.destination);
+        const destination = useKey(c, request.destination);
         if (!isRsa(destination.record.type))
           throw invalid('a key is wrapped for an RSA key, and the destination is another one');
         const target = destination.forMaking(0).version.publicKey;
-        const options = { hash: wrappingHash(asked.hash), random: c.random };
-        const shown = versionsRequested(key, asked.version).map((number) => {
-          const bytes = bytesToWrap(key, readVersion(c, asked.name, number)?.key);
+        const options = { hash: wrappingHash(request.hash), random: c.random };
+        const shown = versionsRequested(key, request.version).map((number) => {
+          const bytes = bytesToWrap(key, readVersion(c, request.name, number)?.key);
           try {
             return [number, wrappedFor(target, bytes, options).toString('base64')] as const;
           } finally {
             bytes.fill(0);
           }
         });
-        return { name: asked.name, type: key.type, keys: Object.fromEntries(shown) };
+        return { name: request.name, type: key.type, keys: Object.fromEntries(shown) };
       },
     },
   });
 }
 
-/** The format that an import expects: PKCS#8 for key pairs, and raw bytes for others. */
+/** Returns a key in the format that an import expects: PKCS#8 for key pairs, and raw bytes for others. */
 function bytesToWrap({ type }: KeyRecord, key: string | undefined): Buffer {
   if (key === undefined) throw invalid('only the public key of this version is here');
   const bytes = Buffer.from(key, 'base64');
   if (pairTypeOf(type) === undefined) return bytes;
-  // Keys from a backup may have a different encoding, so they are written again.
+  // The key pair is encoded again, because one from a backup may have a different encoding.
   const pair = createPrivateKey({ key: bytes, format: 'der', type: 'pkcs8' });
   bytes.fill(0);
   return pair.export({ type: 'pkcs8', format: 'der' });

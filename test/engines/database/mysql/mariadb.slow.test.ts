@@ -299,13 +299,13 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     await db.query("CREATE USER weak IDENTIFIED BY 'weak'");
     const weak = connection({ name: 'weak', username: 'weak', password: 'weak' });
     const { warnings } = await v.call('database.putConnection', weak);
-    expect(warnings).toEqual([expect.stringContaining('give it CREATE USER')]);
+    expect(warnings).toEqual([expect.stringContaining('grant it CREATE USER')]);
   });
 
   it('a wrong login or address is refused when the connection is written, without a password in the answer', async () => {
     const wrong = connection({ name: 'wrong', password: "it's wrong" });
     await expect(v.call('database.putConnection', wrong)).rejects.toThrow(
-      /error verifying connection: .*1045: the password of the connection does not hold/,
+      /error verifying connection: .*1045: the password of the connection is wrong/,
     );
     const away = { ...wrong, connectionUrl: 'root:secret@tcp(127.0.0.1:1)/' };
     await expect(v.call('database.putConnection', away)).rejects.toThrow(

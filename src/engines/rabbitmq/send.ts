@@ -1,25 +1,25 @@
-import { request as askPlain } from 'node:http';
-import { request as askSecure } from 'node:https';
+import { request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
 import { egressAgent } from '../../egress/index.ts';
 import type { Reach } from '../../lib/index.ts';
 
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
-interface Question {
+interface ManagementRequest {
   readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | undefined;
-  /** In PEM; "" for the system's CAs. */
+  /** The CA certificate of the broker in PEM; "" for the system's CAs. */
   readonly ca: string;
-  /** The addresses that it may connect to; undefined: all. */
+  /** The network addresses that the request may connect to; undefined: all. */
   readonly reach: Reach | undefined;
   readonly signal: AbortSignal;
 }
 
-/** Sends one request. Redirects are not followed, so that only the configured address gets the login. @throws Error */
-export async function ask(
+/** Sends a request to the broker. It follows no redirects, so that no other address gets the login. @throws Error */
+export async function send(
   url: URL,
-  { method, headers, body, ca, reach, signal }: Question,
+  { method, headers, body, ca, reach, signal }: ManagementRequest,
 ): Promise<{ readonly status: number; readonly text: string }> {
   reach?.require(url.hostname.replace(/^\[|\]$/g, ''));
   const agent = (await egressAgent(url)) ?? false;
@@ -29,21 +29,21 @@ export async function ask(
     signal,
     agent,
     headers: { ...headers, ...length },
-    // A proxy resolves names itself.
+    // Names are only resolved and checked here without a proxy, because a proxy resolves them itself.
     ...(reach === undefined || agent !== false ? {} : { lookup: reach.lookup }),
   };
   return await new Promise((resolve, reject) => {
-    const asked =
+    const outgoing =
       url.protocol === 'https:'
-        ? askSecure(url, { ...options, ...(ca === '' ? {} : { ca }) })
-        : askPlain(url, options);
-    asked.on('error', reject);
-    asked.on('response', (answer) => {
+        ? httpsRequest(url, { ...options, ...(ca === '' ? {} : { ca }) })
+        : httpRequest(url, options);
+    outgoing.on('error', reject);
+    outgoing.on('response', (answer) => {
       const pieces: Buffer[] = [];
       let bytes = 0;
       answer.on('data', (piece: Buffer) => {
         bytes += piece.length;
-        if (bytes > ANSWER_BYTES_MAX) asked.destroy(new Error('The answer is too long'));
+        if (bytes > ANSWER_BYTES_MAX) outgoing.destroy(new Error('The answer is too long'));
         else pieces.push(piece);
       });
       answer.on('error', reject);
@@ -51,6 +51,6 @@ export async function ask(
         resolve({ status: answer.statusCode ?? 0, text: Buffer.concat(pieces).toString() }),
       );
     });
-    asked.end(body);
+    outgoing.end(body);
   });
 }

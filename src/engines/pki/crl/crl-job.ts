@@ -1,29 +1,29 @@
 import { asDuty, type ProcedureContext, type RecordKind } from '../../../vault/index.ts';
 import { someNames } from '../mount-records.ts';
 import { kinds } from '../records.ts';
-import { askForCrl } from './ask-for-crl.ts';
 import { buildCrl } from './build-crl.ts';
 import { crlConfig } from './crl-config.ts';
 import { readCrlState } from './crl-state.ts';
+import { scheduleCrl } from './schedule-crl.ts';
 
-/** Makes the revocation lists that are due. A request in the meantime changes the record, which makes it due again. */
+/** The background job that builds a due revocation list. A revocation in the meantime makes it due again. */
 export const makeDueCrl: NonNullable<RecordKind['ended']> = async (c, [crlId = '']) => {
   const nextMs = await buildCrl(c, crlId);
   await c.settle((storage) => {
     const at = { storage, mount: c.mount };
     if (nextMs === undefined) storage.delete(at.mount.area(kinds.crlDue), [crlId]);
-    else askForCrl(at, crlId, nextMs, `${nextMs}`);
+    else scheduleCrl(at, crlId, nextMs, `${nextMs}`);
   });
 };
 
-/** Longest list, in bytes, that is made during a request. This takes a few milliseconds. */
+/** The size of the longest revocation list that is rebuilt during a request, which takes a few milliseconds. */
 const SHORT_BYTES = 16 * 1024;
-/** Most pending revocations that one request includes. */
+/** The most pending revocations that a request adds to a revocation list itself. */
 const FEW = 32;
 
 /**
- * Updates a short list at once, so that a revocation is visible right after the request. A long list is left to the
- * background job, and so is one whose issuer does not answer.
+ * Rebuilds a short revocation list at once, so that a revocation is visible right after the request. A long list is
+ * left to the background job, and so is one whose issuer does not answer.
  */
 export async function refreshCrl(c: ProcedureContext, crlId: string): Promise<void> {
   const crl = asDuty(c, c.mount);
@@ -36,6 +36,6 @@ export async function refreshCrl(c: ProcedureContext, crlId: string): Promise<vo
     });
     if (isShort) await buildCrl(crl, crlId);
   } catch (error) {
-    c.log.info({ error: String(error) }, 'A list of revocations is made later');
+    c.log.info({ error: String(error) }, 'The revocation list is built later');
   }
 }
