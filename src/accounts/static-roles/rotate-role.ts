@@ -82,7 +82,7 @@ export function rotateOperations<Settings extends StaticRoleSettings, Role exten
           await c.transact((storage) => {
             if (!stopTrial(storage, trial))
               throw underWay(
-                'Cannot take the new password back: it is not tried by some alone; rotate the role for another one',
+                'Cannot take the new password back: no canary trial is running; rotate the role to get another password',
               );
           });
           await goBack(asDuty(c, c.mount), trial, rotator);
