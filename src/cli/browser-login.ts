@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { type Payload, StrongroomError, stringifyExactly } from '../lib/index.ts';
+import { StrongroomError, stringifyExactly } from '../lib/index.ts';
+import type { http } from '../wire/index.ts';
 import type { CliIo, PathRequest } from './io.ts';
 
 /** The port that Vault's clients use, so that roles which allow their redirect address allow this one, too. */
@@ -17,8 +18,8 @@ export async function loginWithBrowser(
   io: CliIo,
   path: string,
   fields: Readonly<Record<string, string>>,
-  ask: (asked: PathRequest) => Promise<Payload>,
-): Promise<Payload> {
+  ask: (asked: PathRequest) => Promise<http.Envelope>,
+): Promise<http.Envelope> {
   const server = createServer();
   const port = Number(fields['port'] ?? PORT);
   try {
@@ -42,7 +43,7 @@ export async function loginWithBrowser(
     const at = `auth/${path}/oidc`;
     const body = stringifyExactly(begun);
     const { data } = await ask({ method: 'PUT', path: `${at}/auth_url`, body });
-    const url = new URL(String((data as Payload | undefined)?.['auth_url']));
+    const url = new URL(String(data?.['auth_url']));
     io.err(`Open this address in a browser, and log in there:\n\n    ${url.href}\n\n`);
     const back = await comeBack(server, url.searchParams.get('state') ?? '', io.signal);
     const query = { ...back, client_nonce: clientNonce };

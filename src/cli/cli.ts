@@ -121,8 +121,8 @@ export class Cli {
   }
 
   /** Prints the warnings of a response to standard error. Formats for programs include them already. */
-  warn({ warnings }: { readonly warnings?: unknown }): void {
-    for (const one of (warnings ?? []) as readonly string[]) {
+  warn({ warnings }: { readonly warnings?: readonly string[] | null }): void {
+    for (const one of warnings ?? []) {
       this.io.err(`Warning: ${safeForTerminal(one)}\n`);
     }
   }

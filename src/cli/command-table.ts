@@ -1,11 +1,11 @@
 import { Command, Option } from 'commander';
 import { invariant, type Payload, StrongroomError } from '../lib/index.ts';
 import type { RequestOf, ResponseOf, UnaryName } from '../wire/index.ts';
-import { askAtPath, printAnswerOf } from './ask-at-path.ts';
 import type { Act, Cli, Handler } from './cli.ts';
 import type { PathRequest } from './io.ts';
 import { type ListIn, listAll } from './list-all.ts';
 import { allowCsv } from './output/csv.ts';
+import { printEnvelope, sendPathRequest } from './path-request.ts';
 import { wrapFlag } from './wrap-flag.ts';
 
 /**
@@ -118,8 +118,8 @@ async function ask(row: QuestionFor<string>, cli: Cli, args: readonly string[]):
   }
   if (row.wrapped !== undefined && cli.options.has('wrapTtl')) {
     if (!cli.options.flag('showPolicy')) {
-      const answer = await askAtPath(cli, await row.wrapped(cli, ...args));
-      return printAnswerOf(cli, answer, 'Done.');
+      const answer = await sendPathRequest(cli, await row.wrapped(cli, ...args));
+      return printEnvelope(cli, answer, 'Done.');
     }
     await cli.call('wrapping.wrap', {}, {});
   }

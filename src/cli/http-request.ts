@@ -1,13 +1,11 @@
-import { type IncomingHttpHeaders, request as plainRequest } from 'node:http';
-import { type RequestOptions, request as secureRequest } from 'node:https';
+import type { IncomingHttpHeaders } from 'node:http';
 import { hasCode, reportedError, StrongroomError } from '../lib/index.ts';
-import { lost, unreachable } from '../vault-http/index.ts';
+import { VaultHttp } from '../vault-http/index.ts';
 import type { PathRequest, Target } from './io.ts';
 
 /** The hint for the most common mistake in paths, if no other engine has answered. */
 const VERSIONED =
   'secrets lie at MOUNT/data/PATH and are listed at MOUNT/metadata/; "strongroom kv" knows that by itself';
-const BODY_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
  * Sends a request to the first node that answers. It is not repeated once a node may have received it.
@@ -39,71 +37,33 @@ function mayAskAnother(error: StrongroomError, { method }: PathRequest): boolean
   return hasCode(error, 'client.unreachable', 'seal.sealed', 'node.stopping', 'raft.no-leader');
 }
 
-function requestFrom(
+async function requestFrom(
   address: string,
   target: Target,
-  asked: PathRequest,
+  { body, reason, wrapTtlMs, ...request }: PathRequest,
   signal: AbortSignal,
 ): Promise<string> {
-  const { token, namespace, consumer, caPem, insecurePlaintext, deadlineMs, client } = target;
-  const scheme = insecurePlaintext ? 'http' : 'https';
-  const path = asked.path.split('/').map(encodeURIComponent).join('/');
-  const url = new URL(`${scheme}://${address}/v1/${path}`);
-  for (const [name, value] of Object.entries(asked.query ?? {})) url.searchParams.set(name, value);
-  const options: RequestOptions = {
-    method: asked.method,
-    headers: {
-      ...(token === undefined ? {} : { 'x-vault-token': token }),
-      ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
-      ...(consumer === undefined ? {} : { 'x-strongroom-consumer': consumer }),
-      ...(asked.reason === undefined
-        ? {}
-        : { 'x-strongroom-reason': encodeURIComponent(asked.reason) }),
-      ...(asked.wrapTtlMs === undefined
-        ? {}
-        : { 'x-vault-wrap-ttl': `${Math.ceil(asked.wrapTtlMs / 1_000)}` }),
-      ...(asked.body === undefined ? {} : { 'content-type': contentType(asked.method) }),
-    },
-    agent: false,
-    signal: AbortSignal.any([signal, AbortSignal.timeout(deadlineMs)]),
-    ...(caPem === undefined ? {} : { ca: caPem }),
-    ...(client === undefined ? {} : { cert: client.certificate, key: client.privateKey }),
-  };
-  return new Promise((resolve, reject) => {
-    const send = insecurePlaintext ? plainRequest : secureRequest;
-    let isConnected = false;
-    const sent = send(url, options, (answer) => {
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      answer.on('data', (chunk: Buffer) => {
-        bytes += chunk.length;
-        if (bytes > BODY_BYTES_MAX) answer.destroy(new Error('the answer is too long'));
-        chunks.push(chunk);
-      });
-      answer.on('error', (error) => reject(lost(address, error)));
-      answer.on('end', () => {
-        const text = Buffer.concat(chunks).toString('utf8');
-        const { statusCode: status = 0, headers } = answer;
-        if (status < 300) resolve(text === '' ? warningIn(headers) : text);
-        else reject(refusal(status, headers, text, asked.path));
-      });
-    });
-    sent.on('socket', (socket) =>
-      socket.once(insecurePlaintext ? 'connect' : 'secureConnect', () => {
-        isConnected = true;
-      }),
-    );
-    sent.on('error', (error) => {
-      if (signal.aborted) reject(error);
-      else
-        reject(isConnected ? lost(address, error, insecurePlaintext) : unreachable(address, error));
-    });
-    sent.end(asked.body);
+  using node = new VaultHttp({
+    addresses: [`${target.insecurePlaintext ? 'http' : 'https'}://${address}`],
+    ca: target.caPem,
+    ...target.client,
+    token: target.token,
+    namespace: target.namespace,
+    consumer: target.consumer,
+    timeoutMs: target.deadlineMs,
   });
-}
-
-function contentType(method: string): string {
-  return method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  const { status, headers, bytes } = await node.ask({
+    ...request,
+    body: body === undefined ? undefined : Buffer.from(body),
+    headers: {
+      ...(reason === undefined ? {} : { 'x-strongroom-reason': encodeURIComponent(reason) }),
+      ...(wrapTtlMs === undefined ? {} : { 'x-vault-wrap-ttl': Math.ceil(wrapTtlMs / 1_000) }),
+    },
+    signal,
+  });
+  const text = bytes.toString('utf8');
+  if (status >= 300) throw refusal(status, headers, text, request.path);
+  return text === '' ? warningIn(headers) : text;
 }
 
 /** A response without a body can have a warning in a header. This returns it in the same form as other warnings. */

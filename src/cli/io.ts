@@ -1,4 +1,4 @@
-import type { Consistency, RestoreOptions, WatchOptions } from '../client/index.ts';
+import type { Consistency, RestoreOptions, WatchBatch, WatchOptions } from '../client/index.ts';
 import type { Payload } from '../lib/index.ts';
 import type { CallOperation } from '../wire/index.ts';
 
@@ -49,7 +49,7 @@ export interface ApiClient extends AsyncDisposable {
     request: { readonly mount: string; readonly path: string; readonly afterRevision: number },
     signal: AbortSignal,
     options: WatchOptions,
-  ): AsyncIterable<{ readonly events: readonly Payload[]; readonly revision: number }>;
+  ): AsyncIterable<WatchBatch>;
   saveSnapshot(signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** @returns the revision after the restore. */
   restoreSnapshot(

@@ -5,6 +5,7 @@ import {
   StrongroomError,
   stringifyExactly,
 } from '../lib/index.ts';
+import type { http } from '../wire/index.ts';
 import { CLOUD_FIELDS, cloudIdentity } from './cloud-identity.ts';
 import { readKeyValues } from './input/key-values.ts';
 import { readSecretText } from './input/secret-text.ts';
@@ -64,8 +65,8 @@ export async function loginWith(
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
   const wanted = table[method];
   const ask = async (asked: PathRequest) =>
-    parseExactly(await io.request(target, asked)) as Payload;
-  let shown: Payload;
+    parseExactly(await io.request(target, asked)) as http.Envelope;
+  let shown: http.Envelope;
   if (wanted === undefined) {
     const body = stringifyExactly(await readKeyValues(given, io));
     const login = ask({ method: 'PUT', path: `auth/${path}/login`, body });
@@ -82,7 +83,7 @@ export async function loginWith(
     ask({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
   );
   if (letIn === undefined) throw noCode(shown);
-  const { client_token: token, ...answer } = (letIn['auth'] ?? {}) as Payload;
+  const { client_token: token, ...answer } = letIn.auth ?? {};
   if (typeof token === 'string' && token !== '') return { token, answer };
   throw new StrongroomError('node.internal', 'The cluster gave no token');
 }
@@ -91,8 +92,8 @@ async function loginByTable(
   io: CliIo,
   path: string,
   { wanted, given, method }: { readonly wanted: Wanted } & Pick<Login, 'given' | 'method'>,
-  ask: (asked: PathRequest) => Promise<Payload>,
-): Promise<Payload> {
+  ask: (asked: PathRequest) => Promise<http.Envelope>,
+): Promise<http.Envelope> {
   const { audience, ...typed } = fieldsOf(wanted, given);
   const fields = await cloudIdentity(io, method, typed);
   const { secret, secretFile, inPath } = wanted;
@@ -127,7 +128,7 @@ function orMistyped(error: unknown, method: string): unknown {
   );
 }
 
-function noCode(shown: Payload): StrongroomError {
+function noCode(shown: http.Envelope): StrongroomError {
   const { id = '', factors = [] } = waitingLogin(shown) ?? {};
   const codes = factors.map(([first]) => `${first?.id}=CODE`).join();
   return new StrongroomError(

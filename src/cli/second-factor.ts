@@ -1,13 +1,9 @@
 import type { Payload } from '../lib/index.ts';
+import type { http } from '../wire/index.ts';
 import type { CliIo } from './io.ts';
 
 /** After a mistyped code, the password need not be entered again. */
 const TRIES_MAX = 3;
-
-interface Method {
-  readonly id: string;
-  readonly name: string;
-}
 
 /**
  * Completes a login that requires a second factor, with a code from the terminal.
@@ -15,11 +11,11 @@ interface Method {
  * @param validate sends a request to `sys/mfa/validate`.
  * @returns the final response, which is `shown` if no factor is required. Undefined without a terminal.
  */
-export async function withSecondFactor<Told extends Payload>(
+export async function withSecondFactor(
   io: Pick<CliIo, 'askHidden' | 'err' | 'signal'>,
-  shown: Told,
-  validate: (body: Payload) => Promise<Told>,
-): Promise<Told | undefined> {
+  shown: http.Envelope,
+  validate: (body: Payload) => Promise<http.Envelope>,
+): Promise<http.Envelope | undefined> {
   const waiting = waitingLogin(shown);
   if (waiting === undefined) return shown;
   for (let tries = 1; ; tries++) {
@@ -36,21 +32,18 @@ export async function withSecondFactor<Told extends Payload>(
 
 /** Returns the required factors of a login with a correct password. Undefined if none are required. */
 export function waitingLogin(
-  shown: Payload,
-): { readonly id: string; readonly factors: readonly (readonly Method[])[] } | undefined {
-  const wanted = (shown['auth'] as Payload | null | undefined)?.['mfa_requirement'];
-  if (wanted === undefined || wanted === null) return undefined;
-  const { mfa_request_id: id, mfa_constraints: factors } = wanted as {
-    readonly mfa_request_id: string;
-    readonly mfa_constraints: Readonly<Record<string, { readonly any: readonly Method[] }>>;
-  };
+  shown: http.Envelope,
+): { readonly id: string; readonly factors: readonly (readonly http.MfaMethod[])[] } | undefined {
+  const requirement = shown.auth?.mfa_requirement;
+  if (requirement == null) return undefined;
+  const { mfa_request_id: id, mfa_constraints: factors } = requirement;
   return { id, factors: Object.values(factors).map(({ any }) => any) };
 }
 
 /** Asks for one code for each factor. Any of its methods will do, and one method can serve several factors. */
 async function typedCodes(
   io: Pick<CliIo, 'askHidden'>,
-  factors: readonly (readonly Method[])[],
+  factors: readonly (readonly http.MfaMethod[])[],
 ): Promise<Readonly<Record<string, readonly string[]>> | undefined> {
   const codes = new Map<string, readonly string[]>();
   for (const methods of factors) {

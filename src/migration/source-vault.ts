@@ -1,5 +1,6 @@
 import { hasCode, type Payload, type RequestPace, StrongroomError } from '../lib/index.ts';
 import { requireAnswer, type VaultAnswer, type VaultHttp } from '../vault-http/index.ts';
+import type { http } from '../wire/index.ts';
 import type { SourceWindow } from './source-window.ts';
 
 type Query = Readonly<Record<string, string>>;
@@ -67,9 +68,8 @@ export class SourceVault {
     );
   }
 
-  async clusterId(): Promise<unknown> {
-    const { body } = await this.#ask('sys/seal-status', {}, '');
-    return (body as Payload | undefined)?.['cluster_id'];
+  async clusterId(): Promise<string | undefined> {
+    return bodyOf<http.SealStatus>(await this.#ask('sys/seal-status', {}, '')).cluster_id;
   }
 
   async #ask(path: string, query: Query, namespace: string): Promise<VaultAnswer> {
@@ -82,7 +82,7 @@ export class SourceVault {
   }
 
   /** @returns undefined if there is nothing at the path. @throws StrongroomError the server's refusal. */
-  async read(path: string, query?: Query): Promise<Payload | undefined> {
+  async read<Data = Payload>(path: string, query?: Query): Promise<Data | undefined> {
     const answer = await this.ask(path, query);
     if (answer.status === 404) return undefined;
     return dataOf(requireAnswer(answer, `Cannot read ${path}`));
@@ -116,12 +116,11 @@ export class SourceVault {
         if (isEmptyList(answer)) return;
         throw new StrongroomError('request.unknown-operation', `Cannot list ${path}: ${NO_LIST}`);
       }
-      const shown = dataOf(requireAnswer(answer, `Cannot list ${path}`));
-      const keys = (shown?.['keys'] ?? []) as readonly string[];
-      const info = (shown?.['key_info'] ?? {}) as Readonly<Record<string, Payload>>;
+      const list = dataOf<http.List>(requireAnswer(answer, `Cannot list ${path}`));
+      const keys = list?.keys ?? [];
       // A server without pages returns all names each time.
       if (after !== '' && keys[0] === first) return;
-      for (const name of keys) yield { name, info: info[name] };
+      for (const name of keys) yield { name, info: list?.key_info?.[name] };
       if (keys.length !== limit) return;
       [first = '', after = ''] = [keys[0], keys.at(-1)];
     }
@@ -130,13 +129,17 @@ export class SourceVault {
 
 const NO_LIST = 'the server has no such list';
 
-export function dataOf({ body }: VaultAnswer): Payload | undefined {
-  const { data } = (body ?? {}) as { readonly data?: Payload | null };
-  return data ?? undefined;
+/** Returns the JSON body of a response, or an empty object if it has none. */
+export function bodyOf<Body>({ body }: VaultAnswer): Partial<Body> {
+  return body ?? {};
+}
+
+export function dataOf<Data = Payload>(response: VaultAnswer): Data | undefined {
+  return bodyOf<http.Envelope<Data>>(response).data ?? undefined;
 }
 
 /** A 404 without errors means an empty folder. With errors, the path is invalid. */
-function isEmptyList({ body }: VaultAnswer): boolean {
-  const { errors } = (body ?? {}) as { readonly errors?: readonly unknown[] };
+function isEmptyList(response: VaultAnswer): boolean {
+  const { errors } = bodyOf<http.Envelope>(response);
   return Array.isArray(errors) && errors.length === 0;
 }

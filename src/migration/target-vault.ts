@@ -1,6 +1,7 @@
 import type { Payload } from '../lib/index.ts';
 import { requireAnswer, type VaultHttp } from '../vault-http/index.ts';
-import { dataOf } from './source-vault.ts';
+import type { http } from '../wire/index.ts';
+import { bodyOf, dataOf } from './source-vault.ts';
 
 /** The HTTP API of the target cluster, for settings, which have the same format on both sides. */
 export class TargetVault {
@@ -14,13 +15,12 @@ export class TargetVault {
     this.#signal = signal;
   }
 
-  async clusterId(): Promise<unknown> {
-    const { body } = await this.#ask('GET', 'sys/seal-status');
-    return (body as Payload | undefined)?.['cluster_id'];
+  async clusterId(): Promise<string | undefined> {
+    return bodyOf<http.SealStatus>(await this.#ask('GET', 'sys/seal-status')).cluster_id;
   }
 
   /** @returns undefined if there is nothing at the path. */
-  async read(path: string): Promise<Payload | undefined> {
+  async read<Data = Payload>(path: string): Promise<Data | undefined> {
     const answer = await this.#ask('GET', path);
     if (answer.status === 404) return undefined;
     return dataOf(requireAnswer(answer, `Cannot read ${path} here`));

@@ -1,7 +1,5 @@
 export { isRefusal, requireAnswer } from './require-answer.ts';
 export {
-  lost,
-  unreachable,
   type VaultAnswer,
   VaultHttp,
   type VaultHttpOptions,

@@ -269,14 +269,14 @@ function mayAskAgain({ method }: VaultQuestion, error: unknown): boolean {
   return isRead && hasCode(error, 'request.deadline-exceeded');
 }
 
-export function unreachable(place: string, cause: Error): StrongroomError {
+function unreachable(place: string, cause: Error): StrongroomError {
   const code = 'code' in cause ? String(cause.code) : '';
   const why = connectFailureIn(`${code} ${cause.message}`)?.why ?? cause.message.trim();
   return new StrongroomError('client.unreachable', `Cannot reach ${place}: ${why}`, { cause });
 }
 
 /** The error for a request that may have been carried out. Only the caller can decide whether to retry. */
-export function lost(place: string, cause: Error, isPlaintext = false): StrongroomError {
+function lost(place: string, cause: Error, isPlaintext = false): StrongroomError {
   return new StrongroomError(
     'request.deadline-exceeded',
     `${place} did not answer, and may have done what was asked: ${whyLost(cause, isPlaintext)}`,

@@ -14,6 +14,7 @@ export { strongroom as internal } from './generated/internal.js';
 export type * as messages from './generated/methods.d.ts';
 export { methods } from './generated/methods.js';
 export { google, grpc } from './generated/standard.js';
+export type * as http from './http-bodies.ts';
 export type { AnyMethod, Input, MessageType } from './method.ts';
 export type {
   CallOperation,

@@ -1,4 +1,5 @@
 import { type ApiClient, type CliIo, runCli, type Target } from '../../src/cli/index.ts';
+import type { WatchBatch } from '../../src/client/index.ts';
 import type { Payload, StrongroomError } from '../../src/lib/index.ts';
 import { anyMethods, withDefaults } from '../../src/wire/index.ts';
 
@@ -29,7 +30,7 @@ export interface World {
   readonly env?: Readonly<Record<string, string>>;
   readonly isTerminal?: boolean;
   readonly homeDir?: string | undefined;
-  readonly events?: readonly Payload[];
+  readonly events?: WatchBatch['events'];
   /** An error before the first event of a watch. */
   readonly interrupted?: StrongroomError;
   readonly snapshot?: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;

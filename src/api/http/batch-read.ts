@@ -1,7 +1,8 @@
 import { LinkedCancel, StrongroomError, utf8Bytes, utf8Text } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { requireAccess } from './access.ts';
 import { shownReply } from './envelope.ts';
-import { encodeJson, type Json, JsonText } from './fields/json.ts';
+import { encodeJson, JsonText } from './fields/json.ts';
 import type { DirectRoute, HttpCall } from './http-call.ts';
 import { type HttpAnswer, type HttpAnswerer, HttpFault, type HttpRequest } from './message.ts';
 
@@ -19,11 +20,6 @@ const OF_BATCH = [
 ];
 
 type Headers = HttpRequest['headers'];
-
-interface Auth {
-  readonly client_token?: string;
-  readonly token_type?: string;
-}
 
 interface BatchRequest {
   readonly login: { readonly path: string; readonly body: Uint8Array } | undefined;
@@ -115,7 +111,7 @@ class Batch {
    * The headers of reads with a new token. A stored token is only known from the revision at which it was created. The
    * state there is newer than the client's request, so it satisfies every consistency.
    */
-  headersOf({ client_token = '', token_type }: Auth, { headers = {} }: HttpAnswer): Headers {
+  headersOf({ client_token = '', token_type }: http.Auth, { headers = {} }: HttpAnswer): Headers {
     const token = { 'x-vault-token': client_token };
     const index = headers['x-vault-index'];
     return token_type === 'batch' || index === undefined
@@ -147,7 +143,7 @@ class Batch {
 
   /** Revokes a stored token that the client doesn't want, unless leases depend on it. */
   async endToken(
-    { token_type }: Auth,
+    { token_type }: http.Auth,
     answers: ReadonlyMap<string, HttpAnswer>,
     headers: Headers,
   ): Promise<void> {
@@ -156,13 +152,13 @@ class Batch {
     await this.#send({ method: 'POST', target: '/v1/auth/token/revoke-self', headers, body });
   }
 
-  reply(answers: ReadonlyMap<string, HttpAnswer>, auth: Auth | null): HttpAnswer {
+  reply(answers: ReadonlyMap<string, HttpAnswer>, auth: http.Auth | null): HttpAnswer {
     this.#call.signal.throwIfAborted();
     const members = [...answers].map(
       ([path, answer]) => `${JSON.stringify(path)}:${itemOf(answer)}`,
     );
     const data = new JsonText(`{"answers":{${members.join()}}}`);
-    return shownReply({ data, auth: auth as Json }, 'write', this.#call.parts.requestId);
+    return shownReply({ data, auth }, 'write', this.#call.parts.requestId);
   }
 
   async #send(request: HttpRequest): Promise<HttpAnswer> {
@@ -191,18 +187,16 @@ function isJson({ headers = {}, body }: HttpAnswer): boolean {
   return headers['content-type'] === JSON_TYPE && body !== undefined && body.length > 0;
 }
 
-function authIn(answer: HttpAnswer): Auth | undefined {
-  if (answer.status !== 200 || !isJson(answer)) return undefined;
-  const { auth } = JSON.parse(utf8Text(answer.body ?? new Uint8Array())) as { auth?: Auth | null };
-  return auth ?? undefined;
+function authIn(answer: HttpAnswer): http.Auth | undefined {
+  return answer.status === 200 ? (envelopeOf(answer).auth ?? undefined) : undefined;
 }
 
 function hasLease(answer: HttpAnswer): boolean {
-  if (!isJson(answer)) return false;
-  const { lease_id } = JSON.parse(utf8Text(answer.body ?? new Uint8Array())) as {
-    readonly lease_id?: string;
-  };
-  return (lease_id ?? '') !== '';
+  return (envelopeOf(answer).lease_id ?? '') !== '';
+}
+
+function envelopeOf(answer: HttpAnswer): http.Envelope {
+  return isJson(answer) ? JSON.parse(utf8Text(answer.body ?? new Uint8Array())) : {};
 }
 
 /** The answer is inserted as it is, so that numbers keep all their digits. A body that isn't JSON becomes a text. */

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { type Cancellation, invalidRequest } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { asFailure } from '../calls/as-failure.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
@@ -51,7 +52,7 @@ import { allRoutes } from './vault-api/all-routes.ts';
 import { idleWarning } from './vault-api/idle-methods.ts';
 import { mountTypeAt } from './vault-api/mount-type.ts';
 import type { NodeFacts } from './vault-api/seal.ts';
-import { asJwt, type WrapInfo } from './vault-api/wrapping.ts';
+import { asJwt } from './vault-api/wrapping.ts';
 
 export interface HttpParts {
   readonly runner: CallRunner;
@@ -296,9 +297,8 @@ export class HttpDispatcher implements HttpAnswerer {
       throw new HttpFault(400, 'an answer that is no JSON cannot be wrapped');
     if (!isWrappable(reply, plain)) return plain;
     const { caller, place } = call.parts;
-    const { client_token } = (reply.auth ?? {}) as { readonly client_token?: string };
     // After a login, the only token is the one in the answer.
-    const owner = { ...caller, token: caller.token ?? client_token };
+    const owner = { ...caller, token: caller.token ?? reply.auth?.client_token };
     return await wrappedAnswer(
       reply,
       plain,
@@ -312,7 +312,7 @@ export class HttpDispatcher implements HttpAnswerer {
    * Signs the token if the client wants that. Data that a client has wrapped itself is never signed, because
    * it would look like an answer.
    */
-  #formed(info: WrapInfo, { parts }: HttpCall): WrapInfo {
+  #formed(info: http.WrapInfo, { parts }: HttpCall): http.WrapInfo {
     const isSigned = onlyHeader(parts.request, 'x-vault-wrap-format')?.toLowerCase() === 'jwt';
     if (!isSigned || parts.place.path === 'sys/wrapping/wrap') return info;
     const { facts, runner } = this.#parts;

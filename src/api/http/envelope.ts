@@ -1,10 +1,11 @@
-import { type Payload, utf8Bytes, utf8Text } from '../../lib/index.ts';
+import { utf8Bytes, utf8Text } from '../../lib/index.ts';
+import type { HandlerResponseOf, http, RequestOf } from '../../wire/index.ts';
 import type { Refusal } from './failure.ts';
 import { encodeJson, type Json, JsonText, jsonBody } from './fields/json.ts';
 import type { HttpAnswer } from './message.ts';
 import type { RequestContent } from './request.ts';
 import type { RawAnswer, Reply } from './route.ts';
-import { type WrapInfo, wrapInfoOf } from './vault-api/wrapping.ts';
+import { wrapInfoOf } from './vault-api/wrapping.ts';
 
 /** Without a charset, because clients compare the type with "application/json". */
 const COMMON = { 'content-type': 'application/json', 'cache-control': 'no-store' };
@@ -93,14 +94,14 @@ export async function wrappedAnswer(
   reply: Reply,
   plain: HttpAnswer,
   asked: { readonly ttlMs: number; readonly path: string },
-  keep: (payload: Payload) => Promise<Payload>,
-  formed: (info: WrapInfo) => WrapInfo,
+  keep: (payload: RequestOf<'wrapping.wrap'>) => Promise<HandlerResponseOf<'wrapping.wrap'>>,
+  formed: (info: http.WrapInfo) => http.WrapInfo,
 ): Promise<HttpAnswer> {
   const shown = await keep({ ...asked, body: utf8Text(plain.body ?? new Uint8Array()) });
-  const { accessor } = (reply.auth ?? {}) as { readonly accessor?: string };
   // So the creator of a wrapped secret id can still revoke it.
   const { secret_id_accessor: ofSecret } = (reply.data ?? {}) as { secret_id_accessor?: string };
-  return shownReply({ wrapInfo: formed(wrapInfoOf(shown, accessor ?? ofSecret)) }, 'read', '');
+  const accessor = reply.auth?.accessor ?? ofSecret;
+  return shownReply({ wrapInfo: formed(wrapInfoOf(shown, accessor)) }, 'read', '');
 }
 
 function isEmptyList(data: Json): boolean {

@@ -1,5 +1,5 @@
 import type { OperationFace } from '../../vault/index.ts';
-import type { HandlerResponseOf, KnownName, RequestOf } from '../../wire/index.ts';
+import type { HandlerResponseOf, http, KnownName, RequestOf } from '../../wire/index.ts';
 import type { Fields } from './fields/fields.ts';
 import type { Json } from './fields/json.ts';
 
@@ -58,8 +58,8 @@ export interface Reply {
   /** The answer to a request that others have approved. The dispatcher formats it. */
   readonly approved?: ApprovedAnswer;
   readonly data?: Json;
-  readonly auth?: Json;
-  readonly wrapInfo?: { readonly [name: string]: Json };
+  readonly auth?: http.Auth | null;
+  readonly wrapInfo?: http.WrapInfo;
   readonly warnings?: readonly string[];
   /** Warnings for an answer that has no body in Vault's API. They are sent in a header. */
   readonly asides?: readonly string[];

@@ -1,11 +1,11 @@
 import { type Payload, parseExactly } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
-import { askAtPath, printAnswerOf } from '../ask-at-path.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { listRequests } from '../list-requests.ts';
 import { textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { printEnvelope, sendPathRequest } from '../path-request.ts';
 import { printItems } from '../print-items.ts';
 import { unwrap } from './path.ts';
 
@@ -21,10 +21,10 @@ export const approvalCommands: CommandTable = {
       '<reason>': 'what it is needed for',
     },
     async run(cli, path: string, reason: string) {
-      const answer = await askAtPath(cli, { method: 'GET', path, reason });
-      const wrapped = answer?.['wrap_info'] as Payload | null | undefined;
+      const answer = await sendPathRequest(cli, { method: 'GET', path, reason });
+      const wrapped = answer?.wrap_info;
       // The request was allowed without approval.
-      if (wrapped == null) return printAnswerOf(cli, answer, 'Nothing.');
+      if (wrapped == null) return printEnvelope(cli, answer, 'Nothing.');
       const { token, accessor, ttl } = wrapped;
       cli.printAnswer({ token, accessor, ttl });
     },

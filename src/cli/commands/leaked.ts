@@ -306,7 +306,7 @@ async function namespacesBelow(cli: Cli): Promise<readonly Cli[]> {
   // The loop also visits the namespaces that it adds.
   for (const one of found) {
     const { names } = await listAll(one, 'namespace.listReachable', {}, 'names');
-    for (const name of names as readonly string[]) found.push(one.inside(name));
+    for (const name of names) found.push(one.inside(name));
   }
   return found;
 }

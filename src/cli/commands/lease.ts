@@ -1,12 +1,12 @@
-import { type Payload, StrongroomError } from '../../lib/index.ts';
-import type { ResponseOf } from '../../wire/index.ts';
-import { askAtPath } from '../ask-at-path.ts';
+import { StrongroomError } from '../../lib/index.ts';
+import type { Input, ResponseOf } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { parseDuration } from '../input/durations.ts';
 import { listAll, paging } from '../list-all.ts';
-import { renderTable, textOf } from '../output/table.ts';
+import { renderTable } from '../output/table.ts';
 import { durationText, timeText } from '../output/times.ts';
+import { sendPathRequest } from '../path-request.ts';
 import { printNames } from '../print-items.ts';
 import { bare } from './mounts.ts';
 
@@ -110,21 +110,18 @@ async function list(cli: Cli, prefix = ''): Promise<void> {
 async function sweep(cli: Cli, given = ''): Promise<void> {
   const whole = bare(given);
   const { path } = await cli.call('namespace.findMount', { path: whole });
-  const mount = textOf(path).replace(/\/$/, '');
+  const mount = path.replace(/\/$/, '');
   const remove = cli.options.flag('remove');
   const body = JSON.stringify({ name: whole.slice(mount.length + 1), remove });
-  const answer = (await askAtPath(cli, { method: 'PUT', path: `${mount}/sweep`, body })) ?? {};
-  const { servers = [] } = (answer['data'] ?? {}) as { readonly servers?: readonly Payload[] };
-  const rows = servers.flatMap((one) => {
-    const list = (field: string) => (one[field] ?? []) as readonly string[];
-    const row = (account: string, what: string) => [textOf(one['name']), account, what];
-    return [
-      ...(one['why'] ? [row('', `not compared: ${textOf(one['why'])}`)] : []),
-      ...list('unknown').map((account) => row(account, 'no lease has it')),
-      ...list('gone').map((account) => row(account, 'its lease is there, and it is gone')),
-      ...(one['more'] === true ? [row('...', 'there are more: sweep again')] : []),
-    ];
-  });
+  const request = { method: 'PUT', path: `${mount}/sweep`, body } as const;
+  // Engines have their own operations for this, with the same fields, so the request goes by its path.
+  const answer = (await sendPathRequest<Input<ResponseOf<'database.sweep'>>>(cli, request)) ?? {};
+  const rows = (answer.data?.servers ?? []).flatMap(({ name = '', why, unknown, gone, more }) => [
+    ...(why ? [[name, '', `not compared: ${why}`]] : []),
+    ...(unknown ?? []).map((account) => [name, account, 'no lease has it']),
+    ...(gone ?? []).map((account) => [name, account, 'its lease is there, and it is gone']),
+    ...(more === true ? [[name, '...', 'there are more: sweep again']] : []),
+  ]);
   cli.print({
     document: answer,
     table: () =>
@@ -132,7 +129,7 @@ async function sweep(cli: Cli, given = ''): Promise<void> {
         ? 'Accounts and leases agree.\n'
         : `${renderTable(['Server', 'Account', 'What'], rows)}${remove ? 'These were removed.\n' : ''}`,
   });
-  cli.warn({ warnings: answer['warnings'] ?? [] });
+  cli.warn(answer);
 }
 
 /**

@@ -1,10 +1,11 @@
 import { stringifyExactly } from '../../lib/index.ts';
-import { askAtPath, printAnswerOf } from '../ask-at-path.ts';
+import type { http } from '../../wire/index.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { isAboutLogins, readKeyValues } from '../input/key-values.ts';
 import { readSecretText } from '../input/secret-text.ts';
 import { textOf } from '../output/table.ts';
+import { printEnvelope, sendPathRequest } from '../path-request.ts';
 import { nameTable } from '../print-items.ts';
 import { wrapFlag } from '../wrap-flag.ts';
 
@@ -24,7 +25,7 @@ export const pathCommands: CommandTable = {
     flags: { ...fieldFlag, ...wrapFlag },
     run: async (cli, path: string, ...parameters) => {
       const query = await queryOf(cli, parameters);
-      printAnswerOf(cli, await askAtPath(cli, { method: 'GET', path, query }), 'Nothing.');
+      printEnvelope(cli, await sendPathRequest(cli, { method: 'GET', path, query }), 'Nothing.');
     },
   },
   write: {
@@ -41,9 +42,8 @@ export const pathCommands: CommandTable = {
     about: 'list the names below a path',
     args: { '<path>': 'a path as in policies, such as secret/metadata/team' },
     run: async (cli, path: string) => {
-      const answer = (await askAtPath(cli, { method: 'LIST', path })) ?? {};
-      const { keys } = (answer['data'] ?? {}) as { readonly keys?: readonly string[] };
-      cli.print({ document: answer, table: () => nameTable(keys ?? []) });
+      const answer = (await sendPathRequest<http.List>(cli, { method: 'LIST', path })) ?? {};
+      cli.print({ document: answer, table: () => nameTable(answer.data?.keys ?? []) });
     },
   },
   delete: {
@@ -51,7 +51,7 @@ export const pathCommands: CommandTable = {
     args: { ...pathArg, ...parameterArgs },
     run: async (cli, path: string, ...parameters) => {
       const query = await queryOf(cli, parameters);
-      printAnswerOf(cli, await askAtPath(cli, { method: 'DELETE', path, query }), 'Deleted.');
+      printEnvelope(cli, await sendPathRequest(cli, { method: 'DELETE', path, query }), 'Deleted.');
     },
   },
   unwrap: {
@@ -65,7 +65,7 @@ export const pathCommands: CommandTable = {
 export async function unwrap(cli: Cli, from?: string): Promise<void> {
   const body = JSON.stringify({ token: await readSecretText(cli.io, from, 'token') });
   const path = 'sys/wrapping/unwrap';
-  printAnswerOf(cli, await askAtPath(cli, { method: 'PUT', path, body }), 'Done.');
+  printEnvelope(cli, await sendPathRequest(cli, { method: 'PUT', path, body }), 'Done.');
 }
 
 async function queryOf(cli: Cli, parameters: readonly string[]) {
@@ -80,5 +80,5 @@ async function write(
   data: readonly string[],
 ): Promise<void> {
   const body = stringifyExactly(await readKeyValues(data, cli.io, isAboutLogins(path)));
-  printAnswerOf(cli, await askAtPath(cli, { method, path, body }), 'Done.');
+  printEnvelope(cli, await sendPathRequest(cli, { method, path, body }), 'Done.');
 }

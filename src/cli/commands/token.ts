@@ -215,10 +215,10 @@ export function printAuth(
   cli.print({
     document: token === 'show' ? answer : rest,
     table: () => {
-      const rows: [string, unknown][] = [
-        ...(token === 'show' ? [['token', text] as [string, unknown]] : []),
+      const rows: (readonly [string, unknown])[] = [
+        ...(token === 'show' ? [['token', text] as const] : []),
         ['accessor', answer.accessor],
-        ['duration', typeof ttl === 'number' && ttl > 0 ? durationText(ttl) : 'never ends'],
+        ['duration', ttl > 0 ? durationText(ttl) : 'never ends'],
         ['renewable', answer.renewable],
         ['policies', answer.policies],
         ['orphan', answer.orphan],
@@ -248,7 +248,7 @@ function printLookup(cli: Cli, answer: Omit<ResponseOf<'token.lookup'>, 'token'>
     path: answer.path,
     created: timeText(answer.createdAtMs),
     expires: timeText(answer.expiresAtMs),
-    ttl: typeof ttl === 'number' && ttl > 0 ? durationText(ttl) : 'never ends',
+    ttl: ttl > 0 ? durationText(ttl) : 'never ends',
     renewable: answer.renewable,
     last_renewed: timeText(answer.lastRenewedAtMs),
     uses: answer.numUses === 0 ? 'any number' : answer.numUses,

@@ -33,7 +33,7 @@ async function watch(cli: Cli, path: string): Promise<void> {
   for await (const batch of changes) {
     for (const event of batch.events) {
       const { revision, kind, version } = event;
-      const cells = [revision, kind, safeForTerminal(String(event['path'])), version];
+      const cells = [revision, kind, safeForTerminal(event.path), version];
       const line = cli.format === 'table' ? cells.map(String).join('\t') : JSON.stringify(event);
       io.out(`${line}\n`);
     }

@@ -38,3 +38,8 @@ export function folderPath(argument: string, mount: string | undefined): SecretP
   }
   return { mount: found, path: at === -1 ? '' : text.slice(at + 1) };
 }
+
+/** Removes all slashes at both ends of a path, because the HTTP API expects none. */
+export function trimSlashes(path: string): string {
+  return path.replace(/^\/+|\/+$/g, '');
+}

@@ -2,7 +2,14 @@ import { readdirSync } from 'node:fs';
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request as secureRequest } from 'node:https';
 import { join } from 'node:path';
-import { connectFailureIn, parseExactly, stringifyExactly, whyLost } from '../../lib/index.ts';
+import {
+  connectFailureIn,
+  type Payload,
+  parseExactly,
+  stringifyExactly,
+  whyLost,
+} from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { parseDuration } from '../input/durations.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo } from '../io.ts';
@@ -13,15 +20,17 @@ import { storedToken } from './token-file.ts';
 import { type FlagValues, isTrue } from './typed-command.ts';
 import { type Instead, insteadOf, ShownInstead, type Unsent } from './unsent-request.ts';
 
-/** A response of Vault's API. The caller knows its fields. */
-export type Json = ReturnType<typeof JSON.parse>;
-
-export interface Answer {
+interface Response<Body> {
   readonly status: number;
   /** Undefined for a response without a body. */
-  readonly body: Json;
+  readonly body: Body | undefined;
 }
 
+/** Writes the body of a request and ends it. After a redirect, it is called again. */
+type WriteBody = (request: ClientRequest) => unknown;
+
+/** The header that keeps a response from being wrapped, even if the user has passed -wrap-ttl. */
+export const UNWRAPPED = { 'x-vault-wrap-ttl': '' };
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
 
 /** A refusal of the server, with the message that `vault` prints. */
@@ -45,12 +54,14 @@ export class Refused extends Error {
  * printed.
  */
 export class Wrapped extends Error {
-  readonly answer: Json;
+  readonly response: http.Envelope;
+  readonly token: string;
 
-  constructor(answer: Json) {
+  constructor(response: http.Envelope, token: string) {
     super('the answer was left with the server');
     this.name = 'Wrapped';
-    this.answer = answer;
+    this.response = response;
+    this.token = token;
   }
 }
 
@@ -65,15 +76,15 @@ export class Api {
   readonly #followsRedirects: boolean;
 
   /** @throws CommandEnd for invalid settings. */
-  constructor(io: CliIo, given: FlagValues<Connection>) {
+  constructor(io: CliIo, flags: FlagValues<Connection>) {
     const shown = (flag: Connection, variable: string) =>
-      given.text(flag) ?? (io.env[variable] || undefined);
+      flags.text(flag) ?? (io.env[variable] || undefined);
     const file = (flag: Connection, variable: string) => {
       const path = shown(flag, variable);
       return path === undefined ? undefined : readTextFile(path);
     };
     this.#io = io;
-    this.#instead = insteadOf(given);
+    this.#instead = insteadOf(flags);
     this.#followsRedirects = !isTrue(shown('disable-redirects', 'VAULT_DISABLE_REDIRECTS'));
     // An agent's address comes first, because users of an agent want all requests to go through it.
     this.address = addressOf(
@@ -82,7 +93,7 @@ export class Api {
         'https://127.0.0.1:8200',
     );
     this.token = (io.env['VAULT_TOKEN'] || undefined) ?? storedToken(io);
-    this.#headers = headersOf(io, given);
+    this.#headers = headersOf(io, flags);
     const folder = shown('ca-path', 'VAULT_CAPATH');
     const ca =
       file('ca-cert', 'VAULT_CACERT') ?? (folder === undefined ? undefined : filesIn(folder));
@@ -112,45 +123,57 @@ export class Api {
    * @throws Wrapped
    * @throws ShownInstead if the request should be printed and not sent.
    */
-  async ask(method: string, path: string, body?: object, headers: object = {}): Promise<Answer> {
+  async send<Body = http.Envelope>(
+    method: string,
+    path: string,
+    body?: object,
+    headers: object = {},
+  ): Promise<Response<Body>> {
     const text = body === undefined ? undefined : stringifyExactly(body);
     await this.#showInstead({ method, path, body: text, headers });
-    const answer = await this.#ask(method, path, text, headers);
-    if (answer.body?.wrap_info) throw new Wrapped(answer.body);
-    return answer;
+    const response = await this.#exchange<Body & http.Envelope>(method, path, text, headers);
+    if (response.body?.wrap_info) throw new Wrapped(response.body, response.body.wrap_info.token);
+    return response;
   }
 
-  /**
-   * Reads information that the command needs itself. The response is never wrapped, even if the user wants the final
-   * one wrapped.
-   */
-  async look(path: string, headers: object = {}): Promise<Answer> {
-    return await this.#ask('GET', path, undefined, { 'x-vault-wrap-ttl': '', ...headers });
+  /** Like `send`, for a request whose response must have a body. @returns that body. */
+  async fetch<Body = http.Envelope>(...request: Parameters<Api['send']>): Promise<Body> {
+    return required((await this.send<Body>(...request)).body);
   }
 
-  /** Reads a wrapped response. */
-  async unwrap(token: string): Promise<Answer> {
-    const headers = { 'x-vault-wrap-ttl': '', 'x-vault-token': token };
-    return await this.#ask('PUT', 'sys/wrapping/unwrap', undefined, headers);
+  /** Reads something that a command needs for its main request. The response is never wrapped. */
+  async get<Body = http.Envelope>(path: string): Promise<Body | undefined> {
+    return (await this.#exchange<Body>('GET', path, undefined, UNWRAPPED)).body;
+  }
+
+  /** Like `get`, but returns only the `data` of the response. */
+  async getData<Data = Payload>(path: string): Promise<Data | undefined> {
+    return (await this.get<http.Envelope<Data>>(path))?.data ?? undefined;
+  }
+
+  /** Reads the response that is stored under a wrapping token. */
+  async unwrap(token: string): Promise<http.Envelope> {
+    const headers = { ...UNWRAPPED, 'x-vault-token': token };
+    const path = 'sys/wrapping/unwrap';
+    return required((await this.#exchange<http.Envelope>('PUT', path, undefined, headers)).body);
   }
 
   /** Reads a response that may be larger than memory. @throws Refused */
-  async read(path: string): Promise<AsyncIterable<Uint8Array>> {
+  async download(path: string): Promise<AsyncIterable<Uint8Array>> {
     await this.#showInstead({ method: 'GET', path });
-    return await this.#stream('GET', path, (sent) => {
-      sent.end();
-      return Promise.resolve();
-    });
+    return await this.#stream('GET', path, (request) => request.end());
   }
 
   /** Sends a request with a large body. `write` sends the bytes of `file`. @throws Refused */
-  async write(
+  async upload(
     path: string,
     file: string,
-    write: (sent: ClientRequest) => Promise<void>,
+    write: (request: ClientRequest) => Promise<void>,
   ): Promise<void> {
     await this.#showInstead({ method: 'POST', path, file });
-    for await (const _ of await this.#stream('POST', path, write));
+    // If the response arrives before the whole body was sent, the rest is not needed.
+    const response = await this.#stream('POST', path, (request) => write(request).catch(() => {}));
+    for await (const _ of response);
   }
 
   async #showInstead(
@@ -173,114 +196,88 @@ export class Api {
     return this.token === undefined ? {} : { 'x-vault-token': this.token };
   }
 
-  async #ask(
+  async #exchange<Body>(
     method: string,
     path: string,
     body: string | undefined,
     headers: object,
-  ): Promise<Answer> {
+  ): Promise<Response<Body>> {
     const url = this.#urlOf(path);
-    const { status, text } = await this.#send(url, method, body, headers);
-    const answer = text === '' ? undefined : parsed(text);
-    if (status < 400 || (status === 404 && (answer?.errors ?? []).length === 0))
-      return { status, body: answer };
-    throw new Refused(status, answer?.errors ?? [text], method, url);
-  }
-
-  /** Only the leader streams data. Other nodes redirect to it. */
-  async #stream(
-    method: string,
-    path: string,
-    write: (sent: ClientRequest) => Promise<void>,
-    at: URL = new URL(`/v1/${path}`, this.address),
-    isSentOn = false,
-  ): Promise<IncomingMessage> {
-    const send = at.protocol === 'http:' ? plainRequest : secureRequest;
-    const headers = { ...this.#headers, ...this.#ownToken() };
-    const { signal } = this.#io;
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-      const sent = send(at, { ...this.#options, method, signal, headers }, resolve);
-      sent.on('error', (error) => reject(explained(error, at)));
-      // If the response arrives before the whole body was sent, the rest is not needed.
-      write(sent).catch(() => {});
-    });
-    const { statusCode: status = 0 } = answer;
-    if (status < 300) return answer;
-    const next = this.#nextOf(answer, at, isSentOn);
-    if (next !== undefined) {
-      answer.resume();
-      return await this.#stream(method, path, write, next, true);
-    }
-    let text = '';
-    for await (const part of answer) text += String(part);
-    throw new Refused(status, parsed(text)?.errors ?? [text], method, at);
-  }
-
-  /** Returns the target of a redirect. Only one redirect is followed. @throws CommandEnd */
-  #nextOf(answer: IncomingMessage, at: URL, isSentOn: boolean): URL | undefined {
-    const { statusCode: status = 0, headers } = answer;
-    if (status < 300 || status >= 400 || headers.location === undefined) return undefined;
-    const next = new URL(headers.location, at);
-    if (isSentOn || !this.#followsRedirects)
-      throw new CommandEnd(2, `The server sends on to ${next.href}, and is not followed there`);
-    // The token would be sent in plain text.
-    if (at.protocol === 'https:' && next.protocol !== 'https:')
-      throw new CommandEnd(2, `The server sends on to an address without TLS: ${next.href}`);
-    return next;
-  }
-
-  #send(
-    url: URL,
-    method: string,
-    body: string | undefined,
-    headers: object,
-    isSentOn = false,
-  ): Promise<{ readonly status: number; readonly text: string }> {
-    const send = url.protocol === 'http:' ? plainRequest : secureRequest;
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-    const options: RequestOptions = {
-      ...this.#options,
-      method,
-      signal: this.#io.signal,
-      headers: {
-        ...this.#headers,
-        ...this.#ownToken(),
-        // Set explicitly, because Node sends the body of a DELETE without its length, and the server would ignore it.
-        ...(body === undefined
-          ? {}
-          : { 'content-type': type, 'content-length': Buffer.byteLength(body) }),
-        ...headers,
-      },
-    };
-    return new Promise((resolve, reject) => {
-      const sent = send(url, options, (answer) => {
-        const chunks: Buffer[] = [];
-        let bytes = 0;
-        answer.on('data', (chunk: Buffer) => {
-          bytes += chunk.length;
-          if (bytes > BODY_BYTES_MAX) answer.destroy(new Error('the answer is too long'));
-          chunks.push(chunk);
-        });
-        answer.on('error', reject);
-        answer.on('end', () => {
-          try {
-            const next = this.#nextOf(answer, url, isSentOn);
-            const text = Buffer.concat(chunks).toString('utf8').trim();
-            const warned = answer.headers['x-strongroom-warning'];
-            if (typeof warned === 'string')
-              this.#io.err(`Warning: ${safeForTerminal(decodeURIComponent(warned))}\n`);
-            if (next === undefined) resolve({ status: answer.statusCode ?? 0, text });
-            else resolve(this.#send(next, method, body, headers, true));
-          } catch (error) {
-            reject(error as Error);
-          }
-        });
+    // Node sends the body of a DELETE without its length, and the server would ignore it.
+    const content =
+      body === undefined ? {} : { 'content-type': type, 'content-length': Buffer.byteLength(body) };
+    let timeout: Error | undefined;
+    const { response } = await this.#open(method, url, { ...content, ...headers }, (request) => {
+      request.on('timeout', () => {
+        timeout = new Error('the server did not answer in time');
+        request.destroy(timeout);
       });
-      sent.on('timeout', () => sent.destroy(new Error('the server did not answer in time')));
-      sent.on('error', (error) => reject(explained(error, url)));
-      sent.end(body);
+      request.end(body);
     });
+    const text = (await textOf(response).catch((error) => Promise.reject(timeout ?? error))).trim();
+    const { statusCode: status = 0 } = response;
+    const parsed = text === '' ? undefined : parse<Body>(text);
+    if (status < 400 || (status === 404 && (parsed?.errors ?? []).length === 0))
+      return { status, body: parsed };
+    throw new Refused(status, parsed?.errors ?? [text], method, url);
   }
+
+  async #stream(method: string, path: string, write: WriteBody): Promise<IncomingMessage> {
+    const first = new URL(`/v1/${path}`, this.address);
+    const { response, url } = await this.#open(method, first, {}, write);
+    const { statusCode: status = 0 } = response;
+    if (status < 300) return response;
+    const text = await textOf(response);
+    throw new Refused(status, parse(text)?.errors ?? [text], method, url);
+  }
+
+  /** Sends a request, and follows one redirect, such as that of a follower to the leader. @throws CommandEnd */
+  async #open(
+    method: string,
+    url: URL,
+    ownHeaders: object,
+    write: WriteBody,
+    mayRedirect = this.#followsRedirects,
+  ): Promise<{ readonly response: IncomingMessage; readonly url: URL }> {
+    const send = url.protocol === 'http:' ? plainRequest : secureRequest;
+    const headers = { ...this.#headers, ...this.#ownToken(), ...ownHeaders };
+    const { signal } = this.#io;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const request = send(url, { ...this.#options, method, signal, headers }, resolve);
+      write(request.on('error', (error) => reject(explained(error, url))));
+    });
+    const { location, 'x-strongroom-warning': warning } = response.headers;
+    if (typeof warning === 'string')
+      this.#io.err(`Warning: ${safeForTerminal(decodeURIComponent(warning))}\n`);
+    const { statusCode: status = 0 } = response;
+    if (status < 300 || status >= 400 || location === undefined) return { response, url };
+    response.resume();
+    const next = new URL(location, url);
+    if (!mayRedirect)
+      throw new CommandEnd(2, `The server redirects to ${next.href}, which is not followed`);
+    // Following a redirect from HTTPS to HTTP would send the token in plain text.
+    if (url.protocol === 'https:' && next.protocol !== 'https:')
+      throw new CommandEnd(2, `The server redirects to an address without TLS: ${next.href}`);
+    return await this.#open(method, next, ownHeaders, write, false);
+  }
+}
+
+/** Returns a body, or a part of one, that the server must have sent. */
+export function required<Part>(part: Part | null | undefined): Part {
+  if (part == null) throw new Error('the response is empty');
+  return part;
+}
+
+async function textOf(response: AsyncIterable<Buffer>): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response) {
+    bytes += chunk.length;
+    if (bytes > BODY_BYTES_MAX) throw new Error('the answer is too long');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString('utf8');
 }
 
 /**
@@ -310,14 +307,14 @@ function filesIn(folder: string): string[] {
 }
 
 /** @throws CommandEnd */
-function headersOf(io: CliIo, given: FlagValues<Connection>): Record<string, string | string[]> {
-  const own = Object.entries(given.pairs('header') ?? {});
+function headersOf(io: CliIo, flags: FlagValues<Connection>): Record<string, string | string[]> {
+  const own = Object.entries(flags.pairs('header') ?? {});
   const ours = own.find(([name]) => /^x-vault-/i.test(name));
   if (ours !== undefined)
     throw new CommandEnd(1, `Cannot send the header ${ours[0]}: flags and variables set those`);
-  const namespace = given.text('namespace') ?? io.env['VAULT_NAMESPACE'] ?? '';
-  const wrap = given.text('wrap-ttl') ?? io.env['VAULT_WRAP_TTL'] ?? '';
-  const codes = [...(given.all('mfa') ?? [])];
+  const namespace = flags.text('namespace') ?? io.env['VAULT_NAMESPACE'] ?? '';
+  const wrap = flags.text('wrap-ttl') ?? io.env['VAULT_WRAP_TTL'] ?? '';
+  const codes = [...(flags.all('mfa') ?? [])];
   if (codes.length === 0 && io.env['VAULT_MFA']) codes.push(io.env['VAULT_MFA']);
   return {
     ...Object.fromEntries(own),
@@ -325,14 +322,17 @@ function headersOf(io: CliIo, given: FlagValues<Connection>): Record<string, str
     ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
     ...(wrap === '' ? {} : { 'x-vault-wrap-ttl': wrap }),
     ...(codes.length === 0 ? {} : { 'x-vault-mfa': codes }),
-    ...(given.flag('policy-override') === true ? { 'x-vault-policy-override': 'true' } : {}),
+    ...(flags.flag('policy-override') === true ? { 'x-vault-policy-override': 'true' } : {}),
   };
 }
 
-function parsed(text: string): Json {
+/** Parses a response body. A text that is not JSON, such as the error page of a proxy, becomes an error message. */
+function parse<Body>(text: string): (Body & Pick<http.Envelope, 'errors'>) | undefined {
+  let body: unknown;
   try {
-    return parseExactly(text);
+    body = parseExactly(text);
   } catch {
-    return { errors: [text] };
+    body = { errors: [text] };
   }
+  return body as Body & http.Envelope;
 }

@@ -2,13 +2,15 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { homePath, randomLetters, SystemRandom } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
-import { readTyped } from '../input/secret-text.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { newDestination, writeTo } from '../output/write-file.ts';
-import type { Json } from './api.ts';
-import { bare, type CommandCall, present, type VaultCommands, word } from './command.ts';
+import { required } from './api.ts';
+import { type CommandCall, command, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { count, duration, isSwitch, printed, text } from './flags.ts';
+import { hiddenArgument } from './hidden-argument.ts';
 import { pgpKey, pgpKeyIn, pgpKeys, pgpKeysIn } from './pgp-keys.ts';
 import { keyValues } from './printer.ts';
 
@@ -48,7 +50,7 @@ const rekeyFlags = {
   nonce,
 };
 
-const newShares = word({
+const newShares = command({
   about: 'create new key shares, with enough of the old ones',
   args: ['[share]'],
   flags: rekeyFlags,
@@ -64,14 +66,13 @@ const newShares = word({
 });
 
 /** Commands for nodes, snapshots, namespaces, and everything that needs key shares. */
-export const clusterWords: VaultCommands = {
-  'operator raft list-peers': word({
+export const clusterCommands: VaultCommands = {
+  'operator raft list-peers': command({
     about: 'list the nodes',
-    args: [],
     flags: { format: printed.format },
-    async run(c) {
-      const { body } = await c.api.ask('GET', `${RAFT}/configuration`);
-      const rows = (body.data.config.servers as readonly Json[]).map((one) => [
+    request: () => ['GET', `${RAFT}/configuration`],
+    async print(c, body: http.Envelope<http.RaftConfiguration>) {
+      const rows = required(body.data).config.servers.map((one) => [
         one.node_id,
         one.address,
         one.leader ? 'leader' : 'follower',
@@ -80,39 +81,15 @@ export const clusterWords: VaultCommands = {
       await c.out.rows(body, ['Node', 'Address', 'State', 'Voter'], rows);
     },
   }),
-  'operator raft remove-peer': word({
-    about: 'remove a node permanently',
-    args: ['node'],
-    flags: { format: printed.format },
-    async run(c) {
-      const [server_id = ''] = c.args.map(bare);
-      await c.api.ask('POST', `${RAFT}/remove-peer`, { server_id });
-      c.out.done('Peer removed successfully!');
-    },
-  }),
-  'operator raft promote': word({
-    about: 'have a node vote',
-    args: ['node'],
-    flags: { format: printed.format },
-    async run(c) {
-      const [server_id = ''] = c.args.map(bare);
-      await c.api.ask('POST', `${RAFT}/promote`, { server_id });
-      c.out.done('Server promoted successfully!');
-    },
-  }),
-  'operator raft demote': word({
-    about: 'make a node a non-voter',
-    args: ['node'],
-    flags: { format: printed.format },
-    async run(c) {
-      const [server_id = ''] = c.args.map(bare);
-      await c.api.ask('POST', `${RAFT}/demote`, { server_id });
-      c.out.done('Server demoted successfully!');
-    },
-  }),
-  'operator raft autopilot set-config': word({
+  'operator raft remove-peer': memberCommand(
+    'remove-peer',
+    'remove a node permanently',
+    'Peer removed',
+  ),
+  'operator raft promote': memberCommand('promote', 'have a node vote', 'Server promoted'),
+  'operator raft demote': memberCommand('demote', 'make a node a non-voter', 'Server demoted'),
+  'operator raft autopilot set-config': command({
     about: 'change this; nodes are never removed automatically',
-    args: [],
     flags: {
       format: printed.format,
       'cleanup-dead-servers': isSwitch('take out nodes that are gone'),
@@ -123,68 +100,60 @@ export const clusterWords: VaultCommands = {
       'server-stabilization-time': duration('how long a new node is watched'),
     },
     async run(c) {
-      const { given } = c;
-      const asked = present({
-        cleanup_dead_servers: given.flag('cleanup-dead-servers'),
-        last_contact_threshold: given.text('last-contact-threshold'),
-        dead_server_last_contact_threshold: given.text('dead-server-last-contact-threshold'),
-        max_trailing_logs: given.count('max-trailing-logs'),
-        min_quorum: given.count('min-quorum'),
-        server_stabilization_time: given.text('server-stabilization-time'),
-      });
-      const { body } = await c.api.ask('POST', `${RAFT}/autopilot/configuration`, asked);
-      if (body !== undefined) await c.out.answer(body);
+      const { flags } = c;
+      const asked = {
+        cleanup_dead_servers: flags.flag('cleanup-dead-servers'),
+        last_contact_threshold: flags.text('last-contact-threshold'),
+        dead_server_last_contact_threshold: flags.text('dead-server-last-contact-threshold'),
+        max_trailing_logs: flags.count('max-trailing-logs'),
+        min_quorum: flags.count('min-quorum'),
+        server_stabilization_time: flags.text('server-stabilization-time'),
+      };
+      const { body } = await c.api.send('POST', `${RAFT}/autopilot/configuration`, asked);
+      if (body !== undefined) await c.out.envelope(body);
     },
   }),
-  'operator raft autopilot state': word({
+  'operator raft autopilot state': command({
     about: 'show the health of the nodes',
-    args: [],
     flags: printed,
-    async run(c) {
-      await c.out.answer((await c.api.ask('GET', `${RAFT}/autopilot/state`)).body);
-    },
+    request: () => ['GET', `${RAFT}/autopilot/state`],
   }),
-  'operator raft autopilot get-config': word({
+  'operator raft autopilot get-config': command({
     about: 'show when nodes count as healthy',
-    args: [],
     flags: printed,
-    async run(c) {
-      await c.out.answer((await c.api.ask('GET', `${RAFT}/autopilot/configuration`)).body);
-    },
+    request: () => ['GET', `${RAFT}/autopilot/configuration`],
   }),
-  'operator raft snapshot save': word({
+  'operator raft snapshot save': command({
     about: 'save the whole state to a file, encrypted',
     args: ['file'],
-    flags: {},
     async run(c) {
       const [file = ''] = c.args;
       const to = newDestination(file);
-      await writeTo(c.io, to, await c.api.read(`${RAFT}/snapshot`));
+      await writeTo(c.io, to, await c.api.download(`${RAFT}/snapshot`));
     },
   }),
-  'operator raft snapshot restore': word({
+  'operator raft snapshot restore': command({
     about: 'replace the whole state with that of a file',
     args: ['file'],
     flags: { force: isSwitch('also that of another vault, or with other keys', { short: 'f' }) },
     async run(c) {
       const [file = ''] = c.args;
-      const isForced = c.given.flag('force') === true;
+      const isForced = c.flags.flag('force') === true;
       // Checked before the server waits for a file that does not exist.
       await requireReadable(file);
       // Reads the file again for each server, because a node that does not lead may have received a part before it
       // redirects.
-      await c.api.write(`${RAFT}/snapshot${isForced ? '-force' : ''}`, file, (sent) =>
+      await c.api.upload(`${RAFT}/snapshot${isForced ? '-force' : ''}`, file, (sent) =>
         pipeline(createReadStream(homePath(file)), sent),
       );
     },
   }),
-  'operator members': word({
+  'operator members': command({
     about: 'list the nodes with their addresses',
-    args: [],
     flags: { format: printed.format },
-    async run(c) {
-      const { body } = await c.api.ask('GET', 'sys/ha-status');
-      const rows = (body.data.nodes as readonly Json[]).map((one) => [
+    request: () => ['GET', 'sys/ha-status'],
+    async print(c, body: http.Envelope<http.HaStatus>) {
+      const rows = required(body.data).nodes.map((one) => [
         one.hostname,
         one.api_address,
         one.cluster_address,
@@ -195,7 +164,7 @@ export const clusterWords: VaultCommands = {
       await c.out.rows(body, head, rows);
     },
   }),
-  'operator generate-root': word({
+  'operator generate-root': command({
     about: 'create a root token, with enough key shares',
     args: ['[share]'],
     flags: rootFlags,
@@ -212,15 +181,13 @@ export const clusterWords: VaultCommands = {
   'operator rekey': newShares,
   // The name in newer versions of OpenBao.
   'operator rotate-keys': newShares,
-  'audit list': word({
+  'audit list': command({
     about: 'list the audit devices',
-    args: [],
     flags: { format: printed.format, detailed: isSwitch('with how each is set') },
-    async run(c) {
-      const { data } = (await c.api.ask('GET', 'sys/audit')).body;
-      const isDetailed = c.given.flag('detailed') === true;
-      const rows = Object.entries(data as Json).map(([path, one]) => {
-        const { type, description, options } = one as Json;
+    request: () => ['GET', 'sys/audit'],
+    async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
+      const isDetailed = c.flags.flag('detailed') === true;
+      const rows = Object.entries(required(data)).map(([path, { type, description, options }]) => {
         const more = isDetailed ? [JSON.stringify(options)] : [];
         return [path, type, description || 'n/a', ...more];
       });
@@ -228,7 +195,7 @@ export const clusterWords: VaultCommands = {
       await c.out.rows(data, ['Path', 'Type', 'Description', ...more], rows);
     },
   }),
-  'audit enable': word({
+  'audit enable': command({
     about: 'write the audit log to another place',
     args: ['type', 'data...'],
     flags: {
@@ -238,33 +205,23 @@ export const clusterWords: VaultCommands = {
     },
     async run(c) {
       const [type = '', ...given] = c.args;
-      const path = bare(c.given.text('path') || type);
+      const path = trimSlashes(c.flags.text('path') || type);
       const options = Object.fromEntries(
         given.map((pair) => [pair.split('=')[0], pair.slice(pair.indexOf('=') + 1)]),
       );
-      const description = c.given.text('description') ?? '';
-      await c.api.ask('PUT', `sys/audit/${path}`, {
-        type,
-        description,
-        options,
-        ...present({ local: c.given.flag('local') }),
-      });
+      const [description, local] = [c.flags.text('description') ?? '', c.flags.flag('local')];
+      await c.api.send('PUT', `sys/audit/${path}`, { type, description, options, local });
       c.out.line(`Success! Enabled the ${type} audit device at: ${path}/`);
     },
   }),
-  'audit disable': word({
+  'audit disable': command({
     about: 'end an audit device',
     args: ['path'],
-    flags: {},
-    async run(c) {
-      const [path = ''] = c.args.map(bare);
-      await c.api.ask('DELETE', `sys/audit/${path}`);
-      c.out.line(`Success! Disabled audit device (if it was enabled) at: ${path}/`);
-    },
+    request: (_, path) => ['DELETE', `sys/audit/${path}`],
+    done: (path) => `Success! Disabled audit device (if it was enabled) at: ${path}/`,
   }),
-  monitor: word({
+  monitor: command({
     about: 'show the log of the server until Ctrl-C',
-    args: [],
     flags: {
       'log-format': text('how a line looks', { choices: ['standard', 'json'] }),
       'log-level': text('from which level on; info', {
@@ -272,14 +229,14 @@ export const clusterWords: VaultCommands = {
       }),
     },
     async run(c) {
-      const level = c.given.text('log-level') ?? 'info';
-      const format = c.given.text('log-format');
+      const level = c.flags.text('log-level') ?? 'info';
+      const format = c.flags.text('log-format');
       const query = new URLSearchParams({
         log_level: level,
         ...(format === undefined ? {} : { log_format: format }),
       });
       try {
-        const lines = await c.api.read(`sys/monitor?${query.toString()}`);
+        const lines = await c.api.download(`sys/monitor?${query.toString()}`);
         for await (const piece of lines) c.io.out(Buffer.from(piece).toString());
       } catch (error) {
         // Only Ctrl-C ends this command.
@@ -288,6 +245,16 @@ export const clusterWords: VaultCommands = {
     },
   }),
 };
+
+function memberCommand(action: string, about: string, done: string) {
+  return command({
+    about,
+    args: ['node'],
+    flags: { format: printed.format },
+    request: (_, server_id) => ['POST', `${RAFT}/${action}`, { server_id }],
+    done: () => `${done} successfully!`,
+  });
+}
 
 /** Reads a byte, because a folder can be opened but not read. */
 async function requireReadable(file: string): Promise<void> {
@@ -306,32 +273,32 @@ async function requireReadable(file: string): Promise<void> {
  * the token, encrypted with the OTP.
  */
 async function generateRoot(c: CommandCall<keyof typeof rootFlags>): Promise<void> {
-  const { given, api, out } = c;
+  const { flags, api, out } = c;
   const at = 'sys/generate-root';
-  if (given.flag('generate-otp') === true) {
+  if (flags.flag('generate-otp') === true) {
     const otp = randomLetters(new SystemRandom(), OTP_LENGTH);
     return await out.print({ otp, otp_length: OTP_LENGTH }, () => `${otp}\n`);
   }
-  const encoded = given.text('decode');
+  const encoded = flags.text('decode');
   if (encoded !== undefined) {
-    const token = uncovered(encoded, given.text('otp') ?? '');
+    const token = uncovered(encoded, flags.text('otp') ?? '');
     return await out.print({ token }, () => `${token}\n`);
   }
-  if (given.flag('cancel') === true) {
-    await api.ask('DELETE', `${at}/attempt`, present({ nonce: given.text('nonce') }));
+  if (flags.flag('cancel') === true) {
+    await api.send('DELETE', `${at}/attempt`, { nonce: flags.text('nonce') });
     return out.done('Success! Root token generation canceled (if it was started)');
   }
-  const isBegun = given.flag('init') === true;
-  if (isBegun || given.flag('status') === true) {
-    const holder = given.text('pgp-key');
+  const isBegun = flags.flag('init') === true;
+  if (isBegun || flags.flag('status') === true) {
+    const holder = flags.text('pgp-key');
     const pgp_key = holder === undefined ? undefined : pgpKeyIn(holder);
-    const asked = isBegun ? present({ otp: given.text('otp'), pgp_key }) : undefined;
-    return showRoot(c, (await api.ask(isBegun ? 'PUT' : 'GET', `${at}/attempt`, asked)).body);
+    const asked = isBegun ? { otp: flags.text('otp'), pgp_key } : undefined;
+    return showRoot(c, await api.fetch(isBegun ? 'PUT' : 'GET', `${at}/attempt`, asked));
   }
-  await showRoot(c, (await api.ask('PUT', `${at}/update`, await share(c, `${at}/attempt`))).body);
+  await showRoot(c, await api.fetch('PUT', `${at}/update`, await share(c, `${at}/attempt`)));
 }
 
-async function showRoot(c: CommandCall<never>, shown: Json): Promise<void> {
+async function showRoot(c: CommandCall<never>, shown: http.Ceremony): Promise<void> {
   if (await c.out.field(shown)) return;
   await c.out.print(shown, () =>
     keyValues({
@@ -348,41 +315,42 @@ async function showRoot(c: CommandCall<never>, shown: Json): Promise<void> {
 
 /** The same for new key shares. */
 async function rekey(c: CommandCall<keyof typeof rekeyFlags>): Promise<void> {
-  const { given, api, out } = c;
-  const isBeside = ['recovery', 'hsm'].includes(given.text('target') ?? '');
+  const { flags, api, out } = c;
+  const isBeside = ['recovery', 'hsm'].includes(flags.text('target') ?? '');
   const at = isBeside ? 'sys/rekey-recovery-key' : 'sys/rekey';
   const backup = isBeside ? 'sys/rekey/recovery-key-backup' : 'sys/rekey/backup';
-  if (given.flag('backup-retrieve') === true)
-    return await out.answer((await api.ask('GET', backup)).body);
-  if (given.flag('backup-delete') === true) {
-    await api.ask('DELETE', backup);
+  if (flags.flag('backup-retrieve') === true)
+    return await out.envelope(await api.fetch('GET', backup));
+  if (flags.flag('backup-delete') === true) {
+    await api.send('DELETE', backup);
     return out.done('Success! Delete backup keys (if they existed)');
   }
-  const nonce = given.text('nonce');
-  const isProof = given.flag('verify') === true;
-  if (given.flag('cancel') === true) {
-    await api.ask('DELETE', `${at}/${isProof ? 'verify' : 'init'}`, present({ nonce }));
+  const nonce = flags.text('nonce');
+  const isProof = flags.flag('verify') === true;
+  if (flags.flag('cancel') === true) {
+    await api.send('DELETE', `${at}/${isProof ? 'verify' : 'init'}`, { nonce });
     return out.done('Success! Canceled rekeying (if it was started)');
   }
-  if (given.flag('init') === true) {
+  if (flags.flag('init') === true) {
     const asked = {
-      secret_shares: given.count('key-shares') || 5,
-      secret_threshold: given.count('key-threshold') || 3,
+      secret_shares: flags.count('key-shares') || 5,
+      secret_threshold: flags.count('key-threshold') || 3,
       require_verification: isProof,
-      ...present({ pgp_keys: pgpKeysIn(given.all('pgp-keys')), backup: given.flag('backup') }),
+      pgp_keys: pgpKeysIn(flags.all('pgp-keys')),
+      backup: flags.flag('backup'),
     };
-    return showRekey(c, (await api.ask('PUT', `${at}/init`, asked)).body);
+    return showRekey(c, await api.fetch('PUT', `${at}/init`, asked));
   }
   const status = `${at}/${isProof ? 'verify' : 'init'}`;
-  if (given.flag('status') === true) return showRekey(c, (await api.ask('GET', status)).body);
+  if (flags.flag('status') === true) return showRekey(c, await api.fetch('GET', status));
   const place = `${at}/${isProof ? 'verify' : 'update'}`;
-  await showRekey(c, (await api.ask('PUT', place, await share(c, status))).body);
+  await showRekey(c, await api.fetch('PUT', place, await share(c, status)));
 }
 
-async function showRekey(c: CommandCall<never>, shown: Json): Promise<void> {
+async function showRekey(c: CommandCall<never>, shown: http.Ceremony): Promise<void> {
   if (await c.out.field(shown)) return;
   await c.out.print(shown, () => {
-    const keys = (shown.keys_base64 ?? []) as readonly string[];
+    const keys = shown.keys_base64 ?? [];
     if (keys.length > 0) return keys.map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
     return keyValues({
       Nonce: shown.nonce,
@@ -396,16 +364,9 @@ async function showRekey(c: CommandCall<never>, shown: Json): Promise<void> {
 }
 
 /** Reads a share, and the nonce of the operation that it belongs to. */
-async function share(
-  { given, api, args, io }: CommandCall<'nonce'>,
-  status: string,
-): Promise<object> {
-  const nonce = given.text('nonce') ?? (await api.look(status)).body.nonce;
-  const [typed] = args;
-  const question = 'Unseal Key (will be hidden): ';
-  const text = typed === '-' ? await readTyped(io, question) : typed;
-  const key = text ?? (await io.askHidden(question)) ?? '';
-  return { key: key.trim(), nonce };
+async function share(c: CommandCall<'nonce'>, status: string): Promise<object> {
+  const nonce = c.flags.text('nonce') ?? required(await c.api.get<http.Ceremony>(status)).nonce;
+  return { key: (await hiddenArgument(c, 'Unseal Key')).trim(), nonce };
 }
 
 function uncovered(encoded: string, otp: string): string {

@@ -1,5 +1,7 @@
-import { type Payload, StrongroomError } from '../../lib/index.ts';
+import { StrongroomError } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { isAboutLogins, type JsonObject, readKeyValues } from '../input/key-values.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import type { CliIo } from '../io.ts';
 import type { Api } from './api.ts';
 import { CommandEnd } from './command-end.ts';
@@ -7,49 +9,70 @@ import { type Connection, connection, type Flags, help, printed } from './flags.
 import { type Printer } from './printer.ts';
 import type { FlagValues } from './typed-command.ts';
 
-/** A command of `vault`: its arguments, its flags and its function. */
-export interface VaultCommand {
+/** How a command of `vault` is typed. @typeParam Name the names of its flags. */
+interface Usage<Name extends string> {
   readonly about: string;
-  /** The arguments after the name: `path`, `[token]` for an optional one, `data...` for any number. */
-  readonly args: readonly string[];
-  readonly flags: Flags;
-  /**
-   * Flags that turn the command into another one, each with the flags that are still valid. "": without any of them.
-   */
-  readonly modes?: Modes;
+  /** The arguments after the command's name: `path`, `[token]` for an optional one, `data...` for any number. */
+  readonly args?: readonly string[];
+  readonly flags?: Flags<Name>;
+  /** Flags that select a mode of the command, each with the flags that are valid in it. "" is the default mode. */
+  readonly modes?: Readonly<Partial<Record<NoInfer<Name> | '', readonly NoInfer<Name>[]>>>;
   /** Everything after the first argument is for another program, including flags. */
   readonly passesOn?: true;
   /** The command works on this machine and needs no server. */
   readonly isLocal?: true;
   /** The command is not supported here and only prints the reason, so its flags are ignored. */
   readonly isAbsent?: true;
-  /** @returns an exit status other than 0. */
-  run(call: CommandCall): Promise<number | void>;
 }
 
-type Modes<Name extends string = string> = Readonly<Partial<Record<Name | '', readonly Name[]>>>;
+/** A step of a command. Most arguments are paths, so `paths` has them all without slashes at their ends. */
+type Step<Name extends string, Result> = (call: CommandCall<Name>, ...paths: string[]) => Result;
+
+/** A command that sends one request and prints the response, like a row with `operation` in `../command-table.ts`. */
+interface OneRequest<Name extends string, Body> {
+  readonly request: Step<Name, readonly [method: string, path: string, body?: object | undefined]>;
+  /** The sentence that is printed instead of the response. */
+  readonly done?: (...paths: string[]) => string;
+  /** Prints the response. Without this and `done`, all fields are printed. */
+  readonly print?: (call: CommandCall<Name>, body: Body) => Promise<void>;
+}
+
+/** A command with several requests, or with work on this machine. It may return an exit status other than 0. */
+interface Procedure<Name extends string> {
+  readonly run: Step<Name, Promise<number | void>>;
+}
+
+export interface VaultCommand extends Usage<string>, Procedure<string> {
+  readonly args: readonly string[];
+  readonly flags: Flags;
+}
+
 export type VaultCommands = Readonly<Record<string, VaultCommand>>;
 
 export interface CommandCall<in Name extends string = string> {
   readonly io: CliIo;
   readonly api: Api;
-  readonly given: FlagValues<Name | Connection>;
+  readonly flags: FlagValues<Name | Connection>;
   readonly out: Printer;
-  /** The arguments after the command's name. */
+  /** The arguments after the command's name, as they were typed. */
   readonly args: readonly string[];
 }
 
-/** Lets the compiler check that a command reads only flags that it declares. */
-export function word<Name extends string>(row: {
-  readonly about: string;
-  readonly args: readonly string[];
-  readonly flags: Flags<Name>;
-  readonly modes?: Modes<NoInfer<Name>>;
-  readonly isLocal?: true;
-  readonly passesOn?: true;
-  run(call: CommandCall<NoInfer<Name>>): Promise<number | void>;
-}): VaultCommand {
-  return row;
+/** Declares a command of `vault`. The compiler checks that it reads only the flags that it declares. */
+export function command<Name extends string = never, Body extends object = http.Envelope>(
+  row: Usage<Name> & (Procedure<NoInfer<Name>> | OneRequest<NoInfer<Name>, Body>),
+): VaultCommand {
+  const { args = [], flags = {} } = row;
+  if ('run' in row) return { ...row, args, flags };
+  const { request, done, print = (call, body) => call.out.envelope(body) } = row;
+  async function run(call: CommandCall, ...paths: string[]): Promise<void> {
+    const parts = request(call, ...paths);
+    if (done === undefined) return await print(call, await call.api.fetch<Body>(...parts));
+    await call.api.send(...parts);
+    // A command without -format prints its sentence even if VAULT_FORMAT is set.
+    if (call.out.isTable || !('format' in flags)) call.out.line(done(...paths));
+  }
+  return { ...row, args, flags, run };
 }
 
 /** The flags that a command has in addition to its own. */
@@ -96,19 +119,9 @@ export function checkModes({ modes, flags }: VaultCommand, { names }: FlagValues
 export async function dataOfArgs({ args, io }: CommandCall<never>): Promise<JsonObject> {
   try {
     const [path = '', ...data] = args;
-    return await readKeyValues(data, io, isAboutLogins(bare(path)));
+    return await readKeyValues(data, io, isAboutLogins(trimSlashes(path)));
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
     throw new CommandEnd(1, `Failed to parse K=V data: ${error.message}`);
   }
-}
-
-/** Removes slashes at both ends, because the server expects paths without them. */
-export function bare(path: string): string {
-  return path.replace(/^\/+|\/+$/g, '');
-}
-
-/** Removes undefined members. */
-export function present(members: Payload): object {
-  return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
 }

@@ -1,31 +1,31 @@
-import { agentWords } from './agent/commands.ts';
-import { clusterWords } from './cluster.ts';
+import { agentCommands } from './agent/commands.ts';
+import { clusterCommands } from './cluster.ts';
 import type { VaultCommands } from './command.ts';
-import { kvWords } from './kv.ts';
-import { mountWords } from './mounts.ts';
-import { namespaceWords } from './namespaces.ts';
-import { pathWords } from './paths.ts';
-import { pkiWords } from './pki.ts';
+import { kvCommands } from './kv.ts';
+import { mountCommands } from './mounts.ts';
+import { namespaceCommands } from './namespaces.ts';
+import { pathCommands } from './paths.ts';
+import { pkiCommands } from './pki.ts';
 import { refusedCommands } from './refused-commands.ts';
 import { serverCommands } from './server/commands.ts';
-import { sshWords } from './ssh.ts';
-import { systemWords } from './system.ts';
-import { tokenWords } from './tokens.ts';
-import { transitWords } from './transit.ts';
+import { sshCommands } from './ssh.ts';
+import { systemCommands } from './system.ts';
+import { tokenCommands } from './tokens.ts';
+import { transitCommands } from './transit.ts';
 
 /** All commands of `vault` with their flags, including those that are not supported. */
 export const vaultCommands: VaultCommands = {
-  ...pathWords,
-  ...kvWords,
-  ...transitWords,
-  ...tokenWords,
-  ...systemWords,
-  ...mountWords,
-  ...namespaceWords,
-  ...clusterWords,
-  ...pkiWords,
-  ...sshWords,
+  ...pathCommands,
+  ...kvCommands,
+  ...transitCommands,
+  ...tokenCommands,
+  ...systemCommands,
+  ...mountCommands,
+  ...namespaceCommands,
+  ...clusterCommands,
+  ...pkiCommands,
+  ...sshCommands,
   ...serverCommands,
-  ...agentWords,
+  ...agentCommands,
   ...refusedCommands,
 };

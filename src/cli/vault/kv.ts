@@ -1,16 +1,11 @@
-import { type Json, Refused } from './api.ts';
-import {
-  bare,
-  type CommandCall,
-  dataOfArgs,
-  present,
-  type VaultCommands,
-  word,
-} from './command.ts';
+import type { http } from '../../wire/index.ts';
+import { trimSlashes } from '../input/secret-path.ts';
+import { Refused } from './api.ts';
+import { type CommandCall, command, dataOfArgs, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { count, duration, isSwitch, list, pairs, printed, text } from './flags.ts';
-import { listAt } from './paths.ts';
-import { keyValues, sorted, withoutEmpty } from './printer.ts';
+import { listAt, noValue } from './paths.ts';
+import { keyValues, sorted } from './printer.ts';
 
 interface SecretAddress {
   readonly mount: string;
@@ -30,26 +25,26 @@ const settings = {
 };
 
 /** Commands for secrets, in both versions of the engine. */
-export const kvWords: VaultCommands = {
-  'kv get': word({
+export const kvCommands: VaultCommands = {
+  'kv get': command({
     about: 'read a secret',
     args: ['path'],
     flags: { ...mounted, ...printed, version: count('this version instead of the latest') },
     run: get,
   }),
-  'kv put': word({
+  'kv put': command({
     about: 'write a secret, whole',
     args: ['path', 'data...'],
     flags: { ...mounted, ...printed, cas },
     async run(c) {
       const data = await dataOfArgs(c);
       if (Object.keys(data).length === 0) throw new CommandEnd(1, 'Must supply data');
-      const place = await placeOf(c);
-      const options = present({ cas: casOf(c) });
-      await shown(c, place, 'PUT', place.isVersioned ? { data, options } : data);
+      const secret = await locate(c);
+      const options = { cas: casOf(c) };
+      await write(c, secret, 'PUT', secret.isVersioned ? { data, options } : data);
     },
   }),
-  'kv patch': word({
+  'kv patch': command({
     about: 'change some keys of a secret',
     args: ['path', 'data...'],
     flags: {
@@ -66,84 +61,77 @@ export const kvWords: VaultCommands = {
     },
     run: patch,
   }),
-  'kv delete': word({
+  'kv delete': command({
     about: 'delete the latest version, or others; "kv undelete" brings them back',
     args: ['path'],
     flags: { ...mounted, ...versions, format: printed.format },
     async run(c) {
-      const place = await placeOf(c);
+      const secret = await locate(c);
       const named = versionsOf(c);
-      if (named === undefined) await c.api.ask('DELETE', pathIn(place, 'data'));
-      else await c.api.ask('PUT', pathIn(place, 'delete'), { versions: named });
-      c.out.done(`Success! Data deleted (if it existed) at: ${pathIn(place, 'data')}`);
+      if (named === undefined) await c.api.send('DELETE', pathIn(secret, 'data'));
+      else await c.api.send('PUT', pathIn(secret, 'delete'), { versions: named });
+      c.out.done(`Success! Data deleted (if it existed) at: ${pathIn(secret, 'data')}`);
     },
   }),
-  'kv undelete': word({
+  'kv undelete': command({
     about: 'restore deleted versions',
     args: ['path'],
     flags: { ...mounted, ...versions, format: printed.format },
-    run: (c) => change(c, 'undelete'),
+    run: (c) => changeVersions(c, 'undelete'),
   }),
-  'kv destroy': word({
+  'kv destroy': command({
     about: 'erase versions permanently',
     args: ['path'],
     flags: { ...mounted, ...versions, format: printed.format },
-    run: (c) => change(c, 'destroy'),
+    run: (c) => changeVersions(c, 'destroy'),
   }),
-  'kv list': word({
+  'kv list': command({
     about: 'list the names in a folder',
     args: ['[path]'],
     flags: { ...mounted, format: printed.format },
-    async run(c) {
-      await listAt(c, pathIn(await placeOf(c), 'metadata'), { how: 'list' });
-    },
+    run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'list' }),
   }),
-  'kv scan': word({
+  'kv scan': command({
     about: 'list the names in a folder and all folders below it',
     args: ['[path]'],
     flags: { ...mounted, format: printed.format },
-    async run(c) {
-      await listAt(c, pathIn(await placeOf(c), 'metadata'), { how: 'scan' });
-    },
+    run: async (c) => listAt(c, pathIn(await locate(c), 'metadata'), { how: 'scan' }),
   }),
-  'kv rollback': word({
+  'kv rollback': command({
     about: 'make an older version the current one again',
     args: ['path'],
     flags: { ...mounted, ...printed, version: count('which') },
     async run(c) {
-      const place = await placeOf(c);
-      const at = pathIn(place, 'data');
-      const version = c.given.text('version');
+      const secret = await locate(c);
+      const at = pathIn(secret, 'data');
+      const version = c.flags.text('version');
       if (version === undefined) throw new CommandEnd(1, '"-version" must be specified');
-      const now = (await c.api.look(at)).body?.data?.metadata?.version;
-      const then = (await c.api.look(`${at}?version=${version}`)).body?.data?.data;
-      if (then === undefined || then === null) throw new CommandEnd(2, `No value found at ${at}`);
-      await shown(c, place, 'PUT', { data: then, options: { cas: now } });
+      const current = await c.api.getData<http.KvSecret>(at);
+      const { data } = (await c.api.getData<http.KvSecret>(`${at}?version=${version}`)) ?? {};
+      if (data == null) throw noValue(c, at);
+      await write(c, secret, 'PUT', { data, options: { cas: current?.metadata?.version } });
     },
   }),
-  'kv enable-versioning': word({
+  'kv enable-versioning': command({
     about: 'turn on versions for an engine',
     args: ['path'],
     flags: { format: printed.format },
-    async run(c) {
-      const [mount = ''] = c.args.map(bare);
-      await c.api.ask('PUT', `sys/mounts/${mount}/tune`, { options: { version: '2' } });
-      c.out.done(`Success! Tuned the secrets engine at: ${mount}/`);
-    },
+    request: (_, mount) => ['PUT', `sys/mounts/${mount}/tune`, { options: { version: '2' } }],
+    done: (mount) => `Success! Tuned the secrets engine at: ${mount}/`,
   }),
-  'kv metadata get': word({
+  'kv metadata get': command({
     about: 'show the versions and metadata of a secret',
     args: ['path'],
     flags: { ...mounted, ...printed },
     run: getMetadata,
   }),
-  'kv metadata put': word({
+  'kv metadata put': command({
     about: 'set the settings and metadata of a secret',
     args: ['path'],
     flags: { ...mounted, ...settings, format: printed.format },
     run: (c) => writeMetadata(c, 'PUT'),
   }),
-  'kv metadata patch': word({
+  'kv metadata patch': command({
     about: 'change some of that',
     args: ['path'],
     flags: {
@@ -152,118 +140,101 @@ export const kvWords: VaultCommands = {
       format: printed.format,
       'remove-custom-metadata': list('a note to take away'),
     },
-    run: (c) => writeMetadata(c, 'PATCH', c.given.all('remove-custom-metadata')),
+    run: (c) => writeMetadata(c, 'PATCH', c.flags.all('remove-custom-metadata')),
   }),
-  'kv metadata delete': word({
+  'kv metadata delete': command({
     about: 'erase a secret with all its versions permanently',
     args: ['path'],
     flags: mounted,
     async run(c) {
-      const at = pathIn(await placeOf(c), 'metadata');
-      await c.api.ask('DELETE', at);
+      const at = pathIn(await locate(c), 'metadata');
+      await c.api.send('DELETE', at);
       c.out.done(`Success! Data deleted (if it existed) at: ${at}`);
     },
   }),
 };
 
 async function get(c: CommandCall<'mount' | 'version' | 'field'>): Promise<void> {
-  const place = await placeOf(c);
-  const version = c.given.text('version');
-  const at = pathIn(place, 'data');
+  const secret = await locate(c);
+  const version = c.flags.text('version');
+  const at = pathIn(secret, 'data');
   const query = version === undefined ? '' : `?version=${encodeURIComponent(version)}`;
-  const { body } = await c.api.ask('GET', `${at}${query}`);
+  const { body } = await c.api.send<http.Envelope<http.KvSecret>>('GET', `${at}${query}`);
   if (!body?.data) throw noValue(c, at, body);
-  const { data, metadata } = place.isVersioned ? body.data : { data: body.data };
-  const field = c.given.text('field');
+  const { data, metadata } = secret.isVersioned ? body.data : { data: body.data };
+  const field = c.flags.text('field');
   if (field !== undefined && data === null) throw new CommandEnd(2, `No data found at ${at}`);
-  // "data" means the whole data, unless the secret has a field of that name.
-  if (await c.out.field(field === 'data' && !('data' in data) ? { data } : data)) return;
-  await c.out.print(withoutEmpty(body), () =>
-    c.out.sections([
-      ...(metadata === undefined
-        ? []
-        : ([
-            ['Secret Path', `${at}\n`],
-            ['Metadata', keyValues(sorted(metadata))],
-          ] as const)),
-      ...(data === null ? [] : [['Data', keyValues(sorted(data))] as const]),
-    ]),
-  );
+  // -field=data prints the whole secret, unless the secret has a field of that name.
+  if (await c.out.field(field === 'data' && data && !('data' in data) ? { data } : data)) return;
+  await c.out.sections(body, {
+    ...(metadata && { 'Secret Path': `${at}\n`, Metadata: keyValues(sorted(metadata)) }),
+    ...(data && { Data: keyValues(sorted(data)) }),
+  });
 }
 
 async function patch(c: CommandCall<'mount' | 'cas' | 'remove-data' | 'method'>): Promise<void> {
   // Null removes a member in a merge patch (RFC 7396).
-  const dropped = (c.given.all('remove-data') ?? []).map((name) => [name, null]);
+  const dropped = (c.flags.all('remove-data') ?? []).map((name) => [name, null]);
   const data = { ...(await dataOfArgs(c)), ...Object.fromEntries(dropped) };
   if (Object.keys(data).length === 0) throw new CommandEnd(1, 'Must supply data');
-  const place = await placeOf(c);
-  if (!place.isVersioned) throw new CommandEnd(2, 'K/V engine mount must be version 2 for patch');
-  const method = c.given.text('method') || undefined;
+  const secret = await locate(c);
+  if (!secret.isVersioned) throw new CommandEnd(2, 'K/V engine mount must be version 2 for patch');
+  const method = c.flags.text('method') || undefined;
   const cas = casOf(c) || undefined;
   if (method !== 'rw') {
     try {
-      return await shown(c, place, 'PATCH', { data, options: present({ cas }) });
+      return await write(c, secret, 'PATCH', { data, options: { cas } });
     } catch (error) {
       const isForbidden = error instanceof Refused && error.status === 403;
       if (method === 'patch' || !isForbidden) throw error;
     }
   }
-  const at = pathIn(place, 'data');
-  const now = (await c.api.look(at)).body?.data;
-  if (!now?.data) throw new CommandEnd(2, `No value found at ${at}`);
-  const merged = Object.entries({ ...now.data, ...data }).filter(([, value]) => value !== null);
-  const options = { cas: cas ?? now.metadata.version };
-  await shown(c, place, 'PUT', { data: Object.fromEntries(merged), options });
+  const at = pathIn(secret, 'data');
+  const current = await c.api.getData<http.KvSecret>(at);
+  if (!current?.data) throw noValue(c, at);
+  const merged = Object.entries({ ...current.data, ...data }).filter(([, value]) => value !== null);
+  const options = { cas: cas ?? current.metadata.version };
+  await write(c, secret, 'PUT', { data: Object.fromEntries(merged), options });
 }
 
 async function getMetadata(c: CommandCall<'mount'>): Promise<void> {
-  const at = pathIn(await placeOf(c), 'metadata');
-  const { body } = await c.api.ask('GET', at);
+  const at = pathIn(await locate(c), 'metadata');
+  const { body } = await c.api.send<http.Envelope<http.KvMetadata>>('GET', at);
   if (!body?.data) throw noValue(c, at, body);
   const { versions, ...metadata } = body.data;
   if (await c.out.field(body.data)) return;
-  await c.out.print(withoutEmpty(body), () =>
-    c.out.sections([
-      ['Metadata Path', `${at}\n`],
-      ['Metadata', keyValues(sorted(metadata))],
-      ...Object.entries(versions as Json).map(
-        ([version, one]) => [`Version ${version}`, keyValues(sorted(one as Json))] as const,
-      ),
-    ]),
-  );
+  const ofVersions = Object.entries(versions).map(([version, one]) => [
+    `Version ${version}`,
+    keyValues(sorted(one)),
+  ]);
+  await c.out.sections(body, {
+    'Metadata Path': `${at}\n`,
+    Metadata: keyValues(sorted(metadata)),
+    ...Object.fromEntries(ofVersions),
+  });
 }
 
-/** The server answers a request to read a folder with a warning and without data. */
-function noValue(c: CommandCall<never>, at: string, body: Json): CommandEnd {
-  c.out.warn(body?.warnings);
-  return new CommandEnd(2, `No value found at ${at}`);
-}
-
-async function shown(
+async function write(
   c: CommandCall<never>,
-  place: SecretAddress,
+  secret: SecretAddress,
   method: string,
   data: object,
 ): Promise<void> {
-  const at = pathIn(place, 'data');
-  const { status, body } = await c.api.ask(method, at, data);
-  if (status === 404) throw new CommandEnd(2, `No value found at ${at}`);
+  const at = pathIn(secret, 'data');
+  const { status, body } = await c.api.send(method, at, data);
+  if (status === 404) throw noValue(c, at);
   if (body === undefined) return c.out.done(`Success! Data written to: ${at}`);
   if (await c.out.field(body.data)) return;
-  await c.out.print(withoutEmpty(body), () =>
-    c.out.sections([
-      ['Secret Path', `${at}\n`],
-      ['Metadata', keyValues(sorted(body.data))],
-    ]),
-  );
+  const metadata = keyValues(sorted(body.data ?? {}));
+  await c.out.sections(body, { 'Secret Path': `${at}\n`, Metadata: metadata });
 }
 
-async function change(c: CommandCall<'mount' | 'versions'>, how: string): Promise<void> {
-  const at = pathIn(await placeOf(c), how);
+async function changeVersions(c: CommandCall<'mount' | 'versions'>, how: string): Promise<void> {
+  const at = pathIn(await locate(c), how);
   const named = versionsOf(c);
   if (named === undefined)
     throw new CommandEnd(1, 'No versions provided, use the "-versions" flag');
-  await c.api.ask('PUT', at, { versions: named });
+  await c.api.send('PUT', at, { versions: named });
   c.out.done(`Success! Data written to: ${at}`);
 }
 
@@ -272,49 +243,46 @@ async function writeMetadata(
   method: string,
   dropped: readonly string[] = [],
 ): Promise<void> {
-  const at = pathIn(await placeOf(c), 'metadata');
-  const { given } = c;
+  const at = pathIn(await locate(c), 'metadata');
+  const { flags } = c;
   const notes = {
-    ...given.pairs('custom-metadata'),
+    ...flags.pairs('custom-metadata'),
     // Null removes a member in a merge patch (RFC 7396).
     ...Object.fromEntries(dropped.map((name) => [name, null])),
   };
-  await c.api.ask(
-    method,
-    at,
-    present({
-      max_versions: given.text('max-versions'),
-      cas_required: given.flag('cas-required'),
-      delete_version_after: given.text('delete-version-after'),
-      custom_metadata: Object.keys(notes).length === 0 ? undefined : notes,
-    }),
-  );
+  await c.api.send(method, at, {
+    max_versions: flags.text('max-versions'),
+    cas_required: flags.flag('cas-required'),
+    delete_version_after: flags.text('delete-version-after'),
+    custom_metadata: Object.keys(notes).length === 0 ? undefined : notes,
+  });
   c.out.done(`Success! Data written to: ${at}`);
 }
 
-function casOf({ given }: CommandCall<'cas'>): number | undefined {
-  const version = given.count('cas');
+function casOf({ flags }: CommandCall<'cas'>): number | undefined {
+  const version = flags.count('cas');
   return version === undefined || version < 0 ? undefined : version;
 }
 
-function versionsOf({ given }: CommandCall<'versions'>): readonly string[] | undefined {
-  return given.all('versions')?.flatMap((one) => one.split(','));
+function versionsOf({ flags }: CommandCall<'versions'>): readonly string[] | undefined {
+  return flags.all('versions')?.flatMap((one) => one.split(','));
 }
 
 /**
  * Returns where a secret is, from `-mount=secret db` or `secret/db`. Only the server knows where the mount ends in the
  * second form.
  */
-async function placeOf(c: CommandCall<'mount'>): Promise<SecretAddress> {
-  const [given = ''] = c.args.map(bare);
-  const named = c.given.text('mount') || undefined;
-  const whole = named === undefined ? given : `${bare(named)}/${given}`.replace(/\/$/, '');
+async function locate(c: CommandCall<'mount'>): Promise<SecretAddress> {
+  const [given = ''] = c.args.map(trimSlashes);
+  const named = c.flags.text('mount') || undefined;
+  const whole = named === undefined ? given : `${trimSlashes(named)}/${given}`.replace(/\/$/, '');
   if (whole === '') throw new CommandEnd(1, 'Not enough arguments (expected 1, got 0)');
-  const { body } = await c.api.look(`sys/internal/ui/mounts/${whole}`);
-  const { path = `${whole.split('/')[0]}/`, options } = body?.data ?? {};
-  const mount = bare(String(path));
+  const found = await c.api.getData<http.Mount & { readonly path: string }>(
+    `sys/internal/ui/mounts/${whole}`,
+  );
+  const mount = trimSlashes(found?.path ?? whole.split('/')[0] ?? '');
   const rest = whole.slice(mount.length + 1);
-  return { mount, path: rest, isVersioned: options?.version === '2' };
+  return { mount, path: rest, isVersioned: found?.options?.version === '2' };
 }
 
 function pathIn({ mount, path, isVersioned }: SecretAddress, kind: string): string {

@@ -1,8 +1,9 @@
-import type { Json } from './api.ts';
-import { bare, type CommandCall, present, type VaultCommands, word } from './command.ts';
+import type { http } from '../../wire/index.ts';
+import { trimSlashes } from '../input/secret-path.ts';
+import { required } from './api.ts';
+import { type CommandCall, command, type VaultCommands } from './command.ts';
 import { count, duration, isSwitch, list, pairs, printed, text } from './flags.ts';
 import { duration as shownDuration } from './printer.ts';
-import type { FlagValues } from './typed-command.ts';
 
 const settingFlags = {
   description: text('what it is for'),
@@ -43,128 +44,110 @@ const newMountFlags = {
 };
 
 /** Commands for mounting and configuring engines and auth methods. */
-export const mountWords: VaultCommands = {
-  ...wordsOf('secrets', 'sys/mounts', 'secrets engine'),
-  ...wordsOf('auth', 'sys/auth', 'auth method'),
-  'secrets tune': word({
+export const mountCommands: VaultCommands = {
+  ...commandsOf('secrets', 'sys/mounts', 'secrets engine'),
+  ...commandsOf('auth', 'sys/auth', 'auth method'),
+  'secrets tune': command({
     about: 'change the settings of a secrets engine',
     args: ['path'],
     flags: { ...settingFlags, ...tokenType, ...pluginVersion },
-    run: (c) => tune(c, 'sys/mounts', 'secrets engine'),
+    request: (c, path) => ['POST', `sys/mounts/${path}/tune`, { ...settingsOf(c), ...configOf(c) }],
+    done: (path) => `Success! Tuned the secrets engine at: ${path}/`,
   }),
-  'auth tune': word({
+  'auth tune': command({
     about: 'change the settings of an auth method',
     args: ['path'],
     flags: { ...settingFlags, ...tokenType, ...pluginVersion, ...lockoutFlags },
-    run: (c) => tune(c, 'sys/auth', 'auth method', lockoutOf(c.given)),
+    request(c, path) {
+      const settings = { ...settingsOf(c), ...configOf(c), user_lockout_config: lockoutOf(c) };
+      return ['POST', `sys/auth/${path}/tune`, settings];
+    },
+    done: (path) => `Success! Tuned the auth method at: ${path}/`,
   }),
 };
 
-function wordsOf(group: 'secrets' | 'auth', base: string, what: string): VaultCommands {
+function commandsOf(group: 'secrets' | 'auth', base: string, what: string): VaultCommands {
   const one = group === 'auth' ? `an ${what}` : `a ${what}`;
+  const whole = (path: string) => (group === 'auth' ? `auth/${path.replace(/^auth\//, '')}` : path);
   return {
-    [`${group} list`]: word({
+    [`${group} list`]: command({
       about: `list each ${what} with its path`,
-      args: [],
       flags: { format: printed.format, detailed: isSwitch('with more of each') },
-      async run(c) {
-        const { data } = (await c.api.ask('GET', base)).body;
-        const entries = Object.entries(data as Json).sort(([a], [b]) => (a < b ? -1 : 1));
-        const isDetailed = c.given.flag('detailed') === true;
-        const rows = entries.map(([path, found]) => {
-          const one = found as Json;
-          const more = isDetailed
-            ? [one.uuid, shownDuration(one.config?.default_lease_ttl ?? 0)]
-            : [];
-          return [path, one.type, one.accessor, one.description || 'n/a', ...more];
+      request: () => ['GET', base],
+      async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
+        const entries = Object.entries(required(data)).sort(([a], [b]) => (a < b ? -1 : 1));
+        const isDetailed = c.flags.flag('detailed') === true;
+        const rows = entries.map(([path, { type, accessor, description, uuid, config }]) => {
+          const more = isDetailed ? [uuid, shownDuration(config?.default_lease_ttl ?? 0)] : [];
+          return [path, type, accessor, description || 'n/a', ...more];
         });
         const more = isDetailed ? ['UUID', 'Default TTL'] : [];
         await c.out.rows(data, ['Path', 'Type', 'Accessor', 'Description', ...more], rows);
       },
     }),
-    [`${group} enable`]: word({
+    [`${group} enable`]: command({
       about: `enable a new ${what}`,
       args: ['type'],
       flags: { ...settingFlags, ...newMountFlags, ...tokenType, ...pluginVersion },
-      async run(c) {
-        const [type = ''] = c.args.map(bare);
-        const path = bare(c.given.text('path') || type);
-        const { given } = c;
-        const config = {
-          ...configOf(c),
-          ...present({ force_no_cache: given.flag('force-no-cache') }),
-        };
-        await c.api.ask('POST', `${base}/${path}`, {
+      async run(c, type) {
+        const path = trimSlashes(c.flags.text('path') || type);
+        await c.api.send('POST', `${base}/${path}`, {
           type,
           ...settingsOf(c),
-          ...present({ local: given.flag('local'), seal_wrap: given.flag('seal-wrap') }),
-          ...(Object.keys(config).length === 0 ? {} : { config }),
+          local: c.flags.flag('local'),
+          seal_wrap: c.flags.flag('seal-wrap'),
+          config: unlessEmpty({ ...configOf(c), force_no_cache: c.flags.flag('force-no-cache') }),
         });
         const enabled = group === 'auth' ? `${type} ${what}` : `the ${type} ${what}`;
         c.out.line(`Success! Enabled ${enabled} at: ${path}/`);
       },
     }),
-    [`${group} disable`]: word({
+    [`${group} disable`]: command({
       about: `remove ${one} and all its data`,
       args: ['path'],
-      flags: {},
-      async run(c) {
-        const [path = ''] = c.args.map(bare);
-        await c.api.ask('DELETE', `${base}/${path}`);
-        c.out.line(`Success! Disabled the ${what} (if it existed) at: ${path}/`);
-      },
+      request: (_, path) => ['DELETE', `${base}/${path}`],
+      done: (path) => `Success! Disabled the ${what} (if it existed) at: ${path}/`,
     }),
-    [`${group} move`]: word({
+    [`${group} move`]: command({
       about: `move ${one} with all its data`,
       args: ['source', 'destination'],
-      flags: {},
-      async run(c) {
-        const [from = '', to = ''] = c.args.map(bare);
-        const at = (path: string) =>
-          group === 'auth' ? `auth/${path.replace(/^auth\//, '')}` : path;
-        await c.api.ask('POST', 'sys/remount', { from: at(from), to: at(to) });
-        c.out.line(`Success! Finished moving ${what} ${from}/ to ${to}/`);
-      },
+      request: (_, from, to) => ['POST', 'sys/remount', { from: whole(from), to: whole(to) }],
+      done: (from, to) => `Success! Finished moving ${what} ${from}/ to ${to}/`,
     }),
   };
 }
 
-async function tune(c: Settings, base: string, what: string, more: object = {}): Promise<void> {
-  const [path = ''] = c.args.map(bare);
-  await c.api.ask('POST', `${base}/${path}/tune`, { ...settingsOf(c), ...configOf(c), ...more });
-  c.out.line(`Success! Tuned the ${what} at: ${path}/`);
-}
-
 type Settings = CommandCall<keyof typeof settingFlags | keyof typeof tokenType>;
 
-function settingsOf({ given }: Settings): object {
-  const version = given.text('version');
-  const options = { ...given.pairs('options'), ...(version === undefined ? {} : { version }) };
-  return present({
-    description: given.text('description'),
-    options: Object.keys(options).length === 0 ? undefined : options,
+function settingsOf({ flags }: Settings): object {
+  const version = flags.text('version');
+  const options = { ...flags.pairs('options'), ...(version === undefined ? {} : { version }) };
+  return { description: flags.text('description'), options: unlessEmpty(options) };
+}
+
+function lockoutOf({ flags }: CommandCall<keyof typeof lockoutFlags>): object | undefined {
+  return unlessEmpty({
+    lockout_threshold: flags.text('user-lockout-threshold'),
+    lockout_duration: flags.text('user-lockout-duration'),
+    lockout_counter_reset_duration: flags.text('user-lockout-counter-reset-duration'),
+    lockout_disable: flags.flag('user-lockout-disable'),
   });
 }
 
-function lockoutOf(given: FlagValues<keyof typeof lockoutFlags>): object {
-  const config = present({
-    lockout_threshold: given.text('user-lockout-threshold'),
-    lockout_duration: given.text('user-lockout-duration'),
-    lockout_counter_reset_duration: given.text('user-lockout-counter-reset-duration'),
-    lockout_disable: given.flag('user-lockout-disable'),
-  });
-  return Object.keys(config).length === 0 ? {} : { user_lockout_config: config };
+function configOf({ flags }: Settings): object {
+  return {
+    default_lease_ttl: flags.text('default-lease-ttl'),
+    max_lease_ttl: flags.text('max-lease-ttl'),
+    listing_visibility: flags.text('listing-visibility'),
+    token_type: flags.text('token-type'),
+    audit_non_hmac_request_keys: flags.all('audit-non-hmac-request-keys'),
+    audit_non_hmac_response_keys: flags.all('audit-non-hmac-response-keys'),
+    passthrough_request_headers: flags.all('passthrough-request-headers'),
+    allowed_response_headers: flags.all('allowed-response-headers'),
+  };
 }
 
-function configOf({ given }: Settings): object {
-  return present({
-    default_lease_ttl: given.text('default-lease-ttl'),
-    max_lease_ttl: given.text('max-lease-ttl'),
-    listing_visibility: given.text('listing-visibility'),
-    token_type: given.text('token-type'),
-    audit_non_hmac_request_keys: given.all('audit-non-hmac-request-keys'),
-    audit_non_hmac_response_keys: given.all('audit-non-hmac-response-keys'),
-    passthrough_request_headers: given.all('passthrough-request-headers'),
-    allowed_response_headers: given.all('allowed-response-headers'),
-  });
+/** Returns undefined for an object without any value, so that the request leaves it out. */
+function unlessEmpty(fields: object): object | undefined {
+  return Object.values(fields).some((value) => value !== undefined) ? fields : undefined;
 }

@@ -1,35 +1,33 @@
-import { bare, type CommandCall, present, type VaultCommands, word } from './command.ts';
+import type { http } from '../../wire/index.ts';
+import { type CommandCall, command, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { count, detailed, list, pairs, printed, text } from './flags.ts';
 
 const SEAL = 'a namespace has a key of its own, and is open as long as the vault is';
 const notes = { 'custom-metadata': pairs('a note of its owner') };
 
-export const namespaceWords: VaultCommands = {
-  'namespace list': word({
+export const namespaceCommands: VaultCommands = {
+  'namespace list': command({
     about: 'list the namespaces below yours',
-    args: [],
     flags: { format: printed.format, ...detailed },
     run: (c) => listNamespaces(c, 'list'),
   }),
-  'namespace scan': word({
+  'namespace scan': command({
     about: 'list them with the namespaces inside them',
-    args: [],
     flags: { format: printed.format, ...detailed },
     run: (c) => listNamespaces(c, 'scan'),
   }),
-  'namespace lookup': word({
+  'namespace lookup': command({
     about: 'show a namespace',
     args: ['path'],
     flags: printed,
-    async run(c) {
-      const [path = ''] = c.args.map(bare);
-      const { body } = await c.api.ask('GET', `sys/namespaces/${path}`);
+    async run(c, path) {
+      const { body } = await c.api.send('GET', `sys/namespaces/${path}`);
       if (body?.data === undefined) throw new CommandEnd(2, 'Namespace not found');
-      await c.out.answer(body);
+      await c.out.envelope(body);
     },
   }),
-  'namespace create': word({
+  'namespace create': command({
     about: 'create a namespace with its own encryption key',
     args: ['path'],
     flags: {
@@ -40,67 +38,52 @@ export const namespaceWords: VaultCommands = {
       'key-threshold': count('how many of them open it', { short: 't', refused: SEAL }),
       'pgp-keys': list('who holds them', { refused: SEAL }),
     },
-    async run(c) {
-      const [path = ''] = c.args.map(bare);
-      const asked = present({ custom_metadata: c.given.pairs('custom-metadata') });
-      await c.out.answer((await c.api.ask('PUT', `sys/namespaces/${path}`, asked)).body);
-    },
+    request: (c, path) => [
+      'PUT',
+      `sys/namespaces/${path}`,
+      { custom_metadata: c.flags.pairs('custom-metadata') },
+    ],
   }),
-  'namespace patch': word({
+  'namespace patch': command({
     about: 'change the metadata of a namespace',
     args: ['path'],
     flags: { ...printed, ...notes, 'remove-custom-metadata': list('a note to take away') },
-    async run(c) {
-      const [path = ''] = c.args.map(bare);
-      const dropped = (c.given.all('remove-custom-metadata') ?? []).map((name) => [name, null]);
-      const custom_metadata = {
-        ...c.given.pairs('custom-metadata'),
-        ...Object.fromEntries(dropped),
-      };
-      await c.out.answer(
-        (await c.api.ask('PATCH', `sys/namespaces/${path}`, { custom_metadata })).body,
-      );
+    request({ flags }, path) {
+      const removed = (flags.all('remove-custom-metadata') ?? []).map((name) => [name, null]);
+      const custom_metadata = { ...flags.pairs('custom-metadata'), ...Object.fromEntries(removed) };
+      return ['PATCH', `sys/namespaces/${path}`, { custom_metadata }];
     },
   }),
-  'namespace delete': word({
+  'namespace delete': command({
     about: 'delete a namespace and everything in it',
     args: ['path'],
-    flags: {},
-    async run(c) {
-      const [path = ''] = c.args.map(bare);
-      await c.api.ask('DELETE', `sys/namespaces/${path}`);
-      c.out.line(`Success! Namespace deleted at: ${path}/`);
-    },
+    request: (_, path) => ['DELETE', `sys/namespaces/${path}`],
+    done: (path) => `Success! Namespace deleted at: ${path}/`,
   }),
-  'namespace lock': word({
+  'namespace lock': command({
     about: 'stop serving a namespace; prints the key that unlocks it',
     args: ['[path]'],
     flags: printed,
-    async run(c) {
-      await c.out.answer((await c.api.ask('POST', lockPath(c, 'lock'), {})).body);
-    },
+    request: (_, path) => ['POST', lockPath('lock', path), {}],
   }),
-  'namespace unlock': word({
+  'namespace unlock': command({
     about: 'serve a namespace again',
     args: ['[path]'],
     flags: { 'unlock-key': text('the key that "namespace lock" printed') },
-    async run(c) {
-      const unlock_key = c.given.text('unlock-key');
-      await c.api.ask('POST', lockPath(c, 'unlock'), present({ unlock_key }));
+    async run(c, path) {
+      await c.api.send('POST', lockPath('unlock', path), {
+        unlock_key: c.flags.text('unlock-key'),
+      });
     },
   }),
 };
 
 async function listNamespaces(c: CommandCall<'detailed'>, how: 'list' | 'scan'): Promise<void> {
-  const { body } = await c.api.ask('GET', `sys/namespaces/?${how}=true`);
-  if (body?.data === undefined) throw new CommandEnd(2, 'No namespaces found');
-  await c.out.names(
-    body.data.keys,
-    c.given.flag('detailed') === true ? body.data.key_info : undefined,
-  );
+  const { body } = await c.api.send<http.Envelope<http.List>>('GET', `sys/namespaces/?${how}=true`);
+  if (body?.data?.keys === undefined) throw new CommandEnd(2, 'No namespaces found');
+  await c.out.names(body.data.keys, c.flags.flag('detailed') ? body.data.key_info : undefined);
 }
 
-function lockPath({ args }: CommandCall<never>, what: 'lock' | 'unlock'): string {
-  const [path = ''] = args.map(bare);
-  return `sys/namespaces/api-lock/${what}${path === '' ? '' : `/${path}`}`;
+function lockPath(action: 'lock' | 'unlock', path = ''): string {
+  return `sys/namespaces/api-lock/${action}${path === '' ? '' : `/${path}`}`;
 }

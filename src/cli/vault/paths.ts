@@ -1,7 +1,9 @@
 import { stringifyExactly } from '../../lib/index.ts';
-import { bare, type CommandCall, dataOfArgs, type VaultCommands, word } from './command.ts';
+import type { http } from '../../wire/index.ts';
+import { type CommandCall, command, dataOfArgs, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { count, detailed, isSwitch, printed, text } from './flags.ts';
+import { splitPair } from './typed-command.ts';
 
 const forced = {
   force: isSwitch('also without any data', { short: 'f' }),
@@ -15,62 +17,60 @@ const paged = {
 };
 
 /** Commands that read, write, list and delete any path. */
-export const pathWords: VaultCommands = {
-  read: word({
+export const pathCommands: VaultCommands = {
+  read: command({
     about: 'read what is at a path',
     args: ['path', 'data...'],
     flags: {
       ...printed,
       format: { ...printed.format, choices: [...(printed.format.choices ?? []), 'raw'] },
     },
-    async run(c) {
-      const [path = '', ...query] = c.args;
-      const { body } = await c.api.ask('GET', `${bare(path)}${queryOf(query)}`);
-      if (c.given.text('format') === 'raw') return c.out.line(stringifyExactly(body ?? null));
-      if (body?.data === undefined) throw new CommandEnd(2, `No value found at ${bare(path)}`);
-      await c.out.answer(body);
+    async run(c, path) {
+      const { body } = await c.api.send('GET', `${path}${queryOf(c)}`);
+      if (c.flags.text('format') === 'raw') return c.out.line(stringifyExactly(body ?? null));
+      if (body?.data === undefined) throw new CommandEnd(2, `No value found at ${path}`);
+      await c.out.envelope(body);
     },
   }),
-  write: word({
+  write: command({
     about: 'write data to a path, or run an operation there',
     args: ['path', 'data...'],
     flags: { ...printed, ...forced },
-    run: (c) => write(c, 'PUT'),
+    run: (c, path) => write(c, 'PUT', path),
   }),
-  patch: word({
+  patch: command({
     about: 'change some fields at a path',
     args: ['path', 'data...'],
     flags: { ...printed, ...forced },
-    run: (c) => write(c, 'PATCH'),
+    run: (c, path) => write(c, 'PATCH', path),
   }),
-  list: word({
+  list: command({
     about: 'list the names below a path',
     args: ['path'],
     flags: paged,
-    run: (c) => listAt(c, c.args[0] ?? '', { ...pageOf(c), how: 'list' }),
+    run: (c, path) => listAt(c, path, { ...pageOf(c), how: 'list' }),
   }),
-  scan: word({
+  scan: command({
     about: 'list the names below a path and in its folders',
     args: ['path'],
     flags: paged,
-    run: (c) => listAt(c, c.args[0] ?? '', { ...pageOf(c), how: 'scan' }),
+    run: (c, path) => listAt(c, path, { ...pageOf(c), how: 'scan' }),
   }),
-  delete: word({
+  delete: command({
     about: 'delete a path',
     args: ['path', 'data...'],
     flags: printed,
-    async run(c) {
-      const [path = '', ...query] = c.args;
-      const { status, body } = await c.api.ask('DELETE', `${bare(path)}${queryOf(query)}`);
+    async run(c, path) {
+      const { status, body } = await c.api.send('DELETE', `${path}${queryOf(c)}`);
       if (status === 404 && body?.warnings) {
         c.out.warn(body.warnings);
-        throw new CommandEnd(2, `Error deleting ${bare(path)}: nothing can be deleted there`);
+        throw new CommandEnd(2, `Error deleting ${path}: nothing can be deleted there`);
       }
-      if (body === undefined) c.out.line(`Success! Data deleted (if it existed) at: ${bare(path)}`);
-      else await c.out.answer(body);
+      if (body === undefined) c.out.line(`Success! Data deleted (if it existed) at: ${path}`);
+      else await c.out.envelope(body);
     },
   }),
-  unwrap: word({
+  unwrap: command({
     about: 'open a wrapped answer; this works once',
     args: ['[token]'],
     flags: printed,
@@ -78,34 +78,28 @@ export const pathWords: VaultCommands = {
       const [token = c.api.token] = c.args;
       // With the wrapping token as credentials, so that no other token is needed.
       const headers = token === undefined ? {} : { 'x-vault-token': token };
-      const { body } = await c.api.ask('PUT', 'sys/wrapping/unwrap', undefined, headers);
+      const { body } = await c.api.send('PUT', 'sys/wrapping/unwrap', undefined, headers);
       if (body === undefined) throw new CommandEnd(2, 'Could not find wrapped response');
-      await c.out.answer(body);
+      await c.out.envelope(body);
     },
   }),
-  'path-help': word({
+  'path-help': command({
     about: 'tell what can be done at a path',
     args: ['path'],
     flags: { format: printed.format },
-    async run(c) {
-      const [path = ''] = c.args.map(bare);
-      const { body } = await c.api.ask('GET', `${path}?help=1`);
-      await c.out.print(body, () => `${String(body.help).trim()}\n`);
-    },
+    request: (_, path) => ['GET', `${path}?help=1`],
+    print: (c, body: { readonly help: string }) =>
+      c.out.print(body, () => `${String(body.help).trim()}\n`),
   }),
 };
 
-async function write(c: CommandCall<'force'>, method: 'PUT' | 'PATCH'): Promise<void> {
-  const [path = '', ...data] = c.args;
-  if (data.length === 0 && c.given.flag('force') !== true)
+async function write(c: CommandCall<'force'>, method: string, path: string): Promise<void> {
+  if (c.args.length === 1 && c.flags.flag('force') !== true)
     throw new CommandEnd(1, 'Must supply data or use -force');
-  const { status, body } = await c.api.ask(method, bare(path), await dataOfArgs(c));
-  if (status === 404) {
-    c.out.warn(body?.warnings);
-    throw new CommandEnd(2, `No value found at ${bare(path)}`);
-  }
-  if (body !== undefined) await c.out.answer(body);
-  else if (c.out.isTable) c.out.line(`Success! Data written to: ${bare(path)}`);
+  const { status, body } = await c.api.send(method, path, await dataOfArgs(c));
+  if (status === 404) throw noValue(c, path, body);
+  if (body !== undefined) await c.out.envelope(body);
+  else c.out.done(`Success! Data written to: ${path}`);
 }
 
 interface Listing {
@@ -120,28 +114,27 @@ export async function listAt(
   path: string,
   { how, page = '', isDetailed = false }: Listing,
 ): Promise<void> {
-  const { body } = await c.api.ask('GET', `${bare(path)}/?${how}=true${page}`);
-  const keys = body?.data?.keys as readonly string[] | undefined;
-  if (keys === undefined) {
-    c.out.warn(body?.warnings);
+  const { body } = await c.api.send<http.Envelope<http.List>>('GET', `${path}/?${how}=true${page}`);
+  if (body?.data?.keys === undefined) {
     if (!c.out.isTable) c.out.line('{}');
-    throw new CommandEnd(2, `No value found at ${bare(path)}`);
+    throw noValue(c, path, body);
   }
-  await c.out.names(keys, isDetailed ? body.data.key_info : undefined);
+  await c.out.names(body.data.keys, isDetailed ? body.data.key_info : undefined);
 }
 
-function pageOf({ given }: CommandCall<keyof typeof paged>): Omit<Listing, 'how'> {
-  const [after, limit] = [given.text('after'), given.text('limit')];
+/** Prints the warnings of a response without data, which may say why it has none, and returns the failure. */
+export function noValue(c: CommandCall<never>, path: string, body?: http.Envelope): CommandEnd {
+  c.out.warn(body?.warnings);
+  return new CommandEnd(2, `No value found at ${path}`);
+}
+
+function pageOf({ flags }: CommandCall<keyof typeof paged>): Omit<Listing, 'how'> {
+  const [after, limit] = [flags.text('after'), flags.text('limit')];
   const page = `${after ? `&after=${encodeURIComponent(after)}` : ''}${limit ? `&limit=${limit}` : ''}`;
-  return { page, isDetailed: given.flag('detailed') === true };
+  return { page, isDetailed: flags.flag('detailed') === true };
 }
 
-function queryOf(pairs: readonly string[]): string {
-  if (pairs.length === 0) return '';
-  const query = new URLSearchParams();
-  for (const pair of pairs) {
-    const at = pair.indexOf('=');
-    query.append(pair.slice(0, at), pair.slice(at + 1));
-  }
-  return `?${query.toString()}`;
+/** Returns the arguments after the path as a query string. */
+function queryOf({ args: [, ...pairs] }: CommandCall<never>): string {
+  return pairs.length === 0 ? '' : `?${new URLSearchParams(pairs.map(splitPair)).toString()}`;
 }

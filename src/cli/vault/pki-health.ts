@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import type { Api, Json } from './api.ts';
+import type { http } from '../../wire/index.ts';
+import { type Api, required } from './api.ts';
 
 export interface Finding {
   readonly check: string;
@@ -8,16 +9,25 @@ export interface Finding {
   readonly message: string;
 }
 
+interface Role {
+  readonly allowed_domains?: readonly string[];
+  readonly allow_any_name?: boolean;
+  readonly allow_glob_domains?: boolean;
+  readonly allow_localhost?: boolean;
+  readonly allow_wildcard_certificates?: boolean;
+  readonly enforce_hostnames?: boolean;
+}
+
 const DAY_MS = 86_400_000;
 
 /** Returns the findings about a mount, with the worst of each kind. */
 export async function checksOf(api: Api, mount: string): Promise<readonly Finding[]> {
-  const look = async (path: string) => (await api.look(`${mount}/${path}`)).body?.data as Json;
-  const { body } = await api.ask('GET', `${mount}/issuers?list=true`);
+  const read = <Data>(path: string) => api.getData<Data>(`${mount}/${path}`);
+  const { body } = await api.send<http.Envelope<http.List>>('GET', `${mount}/issuers?list=true`);
   const findings: Finding[] = [];
-  for (const id of (body?.data?.keys ?? []) as readonly string[]) {
-    const { certificate } = await look(`issuer/${id}/json`);
-    const { validTo } = new X509Certificate(certificate as string);
+  for (const id of body?.data?.keys ?? []) {
+    const { certificate } = required(await read<{ certificate: string }>(`issuer/${id}/json`));
+    const { validTo } = new X509Certificate(certificate);
     findings.push(validityOf(`/${mount}/issuer/${id}`, Date.parse(validTo)));
   }
   if (findings.length === 0)
@@ -27,9 +37,11 @@ export async function checksOf(api: Api, mount: string): Promise<readonly Findin
       endpoint: `/${mount}/issuers`,
       message: 'The mount has no issuer, and issues nothing.',
     });
-  for (const name of ((await look('roles?list=true'))?.keys ?? []) as readonly string[])
-    findings.push(...ofRole(`/${mount}/roles/${name}`, await look(`roles/${name}`)));
-  const tidy = await look('config/auto-tidy');
+  for (const name of (await read<http.List>('roles?list=true'))?.keys ?? [])
+    findings.push(
+      ...ofRole(`/${mount}/roles/${name}`, required(await read<Role>(`roles/${name}`))),
+    );
+  const tidy = await read<{ enabled: boolean }>('config/auto-tidy');
   findings.push({
     check: 'enable_auto_tidy',
     endpoint: `/${mount}/config/auto-tidy`,
@@ -53,7 +65,7 @@ function validityOf(endpoint: string, endsAtMs: number): Finding {
   return { check: 'ca_validity_period', status, endpoint, message };
 }
 
-function ofRole(endpoint: string, role: Json): readonly Finding[] {
+function ofRole(endpoint: string, role: Role): readonly Finding[] {
   const hasDomains = (role.allowed_domains ?? []).length > 0;
   const isOpen = role.allow_any_name === true && role.enforce_hostnames === true;
   const isWide = role.allow_glob_domains === true && role.allow_wildcard_certificates === true;

@@ -1,39 +1,41 @@
 import { X509Certificate } from 'node:crypto';
+import type { http } from '../../wire/index.ts';
 import type { JsonObject } from '../input/key-values.ts';
 import { readKeyValues } from '../input/key-values.ts';
-import type { Json } from './api.ts';
-import { bare, type CommandCall, type VaultCommands, word } from './command.ts';
+import { trimSlashes } from '../input/secret-path.ts';
+import { required, UNWRAPPED } from './api.ts';
+import { type CommandCall, command, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { printed, text } from './flags.ts';
 import { checksOf, type Finding } from './pki-health.ts';
+import { splitPair } from './typed-command.ts';
 
 type Call = CommandCall<never>;
 
 /** Commands for certificate authorities. */
-export const pkiWords: VaultCommands = {
-  'pki health-check': word({
+export const pkiCommands: VaultCommands = {
+  'pki health-check': command({
     about: 'check a PKI mount for present and coming problems',
     args: ['mount'],
     flags: { format: printed.format },
-    async run(c) {
-      const [mount = ''] = c.args.map(bare);
+    async run(c, mount) {
       const findings = await checksOf(c.api, mount);
       const rows = findings.map((one) => [one.check, one.status, one.endpoint, one.message]);
       await c.out.rows(byCheck(findings), ['check', 'status', 'endpoint', 'message'], rows);
       return Math.max(...findings.map(({ status }) => STATUS[status]), 0);
     },
   }),
-  'pki issue': word({
+  'pki issue': command({
     about: 'create a CA in one mount, signed by an issuer of another',
     args: ['parent', 'child-mount', 'data...'],
     flags: { ...printed, issuer_name: text('what the new issuer is called') },
     async run(c) {
       const [parent = '', child = '', ...words] = c.args;
       const data = await readKeyValues(words, c.io);
-      await makeBelow(c, { parent, child, data, name: c.given.text('issuer_name') });
+      await makeBelow(c, { parent, child, data, name: c.flags.text('issuer_name') });
     },
   }),
-  'pki reissue': word({
+  'pki reissue': command({
     about: 'create a CA like an existing one, signed by an issuer',
     args: ['parent', 'template', 'child-mount', 'data...'],
     flags: { ...printed, issuer_name: text('what the new issuer is called') },
@@ -41,10 +43,10 @@ export const pkiWords: VaultCommands = {
       const [parent = '', template = '', child = '', ...words] = c.args;
       const like = (await issuerAt(c, template, UNWRAPPED)).certificate;
       const data = { ...likenessOf(like), ...(await readKeyValues(words, c.io)) };
-      await makeBelow(c, { parent, child, data, name: c.given.text('issuer_name') });
+      await makeBelow(c, { parent, child, data, name: c.flags.text('issuer_name') });
     },
   }),
-  'pki verify-sign': word({
+  'pki verify-sign': command({
     about: 'check whether one issuer has signed the certificate of another',
     args: ['issuer', 'issued'],
     flags: { format: printed.format },
@@ -52,16 +54,15 @@ export const pkiWords: VaultCommands = {
       const [above = '', below = ''] = c.args;
       const shown = matchOf(await issuerAt(c, above), await issuerAt(c, below));
       const rows = Object.entries(shown).map(([name, isSo]) => [name, String(isSo)]);
-      if (c.out.isTable) c.out.line(`issuer:${bare(above)}\nissued:${bare(below)}\n`);
+      if (c.out.isTable) c.out.line(`issuer:${trimSlashes(above)}\nissued:${trimSlashes(below)}\n`);
       await c.out.rows(shown, ['field', 'value'], rows);
     },
   }),
-  'pki list-intermediates': word({
+  'pki list-intermediates': command({
     about: 'list the CAs that an issuer has signed, in all PKI mounts or the given ones',
     args: ['parent', '[child...]'],
     flags: { format: printed.format },
-    async run(c) {
-      const [parent = '', ...children] = c.args.map(bare);
+    async run(c, parent, ...children) {
       const above = await issuerAt(c, parent);
       const found: [string, boolean][] = [];
       for (const path of await issuersBelow(c, children)) {
@@ -81,10 +82,15 @@ const STATUS: Readonly<Record<Finding['status'], number>> = {
   critical: 4,
 };
 
-function byCheck(findings: readonly Finding[]): Json {
+function byCheck(findings: readonly Finding[]): object {
   const checks: Record<string, Omit<Finding, 'check'>[]> = {};
   for (const { check, ...one } of findings) (checks[check] ??= []).push(one);
   return checks;
+}
+
+interface Signed {
+  readonly certificate: string;
+  readonly ca_chain: readonly string[];
 }
 
 interface Authority {
@@ -93,12 +99,13 @@ interface Authority {
 }
 
 async function issuerAt({ api }: Call, path: string, headers = {}): Promise<Authority> {
-  const at = bare(path).replace(/\/json$/, '');
-  const data = (await api.ask('GET', `${at}/json`, undefined, headers)).body?.data as Json;
+  const at = trimSlashes(path).replace(/\/json$/, '');
+  const { body } = await api.send<http.Envelope<Signed>>('GET', `${at}/json`, undefined, headers);
+  const data = body?.data;
   if (data?.certificate === undefined)
     throw new CommandEnd(1, `There is no issuer at ${at}: write MOUNT/issuer/NAME`);
-  const chain = (data.ca_chain as readonly string[]).map((pem) => new X509Certificate(pem));
-  return { certificate: new X509Certificate(data.certificate as string), chain };
+  const chain = data.ca_chain.map((pem) => new X509Certificate(pem));
+  return { certificate: new X509Certificate(data.certificate), chain };
 }
 
 function matchOf(above: Authority, below: Authority) {
@@ -119,14 +126,14 @@ async function issuersBelow({ api }: Call, children: readonly string[]) {
   const mounts = children.filter((one) => !one.includes('/issuer/'));
   const named = children.filter((one) => one.includes('/issuer/'));
   if (children.length === 0) {
-    const all = Object.entries((await api.look('sys/mounts')).body?.data as Json);
-    mounts.push(
-      ...all.flatMap(([path, one]) => ((one as Json).type === 'pki' ? [bare(path)] : [])),
+    const all = Object.entries(
+      required(await api.getData<Record<string, http.Mount>>('sys/mounts')),
     );
+    mounts.push(...all.flatMap(([path, { type }]) => (type === 'pki' ? [trimSlashes(path)] : [])));
   }
   for (const mount of mounts) {
-    const keys = (await api.look(`${mount}/issuers?list=true`)).body?.data?.keys ?? [];
-    named.push(...(keys as readonly string[]).map((id) => `${mount}/issuer/${id}`));
+    const { keys = [] } = (await api.getData<http.List>(`${mount}/issuers?list=true`)) ?? {};
+    named.push(...keys.map((id) => `${mount}/issuer/${id}`));
   }
   return named;
 }
@@ -142,34 +149,28 @@ async function makeBelow(
   },
 ): Promise<void> {
   const { parent, data, name } = asked;
-  const child = bare(asked.child);
-  const write = async (path: string, body: object) =>
-    (await c.api.ask('POST', path, body, UNWRAPPED)).body?.data as Json;
-  const { csr } = await write(`${child}/intermediate/generate/internal`, data);
-  const signed = await write(`${bare(parent)}/sign-intermediate`, { ...data, csr });
+  const child = trimSlashes(asked.child);
+  const write = async <Data>(path: string, body: object) =>
+    required((await c.api.fetch<http.Envelope<Data>>('POST', path, body, UNWRAPPED)).data);
+  const { csr } = await write<{ csr: string }>(`${child}/intermediate/generate/internal`, data);
+  const signed = await write<Signed>(`${trimSlashes(parent)}/sign-intermediate`, { ...data, csr });
   // Older servers leave the new certificate out of the chain.
-  const certificates = new Set([signed.certificate, ...(signed.ca_chain as readonly string[])]);
-  const set = await write(`${child}/intermediate/set-signed`, {
-    certificate: [...certificates].join('\n'),
-  });
-  const id = Object.keys(set.mapping as object).find((one) => set.mapping[one] !== '') ?? '';
+  const certificates = new Set([signed.certificate, ...signed.ca_chain]);
+  const { mapping } = await write<{ mapping: Record<string, string> }>(
+    `${child}/intermediate/set-signed`,
+    {
+      certificate: [...certificates].join('\n'),
+    },
+  );
+  const id = Object.keys(mapping).find((one) => mapping[one] !== '') ?? '';
   const made = `${child}/issuer/${id}`;
-  if (name !== undefined) await c.api.ask('PATCH', made, { issuer_name: name }, MERGE);
-  await c.out.answer((await c.api.ask('GET', made)).body);
+  if (name !== undefined) await c.api.send('PATCH', made, { issuer_name: name }, UNWRAPPED);
+  await c.out.envelope(await c.api.fetch('GET', made));
 }
-
-/** Headers of intermediate requests, so that only the final response is wrapped. */
-const UNWRAPPED = { 'x-vault-wrap-ttl': '' };
-const MERGE = { ...UNWRAPPED, 'content-type': 'application/merge-patch+json' };
 
 /** Returns the subject, key type and lifetime of an older certificate, for its successor. */
 function likenessOf(certificate: X509Certificate): JsonObject {
-  const parts = new Map(
-    certificate.subject.split('\n').map((line): [string, string] => {
-      const at = line.indexOf('=');
-      return [line.slice(0, at), line.slice(at + 1)];
-    }),
-  );
+  const parts = new Map(certificate.subject.split('\n').map(splitPair));
   const lifeMs = Date.parse(certificate.validTo) - Date.parse(certificate.validFrom);
   const type = certificate.publicKey.asymmetricKeyType ?? '';
   const fields = {

@@ -1,18 +1,19 @@
 import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
+import { leaseFields, wrappingFields } from '../envelope-fields.ts';
 import type { CliIo } from '../io.ts';
 import { renderSection, renderTable } from '../output/table.ts';
-import type { Json } from './api.ts';
 import { CommandEnd } from './command-end.ts';
 import type { FlagValues } from './typed-command.ts';
 
 /** Prints responses like `vault`: a table for people, the whole response for programs, or one field. */
 export class Printer {
   readonly #io: CliIo;
-  readonly #given: FlagValues;
+  readonly #flags: FlagValues;
 
-  constructor(io: CliIo, given: FlagValues) {
+  constructor(io: CliIo, flags: FlagValues) {
     this.#io = io;
-    this.#given = given;
+    this.#flags = flags;
   }
 
   get isTable(): boolean {
@@ -20,7 +21,7 @@ export class Printer {
   }
 
   get #format(): string {
-    return (this.#given.text('format') ?? (this.#io.env['VAULT_FORMAT'] || 'table')).toLowerCase();
+    return (this.#flags.text('format') ?? (this.#io.env['VAULT_FORMAT'] || 'table')).toLowerCase();
   }
 
   line(text: string): void {
@@ -33,7 +34,7 @@ export class Printer {
   }
 
   /** Prints the document for programs, or the text of `table` for people. */
-  async print(document: Json, table: () => string): Promise<void> {
+  async print(document: unknown, table: () => string): Promise<void> {
     if (this.isTable) return this.#io.out(table());
     if (this.#format === 'json') return this.line(stringifyExactly(document ?? null, 2));
     if (this.#format !== 'yaml') throw new CommandEnd(1, `Invalid output format: ${this.#format}`);
@@ -41,18 +42,20 @@ export class Printer {
     this.#io.out(yamlOf(document));
   }
 
-  /** Prints a whole response. @param data the part that people see, and that `-field` searches. */
-  async answer(answer: Json, data: Json = dataOf(answer)): Promise<void> {
-    if (await this.field(data)) return;
-    // For programs, the warnings are part of the document.
-    if (this.isTable) this.warn(answer.warnings);
-    const isOwnOrder = answer.auth || answer.wrap_info;
-    const shown = {
-      ...leaseOf(answer),
-      ...(answer.auth ? quoted(data) : isOwnOrder ? data : sorted(data)),
+  /** Prints a response, or only the field that `-field` names. */
+  async envelope(response: http.Envelope): Promise<void> {
+    const fields = fieldsOf(response);
+    if (await this.field(fields)) return;
+    // In JSON and YAML, the warnings are part of the document.
+    if (this.isTable) this.warn(response.warnings);
+    const { auth, wrap_info, lease_duration: seconds = 0 } = response;
+    const refresh = seconds > 0 ? { refresh_interval: duration(seconds) } : {};
+    const rows = {
+      ...(leaseFields(response, duration) ?? refresh),
+      ...(auth ? quoted(fields) : wrap_info ? fields : sorted(fields)),
     };
-    await this.print(withoutEmpty(answer), () =>
-      Object.keys(shown).length === 0 ? '' : keyValues(shown),
+    await this.print(withoutEmpty(response), () =>
+      Object.keys(rows).length === 0 ? '' : keyValues(rows),
     );
   }
 
@@ -63,8 +66,8 @@ export class Printer {
   }
 
   /** Prints only the requested field, for programs without a line break. @returns false if no field was requested. */
-  async field(data: Json): Promise<boolean> {
-    const name = this.#given.text('field');
+  async field(data: Payload | null | undefined): Promise<boolean> {
+    const name = this.#flags.text('field');
     if (name === undefined) return false;
     const value = plainNumber(data?.[name]);
     if (value === undefined || value === null)
@@ -77,33 +80,38 @@ export class Printer {
   }
 
   /** @param known details of each name. */
-  async names(keys: readonly string[], known?: Json): Promise<void> {
+  async names(keys: readonly string[], known?: http.List['key_info']): Promise<void> {
     const told = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
     const head = [...new Set(told)].sort();
     await this.print(known ?? keys, () =>
       renderTable(
         ['Keys', ...head],
-        keys.map((key) => [key, ...head.map((name) => shown(known[key]?.[name] ?? ''))]),
+        keys.map((key) => [key, ...head.map((name) => shown(known?.[key]?.[name] ?? ''))]),
       ),
     );
   }
 
-  async rows(document: Json, head: readonly string[], rows: readonly (readonly string[])[]) {
+  async rows(document: unknown, head: readonly string[], rows: readonly (readonly string[])[]) {
     await this.print(document, () => renderTable(head, rows));
   }
 
-  sections(parts: readonly (readonly [string, string])[]): string {
-    return parts.map(([title, body]) => renderSection(title, body)).join('\n');
+  /** Prints a response for programs, or sections with titles for people. */
+  async sections(response: http.Envelope, sections: Readonly<Record<string, string>>) {
+    await this.print(withoutEmpty(response), () =>
+      Object.entries(sections)
+        .map(([title, body]) => renderSection(title, body))
+        .join('\n'),
+    );
   }
 }
 
 /** Sorted by name, so that scripts find fields in the same order. */
-export function sorted(data: Json): Json {
+export function sorted(data: Payload): Payload {
   return Object.fromEntries(Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** The policies of a login are quoted as in Go. */
-export function quoted(data: Json): Json {
+export function quoted(data: Payload): Payload {
   const entries = Object.entries(data).map(([name, value]) => [
     name,
     Array.isArray(value) ? `[${value.map((one) => JSON.stringify(one)).join(' ')}]` : value,
@@ -141,24 +149,15 @@ function inner(value: unknown): string {
 }
 
 /** Returns the part of a response that people read: the fields of a token, of a wrapped response, or the data. */
-export function dataOf({ auth, wrap_info: wrap, data }: Json): Json {
-  if (wrap) {
-    return {
-      wrapping_token: wrap.token,
-      wrapping_accessor: wrap.accessor,
-      wrapping_token_ttl: duration(wrap.ttl),
-      wrapping_token_creation_time: wrap.creation_time,
-      wrapping_token_creation_path: wrap.creation_path,
-      ...(wrap.wrapped_accessor ? { wrapped_accessor: wrap.wrapped_accessor } : {}),
-    };
-  }
+export function fieldsOf({ auth, wrap_info: wrap, data }: http.Envelope): Payload {
+  if (wrap) return wrappingFields(wrap, duration);
   if (!auth) return data ?? {};
   if (auth.mfa_requirement) return factorsOf(auth.mfa_requirement);
   const meta = Object.entries(auth.metadata ?? {});
   return {
     token: auth.client_token,
     token_accessor: auth.accessor,
-    token_duration: auth.lease_duration === 0 ? '∞' : duration(auth.lease_duration),
+    token_duration: auth.lease_duration === 0 ? '∞' : duration(auth.lease_duration ?? 0),
     token_renewable: auth.renewable,
     token_policies: auth.token_policies ?? auth.policies,
     identity_policies: auth.identity_policies ?? [],
@@ -168,9 +167,9 @@ export function dataOf({ auth, wrap_info: wrap, data }: Json): Json {
 }
 
 /** Returns the second factors that a login with a correct password still needs. */
-function factorsOf({ mfa_request_id, mfa_constraints }: Json): Json {
-  const factors = Object.entries<Json>(mfa_constraints ?? {}).flatMap(([rule, { any }]) =>
-    (any as Json[]).flatMap(({ type, id, uses_passcode, name }) => [
+function factorsOf({ mfa_request_id, mfa_constraints }: http.MfaRequirement): Payload {
+  const factors = Object.entries(mfa_constraints ?? {}).flatMap(([rule, { any }]) =>
+    any.flatMap(({ type, id, uses_passcode, name }) => [
       [`mfa_constraint_${rule}_${type}_id`, id],
       [`mfa_constraint_${rule}_${type}_uses_passcode`, uses_passcode],
       ...(name ? [[`mfa_constraint_${rule}_${type}_name`, name]] : []),
@@ -179,13 +178,8 @@ function factorsOf({ mfa_request_id, mfa_constraints }: Json): Json {
   return { mfa_request_id, ...Object.fromEntries(factors) };
 }
 
-function leaseOf({ lease_id: id, lease_duration: seconds, renewable }: Json): Json {
-  if (id) return { lease_id: id, lease_duration: duration(seconds), lease_renewable: renewable };
-  return seconds > 0 ? { refresh_interval: duration(seconds) } : {};
-}
-
 /** Removes empty members, like `vault` does for programs. */
-export function withoutEmpty(answer: Json): Json {
+function withoutEmpty(answer: http.Envelope): Payload {
   const { request_id, lease_id, lease_duration, renewable, data, warnings, auth, wrap_info } =
     answer;
   return {

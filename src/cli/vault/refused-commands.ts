@@ -1,4 +1,4 @@
-import { type VaultCommands, word } from './command.ts';
+import { command, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 
 const SHARES = 'a namespace is open as long as the vault is: "namespace lock" stops serving it';
@@ -23,14 +23,11 @@ const ABSENT: Readonly<Record<string, string>> = {
 export const refusedCommands: VaultCommands = Object.fromEntries(
   Object.entries(ABSENT).map(([name, why]) => [
     name,
-    {
-      ...word({
-        about: `not here: ${why}`,
-        args: ['data...'],
-        flags: {},
-        run: () => Promise.reject(new CommandEnd(1, `There is no "vault ${name}" here: ${why}`)),
-      }),
-      isAbsent: true as const,
-    },
+    command({
+      about: `not here: ${why}`,
+      args: ['data...'],
+      isAbsent: true,
+      run: () => Promise.reject(new CommandEnd(1, `There is no "vault ${name}" here: ${why}`)),
+    }),
   ]),
 );

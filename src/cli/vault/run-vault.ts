@@ -1,5 +1,6 @@
 import { nearestWord } from '../../lib/index.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { plainWords } from '../input/wanted-help.ts';
 import type { CliIo } from '../io.ts';
 import { Api, Wrapped } from './api.ts';
@@ -72,24 +73,24 @@ async function runWord(
 ): Promise<number> {
   const { words: args } = typed;
   try {
-    const flags = word.isAbsent === true ? [] : typed.flags;
-    const given = new FlagValues(name, flags, { ...word.flags, ...sharedFlags(word) });
-    checkModes(word, given);
+    const typedFlags = word.isAbsent === true ? [] : typed.flags;
+    const flags = new FlagValues(name, typedFlags, { ...word.flags, ...sharedFlags(word) });
+    checkModes(word, flags);
     checkArgs(word, args);
-    const out = new Printer(io, given);
+    const out = new Printer(io, flags);
     let api: Api | undefined;
     const call: CommandCall = {
-      io: given.flag('non-interactive') === true ? withoutUser(io) : io,
-      given,
+      io: flags.flag('non-interactive') === true ? withoutUser(io) : io,
+      flags,
       out,
       args,
       // Created on demand, because not every command needs a server, and the settings for it may be invalid.
       get api() {
-        api ??= new Api(io, given);
+        api ??= new Api(io, flags);
         return api;
       },
     };
-    return await ended(call, word.run(call));
+    return await ended(call, word.run(call, ...args.map(trimSlashes)));
   } catch (error) {
     if (io.signal.aborted) return exitStatus.interrupted;
     const [text, status] = failureOf(error, name, args);
@@ -105,7 +106,7 @@ async function ended({ io, out }: CommandCall, run: Promise<number | void>): Pro
   try {
     return (await run) ?? 0;
   } catch (error) {
-    if (error instanceof Wrapped) await out.answer(error.answer);
+    if (error instanceof Wrapped) await out.envelope(error.response);
     else if (error instanceof ShownInstead) io.out(`${error.text}\n`);
     else throw error;
     return 0;

@@ -5,12 +5,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { homePath } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { readTextFile } from '../input/secret-text.ts';
-import { bare, type CommandCall, type VaultCommands, word } from './command.ts';
+import { required } from './api.ts';
+import { type CommandCall, command, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { isSwitch, printed, text } from './flags.ts';
 
-const flags = {
+const sshFlags = {
   ...printed,
   mode: text('how to log in: by a certificate, or by a password that works once', {
     choices: ['ca', 'otp'],
@@ -35,7 +38,7 @@ const flags = {
     variable: 'VAULT_SSH_HOST_KEY_HOSTNAMES',
   }),
 };
-type Call = CommandCall<keyof typeof flags>;
+type Call = CommandCall<keyof typeof sshFlags>;
 
 /** The extensions that `vault` always requests, whatever the role's defaults are. */
 const EXTENSIONS = {
@@ -46,11 +49,11 @@ const EXTENSIONS = {
   'permit-user-rc': '',
 };
 
-export const sshWords: VaultCommands = {
-  ssh: word({
+export const sshCommands: VaultCommands = {
+  ssh: command({
     about: 'log in to a host with a certificate or password from the vault',
     args: ['[user@]host', '[argument of ssh...]'],
-    flags,
+    flags: sshFlags,
     passesOn: true,
     async run(c) {
       const [target = '', ...args] = c.args;
@@ -61,7 +64,7 @@ export const sshWords: VaultCommands = {
         args,
       };
       if (settingOf(c, 'role') === undefined) throw new CommandEnd(1, 'The flag -role is missing');
-      switch (c.given.text('mode')?.toLowerCase()) {
+      switch (c.flags.text('mode')?.toLowerCase()) {
         case 'ca':
           return await byCertificate(c, login);
         case 'otp':
@@ -81,29 +84,30 @@ interface Login {
 }
 
 /** Reads a setting from its flag or environment variable. */
-function settingOf({ given, io }: Call, name: keyof typeof flags): string | undefined {
-  const { variable = '' } = flags[name] as { readonly variable?: string };
-  return (given.text(name) ?? io.env[variable]) || undefined;
+function settingOf({ flags, io }: Call, name: keyof typeof sshFlags): string | undefined {
+  const { variable = '' } = sshFlags[name];
+  return (flags.text(name) ?? io.env[variable]) || undefined;
 }
 
 function mountOf(c: Call): string {
-  return bare(settingOf(c, 'mount-point') ?? 'ssh');
+  return trimSlashes(settingOf(c, 'mount-point') ?? 'ssh');
 }
 
 async function byCertificate(c: Call, login: Login): Promise<number | void> {
   const publicKey = settingOf(c, 'public-key-path') ?? '~/.ssh/id_rsa.pub';
   const privateKey = settingOf(c, 'private-key-path') ?? '~/.ssh/id_rsa';
-  const { body } = await c.api.ask('PUT', `${mountOf(c)}/sign/${settingOf(c, 'role')}`, {
+  const path = `${mountOf(c)}/sign/${settingOf(c, 'role')}`;
+  const body = await c.api.fetch<http.Envelope<{ signed_key: string }>>('PUT', path, {
     public_key: readTextFile(homePath(publicKey)),
     valid_principals: settingOf(c, 'valid-principals') ?? login.user,
     cert_type: 'user',
     extensions: EXTENSIONS,
   });
-  if (c.given.flag('no-exec') === true) return await c.out.answer(body);
+  if (c.flags.flag('no-exec') === true) return await c.out.envelope(body);
   const folder = mkdtempSync(join(tmpdir(), 'vault-ssh-'));
   try {
     const certificate = join(folder, 'signed-key-cert.pub');
-    writeFileSync(certificate, body.data.signed_key);
+    writeFileSync(certificate, required(body.data).signed_key);
     const hosts = await trustedHosts(c, folder);
     return await logIn(c, login, ['-i', homePath(privateKey), '-i', certificate, ...hosts]);
   } finally {
@@ -115,10 +119,10 @@ async function byCertificate(c: Call, login: Login): Promise<number | void> {
 async function trustedHosts(c: Call, folder: string): Promise<readonly string[]> {
   const mount = settingOf(c, 'host-key-mount-point');
   if (mount === undefined) return hostOptions(c);
-  const { body } = await c.api.look(`${bare(mount)}/config/ca`);
+  const ca = await c.api.getData<{ public_key: string }>(`${trimSlashes(mount)}/config/ca`);
   const file = join(folder, 'known_hosts');
   const names = settingOf(c, 'host-key-hostnames') ?? '*';
-  writeFileSync(file, `@cert-authority ${names} ${body.data.public_key}`);
+  writeFileSync(file, `@cert-authority ${names} ${required(ca).public_key}`);
   return ['-o', `UserKnownHostsFile=${file}`, '-o', 'StrictHostKeyChecking=yes'];
 }
 
@@ -133,12 +137,13 @@ function hostOptions(c: Call): readonly string[] {
 
 async function byPassword(c: Call, login: Login): Promise<number | void> {
   const { address } = await lookup(login.host);
-  const { body } = await c.api.ask('PUT', `${mountOf(c)}/creds/${settingOf(c, 'role')}`, {
+  const path = `${mountOf(c)}/creds/${settingOf(c, 'role')}`;
+  const body = await c.api.fetch<http.Envelope<{ key: string }>>('PUT', path, {
     username: login.user,
     ip: address,
   });
-  if (c.given.flag('no-exec') === true) return await c.out.answer(body);
-  const { key } = body.data;
+  if (c.flags.flag('no-exec') === true) return await c.out.envelope(body);
+  const { key } = required(body.data);
   // `sshpass` types the password, which it reads from a source that the list of processes does not show.
   if (spawnSync('sshpass', ['-V']).error === undefined)
     return await logIn(c, login, hostOptions(c), key);

@@ -1,11 +1,12 @@
 import { programVersion, utf8Bytes, VAULT_SPOKEN } from '../../lib/index.ts';
-import { readTextFile, readTyped } from '../input/secret-text.ts';
+import type { http } from '../../wire/index.ts';
+import { readTextFile } from '../input/secret-text.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
-import type { Json } from './api.ts';
-import { bare, type CommandCall, present, type VaultCommands, word } from './command.ts';
+import { type CommandCall, command, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { count, isSwitch, printed } from './flags.ts';
+import { hiddenArgument } from './hidden-argument.ts';
 import { pgpKey, pgpKeyIn, pgpKeys, pgpKeysIn } from './pgp-keys.ts';
 import { keyValues } from './printer.ts';
 
@@ -22,51 +23,45 @@ const initFlags = {
 };
 
 /** Commands for policies, engines, auth methods and the seal. */
-export const systemWords: VaultCommands = {
-  status: word({
+export const systemCommands: VaultCommands = {
+  status: command({
     about: 'show the seal (exit status 0: unsealed, 2: sealed)',
-    args: [],
     flags: printed,
     run: status,
   }),
-  'policy list': word({
+  'policy list': command({
     about: 'list the policies',
-    args: [],
     flags: { format: printed.format },
-    async run(c) {
-      const { policies } = (await c.api.ask('GET', 'sys/policy')).body;
-      await c.out.print(policies, () => `${policies.join('\n')}\n`);
-    },
+    request: () => ['GET', 'sys/policy'],
+    print: (c, { policies }: { readonly policies: readonly string[] }) =>
+      c.out.print(policies, () => `${policies.join('\n')}\n`),
   }),
-  'policy read': word({
+  'policy read': command({
     about: 'show a policy',
     args: ['name'],
     flags: { format: printed.format },
-    async run(c) {
-      const [name = ''] = c.args.map(bare);
-      const { body } = await c.api.ask('GET', `sys/policies/acl/${name}`);
-      if (body?.data === undefined) throw new CommandEnd(2, `No policy named: ${name}`);
+    async run(c, name) {
+      const path = `sys/policies/acl/${name}`;
+      const { body } = await c.api.send<http.Envelope<{ readonly policy: string }>>('GET', path);
+      if (!body?.data) throw new CommandEnd(2, `No policy named: ${name}`);
       const { policy } = body.data;
       await c.out.print({ policy }, () => `${policy.trim()}\n`);
     },
   }),
-  'policy write': word({
+  'policy write': command({
     about: 'write a policy from a file, or "-" for standard input',
     args: ['name', 'file'],
-    flags: {},
-    async run(c) {
-      const [given = '', file = ''] = c.args;
-      const name = bare(given);
+    async run(c, name) {
+      const [, file = ''] = c.args;
       const policy = file === '-' ? await c.io.readStdin() : readTextFile(file);
-      const { body } = await c.api.ask('PUT', `sys/policies/acl/${name}`, { policy });
+      const { body } = await c.api.send('PUT', `sys/policies/acl/${name}`, { policy });
       c.out.line(`Success! Uploaded policy: ${name}`);
       c.out.warn(body?.warnings);
     },
   }),
-  'policy fmt': word({
+  'policy fmt': command({
     about: 'format a policy file',
     args: ['file'],
-    flags: {},
     isLocal: true,
     async run(c) {
       const [file = ''] = c.args;
@@ -77,48 +72,35 @@ export const systemWords: VaultCommands = {
       c.out.line(`Success! Formatted policy: ${file}`);
     },
   }),
-  'policy delete': word({
+  'policy delete': command({
     about: 'remove a policy',
     args: ['name'],
-    flags: {},
-    async run(c) {
-      const [name = ''] = c.args.map(bare);
-      await c.api.ask('DELETE', `sys/policies/acl/${name}`);
-      c.out.line(`Success! Deleted policy: ${name}`);
-    },
+    request: (_, name) => ['DELETE', `sys/policies/acl/${name}`],
+    done: (name) => `Success! Deleted policy: ${name}`,
   }),
-  'version-history': word({
+  'version-history': command({
     about: 'list the versions that this vault has run',
-    args: [],
     flags: { format: printed.format },
-    async run(c) {
-      const { body } = await c.api.ask('GET', 'sys/version-history?list=true');
-      if (body?.data === undefined) throw new CommandEnd(2, 'No version has been noted yet');
-      const known = body.data.key_info as Json;
-      const rows = (body.data.keys as readonly string[]).map((version) => [
-        version,
-        String(known[version].timestamp_installed),
-      ]);
+    request: () => ['GET', 'sys/version-history?list=true'],
+    async print(c, body: http.Envelope<http.List<{ readonly timestamp_installed: string }>>) {
+      const { keys, key_info: info } = body.data ?? {};
+      if (keys === undefined) throw new CommandEnd(2, 'No version has been noted yet');
+      const rows = keys.map((version) => [version, String(info?.[version]?.timestamp_installed)]);
       await c.out.rows(body, ['Version', 'Installation Time'], rows);
     },
   }),
-  version: word({
+  version: command({
     about: 'print the version of this program',
-    args: [],
-    flags: {},
     isLocal: true,
-    async run(c) {
-      c.out.line(`Vault v${VAULT_SPOKEN} (Strongroom ${programVersion()})`);
-    },
+    run: async (c) => c.out.line(`Vault v${VAULT_SPOKEN} (Strongroom ${programVersion()})`),
   }),
-  'operator init': word({
+  'operator init': command({
     about: 'initialise a new vault; shows the root token and the key shares once',
-    args: [],
     flags: initFlags,
     modes: { status: [] },
     run: init,
   }),
-  'operator unseal': word({
+  'operator unseal': command({
     about: 'enter one key share; without it, the terminal asks',
     args: ['[share]'],
     flags: {
@@ -130,51 +112,57 @@ export const systemWords: VaultCommands = {
     },
     run: unseal,
   }),
-  'operator seal': word({
+  'operator seal': command({
     about: 'seal the server; it refuses all requests until it is unsealed',
-    args: [],
-    flags: {},
-    async run(c) {
-      await c.api.ask('PUT', 'sys/seal');
-      c.out.line('Success! Vault is sealed.');
-    },
+    request: () => ['PUT', 'sys/seal'],
+    done: () => 'Success! Vault is sealed.',
   }),
-  'operator step-down': word({
+  'operator step-down': command({
     about: 'have another node lead',
-    args: [],
-    flags: {},
     async run(c) {
-      await c.api.ask('PUT', 'sys/step-down');
+      await c.api.send('PUT', 'sys/step-down');
       c.out.line(`Success! Stepped down: ${c.api.address.origin}`);
     },
   }),
-  'operator key-status': word({
+  'operator key-status': command({
     about: 'show which encryption key is in use, and since when',
-    args: [],
     flags: printed,
-    async run(c) {
-      await c.out.answer((await c.api.ask('GET', 'sys/key-status')).body);
-    },
+    request: () => ['GET', 'sys/key-status'],
   }),
-  'operator rotate': word({
+  'operator rotate': command({
     about: 'create a new encryption key for new data',
-    args: [],
     flags: { format: printed.format },
-    async run(c) {
-      await c.api.ask('PUT', 'sys/rotate');
-      c.out.done('Success! Rotated key');
-    },
+    request: () => ['PUT', 'sys/rotate'],
+    done: () => 'Success! Rotated key',
   }),
 };
 
+interface Leader {
+  readonly ha_enabled?: boolean;
+  readonly is_self?: boolean;
+  readonly leader_address?: string;
+}
+
+interface Initialized {
+  readonly keys?: readonly string[];
+  readonly keys_base64?: readonly string[];
+  readonly recovery_keys?: readonly string[];
+  readonly recovery_keys_base64?: readonly string[];
+  readonly root_token: string;
+}
+
 /** Returns 0 if the server is unsealed and 2 if it is sealed. Scripts wait for that. */
 async function status(c: CommandCall<never>): Promise<number> {
-  const seal = (await c.api.ask('GET', 'sys/seal-status')).body;
-  const leader = seal.sealed ? {} : (await c.api.ask('GET', 'sys/leader')).body;
+  const seal = await c.api.fetch<http.SealStatus>('GET', 'sys/seal-status');
+  const leader = seal.sealed ? {} : await c.api.fetch<Leader>('GET', 'sys/leader');
   return await showSeal(c, seal, leader);
 }
 
-async function showSeal(c: CommandCall<never>, seal: Json, leader: Json = {}): Promise<number> {
+async function showSeal(
+  c: CommandCall<never>,
+  seal: http.SealStatus,
+  leader: Leader = {},
+): Promise<number> {
   const { ha_enabled: isCluster, is_self: isActive, leader_address: address } = leader;
   const progress = seal.sealed
     ? { 'Unseal Progress': `${seal.progress}/${seal.t}`, 'Unseal Nonce': seal.nonce }
@@ -204,31 +192,27 @@ async function showSeal(c: CommandCall<never>, seal: Json, leader: Json = {}): P
 }
 
 async function init(c: CommandCall<keyof typeof initFlags>): Promise<number | void> {
-  const { given, api, out } = c;
-  if (given.flag('status') === true) {
-    const { initialized } = (await api.ask('GET', 'sys/init')).body;
+  const { flags, api, out } = c;
+  if (flags.flag('status') === true) {
+    const { initialized } = await api.fetch<http.SealStatus>('GET', 'sys/init');
     await out.print({ initialized }, () =>
       initialized ? 'Vault is initialized\n' : 'Vault is not initialized\n',
     );
     return initialized ? 0 : 2;
   }
-  const owner = given.text('root-token-pgp-key');
-  const isRecovery = given.has('recovery-shares') || given.has('recovery-threshold');
-  const { body } = await api.ask(
-    'PUT',
-    'sys/init',
-    present({
-      secret_shares: given.count('key-shares') ?? (isRecovery ? undefined : 5),
-      secret_threshold: given.count('key-threshold') ?? (isRecovery ? undefined : 3),
-      recovery_shares: given.count('recovery-shares'),
-      recovery_threshold: given.count('recovery-threshold'),
-      pgp_keys: pgpKeysIn(given.all('pgp-keys')),
-      recovery_pgp_keys: pgpKeysIn(given.all('recovery-pgp-keys')),
-      root_token_pgp_key: owner === undefined ? undefined : pgpKeyIn(owner),
-    }),
-  );
+  const owner = flags.text('root-token-pgp-key');
+  const isRecovery = flags.has('recovery-shares') || flags.has('recovery-threshold');
+  const body = await api.fetch<Initialized>('PUT', 'sys/init', {
+    secret_shares: flags.count('key-shares') ?? (isRecovery ? undefined : 5),
+    secret_threshold: flags.count('key-threshold') ?? (isRecovery ? undefined : 3),
+    recovery_shares: flags.count('recovery-shares'),
+    recovery_threshold: flags.count('recovery-threshold'),
+    pgp_keys: pgpKeysIn(flags.all('pgp-keys')),
+    recovery_pgp_keys: pgpKeysIn(flags.all('recovery-pgp-keys')),
+    root_token_pgp_key: owner === undefined ? undefined : pgpKeyIn(owner),
+  });
   const { keys = [], keys_base64: shares = [], root_token: root } = body;
-  const threshold = given.count('key-threshold') ?? 3;
+  const threshold = flags.count('key-threshold') ?? 3;
   const recovery = body.recovery_keys_base64 ?? [];
   const document = {
     unseal_keys_b64: shares,
@@ -238,7 +222,7 @@ async function init(c: CommandCall<keyof typeof initFlags>): Promise<number | vo
     recovery_keys_b64: recovery,
     recovery_keys_hex: body.recovery_keys ?? [],
     recovery_keys_shares: recovery.length,
-    recovery_keys_threshold: given.count('recovery-threshold') ?? 0,
+    recovery_keys_threshold: flags.count('recovery-threshold') ?? 0,
     root_token: root,
   };
   await out.print(document, () => {
@@ -249,13 +233,9 @@ async function init(c: CommandCall<keyof typeof initFlags>): Promise<number | vo
 }
 
 async function unseal(c: CommandCall<'reset'>): Promise<number> {
-  if (c.given.flag('reset') === true)
-    return await showSeal(c, (await c.api.ask('PUT', 'sys/unseal', { reset: true })).body);
-  const [given] = c.args;
-  const question = 'Unseal Key (will be hidden): ';
-  const typed = given === '-' ? await readTyped(c.io, question) : given;
-  const key = typed ?? (await c.io.askHidden(question)) ?? '';
-  const { body } = await c.api.ask('PUT', 'sys/unseal', { key: key.trim() });
-  await showSeal(c, body);
-  return 0;
+  const reset = c.flags.flag('reset') === true;
+  const body = reset ? { reset } : { key: (await hiddenArgument(c, 'Unseal Key')).trim() };
+  const status = await showSeal(c, await c.api.fetch<http.SealStatus>('PUT', 'sys/unseal', body));
+  // An accepted share is a success, even if the server is still sealed.
+  return reset ? status : 0;
 }

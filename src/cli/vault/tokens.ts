@@ -1,14 +1,16 @@
+import type { http } from '../../wire/index.ts';
 import { loginWithBrowser } from '../browser-login.ts';
 import { cloudIdentity, hasCloudIdentity } from '../cloud-identity.ts';
 import { readKeyValues } from '../input/key-values.ts';
-import { readTyped } from '../input/secret-text.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { isNamedInPath } from '../logins.ts';
 import { withSecondFactor } from '../second-factor.ts';
-import { Wrapped } from './api.ts';
-import { bare, type CommandCall, countArgs, present, type VaultCommands, word } from './command.ts';
+import { required, UNWRAPPED, Wrapped } from './api.ts';
+import { type CommandCall, command, countArgs, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { count, duration, isSwitch, list, pairs, printed, text } from './flags.ts';
-import { dataOf, keyValues, quoted } from './printer.ts';
+import { hiddenArgument } from './hidden-argument.ts';
+import { fieldsOf, keyValues, quoted } from './printer.ts';
 import { keepToken } from './token-file.ts';
 
 const LOGGED_IN = `Success! You are now authenticated. The token information displayed below
@@ -53,49 +55,42 @@ const newTokenFlags = {
 };
 
 /** Commands for tokens, leases and logins. */
-export const tokenWords: VaultCommands = {
-  login: word({
+export const tokenCommands: VaultCommands = {
+  login: command({
     about: 'log in, and keep the token for later commands',
     args: ['data...'],
     flags: loginFlags,
     modes: { 'no-print': ['method', 'path'], 'token-only': ['method', 'path', 'no-store'] },
     run: login,
   }),
-  'token create': word({
+  'token create': command({
     about: 'create a token with some of your own permissions',
-    args: [],
     flags: newTokenFlags,
-    run: create,
+    request: (c) => ['POST', createPath(c), newToken(c)],
   }),
-  'token lookup': word({
+  'token lookup': command({
     about: 'show a token, or your own',
     args: ['[token]'],
     flags: { ...printed, ...byAccessor },
-    async run(c) {
-      const [token] = tokenOf(c);
-      const { body } =
-        token === undefined
-          ? await c.api.ask('GET', 'auth/token/lookup-self')
-          : await c.api.ask('POST', `auth/token/lookup${suffix(c)}`, named(c, token));
-      await c.out.answer(body);
+    request(c) {
+      const { suffix, body } = namedToken(c);
+      return [body === undefined ? 'GET' : 'POST', `auth/token/lookup${suffix}`, body];
     },
   }),
-  'token renew': word({
+  'token renew': command({
     about: 'renew a token, or your own',
     args: ['[token]'],
     flags: { ...printed, ...byAccessor, increment },
-    async run(c) {
-      const [token] = tokenOf(c);
-      const longer = c.given.text('increment');
-      const body = present({
-        increment: longer,
-        ...(token === undefined ? {} : named(c, token)),
-      });
-      const at = token === undefined ? '-self' : suffix(c);
-      await c.out.answer((await c.api.ask('PUT', `auth/token/renew${at}`, body)).body);
+    request(c) {
+      const { suffix, body } = namedToken(c);
+      return [
+        'PUT',
+        `auth/token/renew${suffix}`,
+        { increment: c.flags.text('increment'), ...body },
+      ];
     },
   }),
-  'token revoke': word({
+  'token revoke': command({
     about: 'revoke a token and its child tokens',
     args: ['[token]'],
     flags: {
@@ -107,55 +102,50 @@ export const tokenWords: VaultCommands = {
       ),
     },
     modes: { self: [], accessor: [] },
-    async run(c) {
-      const at = revokedAt(c);
-      const [token] = c.args;
-      const isNamed = token !== undefined && c.given.text('mode') !== 'path';
-      await c.api.ask('PUT', at, isNamed ? named(c, token) : {});
-      c.out.line('Success! Revoked token (if it existed)');
+    request(c, path) {
+      countArgs(c.args, c.flags.flag('self') === true ? 0 : 1);
+      const mode = c.flags.text('mode');
+      if (mode === 'path') return ['PUT', `sys/leases/revoke-prefix/${path}`, {}];
+      const { suffix, body = {} } = namedToken(c);
+      return ['PUT', `auth/token/revoke${mode === 'orphan' ? '-orphan' : suffix}`, body];
     },
+    done: () => 'Success! Revoked token (if it existed)',
   }),
-  'token capabilities': word({
+  'token capabilities': command({
     about: 'show what a token, or your own, may do at a path',
     args: ['[token]', 'path'],
     flags: { format: printed.format },
-    async run(c) {
-      const [first = '', path] = c.args;
-      const asked = path === undefined ? { paths: [first] } : { token: first, paths: [path] };
-      const at = path === undefined ? 'sys/capabilities-self' : 'sys/capabilities';
-      const { capabilities } = (await c.api.ask('POST', at, asked)).body.data;
+    request: ({ args: [first, path] }) =>
+      path === undefined
+        ? ['POST', 'sys/capabilities-self', { paths: [first] }]
+        : ['POST', 'sys/capabilities', { token: first, paths: [path] }],
+    async print(c, { data }: http.Envelope<{ readonly capabilities: readonly string[] }>) {
+      const { capabilities } = required(data);
       await c.out.print(capabilities, () => `${capabilities.join(', ')}\n`);
     },
   }),
-  'print token': word({
+  'print token': command({
     about: 'print the token that commands use',
-    args: [],
-    flags: {},
     isLocal: true,
-    async run(c) {
-      c.out.line(c.api.token ?? '');
-    },
+    run: async (c) => c.out.line(c.api.token ?? ''),
   }),
-  'lease lookup': word({
+  'lease lookup': command({
     about: 'show a lease',
     args: ['lease'],
     flags: printed,
-    async run(c) {
-      const [lease_id = ''] = c.args.map(bare);
-      await c.out.answer((await c.api.ask('PUT', 'sys/leases/lookup', { lease_id })).body);
-    },
+    request: (_, lease_id) => ['PUT', 'sys/leases/lookup', { lease_id }],
   }),
-  'lease renew': word({
+  'lease renew': command({
     about: 'have a lease live on',
     args: ['lease'],
     flags: { ...printed, increment },
-    async run(c) {
-      const [lease_id = ''] = c.args.map(bare);
-      const asked = present({ lease_id, increment: c.given.text('increment') });
-      await c.out.answer((await c.api.ask('PUT', 'sys/leases/renew', asked)).body);
-    },
+    request: (c, lease_id) => [
+      'PUT',
+      'sys/leases/renew',
+      { lease_id, increment: c.flags.text('increment') },
+    ],
   }),
-  'lease revoke': word({
+  'lease revoke': command({
     about: 'end a lease, or all below a prefix',
     args: ['lease'],
     flags: {
@@ -167,46 +157,44 @@ export const tokenWords: VaultCommands = {
   }),
 };
 
-async function create(c: CommandCall<keyof typeof newTokenFlags>): Promise<void> {
-  const { given } = c;
-  const role = given.text('role');
+function createPath({ flags }: CommandCall<'role' | 'orphan'>): string {
+  const role = flags.text('role');
   // An empty role comes from an unset variable. Without this check, the new token would have all rights of the caller.
   if (role === '') throw new CommandEnd(1, 'The role is empty: name one, or leave out -role');
-  const isOrphan = given.flag('orphan') === true;
-  const place = role ? `create/${role}` : isOrphan ? 'create-orphan' : 'create';
-  const { body } = await c.api.ask(
-    'POST',
-    `auth/token/${place}`,
-    present({
-      id: given.text('id'),
-      policies: given.all('policy'),
-      ttl: given.text('ttl'),
-      explicit_max_ttl: given.text('explicit-max-ttl'),
-      period: given.text('period'),
-      num_uses: given.text('use-limit'),
-      display_name: given.text('display-name'),
-      renewable: given.flag('renewable'),
-      no_default_policy: given.flag('no-default-policy'),
-      type: given.text('type'),
-      entity_alias: given.text('entity-alias'),
-      meta: given.pairs('metadata'),
-      no_parent: role && isOrphan ? true : undefined,
-    }),
-  );
-  await c.out.answer(body);
+  if (role !== undefined) return `auth/token/create/${role}`;
+  return `auth/token/create${flags.flag('orphan') === true ? '-orphan' : ''}`;
 }
 
-async function revokeLease(c: CommandCall<'force' | 'prefix' | 'sync'>): Promise<void> {
-  const [lease_id = ''] = c.args.map(bare);
-  const isForced = c.given.flag('force') === true;
-  const isPrefix = c.given.flag('prefix') === true;
+function newToken({ flags }: CommandCall<keyof typeof newTokenFlags>): object {
+  return {
+    id: flags.text('id'),
+    policies: flags.all('policy'),
+    ttl: flags.text('ttl'),
+    explicit_max_ttl: flags.text('explicit-max-ttl'),
+    period: flags.text('period'),
+    num_uses: flags.text('use-limit'),
+    display_name: flags.text('display-name'),
+    renewable: flags.flag('renewable'),
+    no_default_policy: flags.flag('no-default-policy'),
+    type: flags.text('type'),
+    entity_alias: flags.text('entity-alias'),
+    meta: flags.pairs('metadata'),
+    no_parent: (flags.has('role') && flags.flag('orphan')) || undefined,
+  };
+}
+
+async function revokeLease(
+  c: CommandCall<'force' | 'prefix' | 'sync'>,
+  lease_id: string,
+): Promise<void> {
+  const isForced = c.flags.flag('force') === true;
+  const isPrefix = c.flags.flag('prefix') === true;
   if (isForced && !isPrefix)
     throw new CommandEnd(1, 'Specifying -force requires also specifying -prefix');
-  const sync = c.given.flag('sync');
-  if (isForced) await c.api.ask('PUT', `sys/leases/revoke-force/${lease_id}`);
-  else if (isPrefix)
-    await c.api.ask('PUT', `sys/leases/revoke-prefix/${lease_id}`, present({ sync }));
-  else await c.api.ask('PUT', 'sys/leases/revoke', present({ lease_id, sync }));
+  const sync = c.flags.flag('sync');
+  if (isForced) await c.api.send('PUT', `sys/leases/revoke-force/${lease_id}`);
+  else if (isPrefix) await c.api.send('PUT', `sys/leases/revoke-prefix/${lease_id}`, { sync });
+  else await c.api.send('PUT', 'sys/leases/revoke', { lease_id, sync });
   const what = isPrefix ? 'any leases with prefix' : 'lease';
   c.out.line(
     isForced || sync === true
@@ -215,72 +203,63 @@ async function revokeLease(c: CommandCall<'force' | 'prefix' | 'sync'>): Promise
   );
 }
 
-/** @throws CommandEnd */
-function revokedAt({ given, args }: CommandCall<'self' | 'accessor' | 'mode'>): string {
-  const isOwn = given.flag('self') === true;
-  countArgs(args, isOwn ? 0 : 1);
-  if (isOwn) return 'auth/token/revoke-self';
-  const mode = given.text('mode');
-  if (mode === 'path') return `sys/leases/revoke-prefix/${bare(args[0] ?? '')}`;
-  const isOfAccessor = given.flag('accessor') === true;
-  return `auth/token/revoke${mode === 'orphan' ? '-orphan' : isOfAccessor ? '-accessor' : ''}`;
-}
-
 /** Logs in with an existing token, or with the credentials of an auth method. */
 async function login(c: CommandCall<keyof typeof loginFlags>): Promise<void> {
-  const { given, io, out } = c;
-  const method = given.text('method') ?? 'token';
-  if (method === 'token' && given.has('path'))
+  const { flags, io, out } = c;
+  const method = flags.text('method') ?? 'token';
+  if (method === 'token' && flags.has('path'))
     throw new CommandEnd(
       1,
       'The flag -path says nothing without -method: tokens are checked at one place',
     );
-  const isAlone = given.flag('token-only') === true;
-  const isKept = !isAlone && given.flag('no-store') !== true;
+  const isAlone = flags.flag('token-only') === true;
+  const isKept = !isAlone && flags.flag('no-store') !== true;
   const shown = await (method === 'token' ? ownToken(c) : byMethod(c, method)).catch(
-    async (error: unknown) => {
+    async (error: unknown): Promise<http.Envelope> => {
       if (!(error instanceof Wrapped)) throw error;
-      const { token } = error.answer.wrap_info;
+      const { token } = error;
       // The response stays wrapped only if it is for somebody else.
-      if (isKept) return (await c.api.unwrap(token)).body;
+      if (isKept) return await c.api.unwrap(token);
       if (isAlone) return { auth: { client_token: token } };
       throw error;
     },
   );
-  const body = await withSecondFactor(io, shown, async (codes) => {
-    return (await c.api.ask('PUT', 'sys/mfa/validate', codes)).body;
-  });
+  const body = await withSecondFactor(io, shown, (codes) =>
+    c.api.fetch('PUT', 'sys/mfa/validate', codes),
+  );
   if (body === undefined) {
     io.err(WAITS_FOR_FACTOR);
-    return await out.print(shown, () => keyValues(dataOf(shown)));
+    return await out.print(shown, () => keyValues(fieldsOf(shown)));
   }
-  const token = String(body.auth.client_token);
+  const token = required(body.auth).client_token;
   if (isAlone) return io.out(io.isTerminal ? `${token}\n` : token);
   if (isKept) {
     keepToken(io, token);
     if (io.env['VAULT_TOKEN'])
       io.err('WARNING! The VAULT_TOKEN environment variable is set! It takes precedence.\n');
   }
-  if (given.flag('no-print') === true || (await out.field(dataOf(body)))) return;
-  await out.print(body, () => `${isKept ? LOGGED_IN : ''}${keyValues(quoted(dataOf(body)))}`);
+  if (flags.flag('no-print') === true || (await out.field(fieldsOf(body)))) return;
+  await out.print(body, () => `${isKept ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`);
 }
 
-async function ownToken(c: CommandCall<never>) {
-  const [given] = c.args;
-  const question = 'Token (will be hidden): ';
-  const typed =
-    given === '-' ? await readTyped(c.io, question) : (given ?? (await c.io.askHidden(question)));
-  const token = (typed ?? '').replace(/^token=/, '').trim();
+type TokenInfo = Required<Pick<http.Auth, 'accessor' | 'policies' | 'renewable'>> & {
+  readonly ttl: number;
+  readonly meta: Readonly<Record<string, string>> | null;
+};
+
+async function ownToken(c: CommandCall<never>): Promise<http.Envelope> {
+  const token = (await hiddenArgument(c, 'Token')).replace(/^token=/, '').trim();
   if (token === '') throw new CommandEnd(1, 'A token must be passed to auth');
-  const headers = { 'x-vault-token': token, 'x-vault-wrap-ttl': '' };
-  const { data } = (await c.api.ask('GET', 'auth/token/lookup-self', undefined, headers)).body;
-  const { accessor, policies, ttl, renewable, meta } = data;
+  const headers = { 'x-vault-token': token, ...UNWRAPPED };
+  const path = 'auth/token/lookup-self';
+  const { data } = await c.api.fetch<http.Envelope<TokenInfo>>('GET', path, undefined, headers);
+  const { accessor, policies, ttl, renewable, meta } = required(data);
   const auth = { client_token: token, accessor, policies, lease_duration: ttl, renewable };
   return { data: null, auth: { ...auth, metadata: meta } };
 }
 
 async function byMethod(c: CommandCall<'path'>, method: string) {
-  const mount = bare(c.given.text('path') ?? method);
+  const mount = trimSlashes(c.flags.text('path') ?? method);
   const { username, ...data } = await readKeyValues(c.args, c.io, true);
   if (method === 'oidc') return await byBrowser(c, mount, data);
   if (!isNamedInPath(method)) {
@@ -288,11 +267,11 @@ async function byMethod(c: CommandCall<'path'>, method: string) {
     const fields = hasCloudIdentity(method)
       ? await cloudIdentity(c.io, method, textsIn(typed))
       : typed;
-    return (await c.api.ask('PUT', `auth/${mount}/login`, fields)).body;
+    return await c.api.fetch('PUT', `auth/${mount}/login`, fields);
   }
   if (typeof username !== 'string') throw new CommandEnd(1, '"username" must be specified');
   const password = data['password'] ?? (await c.io.askHidden('Password (will be hidden): '));
-  return (await c.api.ask('PUT', `auth/${mount}/login/${username}`, { ...data, password })).body;
+  return await c.api.fetch('PUT', `auth/${mount}/login/${username}`, { ...data, password });
 }
 
 function textsIn(data: object): Readonly<Record<string, string>> {
@@ -304,20 +283,15 @@ async function byBrowser({ api, io }: CommandCall<never>, mount: string, data: o
   return await loginWithBrowser(io, mount, textsIn(data), async ({ method, path, query, body }) => {
     const at = query === undefined ? path : `${path}?${new URLSearchParams(query).toString()}`;
     const sent = body === undefined ? undefined : (JSON.parse(body) as object);
-    return (await api.ask(method, at, sent)).body;
+    return await api.fetch(method, at, sent);
   });
 }
 
-function suffix({ given }: CommandCall<'accessor'>): string {
-  return given.flag('accessor') === true ? '-accessor' : '';
-}
-
-function named({ given }: CommandCall<'accessor'>, token: string): object {
-  return given.flag('accessor') === true ? { accessor: token } : { token };
-}
-
-/** `-accessor` needs an argument, because there is no default accessor. */
-function tokenOf({ given, args }: CommandCall<'accessor'>): readonly string[] {
-  if (given.flag('accessor') === true) countArgs(args, 1);
-  return args;
+/** Returns how a request names its token: by the argument, by `-accessor`, or as the caller's own. @throws CommandEnd */
+function namedToken({ flags, args }: CommandCall<'accessor'>): { suffix: string; body?: object } {
+  const [token] = args;
+  if (flags.flag('accessor') !== true)
+    return token === undefined ? { suffix: '-self' } : { suffix: '', body: { token } };
+  countArgs(args, 1);
+  return { suffix: '-accessor', body: { accessor: token } };
 }

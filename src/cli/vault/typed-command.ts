@@ -93,12 +93,15 @@ export class FlagValues<in Name extends string = string> {
 
   /** The pairs "a=b" of a flag that can be repeated. */
   pairs(name: Name): Readonly<Record<string, string>> | undefined {
-    const pairs = this.#values.get(name)?.map((pair): [string, string] => {
-      const at = pair.indexOf('=');
-      return [pair.slice(0, at), pair.slice(at + 1)];
-    });
-    return pairs === undefined ? undefined : Object.fromEntries(pairs);
+    const pairs = this.#values.get(name);
+    return pairs && Object.fromEntries(pairs.map(splitPair));
   }
+}
+
+/** Splits "key=value" at the first "=". */
+export function splitPair(pair: string): [key: string, value: string] {
+  const at = pair.indexOf('=');
+  return [pair.slice(0, at), pair.slice(at + 1)];
 }
 
 /** The same values as in Go. */

@@ -31,17 +31,17 @@ export class ShownInstead extends Error {
 }
 
 /** Returns how a request is printed, if the user does not want it sent. */
-export function insteadOf(given: FlagValues<Connection>): Instead | undefined {
-  if (given.flag('output-curl-string') === true)
-    return (unsent) => Promise.resolve(curlOf(given, unsent));
-  return given.flag('output-policy') === true ? policyOf : undefined;
+export function insteadOf(flags: FlagValues<Connection>): Instead | undefined {
+  if (flags.flag('output-curl-string') === true)
+    return (unsent) => Promise.resolve(curlOf(flags, unsent));
+  return flags.flag('output-policy') === true ? policyOf : undefined;
 }
 
 /** Returns a command line with `curl`. It does not contain the stored token. */
-function curlOf(given: FlagValues<Connection>, unsent: Unsent): string {
+function curlOf(flags: FlagValues<Connection>, unsent: Unsent): string {
   const { method, url, headers, isOwnToken, body, file } = unsent;
   const named = (flag: Connection, option: string) => {
-    const value = given.text(flag);
+    const value = flags.text(flag);
     return value === undefined ? [] : [option, shellWord(value)];
   };
   const sent = Object.entries(headers).flatMap(([name, value]) =>
@@ -54,7 +54,7 @@ function curlOf(given: FlagValues<Connection>, unsent: Unsent): string {
   );
   return [
     'curl',
-    ...(given.flag('tls-skip-verify') === true ? ['--insecure'] : []),
+    ...(flags.flag('tls-skip-verify') === true ? ['--insecure'] : []),
     ...(method === 'GET' ? [] : ['-X', method]),
     ...named('ca-cert', '--cacert'),
     ...named('ca-path', '--capath'),

@@ -1,5 +1,6 @@
 import { hasCode, StrongroomError, stringifyExactly, utf8Bytes } from '../../lib/index.ts';
 import { requireAnswer } from '../../vault-http/index.ts';
+import type { http } from '../../wire/index.ts';
 import type { Move } from '../move.ts';
 import { dataOf, type SourceVault } from '../source-vault.ts';
 import type { FoundSecret } from './found-secrets.ts';
@@ -68,7 +69,9 @@ export async function valueThere(
 ): Promise<unknown> {
   const answer = await source.ask(`${mount}/data/${path}`, { version: String(version) });
   if (answer.status === 404) return undefined;
-  return dataOf(requireAnswer(answer, `Cannot read ${mount}/${path}`))?.['data'] ?? undefined;
+  return (
+    dataOf<http.KvSecret>(requireAnswer(answer, `Cannot read ${mount}/${path}`))?.data ?? undefined
+  );
 }
 
 class ChangedMeanwhile extends Error {}

@@ -1,4 +1,4 @@
-import { hasCode, type Payload } from '../../lib/index.ts';
+import { hasCode, StrongroomError } from '../../lib/index.ts';
 import { mergedNames } from '../merged-names.ts';
 import type { TargetCalls } from '../move.ts';
 import type { ListedName, SourceVault } from '../source-vault.ts';
@@ -84,5 +84,5 @@ export class FoundSecrets {
 async function* none<T>(): AsyncGenerator<T> {}
 
 function isDenied(error: unknown): boolean {
-  return (error as { readonly details?: Payload }).details?.['status'] === 403;
+  return error instanceof StrongroomError && error.details['status'] === 403;
 }

@@ -1,6 +1,5 @@
 import { readDuration } from '../../hcl/index.ts';
-import type { Payload } from '../../lib/index.ts';
-import type { messages, ResponseOf } from '../../wire/index.ts';
+import type { http, messages, ResponseOf } from '../../wire/index.ts';
 
 /**
  * `deletedAtMs` is 0 if it is not deleted. A time in the future: will be deleted then. Another vault does not say who has
@@ -24,22 +23,22 @@ const VERSIONS_MAX = 1_000;
 const YEARS_100_MS = 100 * 365 * 86_400_000;
 
 /** Converts the metadata from Vault's API. */
-export function historyOf(shown: Payload): History {
-  const versions = Object.entries((shown['versions'] ?? {}) as Readonly<Record<string, Payload>>)
+export function historyOf(shown: Partial<http.KvMetadata>): History {
+  const versions = Object.entries(shown.versions ?? {})
     .map(([version, one]) => ({
       version: Number(version),
-      createdAtMs: timeMs(one['created_time']),
-      deletedAtMs: timeMs(one['deletion_time']),
-      destroyed: one['destroyed'] === true,
+      createdAtMs: timeMs(one.created_time),
+      deletedAtMs: timeMs(one.deletion_time),
+      destroyed: one.destroyed === true,
     }))
     .sort((a, b) => a.version - b.version);
   return {
-    createdAtMs: timeMs(shown['created_time']),
-    updatedAtMs: timeMs(shown['updated_time']),
-    maxVersions: Math.min(Number(shown['max_versions'] ?? 0), VERSIONS_MAX),
-    casRequired: shown['cas_required'] === true,
-    deleteVersionAfterMs: Math.min(readDuration(shown['delete_version_after']) ?? 0, YEARS_100_MS),
-    customMetadata: (shown['custom_metadata'] ?? {}) as History['customMetadata'],
+    createdAtMs: timeMs(shown.created_time),
+    updatedAtMs: timeMs(shown.updated_time),
+    maxVersions: Math.min(Number(shown.max_versions ?? 0), VERSIONS_MAX),
+    casRequired: shown.cas_required === true,
+    deleteVersionAfterMs: Math.min(readDuration(shown.delete_version_after) ?? 0, YEARS_100_MS),
+    customMetadata: shown.custom_metadata ?? {},
     versions: versions.slice(-VERSIONS_MAX),
   };
 }

@@ -1,8 +1,9 @@
-import type { Payload } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import type { SourceVault } from '../source-vault.ts';
 import type { TargetVault } from '../target-vault.ts';
 
 type Pair = readonly [path: string, accessor: string];
+type Methods = Readonly<Record<string, http.Mount | null>>;
 
 /** The accessors of auth methods on both sides, by path. */
 export class Accessors {
@@ -15,7 +16,10 @@ export class Accessors {
   }
 
   static async read(source: SourceVault, settings: TargetVault): Promise<Accessors> {
-    const [there, here] = [await source.read('sys/auth'), await settings.read('sys/auth')];
+    const [there, here] = [
+      await source.read<Methods>('sys/auth'),
+      await settings.read<Methods>('sys/auth'),
+    ];
     return new Accessors(pairsOf(there), pairsOf(here));
   }
 
@@ -38,9 +42,9 @@ export class Accessors {
   }
 }
 
-function pairsOf(shown: Payload | undefined): readonly Pair[] {
+function pairsOf(shown: Methods | undefined): readonly Pair[] {
   return Object.entries(shown ?? {}).flatMap(([path, one]) => {
-    const accessor = (one as Payload | null)?.['accessor'];
+    const accessor = one?.accessor;
     return typeof accessor === 'string' && accessor !== '' ? [[path, accessor] as const] : [];
   });
 }

@@ -9,6 +9,18 @@ interface Alias {
   readonly custom_metadata?: Payload | null;
 }
 
+/** An entity or a group, as Vault's API returns it. */
+interface Identity {
+  readonly type?: string;
+  readonly policies?: readonly string[] | null;
+  readonly metadata?: Payload | null;
+  readonly disabled?: boolean;
+  readonly aliases?: readonly Alias[] | null;
+  readonly alias?: Alias | null;
+  readonly member_entity_ids?: readonly string[] | null;
+  readonly member_group_ids?: readonly string[] | null;
+}
+
 export interface Identities extends Sides {
   readonly names: NamesOfIds;
   readonly accessors: Accessors;
@@ -36,12 +48,12 @@ export function identitySets(sides: Identities): readonly ItemSet[] {
 
 function entityItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/entity/name/${name}`;
-  const shaped = (side: 'there' | 'here', shown: Payload | undefined) =>
+  const shaped = (side: 'there' | 'here', shown: Identity | undefined) =>
     shown && {
-      policies: shown['policies'],
-      metadata: shown['metadata'],
-      disabled: shown['disabled'],
-      aliases: aliasesOf(sides, side, (shown['aliases'] ?? []) as readonly Alias[]),
+      policies: shown.policies,
+      metadata: shown.metadata,
+      disabled: shown.disabled,
+      aliases: aliasesOf(sides, side, shown.aliases ?? []),
     };
   return {
     path,
@@ -59,13 +71,13 @@ function entityItem(sides: Identities, name: string): SettingsItem {
 /** A group without its members, because they may not exist here yet. */
 function groupItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/group/name/${name}`;
-  const shaped = (side: 'there' | 'here', shown: Payload | undefined) => {
-    const alias = shown?.['alias'] as Alias | null | undefined;
+  const shaped = (side: 'there' | 'here', shown: Identity | undefined) => {
+    const alias = shown?.alias;
     return (
       shown && {
-        type: shown['type'],
-        policies: shown['policies'],
-        metadata: shown['metadata'],
+        type: shown.type,
+        policies: shown.policies,
+        metadata: shown.metadata,
         aliases: aliasesOf(sides, side, alias?.name === undefined ? [] : [alias]),
       }
     );
@@ -86,18 +98,17 @@ function groupItem(sides: Identities, name: string): SettingsItem {
 /** The members of a group, by name. Those of an external group follow from the logins. */
 function membersItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/group/name/${name}`;
-  const named = async (side: 'there' | 'here', shown: Payload | undefined) => {
-    const isExternal = shown?.['type'] === 'external';
-    const namesOf = async (kind: 'entity' | 'group', ids: unknown) => {
+  const named = async (side: 'there' | 'here', shown: Identity | undefined) => {
+    const isExternal = shown?.type === 'external';
+    const namesOf = async (kind: 'entity' | 'group', ids?: readonly string[] | null) => {
       const found = [];
-      for (const id of (ids ?? []) as readonly string[])
-        found.push(await sides.names.nameOf(side, kind, id));
+      for (const id of ids ?? []) found.push(await sides.names.nameOf(side, kind, id));
       return found.filter((one) => one !== undefined);
     };
     return (
       shown && {
-        entities: isExternal ? [] : await namesOf('entity', shown['member_entity_ids']),
-        groups: await namesOf('group', shown['member_group_ids']),
+        entities: isExternal ? [] : await namesOf('entity', shown.member_entity_ids),
+        groups: await namesOf('group', shown.member_group_ids),
       }
     );
   };
@@ -112,9 +123,9 @@ function membersItem(sides: Identities, name: string): SettingsItem {
         for (const one of names as readonly string[]) ids.push(await requireId(sides, kind, one));
         return ids;
       };
-      const shown = await sides.source.read(path);
+      const shown = await sides.source.read<Identity>(path);
       await sides.settings.write(path, {
-        ...(shown?.['type'] === 'external'
+        ...(shown?.type === 'external'
           ? {}
           : { member_entity_ids: await idsOf('entity', entities) }),
         member_group_ids: await idsOf('group', groups),

@@ -1,4 +1,5 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import type { SourceVault } from '../source-vault.ts';
 import { engineCollections, methodCollections } from './collections.ts';
 import type { ItemSet, SettingsItem, Sides } from './settings-item.ts';
@@ -14,7 +15,7 @@ export interface Mounted {
   readonly isVersioned: boolean;
   readonly accessor: string;
   /** The source's response. */
-  readonly told: Payload;
+  readonly told: http.Mount;
 }
 
 /** Built-in engines, which exist on every server. */
@@ -32,14 +33,14 @@ const SETTINGS = [
 
 /** Returns the engines or methods of the source that can be mounted here. */
 export async function mountsThere(source: SourceVault, base: Base): Promise<readonly Mounted[]> {
-  const shown = Object.entries((await source.read(base)) ?? {}) as [string, Payload][];
+  const shown = Object.entries((await source.read<Record<string, http.Mount>>(base)) ?? {});
   return shown
-    .filter(([, one]) => !OWN.test(String(one['type'])))
+    .filter(([, one]) => !OWN.test(one.type))
     .map(([path, one]) => ({
       at: `${base === 'sys/auth' ? 'auth/' : ''}${path.replace(/\/$/, '')}`,
       type: typeOf(one),
       isVersioned: versionOf(one) === '2',
-      accessor: String(one['accessor']),
+      accessor: one.accessor,
       told: one,
     }));
 }
@@ -90,7 +91,7 @@ async function readMount(
   { settings }: Pick<Sides, 'settings'>,
   base: Base,
   path: string,
-): Promise<Payload | undefined> {
+): Promise<http.Mount | undefined> {
   try {
     return await settings.read(`${base}/${path}`);
   } catch (error) {
@@ -99,8 +100,8 @@ async function readMount(
   }
 }
 
-function settingsOf(shown: Payload): Payload {
-  const config = (shown['config'] ?? {}) as Payload;
+function settingsOf(shown: http.Mount): Payload {
+  const config: Payload = shown.config ?? {};
   const isKv = typeOf(shown) === 'kv';
   const set = SETTINGS.flatMap((name) => {
     const value = config[name];
@@ -111,10 +112,10 @@ function settingsOf(shown: Payload): Payload {
   return {
     type: typeOf(shown),
     // Kept, because it was set for a reason. If it is not supported here, the mount fails until a person has decided.
-    ...(shown['seal_wrap'] === true ? { seal_wrap: true } : {}),
-    ...(shown['local'] === true ? { local: true } : {}),
+    ...(shown.seal_wrap === true ? { seal_wrap: true } : {}),
+    ...(shown.local === true ? { local: true } : {}),
     ...(isKv ? { version: versionOf(shown) } : {}),
-    description: shown['description'] ?? '',
+    description: shown.description ?? '',
     ...Object.fromEntries(set),
     ...lockoutOf(config['user_lockout_config']),
   };
@@ -127,15 +128,14 @@ function lockoutOf(shown: unknown): Payload {
     name.replace(/^user_/, '').replace(/_duration$/, (end) => (/reset_/.test(name) ? '' : end)),
     typeof value === 'boolean' ? value : String(value),
   ]);
-  return { lockout: Object.fromEntries(given) as Payload };
+  return { lockout: Object.fromEntries(given) };
 }
 
 /** Vault has used several names for KV. */
-function typeOf({ type }: Payload): string {
-  return /^(?:kv|kv-v1|kv-v2|generic)$/.test(String(type)) ? 'kv' : String(type);
+function typeOf({ type }: http.Mount): string {
+  return /^(?:kv|kv-v1|kv-v2|generic)$/.test(type) ? 'kv' : type;
 }
 
-function versionOf({ type, options }: Payload): string {
-  const { version } = (options ?? {}) as { readonly version?: string | number };
-  return type === 'kv-v2' ? '2' : `${version ?? 1}`;
+function versionOf({ type, options }: http.Mount): string {
+  return type === 'kv-v2' ? '2' : `${options?.version ?? 1}`;
 }

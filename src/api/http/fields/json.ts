@@ -17,6 +17,9 @@ export interface JsonObject {
   readonly [name: string]: Json;
 }
 
+/** A JSON object with at least the fields that clients read from a `Body`. Undefined fields are not sent. */
+export type JsonOf<Body> = { readonly [Name in keyof Body]: Body[Name] | undefined } & JsonObject;
+
 /** Whether the platform's own encoder has met a `JsonText`, which it can't write. */
 let hasMetText = false;
 

@@ -1,5 +1,5 @@
-import type { HandlerResponseOf } from '../../../wire/index.ts';
-import type { JsonObject } from '../fields/json.ts';
+import type { HandlerResponseOf, http } from '../../../wire/index.ts';
+import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { numberOf, textOf } from '../fields/text-of.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { shareIn, shownShares } from './shares.ts';
@@ -125,7 +125,7 @@ export function pgpKey(base64: string): Uint8Array {
   return new Uint8Array(Buffer.from(base64, 'base64'));
 }
 
-function rekeyOf(told: HandlerResponseOf<'seal.rekey'>): JsonObject {
+function rekeyOf(told: HandlerResponseOf<'seal.rekey'>): JsonOf<http.Ceremony> {
   const fingerprints = told.pgpFingerprints ?? [];
   return {
     nonce: textOf(told.nonce),
@@ -143,7 +143,7 @@ function rekeyOf(told: HandlerResponseOf<'seal.rekey'>): JsonObject {
   };
 }
 
-function proofOf(told: HandlerResponseOf<'seal.proveRekey'>): JsonObject {
+function proofOf(told: HandlerResponseOf<'seal.proveRekey'>): JsonOf<http.Ceremony> {
   return {
     nonce: textOf(told.nonce),
     started: told.started === true,
@@ -153,7 +153,7 @@ function proofOf(told: HandlerResponseOf<'seal.proveRekey'>): JsonObject {
   };
 }
 
-function rootOf(told: HandlerResponseOf<'recovery.agreeToRoot'>): JsonObject {
+function rootOf(told: HandlerResponseOf<'recovery.agreeToRoot'>): JsonOf<http.Ceremony> {
   const encoded = textOf(told.encodedToken);
   return {
     nonce: textOf(told.nonce),

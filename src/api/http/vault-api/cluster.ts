@@ -1,5 +1,5 @@
 import { goDuration, hasCode, invalidRequest } from '../../../lib/index.ts';
-import type { HandlerResponseOf, Input, messages } from '../../../wire/index.ts';
+import type { HandlerResponseOf, http, Input, messages } from '../../../wire/index.ts';
 import type { JsonObject } from '../fields/json.ts';
 import { numberOf, textOf } from '../fields/text-of.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
@@ -28,7 +28,11 @@ export const clusterRoutes: readonly Route[] = [
       voter: one.kind === 'voter',
       protocol_version: '3',
     }));
-    return { data: { config: { index: numberOf(status.commit), servers } } };
+    return {
+      data: {
+        config: { index: numberOf(status.commit), servers },
+      } satisfies http.RaftConfiguration,
+    };
   }),
   route('read', `${RAFT}/autopilot/state`, async (c) => ({
     data: autopilotState(await c.ask('cluster.autopilotState')),
@@ -161,7 +165,7 @@ export function haRoutes(facts: () => Pick<NodeFacts, 'leaderAddress'>): readonl
         version: textOf(one.version),
         redundancy_zone: textOf(one.region),
       }));
-      return { data: { nodes }, isDoubled: true };
+      return { data: { nodes } satisfies http.HaStatus, isDoubled: true };
     }),
   ];
 }

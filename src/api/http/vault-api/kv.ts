@@ -1,9 +1,9 @@
 import { goDuration, hasCode, StrongroomError, utf8Bytes, utf8Text } from '../../../lib/index.ts';
 import { SWITCHED_OFF_MS } from '../../../vault/index.ts';
-import type { HandlerResponseOf, Input, messages } from '../../../wire/index.ts';
+import type { HandlerResponseOf, http, Input, messages } from '../../../wire/index.ts';
 import type { Fields } from '../fields/fields.ts';
 import { type FixedSettings, refuseOthers } from '../fields/fixed-settings.ts';
-import { encodeJson, type Json, JsonText, jsonMembers } from '../fields/json.ts';
+import { encodeJson, type Json, type JsonOf, JsonText, jsonMembers } from '../fields/json.ts';
 import { timeText } from '../fields/vault-time.ts';
 import { allNames, pageIn } from '../pages.ts';
 import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../route.ts';
@@ -126,7 +126,7 @@ async function detailed(c: RouteCall, verb: 'list' | 'scan'): Promise<Reply> {
   return { data: { keys, key_info: Object.fromEntries(info) } };
 }
 
-function metadataOf(found: HandlerResponseOf<'kv.getMetadata'>): Json {
+function metadataOf(found: HandlerResponseOf<'kv.getMetadata'>): JsonOf<http.KvMetadata> {
   const versions = found.versions ?? [];
   return {
     created_time: timeText(found.createdAtMs),
@@ -183,7 +183,7 @@ function offlineTtlFrom(fields: Fields) {
   return { offlineTtlMs: fields.duration('offline_ttl') };
 }
 
-function settingsOf(found: HandlerResponseOf<'kv.getConfig'>): { readonly [name: string]: Json } {
+function settingsOf(found: HandlerResponseOf<'kv.getConfig'>) {
   return {
     max_versions: found.maxVersions,
     cas_required: found.casRequired,
@@ -217,6 +217,6 @@ function versionOf(answer: HandlerResponseOf<'kv.get'>): Json {
   );
 }
 
-function customOf(custom: Readonly<Record<string, string>> = {}): Json {
+function customOf(custom: Readonly<Record<string, string>> = {}) {
   return Object.keys(custom).length === 0 ? null : custom;
 }

@@ -1,5 +1,5 @@
 import { hasCode, invalidRequest, StrongroomError } from '../../../lib/index.ts';
-import type { HandlerResponseOf, RequestOf } from '../../../wire/index.ts';
+import type { HandlerResponseOf, http, RequestOf } from '../../../wire/index.ts';
 import { Fields } from '../fields/fields.ts';
 import { type FixedSettings, refuseOthers } from '../fields/fixed-settings.ts';
 import type { JsonObject } from '../fields/json.ts';
@@ -34,6 +34,7 @@ const FIXED: FixedSettings = {
 };
 
 export type Mount = HandlerResponseOf<'namespace.getMount'>;
+type MountJson = Omit<http.Mount, 'config'> & JsonObject;
 type ListField = (typeof LISTS)[keyof typeof LISTS];
 
 /** Engines and auth methods have the same routes, but different operations. */
@@ -46,7 +47,7 @@ interface MountKind {
   readonly tune: 'namespace.tuneMount' | 'namespace.tuneAuth';
   readonly disable: 'namespace.unmount' | 'namespace.disableAuth';
   /** Built-in mounts, which nobody has enabled. */
-  readonly own: JsonObject;
+  readonly own: Readonly<Record<string, MountJson>>;
 }
 
 const engines: MountKind = {
@@ -104,8 +105,7 @@ function routesOf(kind: MountKind): readonly Route[] {
       const { mounts } = await c.ask(kind.list);
       const shown = (mounts ?? []).map((one): [string, JsonObject] => {
         const name = `${one.path}/`;
-        const { local = false } = (own[name] ?? {}) as JsonObject;
-        return [name, { ...mountOf(one), local }];
+        return [name, { ...mountOf(one), local: own[name]?.local ?? false }];
       });
       return { data: { ...own, ...Object.fromEntries(shown) }, isDoubled: true };
     }),
@@ -195,7 +195,7 @@ async function read(
     }
     const { accessor, uuid, local } = own;
     const data = shaped({ ...shown, id: uuid, accessor });
-    return { data: 'local' in data ? { ...data, local: local === true } : data, isDoubled: true };
+    return { data: 'local' in data ? { ...data, local } : data, isDoubled: true };
   } catch (error) {
     if (own !== undefined || !hasCode(error, 'mount.not-found')) throw error;
     const what = kind.base === 'sys/auth' ? 'auth engine' : 'secret engine mount';
@@ -204,13 +204,13 @@ async function read(
 }
 
 /** `sys/mounts/auth/token` returns the same as `sys/auth/token`, as for auth methods that people have mounted. */
-function ownAt({ base, own }: MountKind, path: string): OwnMount | undefined {
+function ownAt({ base, own }: MountKind, path: string): MountJson | undefined {
   const isMethod = base === 'sys/mounts' && path.startsWith('auth/');
-  return (isMethod ? methods.own[path.slice('auth/'.length)] : own[path]) as OwnMount | undefined;
+  return isMethod ? methods.own[path.slice('auth/'.length)] : own[path];
 }
 
 /** A mount in the form of `sys/mounts`, where unset values are 0. */
-export function mountOf(shown: Mount): JsonObject {
+export function mountOf(shown: Mount): MountJson {
   const { type = '', options } = shown;
   // Clients use one name for both versions, and recognise this one by its option.
   const all = { ...(type === 'kv' ? { version: '2' } : {}), ...options };
@@ -264,7 +264,7 @@ function givenSettings(shown: Mount): JsonObject {
   return {
     ...(textOf(listingVisibility) === '' ? {} : { listing_visibility: textOf(listingVisibility) }),
     ...(isAuth ? { token_type: textOf(tokenType) || 'default-service' } : {}),
-    ...(Object.fromEntries(lists) as JsonObject),
+    ...Object.fromEntries(lists),
   };
 }
 
@@ -291,8 +291,6 @@ function givenLockout(fields: Fields) {
     lockoutOff: config.flag('lockout_disable'),
   };
 }
-
-type OwnMount = JsonObject & { readonly accessor: string; readonly uuid: string };
 
 function newMount(fields: Fields, given: string) {
   const first = given === 'kv-v1' ? { version: '1' } : {};
@@ -336,7 +334,11 @@ function ttl(fields: Fields, name: string): number | undefined {
   return fields.value(name) === 'system' ? 0 : fields.duration(name);
 }
 
-function ownMount(type: string, description: string, more: JsonObject = {}): JsonObject {
+function ownMount(
+  type: string,
+  description: string,
+  more: Partial<Pick<http.Mount, 'local'>> = {},
+): MountJson {
   return { ...mountOf({ type, id: type, accessor: `${type}_own`, description }), ...more };
 }
 

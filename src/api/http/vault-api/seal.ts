@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { invalidRequest, StrongroomError, vaultVersion } from '../../../lib/index.ts';
-import type { HandlerResponseOf } from '../../../wire/index.ts';
-import type { JsonObject } from '../fields/json.ts';
+import type { HandlerResponseOf, http } from '../../../wire/index.ts';
+import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { timeText } from '../fields/vault-time.ts';
 import { HttpFault } from '../message.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
@@ -119,7 +119,7 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
   );
 }
 
-function shownStatus(status: SealStatus): JsonObject {
+function shownStatus(status: SealStatus): JsonOf<Omit<http.SealStatus, 'nonce'>> {
   const isUnsealed = status.sealed !== true;
   return {
     type: status.sealType,

@@ -1,6 +1,6 @@
 import { goDuration, hasCode, invalidRequest } from '../../../lib/index.ts';
 import { isSameSecret } from '../../../vault/index.ts';
-import type { HandlerResponseOf, Input, messages, RequestOf } from '../../../wire/index.ts';
+import type { HandlerResponseOf, http, Input, messages, RequestOf } from '../../../wire/index.ts';
 import type { RequestReader } from '../fields/declared-request.ts';
 import type { Json } from '../fields/json.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
@@ -216,11 +216,11 @@ function lookup(answer: HandlerResponseOf<'token.lookup'>, token = ''): Reply {
 }
 
 /** The second factors that a login without a token still needs. */
-function mfaRequirement(answer: HandlerResponseOf<'token.create'>): Json {
+function mfaRequirement(answer: HandlerResponseOf<'token.create'>): http.MfaRequirement | null {
   if (!answer.mfaRequestId) return null;
   const constraints = answer.mfaConstraints ?? [];
   const any = ({ methods }: Input<messages.TokenWantedFactor>) =>
-    (methods ?? []).map(({ id, name }) => ({
+    (methods ?? []).map(({ id = '', name = '' }) => ({
       type: 'totp',
       id,
       name,
@@ -235,12 +235,12 @@ function mfaRequirement(answer: HandlerResponseOf<'token.create'>): Json {
 }
 
 /** Only present if there are any, as clients expect. */
-function identityPoliciesOf(policies: readonly string[] = []): {
-  readonly identity_policies?: Json;
-} {
+function identityPoliciesOf(
+  policies: readonly string[] = [],
+): Pick<http.Auth, 'identity_policies'> {
   return policies.length === 0 ? {} : { identity_policies: policies };
 }
 
-function metaOf(meta: Readonly<Record<string, string>> = {}): Json {
+function metaOf(meta: Readonly<Record<string, string>> = {}) {
   return Object.keys(meta).length === 0 ? null : meta;
 }

@@ -1,5 +1,5 @@
 import type { Vault } from '../../../vault/index.ts';
-import type { HandlerResponseOf } from '../../../wire/index.ts';
+import type { HandlerResponseOf, http } from '../../../wire/index.ts';
 import { JsonText } from '../fields/json.ts';
 import { textOf } from '../fields/text-of.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
@@ -66,19 +66,21 @@ function tokenOf(c: RouteCall): string {
   return tokenInJwt(token) ?? token;
 }
 
-export type WrapInfo = NonNullable<Reply['wrapInfo']>;
-
 /** The same with a signed token that contains its origin. */
-export function asJwt(info: WrapInfo, address: string, sign: Vault['signWrapped']): WrapInfo {
-  const madeAt = Math.floor(Date.parse(info['creation_time'] as string) / 1000);
+export function asJwt(
+  info: http.WrapInfo,
+  address: string,
+  sign: Vault['signWrapped'],
+): http.WrapInfo {
+  const madeAt = Math.floor(Date.parse(info.creation_time) / 1000);
   const token = sign({
-    jti: info['token'] as string,
+    jti: info.token,
     iat: madeAt,
     // The recipient's clock may be behind.
     nbf: madeAt - 5,
-    exp: madeAt + Number(info['ttl']),
+    exp: madeAt + info.ttl,
     type: 'wrapping',
-    accessor: (info['wrapped_accessor'] ?? '') as string,
+    accessor: info.wrapped_accessor ?? '',
     addr: address,
   });
   return token === undefined ? info : { ...info, token };
@@ -103,13 +105,16 @@ function tokenInJwt(text: string): string | undefined {
  * The details of a wrapped answer, which are sent in its place.
  * @param accessor of a token or secret id in that answer.
  */
-export function wrapInfoOf(shown: HandlerResponseOf<'wrapping.wrap'>, accessor = ''): WrapInfo {
+export function wrapInfoOf(
+  shown: HandlerResponseOf<'wrapping.wrap'>,
+  accessor = '',
+): http.WrapInfo {
   return {
-    token: shown.token,
+    token: shown.token ?? '',
     accessor: shown.accessor ?? '',
     ttl: seconds(shown.ttlMs),
     creation_time: timeText(shown.createdAtMs),
-    creation_path: shown.path,
+    creation_path: shown.path ?? '',
     ...(accessor === '' ? {} : { wrapped_accessor: accessor }),
   };
 }

@@ -1,12 +1,12 @@
 import { programVersion, VAULT_SPOKEN } from '../../../lib/index.ts';
 import { runAgentCommand } from '../../run-agent.ts';
-import { type CommandCall, type VaultCommands, word } from '../command.ts';
+import { type CommandCall, command, type VaultCommands } from '../command.ts';
 import { CommandEnd } from '../command-end.ts';
 import { connection, count, duration, isSwitch, list, text } from '../flags.ts';
 
 const ROTATED = 'have logrotate keep the log file short';
 
-const flags = {
+const agentFlags = {
   config: list('a configuration, HCL or JSON, or a folder of such', {
     variable: 'VAULT_AGENT_CONFIG_PATH',
   }),
@@ -35,39 +35,42 @@ const flags = {
 };
 
 /** `vault agent` and `vault proxy`, which read Vault's configuration files. */
-export const agentWords: VaultCommands = {
-  agent: agentWord('Agent', 'keep files and programs supplied with secrets'),
-  proxy: agentWord('Proxy', 'answer programs of this machine in the place of the server'),
+export const agentCommands: VaultCommands = {
+  agent: agentCommand('Agent', 'keep files and programs supplied with secrets'),
+  proxy: agentCommand('Proxy', 'answer programs of this machine in the place of the server'),
 };
 
-function agentWord(name: string, about: string) {
-  return word({ about, args: [], flags, isLocal: true, run: (call) => run(name, call) });
+function agentCommand(name: string, about: string) {
+  return command({ about, flags: agentFlags, isLocal: true, run: (call) => run(name, call) });
 }
 
-async function run(name: string, { io, given }: CommandCall<keyof typeof flags>): Promise<number> {
+async function run(
+  name: string,
+  { io, flags }: CommandCall<keyof typeof agentFlags>,
+): Promise<number> {
   const variable = `${name.toUpperCase()}_CONFIG_PATH`;
   const shown = io.env[`BAO_${variable}`] || io.env[`VAULT_${variable}`];
-  const configs = given.all('config') ?? (shown === undefined ? [] : shown.split(','));
+  const configs = flags.all('config') ?? (shown === undefined ? [] : shown.split(','));
   if (configs.length === 0)
     throw new CommandEnd(1, 'Must specify exactly at least one config path using -config');
   return await runAgentCommand(
     {
       configs,
-      isCheck: given.flag('check') === true,
+      isCheck: flags.flag('check') === true,
       greeting: greetingOf(name),
       flags: {
-        address: given.text('address'),
-        caCert: given.text('ca-cert'),
-        caPath: given.text('ca-path'),
-        clientCert: given.text('client-cert'),
-        clientKey: given.text('client-key'),
-        tlsServerName: given.text('tls-server-name'),
-        tlsSkipVerify: given.flag('tls-skip-verify'),
-        namespace: given.text('namespace'),
-        exitAfterAuth: given.flag('exit-after-auth'),
-        logLevel: given.text('log-level'),
-        logFormat: given.text('log-format'),
-        logFile: given.text('log-file'),
+        address: flags.text('address'),
+        caCert: flags.text('ca-cert'),
+        caPath: flags.text('ca-path'),
+        clientCert: flags.text('client-cert'),
+        clientKey: flags.text('client-key'),
+        tlsServerName: flags.text('tls-server-name'),
+        tlsSkipVerify: flags.flag('tls-skip-verify'),
+        namespace: flags.text('namespace'),
+        exitAfterAuth: flags.flag('exit-after-auth'),
+        logLevel: flags.text('log-level'),
+        logFormat: flags.text('log-format'),
+        logFile: flags.text('log-file'),
       },
     },
     io,

@@ -1,4 +1,4 @@
-import { type VaultCommands, word } from '../command.ts';
+import { command, type VaultCommands } from '../command.ts';
 import { serverFlags } from './flags.ts';
 
 const DEVELOPMENT = [
@@ -15,9 +15,8 @@ const DEVELOPMENT = [
 ] as const;
 
 export const serverCommands: VaultCommands = {
-  server: word({
+  server: command({
     about: 'start a server',
-    args: [],
     flags: serverFlags,
     isLocal: true,
     modes: {

@@ -30,12 +30,12 @@ const DEVELOPMENT = ['dev', 'dev-tls', 'dev-kv-v1'] as const;
  * @returns the exit status.
  */
 export async function runVaultServer({
-  given,
+  flags,
   io,
-}: Pick<CommandCall<keyof typeof serverFlags>, 'given' | 'io'>): Promise<number> {
-  const paths = given.all('config') ?? [];
-  const level = given.text('log-level');
-  const isDev = DEVELOPMENT.some((flag) => given.flag(flag) === true);
+}: Pick<CommandCall<keyof typeof serverFlags>, 'flags' | 'io'>): Promise<number> {
+  const paths = flags.all('config') ?? [];
+  const level = flags.text('log-level');
+  const isDev = DEVELOPMENT.some((flag) => flags.flag(flag) === true);
   if (!isDev && paths.length === 0)
     throw new CommandEnd(1, 'Must specify at least one config path using -config');
   using passing = passingFolder();
@@ -50,11 +50,11 @@ export async function runVaultServer({
     if (isDev) {
       const { config, notes } = devSettingsOf(settings());
       warn(notes);
-      return await runDevServer(io, devFlagsOf(given), config);
+      return await runDevServer(io, devFlagsOf(flags), config);
     }
     warn(
       (['dev-root-token-id', 'dev-listen-address'] as const)
-        .filter((flag) => given.text(flag))
+        .filter((flag) => flags.text(flag))
         .map((flag) => `The flag -${flag} has no effect without -dev`),
     );
     const first = translate();
@@ -70,19 +70,19 @@ export async function runVaultServer({
   }
 }
 
-function devFlagsOf(given: FlagValues<keyof typeof serverFlags>): DevFlags {
-  const token = given.text('dev-root-token-id');
-  const listen = given.text('dev-listen-address');
-  const certDir = given.text('dev-tls-cert-dir');
-  const level = given.text('log-level');
+function devFlagsOf(flags: FlagValues<keyof typeof serverFlags>): DevFlags {
+  const token = flags.text('dev-root-token-id');
+  const listen = flags.text('dev-listen-address');
+  const certDir = flags.text('dev-tls-cert-dir');
+  const level = flags.text('log-level');
   return {
     ...(token === undefined ? {} : { devRootTokenId: token }),
     ...(listen === undefined ? {} : { devListenAddress: listen }),
     ...(certDir === undefined ? {} : { devTlsCertDir: certDir }),
     ...(level === undefined ? {} : { logLevel: logLevelOf(level) }),
-    devTls: given.flag('dev-tls') === true,
-    devKvV1: given.flag('dev-kv-v1') === true,
-    devNoStoreToken: given.flag('dev-no-store-token') === true,
+    devTls: flags.flag('dev-tls') === true,
+    devKvV1: flags.flag('dev-kv-v1') === true,
+    devNoStoreToken: flags.flag('dev-no-store-token') === true,
   };
 }
 
