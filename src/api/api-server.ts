@@ -34,12 +34,12 @@ export interface ApiServerOptions {
   readonly facts: HttpParts['facts'];
   readonly revision?: HttpParts['revision'];
   readonly catchUp?: HttpParts['catchUp'];
-  /** Undefined: plain text. */
+  /** The TLS certificate of the port. Without one, the port serves plain text. */
   readonly identity: PortIdentity | undefined;
   readonly port?: PortSettings;
-  /** See `ClientPortOptions.passOn`. */
+  /** Lets the node hand a new connection to a worker process (`ClientPortOptions.passOn`). */
   readonly passOn?: ClientPortOptions['passOn'];
-  /** Called when a client of `take` has sent its first bytes. */
+  /** Called when a client that another process has handed over sends its first bytes. */
   readonly onGreeting?: ClientPortOptions['onGreeting'];
   /** Folder with the console's files; by default, where the build puts them. */
   readonly consoleFolder?: HttpParts['consoleFolder'];
@@ -53,7 +53,7 @@ export interface ApiServerOptions {
 /** Settings for clients that connect through proxies or load balancers. */
 export interface PortSettings
   extends Pick<ClientPortOptions, 'speaksTls12' | 'clientCa' | 'idleMs'> {
-  /** Undefined: the address of the connection is the client's. */
+  /** The proxies that may report a client's address. Without any, the connection's address is the client's. */
   readonly proxies?: TrustedProxies;
   /** Called once, when the first request comes with `X-Forwarded-For`, and so through a proxy. */
   readonly onForwarded?: () => void;
@@ -61,7 +61,7 @@ export interface PortSettings
 
 export interface ApiServer {
   /**
-   * Can be called for several addresses.
+   * Listens on an address. One server can listen on several.
    *
    * @param address such as "0.0.0.0:8200"; port 0 takes any.
    * @param gate decides who may stay connected.
@@ -77,15 +77,15 @@ export interface ApiServer {
   take(socket: Socket, isPlain: boolean): void;
   /** Stops listening on an address that `listen` returned. */
   leave(address: string, graceMs: number): Promise<void>;
-  /** Answers what is in flight, refuses what is new, and after `graceMs` cuts what is left. */
+  /** Stops the server: finishes running requests, refuses new ones, and closes what is left after `graceMs`. */
   stop(graceMs: number): Promise<void>;
-  /** Has this share of the clients connect again, without losing a request. */
+  /** Makes this fraction of the clients reconnect, without losing a request. */
   shed(share: number): void;
   /** Closes all connections. Clients may connect again. */
   cut(): void;
 }
 
-/** The clients' port with all its faces. Nothing is listened on until `listen`. */
+/** Creates the server for clients, with gRPC and HTTP on one port. It accepts nothing until `listen` is called. */
 export function createApiServer(options: ApiServerOptions): ApiServer {
   const bounds = { ...defaultApiBounds, ...options.bounds };
   const { vault, clock, log, metrics, random = new SystemRandom() } = options;
@@ -198,7 +198,7 @@ function admit(
   kind: AnyMethod['kind'] | undefined,
   peer: string,
 ): boolean {
-  // The stream closes after every error, and that is what counts.
+  // Stream errors need no handling, because the stream closes after each of them.
   stream.on('error', () => {});
   const end = limits.begin(peer);
   if (end === undefined) {
@@ -208,7 +208,7 @@ function admit(
   stream.once('close', end);
   // Unary calls have one time limit for the whole call.
   if (kind === 'unary') return true;
-  // These callers may be silent before they have sent everything.
+  // Clients of these streams may pause for long between two messages.
   const isLasting = kind === 'client-stream' || kind === 'duplex';
   stream.setTimeout(parts.bounds.callMsMax, () => {
     const saysNothing = !stream.readableEnded && !isLasting;
@@ -217,7 +217,7 @@ function admit(
   return true;
 }
 
-/** Such as "strongroom.v1.KvService". */
+/** Returns the gRPC service of a method's path, such as "strongroom.v1.KvService". */
 function serviceOf(path: string): string {
   const [, service = ''] = path.split('/');
   return service;

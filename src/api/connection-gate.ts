@@ -8,23 +8,23 @@ const LOG_MS = 60_000;
 const CROWDED = 0.8;
 
 export interface ConnectionBounds {
-  /** Connections of one port. */
+  /** Maximum number of connections to one port. */
   readonly connectionsMax: number;
-  /** Connections from one address. */
+  /** Maximum number of connections from one address. */
   readonly addressConnectionsMax: number;
   /** Time for the TLS handshake and the first bytes of the protocol. After that, the connection is closed. */
   readonly greetingMsMax: number;
 }
 
-/** No room on the port, none for its address, or no greeting in time. */
+/** Why a connection was closed: the port is full, its address has too many, or it sent nothing in time. */
 type Refusal = 'port' | 'address' | 'silent';
 
 interface Guest {
   readonly socket: Socket;
-  /** Its address and port, which no two connections share at a time. */
+  /** The client's address and port, which identify the connection. */
   readonly name: string;
   readonly address: Address;
-  /** Cancelled once it has greeted. */
+  /** The timer that closes the connection unless the client sends its first bytes. */
   readonly silence: Timer;
 }
 
@@ -49,12 +49,12 @@ export class ConnectionGate {
   readonly #refused: Counter;
   readonly #guests = new Map<string, Guest>();
   readonly #addresses = new Map<string, Address>();
-  /** Oldest first. */
+  /** Connections that have sent nothing yet, oldest first. */
   readonly #silent = new Set<Guest>();
   #untold = 0;
   #toldAtMs = Number.NEGATIVE_INFINITY;
 
-  /** @param port as metrics and the log name it. */
+  /** @param port the port's name in metrics and the log. */
   constructor(
     port: string,
     bounds: ConnectionBounds,
@@ -87,7 +87,7 @@ export class ConnectionGate {
       this.#refused.add(0, { port, because });
   }
 
-  /** Open connections. */
+  /** The number of open connections. */
   get size(): number {
     return this.#guests.size;
   }
@@ -98,10 +98,10 @@ export class ConnectionGate {
     return open > max * CROWDED ? `its ${this.#port} port has ${open} of ${max} connections` : '';
   }
 
-  /** @returns whether it may stay; if not, it was closed. */
+  /** Admits a new connection. @returns false if it was refused and closed. */
   enter(socket: Socket): boolean {
     const { remoteAddress, remotePort } = socket;
-    // It has already disconnected, and nobody will read from it to notice that.
+    // The client has already disconnected, and no later read would notice that.
     if (remoteAddress === undefined) {
       socket.destroy();
       return false;
@@ -163,7 +163,7 @@ export class ConnectionGate {
     this.#refuse(guest.socket, because);
   }
 
-  /** Its slot is free at once, though the system takes a moment to close it. */
+  /** Frees a connection's slot at once, though the system takes a moment to close the socket. */
   #leave(guest: Guest): void {
     if (this.#guests.get(guest.name) !== guest) return;
     this.#heard(guest);

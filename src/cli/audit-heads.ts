@@ -4,26 +4,29 @@ import type { Cli } from './cli.ts';
 import { readTextFile } from './input/secret-text.ts';
 import type { CallOptions } from './io.ts';
 
-/** Heads are committed every few seconds, so responses that are read meanwhile can differ for a moment. */
+/**
+ * Attempts to get equal audit heads from all nodes. They can differ for a moment, because new ones are committed every
+ * few seconds.
+ */
 const ROUNDS_MAX = 5;
 
 /** The committed heads of the cluster's audit chains, read from the cluster or from a file. */
 export interface KnownHeads {
   readonly clusterId: string;
   readonly heads: readonly SignedHead[];
-  /** By node: the key that signs its heads. */
+  /** The public key that signs each node's audit heads. */
   readonly keys: ReadonlyMap<number, Uint8Array>;
 }
 
-/** The heads that the nodes report, and how they differ. */
+/** The audit heads that the nodes report, and how they differ. */
 export interface ComparedHeads extends KnownHeads {
   readonly nodesAsked: number;
   readonly differences: readonly string[];
 }
 
 /**
- * Requests the heads from every member. All have applied the same log, so if their heads differ, somebody has added or
- * removed one on a machine.
+ * Requests the audit heads from every member. All have applied the same log, so if their heads differ, somebody has
+ * added or removed one on a machine.
  * @param of the node whose heads are returned. Default: the heads of all members.
  */
 export async function askForHeads(cli: Cli, of?: number): Promise<ComparedHeads> {
@@ -35,7 +38,8 @@ export async function askForHeads(cli: Cli, of?: number): Promise<ComparedHeads>
     for (const { name, apiAddress } of members) {
       try {
         const answer = [];
-        // One node at a time, because the heads of a large cluster would not fit into one message.
+        // The heads are requested for one node at a time, because those of a large cluster would not fit into one
+        // message.
         for (const node of nodes) answer.push(await headsAt(cli, clusterId, apiAddress, node));
         answers.set(name, joined(clusterId, answer));
       } catch (error) {
@@ -106,7 +110,7 @@ function differencesOf(all: KnownHeads, answers: ReadonlyMap<string, KnownHeads>
   });
 }
 
-/** The text to store outside of the cluster, where nobody in the cluster can change it. */
+/** Formats the audit heads for storage outside the cluster, where nobody in the cluster can change them. */
 export function headsAsText({ clusterId, heads, keys }: KnownHeads): string {
   const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString('base64');
   const shown = {

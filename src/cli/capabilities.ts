@@ -2,7 +2,10 @@ import type { Capability } from '../vault/index.ts';
 
 type Allowable = Exclude<Capability, 'deny'>;
 
-/** Listed here so that commands start without loading the vault's code. The compiler reports a missing one. */
+/**
+ * The capabilities are repeated here, so that commands start without loading the vault's code. The compiler reports a
+ * missing one.
+ */
 const all: Readonly<Record<Allowable, true>> = {
   create: true,
   read: true,

@@ -2,14 +2,14 @@ import { folderPath } from './input/secret-path.ts';
 import { textOf } from './output/table.ts';
 import type { RehearsedRequest } from './rehearsal.ts';
 
-/** A request, and which of its usual capabilities are needed here. Default: all. */
+/** A request, and the one capability that it needs here if it doesn't need all of its usual ones. */
 export interface Needed extends RehearsedRequest {
   readonly only?: string;
 }
 
 /**
- * Moving or copying secrets needs the right to do so by hand as well. The node checks those rights for each secret, so
- * they are added here.
+ * Returns the requests whose rights a command needs. Moving or copying also needs the rights to read and write each
+ * secret.
  */
 export function withCarriedRights(asked: RehearsedRequest): readonly Needed[] {
   const { operation, payload } = asked;
@@ -27,7 +27,7 @@ export function withCarriedRights(asked: RehearsedRequest): readonly Needed[] {
   ];
 }
 
-/** Anybody may request the inventory, and it shows the secrets that they may list. Owner and age need these rights. */
+/** Returns the requests whose rights `inventory` needs to show the secrets in a folder with their owner and age. */
 function ofSecretsBelow(below: string): readonly Needed[] {
   const [mount = '', ...folders] = below.split('/').filter((name) => name !== '');
   const payload = { mount: mount || '+', path: [...folders, '*'].join('/') };
@@ -37,7 +37,7 @@ function ofSecretsBelow(below: string): readonly Needed[] {
   ];
 }
 
-/** A folder includes everything below it. */
+/** Adds "*" to a folder's path, so that a policy rule covers everything below it. */
 function allIn(path: string): string {
   return path === '' || path.endsWith('/') ? `${path}*` : path;
 }

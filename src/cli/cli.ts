@@ -31,7 +31,7 @@ export class Cli {
   readonly format: Format;
   readonly #render: Render;
   #client: Promise<ApiClient> | undefined;
-  /** The namespace of its calls. Undefined: the one that the command line chose. */
+  /** The namespace of this object's calls, if it differs from the one on the command line. */
   #namespace: string | undefined;
 
   private constructor(io: CliIo, options: Options, format: Format, render: Render) {
@@ -60,7 +60,7 @@ export class Cli {
     return new Cli(io, options, format, await rendererOf(format));
   }
 
-  /** Connected on first use, so that a usage error never waits for the network. */
+  /** Returns the API client. It connects on first use, so that a usage error never waits for the network. */
   client(): Promise<ApiClient> {
     this.#client ??= this.io.connect(resolveTarget(this.io, this.options));
     return this.#client;
@@ -74,12 +74,12 @@ export class Cli {
     return inner;
   }
 
-  /** "" is the root. */
+  /** The namespace of the command's calls. "" is the root namespace. */
   get namespace(): string {
     return this.#namespace ?? resolveTarget(this.io, this.options).namespace;
   }
 
-  /** @param assumed see `CallOptions`. */
+  /** Runs an operation. @param assumed the response that `--show-policy` uses instead of calling the cluster. */
   async call<Name extends string>(
     operation: Name & KnownName<Name>,
     request: RequestOf<Name>,
@@ -94,7 +94,7 @@ export class Cli {
     return callEitherKv((name, asked) => client.call(name, asked, options), operation, request);
   }
 
-  /** Like `call`, with a longer timeout unless the user has set one. */
+  /** Runs an operation that creates keys, with a longer timeout unless the user has set one. */
   async makeKeys<Name extends string>(
     operation: Name & KnownName<Name>,
     request: RequestOf<Name>,

@@ -4,7 +4,7 @@ import type { CliIo } from './io.ts';
 
 type Fields = Readonly<Record<string, string>>;
 
-/** The fields that a person or a project's file can give, by auth method. */
+/** The login fields that a user may set for each cloud's auth method. */
 export const CLOUD_FIELDS = {
   aws: AWS_FIELDS,
   azure: ['role', 'resource', 'client_id', 'credential_source'],
@@ -16,7 +16,7 @@ export function hasCloudIdentity(method: string): method is keyof typeof CLOUD_F
 }
 
 /**
- * The fields of a login with this program's identity in a cloud. For other methods, those that were typed.
+ * Returns the login fields with this program's cloud identity. Other auth methods get the typed fields unchanged.
  * @throws StrongroomError
  */
 export async function cloudIdentity(
@@ -24,7 +24,7 @@ export async function cloudIdentity(
   method: string,
   typed: Fields,
 ): Promise<Fields> {
-  // A token that was fetched by other means is sent as it is.
+  // A JWT that the user provides is sent unchanged.
   if (!hasCloudIdentity(method) || typed['jwt'] !== undefined) return typed;
   if (method === 'aws') return await awsIdentity(io, typed);
   const known: readonly string[] = CLOUD_FIELDS[method];

@@ -16,7 +16,7 @@ import { wrapFlag } from './wrap-flag.ts';
 export type CommandTable = Readonly<Record<string, Row | Command>>;
 
 export type Row = Typed | Question | Errand;
-/** The name of the operation gives the functions of a row their types. */
+/** A row for any one operation, whose name determines the types of the row's functions. */
 type Question = { [Name in UnaryName]: QuestionFor<Name> }[UnaryName];
 
 /** How a command is typed. A row with only these fields is a group, and precedes its commands. */
@@ -29,24 +29,24 @@ interface Typed {
   readonly flags?: Flags;
   /** Another name of the command. */
   readonly alias?: string;
-  /** Runs if only the name of its group is typed. */
+  /** Whether the command runs if only the name of its group is typed. */
   readonly isDefault?: true;
-  /** Whether it can also print CSV. */
+  /** Whether the command can also print CSV. */
   readonly csv?: true;
 }
 
 /** A command that makes one request and prints the response. */
 interface QuestionFor<Name extends string> extends Typed {
   readonly operation: Name;
-  /** Default: the arguments by their names. */
+  /** Builds the operation's request. By default, each argument becomes the field of its name. */
   readonly request?: (cli: Cli, ...args: string[]) => RequestOf<Name> | Promise<RequestOf<Name>>;
-  /** For responses that are secrets: the same request by its path, so that the vault can wrap the response. */
+  /** Builds the same request for the HTTP API, which is used if the user wants the response wrapped. */
   wrapped?(cli: Cli, ...args: string[]): PathRequest | Promise<PathRequest>;
   /** The field of the response that holds a list, which is read page by page. */
   readonly pages?: ListIn<ResponseOf<Name>>;
-  /** Explains what would be lost. Without `--yes`, the command only prints this. */
+  /** Explains what the command would destroy. Without `--yes`, the command only prints this. */
   refusal?(...args: string[]): string;
-  /** The sentence that is printed for people. */
+  /** The sentence that is printed for people when the command succeeds. */
   done?(...args: string[]): string;
   /** Prints the response. Without this and `done`, all fields are printed. */
   readonly print?: (cli: Cli, answer: ResponseOf<Name>, ...args: string[]) => void;
@@ -61,10 +61,10 @@ type Flags = Readonly<Record<string, string | Flag>>;
 
 interface Flag {
   readonly about?: string;
-  /** @param before the value of the same flag earlier on the command line. */
+  /** Parses the flag's value. @param before the value of the same flag earlier on the command line. */
   parse?(text: string, before: unknown): unknown;
   readonly choices?: readonly string[];
-  /** The default, as it would be typed. */
+  /** The flag's default value, as it would be typed. */
   readonly preset?: string;
   readonly isRequired?: true;
 }

@@ -3,7 +3,7 @@ import { hasCode, reportedError, StrongroomError } from '../lib/index.ts';
 import { VaultHttp } from '../vault-http/index.ts';
 import type { PathRequest, Target } from './io.ts';
 
-/** The hint for the most common mistake in paths, if no other engine has answered. */
+/** The hint for the most common mistake in paths: leaving out "data/" or "metadata/" for a KV secret. */
 const VERSIONED =
   'secrets lie at MOUNT/data/PATH and are listed at MOUNT/metadata/; "strongroom kv" knows that by itself';
 
@@ -30,7 +30,7 @@ export async function requestPath(
   throw failure ?? new StrongroomError('client.unreachable', 'There is no address to ask');
 }
 
-/** A read can be repeated. A write is repeated only if it certainly did nothing. */
+/** Whether a failed request may go to another node. A write may only if it certainly did nothing. */
 function mayAskAnother(error: StrongroomError, { method }: PathRequest): boolean {
   const isRead = method === 'GET' || method === 'LIST';
   if (isRead) return error.traits.retry === 'other-node';
@@ -66,7 +66,7 @@ async function requestFrom(
   return text === '' ? warningIn(headers) : text;
 }
 
-/** A response without a body can have a warning in a header. This returns it in the same form as other warnings. */
+/** Returns the warning header of a response without a body, as the JSON that other warnings come in. */
 function warningIn({ 'x-strongroom-warning': shown }: IncomingHttpHeaders): string {
   return typeof shown === 'string' ? JSON.stringify({ warnings: [decodeURIComponent(shown)] }) : '';
 }

@@ -20,12 +20,12 @@ export interface Target {
 }
 
 export interface CallOptions {
-  /** Replaces the target's namespace. */
+  /** The namespace of this call, instead of the target's. */
   readonly namespace?: string;
   readonly consistency?: Consistency | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number | undefined;
-  /** The response that a rehearsal assumes. Only calls that are followed by another have one. */
+  /** The response that `--show-policy` pretends to get, for a call whose result a later call needs. */
   readonly assumed?: Payload;
 }
 
@@ -34,7 +34,7 @@ export interface PathRequest {
   readonly method: 'GET' | 'LIST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
-  /** JSON. */
+  /** The request's body, as JSON text. */
   readonly body?: string;
   /** The reason for the request, if others have to approve it. */
   readonly reason?: string;
@@ -51,7 +51,7 @@ export interface ApiClient extends AsyncDisposable {
     options: WatchOptions,
   ): AsyncIterable<WatchBatch>;
   saveSnapshot(signal: AbortSignal): AsyncIterable<Uint8Array>;
-  /** @returns the revision after the restore. */
+  /** Restores a snapshot. @returns the revision after the restore. */
   restoreSnapshot(
     chunks: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
@@ -66,7 +66,7 @@ export interface CliIo {
   outBytes(chunk: Uint8Array): Promise<void>;
   err(text: string): void;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Absolute path. Undefined if the user has no home folder. */
+  /** The user's home folder as an absolute path. Undefined if they have none. */
   readonly homeDir: string | undefined;
   /** Whether standard output is a terminal. */
   readonly isTerminal: boolean;
@@ -76,7 +76,7 @@ export interface CliIo {
   readStdinBytes(): AsyncIterable<Uint8Array>;
   /** Asks at the terminal without showing what is typed. Undefined without a terminal. */
   askHidden(question: string): Promise<string | undefined>;
-  /** The same for a text, which can have several lines if it is pasted. */
+  /** Asks at the terminal for a hidden text, which can have several lines if it is pasted. */
   askHiddenText(question: string): Promise<string | undefined>;
   /**
    * Asks at the terminal. Undefined without one.

@@ -2,7 +2,7 @@ import { hasCode, invalidRequest, type Payload, StrongroomError } from '../lib/i
 import type { CallOperation, KnownName, RequestOf, ResponseOf } from '../wire/index.ts';
 import { textOf } from './output/table.ts';
 
-/** Operations that mounts without versions support, too. */
+/** The KV operations that mounts without versions support, too. */
 const ALSO: ReadonlySet<string> = new Set(['get', 'put', 'list', 'delete', 'move', 'copy']);
 
 /** Adds a hint if the path is written as in the API or in policies, or is a folder. */
@@ -21,9 +21,9 @@ function notFoundAt(refusal: StrongroomError, doing: string, payload: Payload): 
 }
 
 /**
- * Runs an operation. One of the engine for secrets is repeated for the engine without versions if that is mounted there,
- * because the commands are the same for both. Most mounts have versions, so that engine is tried first, and the type of
- * the mount is read only after a refusal.
+ * Runs an operation. A KV operation is repeated for the engine without versions if that is mounted there, because the
+ * commands are the same for both. Most mounts have versions, so that engine is tried first, and the type of the mount
+ * is read only after a refusal.
  */
 export async function callEitherKv<Name extends string>(
   call: CallOperation,
@@ -33,12 +33,15 @@ export async function callEitherKv<Name extends string>(
   try {
     return await call(operation, request);
   } catch (refusal) {
-    // Both engines name the fields alike. Those about versions are missing.
+    // Both KV engines use the same field names, except that the one without versions lacks some.
     return (await askAgain(call, operation, request as Payload, refusal)) as ResponseOf<Name>;
   }
 }
 
-/** @throws StrongroomError `refusal` itself, unless the mount keeps no versions. */
+/**
+ * Repeats a refused KV operation on the engine without versions.
+ * @throws StrongroomError `refusal` if the mount is another.
+ */
 async function askAgain(
   call: CallOperation,
   operation: string,

@@ -33,7 +33,7 @@ export async function listAll<Name extends string>(
   request: RequestOf<Name>,
   field: ListIn<ResponseOf<Name>>,
 ): Promise<ResponseOf<Name>> {
-  // 0 means no limit here, as in the API. There, however, a request with 0 returns only one page.
+  // `--limit 0` means no limit. It is not sent to the API, which would return only one page for 0.
   const limit = cli.options.number('limit') || undefined;
   const items: (string | Payload)[] = [];
   let after = cli.options.text('after') ?? '';

@@ -6,7 +6,7 @@ import type { Format, View } from './output/document.ts';
 export interface ChaosConsole {
   readonly format: Format;
   print(view: View): void;
-  /** Progress and remarks, on standard error. */
+  /** Prints progress and remarks to standard error. */
   say(line: string): void;
   /** Whether standard error is a terminal. */
   readonly isTerminal: boolean;
@@ -20,7 +20,7 @@ export interface ChaosConsole {
 }
 
 export interface ChaosRunOptions {
-  /** The name of a shipped scenario, or a file. */
+  /** The name of a built-in scenario, or a scenario file. */
   readonly scenario: string;
   readonly ground: string;
   readonly seed: number | undefined;
@@ -33,7 +33,7 @@ export interface ChaosRunOptions {
 export interface LiveOptions {
   /** The file that names the running cluster and the faults that its operator allows. */
   readonly target: string | undefined;
-  /** The cluster's name, to confirm in advance. */
+  /** The cluster's name, which confirms the run without a question. */
   readonly yes: string | undefined;
 }
 
@@ -66,7 +66,7 @@ export interface ChaosCommands {
   stop(folder: string, console: ChaosConsole): Promise<number>;
 }
 
-/** @throws StrongroomError `cli.usage` in a build without chaos. */
+/** Loads the chaos commands. @throws StrongroomError `cli.usage` in a build without them. */
 export async function loadChaos(): Promise<ChaosCommands> {
   const isSource = import.meta.url.endsWith('.ts');
   const url = new URL(isSource ? 'chaos/cli/commands.ts' : 'dist-chaos/chaos.js', packageFolder);

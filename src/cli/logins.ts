@@ -51,9 +51,9 @@ export const isNamedInPath = (method: string) => table[method]?.inPath !== undef
 
 export interface Login {
   readonly method: string;
-  /** The path below "auth/". */
+  /** The auth method's mount path below "auth/". */
   readonly path: string;
-  /** Fields, such as "username=ana". */
+  /** The typed login fields, such as "username=ana". */
   readonly given: readonly string[];
 }
 
@@ -118,7 +118,10 @@ async function identityOfJob(io: CliIo, audience?: string): Promise<string | und
   return await jobIdentity(io.env, audience);
 }
 
-/** Adds that the method may be mistyped, because the refusal does not say that nothing is mounted there. */
+/**
+ * Adds to a failed login that the method may be mistyped, because the refusal does not say that nothing is mounted
+ * there.
+ */
 function orMistyped(error: unknown, method: string): unknown {
   if (!(error instanceof StrongroomError) || error.traits.http >= 500) return error;
   return new StrongroomError(
@@ -137,7 +140,7 @@ function noCode(shown: http.Envelope): StrongroomError {
   );
 }
 
-/** @throws StrongroomError `cli.usage`. The message repeats no value. */
+/** Parses the typed login fields. @throws StrongroomError `cli.usage`, without repeating a value. */
 function fieldsOf(
   { fields, secret }: Wanted,
   given: readonly string[],

@@ -6,7 +6,10 @@ enableCompileCache(import.meta.url);
 const { runProcess } = await loadProgram();
 await runProcess();
 
-/** Loads the command line. The chaos suite, if it is installed, has its own with the same commands. */
+/**
+ * Loads the command line. If the chaos suite is installed, its build is loaded, which has the same commands and
+ * `chaos`.
+ */
 async function loadProgram(): Promise<typeof import('./run.ts')> {
   const withChaos = new URL('../../dist-chaos/run.js', import.meta.url);
   const isWanted = process.argv.includes('chaos') && import.meta.url.endsWith('.js');

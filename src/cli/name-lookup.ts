@@ -8,16 +8,15 @@ const running = new Set<ChildProcess>();
  * the last name server has timed out, even if another node has answered long ago.
  */
 export const lookupOutside: Lookup = async (host) => {
-  // Imported here, because the client is already loaded when a host is looked up, and other commands start faster
-  // without it.
+  // The client library is imported here, so that commands without a connection start faster.
   const { systemLookup } = await import('../client/index.ts');
-  // The first name is in every machine's hosts file, and the second would be read as a flag.
+  // `getent` is skipped for "localhost", which needs no name server, and for a name that it would read as a flag.
   if (host === 'localhost' || host.startsWith('-')) return systemLookup(host);
   const found = await getent(host);
   return found ?? systemLookup(host);
 };
 
-/** @returns undefined if the system has no `getent`. */
+/** Looks up a host with the program `getent`. @returns undefined if the system has none. */
 function getent(host: string): Promise<readonly string[] | undefined> {
   return new Promise((resolve, reject) => {
     const child = execFile('getent', ['ahosts', host], (error, out) => {
@@ -30,7 +29,7 @@ function getent(host: string): Promise<readonly string[] | undefined> {
   });
 }
 
-/** Each address has one line for each kind of socket. */
+/** Parses the output of `getent`, which repeats each address for every kind of socket. */
 export function addressesIn(table: string): readonly string[] {
   const addresses = table.split('\n').map((line) => line.split(/\s+/)[0] ?? '');
   return [...new Set(addresses)].filter((address) => address !== '');

@@ -15,7 +15,7 @@ export class OutputWatch {
       this.#failure ??= error;
       if (error.code === 'EPIPE') this.#onGone();
     });
-    // There is no way left to report it.
+    // Errors of standard error are ignored, because there is nowhere left to report them.
     err.on('error', () => {});
   }
 

@@ -7,8 +7,8 @@ export function isOwnMachine(host: string): boolean {
 }
 
 /**
- * The folders in which clients may create audit devices on such a server. Test suites have their own folder "tmp", and
- * start the server beside it.
+ * The folders in which clients may create audit devices on a server that only listens on this machine. Test suites have
+ * their own folder "tmp", and start the server beside it.
  */
 export function deviceFolders(): string[] {
   const folders = [tmpdir(), 'tmp', '/tmp', '/var/log', '/var/log/vault', '/vault/logs'];

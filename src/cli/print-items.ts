@@ -32,7 +32,7 @@ export const printItems =
     });
   };
 
-/** Like `printItems`, for a field of names. */
+/** Returns a function that prints a list of names from a field of a response. */
 export const printNames =
   <Field extends string>(field: Field) =>
   (cli: Cli, answer: Readonly<Record<Field, readonly string[]>>): void =>

@@ -10,15 +10,15 @@ import { Terminal } from './terminal.ts';
 
 const STDIN_BYTES_MAX = 16 * 1024 * 1024;
 const COLUMNS = 100;
-/** Longer than an election. */
+/** How long a command retries silently before it prints what it waits for. An election takes less. */
 const QUIET_MS = 2_000;
 
-/** The environment of a real process. */
+/** Returns the input, output and connections of the real process, for commands. */
 export function processIo(signal: AbortSignal): CliIo {
   const terminal = new Terminal(signal);
   return {
     out: (text) => {
-      // Ends the command, which would otherwise continue to write. The failure itself is already recorded.
+      // A failed output ends the command, which would otherwise continue to write.
       if (process.stdout.errored !== null) throw process.stdout.errored;
       process.stdout.write(text);
     },
@@ -45,20 +45,20 @@ export function processIo(signal: AbortSignal): CliIo {
   };
 }
 
-/** Jobs may have an empty HOME, which would mean the current folder. The system's list of users is read then. */
+/** Returns the user's home folder. If HOME is empty, as in some CI jobs, the system's list of users is read. */
 function homeFolder(): string | undefined {
   for (const shown of [homedir, () => userInfo().homedir]) {
     try {
       const folder = shown();
       if (isAbsolute(folder)) return folder;
     } catch {
-      // The user is not in the list, as in some containers.
+      // The user has no entry in the system's list of users, as in some containers.
     }
   }
   return undefined;
 }
 
-/** Waits for a slow reader, so that unread output does not fill the memory. */
+/** Writes bytes to standard output and waits for a slow reader, so that unread output does not fill the memory. */
 function outBytes(chunk: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     process.stdout.write(chunk, (error) => {
@@ -69,7 +69,7 @@ function outBytes(chunk: Uint8Array): Promise<void> {
 }
 
 async function connectTo(target: Target): Promise<ApiClient> {
-  // Imported here, because completion and help start faster without it.
+  // The client library is imported here, because completion and help start faster without it.
   const { connect, shareHostNames } = await import('../client/index.ts');
   shareHostNames(lookupOutside);
   const client = await connect({

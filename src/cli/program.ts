@@ -130,7 +130,7 @@ function configure(command: Command, io: CliIo, outcome: Outcome, path: string):
     .configureOutput({
       writeOut: (text) => io.out(text),
       writeErr: (text) => io.err(text),
-      // Printed when the command has ended, in the requested format.
+      // Commander's usage errors are stored, and printed in the requested format when the command has ended.
       outputError: (text) => {
         outcome.misuse = usageError(path, text);
       },
@@ -156,7 +156,7 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
     const isUsage = thrown instanceof CommanderError;
     if (isUsage && outcome.misuse === undefined)
       return thrown.exitCode === 0 ? exitStatus.ok : exitStatus.local;
-    // A closed pipe ends the command. If the output should have been stored, that is still a failure.
+    // A closed pipe ends the command like Ctrl-C, but output that could not be written to a file is still a failure.
     const isCutOff = hasCode(thrown, 'cli.file-unwritable');
     if (io.signal.aborted && !isCutOff) return exitStatus.interrupted;
     const error = isUsage ? outcome.misuse : thrown;

@@ -6,7 +6,7 @@ export interface RehearsedRequest {
   readonly payload: Payload;
 }
 
-/** Ends a command before its first change. */
+/** Thrown to end a command under `--show-policy` before its first change. */
 class Rehearsed extends Error {}
 
 /** Returns the requests that a command would send to the cluster. Nothing is sent, read, written or printed. */
@@ -39,7 +39,7 @@ export async function rehearse(
       end('cluster.restoreSnapshot', { ...options }),
     async [Symbol.asyncDispose]() {},
   };
-  // Valid as a JSON object and as a non-empty text, so any command can read it.
+  // The stand-in for all input under `--show-policy`. It is valid both as JSON and as a non-empty text.
   const anything = async () => '{}';
   try {
     await run({

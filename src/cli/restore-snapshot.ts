@@ -4,7 +4,7 @@ import type { ApiClient } from './io.ts';
 
 type RestoreOptions = Parameters<ApiClient['restoreSnapshot']>[2];
 
-/** An election takes a second or two, and a restart of a node some seconds more. */
+/** Attempts to find a leader for a restore. They cover an election or the restart of a node. */
 const TRIES_MAX = 60;
 const TRY_MS = 500;
 
@@ -13,7 +13,7 @@ const TRY_MS = 500;
  * then, so the bytes are read again for the new leader.
  *
  * @param open reads the snapshot from the beginning.
- * @param early further error codes that mean that it is too early.
+ * @param early further error codes that mean that the node is not ready yet.
  */
 export async function restoreSnapshot(
   client: Pick<ApiClient, 'restoreSnapshot'>,

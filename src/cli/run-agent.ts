@@ -6,18 +6,22 @@ import type { CliIo } from './io.ts';
 export interface AgentCommand {
   readonly configs: readonly string[];
   readonly flags: AgentFlags;
-  /** Only prints what the agent would do. */
+  /** Whether the command only prints what the agent would do. */
   readonly isCheck: boolean;
   /** The line that scripts wait for. It is printed after the start. */
   readonly greeting?: string;
 }
 
-/** @returns the exit status. @throws StrongroomError `config.invalid` with every error in the configuration. */
+/**
+ * Runs the agent.
+ * @returns the exit status.
+ * @throws StrongroomError `config.invalid` with every error in the configuration.
+ */
 export async function runAgentCommand(
   { configs, flags, isCheck, greeting = '' }: AgentCommand,
   io: CliIo,
 ): Promise<number> {
-  // Imported here, so that every other command starts without it.
+  // The agent's code is imported here, so that every other command starts without it.
   const { agentLog, endAlike, planOf, readAgentConfig, runAgent, statusOf } = await import(
     '../delivery/index.ts'
   );

@@ -8,19 +8,20 @@ import { runCli } from './program.ts';
 
 /** Runs the command of this process, and ends it. */
 export async function runProcess(): Promise<never> {
-  // On a local cluster, TLS peers have IP addresses as names, and Node would print a warning at every start.
+  // Deprecation warnings are off, because Node would print one at every start if a TLS server's name is an IP address.
   process.noDeprecation = true;
 
-  // At this signal, Node would open its debugger, which gives everybody on this machine access to its memory.
+  // SIGUSR1 is ignored, because otherwise Node would open its debugger, which gives everybody on this machine access to
+  // its memory.
   process.on('SIGUSR1', () => {});
 
   const stopping = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    // Only once, so that a second Ctrl-C ends the process immediately.
+    // The handler runs only once, so that a second Ctrl-C ends the process immediately.
     process.once(signal, () => stopping.abort(new Error(signal)));
   }
   const output = new OutputWatch(process.stdout, process.stderr);
-  // Stops running work properly, such as a local cluster or injected faults, as after Ctrl-C.
+  // A closed output pipe acts like Ctrl-C, so that a local cluster or injected faults are cleaned up.
   output.onReaderGone(() => stopping.abort(new Error('nobody reads the output any more')));
 
   let status = await run(process.argv.slice(2), processIo(stopping.signal));
@@ -37,7 +38,7 @@ export async function runProcess(): Promise<never> {
   process.exit(status);
 }
 
-/** `strongroom vault ...` accepts and prints the same as the command line of Vault, also for starting a node. */
+/** Runs a command. `strongroom vault ...` has its own parser, which imitates Vault's command line. */
 async function run(args: readonly string[], io: CliIo): Promise<number> {
   const [first, ...rest] = args;
   if (first !== 'vault') return await runCli(args, io);

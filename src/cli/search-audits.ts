@@ -110,7 +110,7 @@ function tableOf(records: readonly FoundRecord[]): string {
   );
 }
 
-/** 0 if no time is given. @throws StrongroomError `cli.usage` */
+/** Parses the value of `--since` or `--until`. Returns 0 without one. @throws StrongroomError `cli.usage` */
 function momentOf(text: string | undefined): number {
   if (text === undefined || text === '') return 0;
   if (/^\d{4}-/.test(text)) {

@@ -2,7 +2,7 @@ import type { Payload } from '../lib/index.ts';
 import type { http } from '../wire/index.ts';
 import type { CliIo } from './io.ts';
 
-/** After a mistyped code, the password need not be entered again. */
+/** Attempts to type a second factor's code, so that a typo doesn't require the password again. */
 const TRIES_MAX = 3;
 
 /**

@@ -12,7 +12,7 @@ import { resolveTarget } from './target.ts';
 /** Timeout for the list of mounts. It is short, because the policy can be printed without the cluster. */
 const MOUNTS_MS = 3_000;
 
-/** The first words of commands that work on this machine, because a rehearsal would carry them out. */
+/** The commands that work on this machine. `--show-policy` refuses them, because it would really run them. */
 const LOCAL = [
   'server',
   'up',
@@ -32,7 +32,9 @@ const LOCAL = [
 /** Commands whose argument is the path that the policy needs. */
 const PATHS = ['read', 'write', 'patch', 'list', 'delete'];
 const OF_PATHS = 'it needs the capability of that name at the very path that it is given';
-/** Other commands whose capability does not depend on the command alone. */
+/**
+ * Commands for which `--show-policy` can't print a rule, because it depends on more than the command, with the reason.
+ */
 const OTHERS: Readonly<Record<string, string>> = {
   'approval ask': 'it needs the rule that has others approve the request',
   'import vault':
@@ -75,7 +77,7 @@ export async function showPolicy(
   format: Format,
   run: (io: CliIo) => Promise<unknown>,
 ): Promise<void> {
-  // Nothing is changed, so no confirmation is needed.
+  // `--show-policy` changes nothing, so destructive commands need no `--yes`.
   command.setOptionValue('yes', true);
   const rehearsed = await rehearse(io, run);
   const asked = await placed(io, command, rehearsed.flatMap(withCarriedRights));
@@ -86,7 +88,7 @@ export async function showPolicy(
   for (const { operation, payload, only } of asked) {
     const rule = policyRuleFor(operation, payload) ?? (isFirst ? undefined : shownMore[operation]);
     if (rule === undefined) continue;
-    // A list needs the path of a folder, but "*" covers all folders.
+    // The final "/" of a list's rule is dropped after "*", which already covers all folders.
     const path = rule.path.replace(/\*\/$/, '*');
     const before = rules.get(path) ?? [];
     const needed = rule.capabilities.filter((one) => only === undefined || one === only);
@@ -99,9 +101,7 @@ export async function showPolicy(
   io.out(render({ document: { path }, table: () => hclOf(path) }));
 }
 
-/**
- * Returns the function that knows which rule a request needs. It is loaded on demand, because it includes a whole node.
- */
+/** Loads the function that returns the policy rule for a request. It is large, so it is loaded on demand. */
 export async function policyRules() {
   return (await import('../server/index.ts')).policyRuleFor;
 }

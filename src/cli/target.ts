@@ -9,7 +9,7 @@ import type { Options } from './options.ts';
 const DEFAULT_ADDRESS = '127.0.0.1:8200';
 const DEFAULT_TIMEOUT = '30s';
 const OTHERS = 0o077;
-/** The limit of a timer. A longer one would fire immediately. */
+/** The longest delay of a Node timer. A longer one would fire immediately. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
 /** The file that `strongroom login` writes and every command reads. Undefined if the user has no home folder. */
@@ -58,7 +58,7 @@ export function resolveTarget(io: CliIo, options: Options): Target {
   };
 }
 
-/** The addresses for the HTTP API. */
+/** Returns the target's addresses as URLs, for the HTTP API. */
 export function httpAddresses({
   addresses,
   insecurePlaintext,

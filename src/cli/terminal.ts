@@ -8,7 +8,7 @@ const signals: Readonly<Record<string, NodeJS.Signals>> = {
   '\u001c': 'SIGQUIT',
 };
 
-/** Ctrl-D. */
+/** The character that a terminal sends for Ctrl-D. */
 const END = '\u0004';
 
 /**
@@ -26,7 +26,7 @@ export class Terminal {
   }
 
   /**
-   * Undefined without a terminal.
+   * Asks a question and shows what is typed. Undefined without a terminal.
    * @param more returns the question for the next line, or undefined after the last one.
    */
   async ask(
@@ -38,9 +38,9 @@ export class Terminal {
     this.#wake();
     const { createInterface } = await import('node:readline/promises');
     const terminal = createInterface({ input: process.stdin, output: process.stderr });
-    // While it reads, this interface handles Ctrl-C itself.
+    // Ctrl-C is raised as a signal again, because readline swallows it while it reads.
     terminal.once('SIGINT', () => process.kill(process.pid, 'SIGINT'));
-    // Starts to listen now, because pasted lines arrive before they are read.
+    // The listener is added before the question, because pasted lines may arrive before they are requested.
     const others = on(terminal, 'line', { signal: this.#signal });
     try {
       let line = await terminal.question(question, { signal: this.#signal });
@@ -63,7 +63,7 @@ export class Terminal {
     return this.#askHidden(question, false);
   }
 
-  /** The same for a text, which can have several lines if it is pasted. Ctrl-D then ends it. */
+  /** Reads a hidden text, which can have several lines if it is pasted. Ctrl-D then ends it. */
   askHiddenText(question: string): Promise<string | undefined> {
     return this.#askHidden(question, true);
   }
@@ -72,7 +72,7 @@ export class Terminal {
     const { stdin, stderr } = process;
     if (stdin.isTTY !== true) return undefined;
     this.#signal.throwIfAborted();
-    // Before the question is printed, because the answer may be typed immediately and must stay hidden.
+    // Echo is turned off before the question is printed, because the answer may be typed immediately.
     stdin.setRawMode(true);
     this.#isQuiet = true;
     const ahead = this.#wake();
@@ -96,8 +96,8 @@ export class Terminal {
           end += char.length;
           if (char === '\r' || char === '\n') {
             const rest = text.slice(end);
-            // Nobody types the next line that fast, so the text was pasted. Its first line alone would be a damaged
-            // key.
+            // Input right after the first line means that the text was pasted, so all its lines are read, such as a
+            // whole key.
             if (isText && !hasLines && !['', END].includes(rest)) {
               hasLines = true;
               process.stderr.write('(several lines; press Ctrl-D after the last one) ');
@@ -106,7 +106,8 @@ export class Terminal {
               typed += '\n';
               continue;
             }
-            // The rest belongs to the next question. Ctrl-D right after the line is a habit, and not an answer.
+            // Remaining input is put back for the next question, except a Ctrl-D that people type out of habit after
+            // the line.
             if (rest !== '' && !(isText && rest === END)) stdin.unshift(Buffer.from(rest));
             return done(() => resolve(typed));
           }
@@ -142,7 +143,7 @@ export class Terminal {
     }
   };
 
-  /** Hides the input until the next question. It does not keep the process alive. */
+  /** Keeps hiding the input until the next question, without keeping the process alive. */
   #rest(): void {
     const { stdin } = process;
     if (this.#signal.aborted) {
@@ -156,7 +157,7 @@ export class Terminal {
     stdin.unref();
   }
 
-  /** @returns what was typed since the last question. */
+  /** Stops collecting input between questions. @returns what was typed since the last question. */
   #wake(): string {
     const ahead = this.#ahead ?? '';
     if (this.#ahead === undefined) return '';

@@ -24,7 +24,7 @@ export function parseAddress(text: string): Address {
   return { host, target, scheme: scheme === 'https' || scheme === 'http' ? scheme : undefined };
 }
 
-/** Whether requests go there unencrypted. That is only so if the user asked for it. */
+/** Whether requests to an address are unencrypted, which is only so if the user has requested it. */
 export function isPlaintext(
   address: string | Address,
   settings: { readonly insecurePlaintext: boolean },

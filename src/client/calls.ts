@@ -33,11 +33,11 @@ interface Attempts {
   readonly call: WireCall;
   readonly repeat: AnyMethod['repeat'];
   readonly isStaleFine: boolean;
-  /** Monotonic. */
+  /** The deadline of the call, on the monotonic clock. */
   readonly deadlineMs: number;
   readonly options: CallOptions;
   readonly tried: Set<string>;
-  /** Nodes that stay unreachable however long the client waits. */
+  /** Nodes that retrying won't reach, such as those with a certificate from another CA. */
   readonly hopeless: Set<string>;
 }
 
@@ -52,9 +52,9 @@ export class Calls {
   #seen = 0;
   #learning: Promise<void> | undefined;
   #hasLearned = false;
-  /** A node has failed since the leader was last known, and the cluster's status can be read. */
+  /** Whether the client should look for the leader again, because a node has failed since it was last known. */
   #seeksLeader = false;
-  /** Monotonic. */
+  /** The earliest time of the next search for the leader, on the monotonic clock. */
   #seekAgainMs = 0;
   /** Resolves with the first answer of the running `learn`, which may need longer to find the leader. */
   #firstAnswer: Deferred<void> | undefined;
@@ -80,8 +80,9 @@ export class Calls {
   }
 
   /**
+   * Runs an operation, with retries.
    * @param wrapTtlMs over 0: the vault stores the response for this long, and the response of `wrapping.wrap` is
-   *   returned.
+   * returned.
    * @throws StrongroomError
    */
   async call(
@@ -150,7 +151,7 @@ export class Calls {
     return this.#learning;
   }
 
-  /** Waits a limited time for `learn`. At worst, the call then goes to a node that is not the nearest. */
+  /** Waits a limited time for the list of members. At worst, the call then goes to a node that is not the nearest. */
   async #learnWithin(waitMs: number): Promise<void> {
     const { promise, resolve } = deferred<void>();
     const timer = this.settings.clock.after(waitMs, resolve);
@@ -174,14 +175,16 @@ export class Calls {
         this.nodes.learn(members);
         this.#hasLearned = true;
         firstAnswer.resolve();
-        // A node that is cut off knows no leader, while the others may have a new one.
+        // Further nodes are queried until one names a leader, because a node that is cut off knows none.
         if (members.some(({ role }) => role === 'leader')) return;
       } catch (error) {
-        // The node is sealed or the token lacks the right, so the client goes on with the nodes it knows.
+        // If the node is sealed or the token may not read the members, the client continues with the nodes that it
+        // knows.
         if (!(error instanceof StrongroomError)) throw error;
         if (this.closing.aborted) return;
         if (error.traits.retry !== 'never') continue;
-        // Without this, each read in a region would cost one more refused request.
+        // A refusal counts as final. Otherwise each read in a region would cost one more refused request for the
+        // members.
         this.#hasLearned = true;
         this.#seeksLeader = false;
         return;
@@ -199,7 +202,7 @@ export class Calls {
       operation,
       request,
       requestId: options.requestId ?? random.bytes(16),
-      // Made here, so that all attempts have the same id.
+      // The correlation id is generated here, so that all attempts have the same one.
       correlationId: options.correlationId ?? hex(random.bytes(8)),
       ...(token === undefined ? {} : { token }),
       ...(namespace === undefined ? {} : { namespace }),
@@ -213,7 +216,7 @@ export class Calls {
     const { call, options } = attempts;
     const attemptsMax = options.attemptsMax ?? clientBounds.attemptsMax;
     let last: StrongroomError | undefined;
-    /** The last failure that says more than that time ran out. */
+    /** The last failure other than a timeout, which is reported if the call runs out of time. */
     let shown: StrongroomError | undefined;
     /** The last failure that a node reported itself, and the number of that attempt. */
     let answered: { readonly error: StrongroomError; readonly at: number } | undefined;
@@ -223,7 +226,9 @@ export class Calls {
      * uncertain.
      */
     const leastMs = (attempts.deadlineMs - sinceMs) / 10;
-    /** Until then, every node recognises a write that may have been made, and makes it only once. */
+    /**
+     * The time until which a write with an unknown outcome can be retried, because nodes still remember its request id.
+     */
     let knownUntilMs = Number.POSITIVE_INFINITY;
     let sentFirstMs: number | undefined;
     for (let count = 0; count < attemptsMax; count++) {
@@ -265,8 +270,8 @@ export class Calls {
   }
 
   /**
-   * During an election no node knows the leader. Without this search, the client would stay with the node that answers
-   * first afterwards, perhaps a distant replica.
+   * Looks for the leader in the background. Without this search, the client would stay with the node that answers first
+   * after an election, perhaps a distant replica.
    */
   #seekLeader(): void {
     if (!this.#seeksLeader || this.nodes.knowsLeader) return;
@@ -316,7 +321,7 @@ export class Calls {
   }
 
   /**
-   * Notes what the failure says of the node, and waits if an immediate retry would not help.
+   * Records a node's failure before the next attempt, and waits if an immediate retry would not help.
    * @returns false if no time is left for the wait.
    */
   async #beforeNext(
@@ -347,7 +352,7 @@ export class Calls {
 function attemptTimeoutMs({ repeat, options }: Attempts, leftMs: number): number {
   const { attemptMs } = clientBounds;
   if (repeat === 'never') return leftMs;
-  // A node that hangs must not use up the time for another node, or for another connection to the same one.
+  // Each attempt has its own time limit, so that a node that hangs leaves time for another node or connection.
   if (options.address === undefined) return Math.min(leftMs, attemptMs);
   return options.attemptsMax === 1 ? leftMs : Math.min(leftMs, Math.max(attemptMs, leftMs / 2));
 }
@@ -357,15 +362,15 @@ function isNodeAtFault(error: StrongroomError): boolean {
   return error.traits.retry === 'other-node' || error.code === 'request.deadline-exceeded';
 }
 
-/** Only a call that certainly did nothing, or that is safe to repeat, is retried. */
+/** Whether a failed call may be retried: only if it certainly did nothing, or is safe to repeat. */
 function mayRetry(error: StrongroomError, { repeat, options }: Attempts): boolean {
   if (options.signal?.aborted === true || error.traits.retry === 'never') return false;
-  // The node no longer knows the outcome, and neither does any other.
+  // A final failure is not retried, because no node remembers the outcome of the write any more.
   if (String(error.details['isFinal']) === 'true') return false;
   return repeat !== 'never' || !mayBeMade(error);
 }
 
-/** @throws StrongroomError `node.internal`: the node speaks another protocol. */
+/** Decodes a response. @throws StrongroomError `node.internal` if the node speaks another protocol. */
 function readAnswer<T>(operation: string, read: () => T): T {
   try {
     return read();
@@ -377,7 +382,7 @@ function readAnswer<T>(operation: string, read: () => T): T {
   }
 }
 
-/** A read that may be stale still sees the writes of this client. */
+/** Chooses the consistency of a read, so that even one that may be stale sees the writes of this client. */
 function wireConsistency(
   level: Consistency | undefined,
   seen: number,

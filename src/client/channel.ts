@@ -8,12 +8,12 @@ import { type ClientSettings, clientBounds } from './options.ts';
 
 const common: ChannelOptions = {
   'grpc.max_receive_message_length': clientBounds.messageBytesMax,
-  // Limits how long a call to one named node waits on a connection that died without an error.
+  // Keepalive pings limit how long a call to one named node waits on a connection that died without an error.
   'grpc.keepalive_time_ms': 5_000,
   'grpc.keepalive_timeout_ms': 3_000,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
-  // The client retries by itself, because a retry needs the request id and the other nodes.
+  // gRPC's own retries are off, because a safe retry needs the request id and the other nodes.
   'grpc.enable_retries': 0,
 };
 

@@ -56,7 +56,7 @@ export interface StrongroomClient extends AsyncDisposable {
   watch(request: WatchRequest, options?: CallOptions & WatchOptions): AsyncIterable<WatchBatch>;
   /** Returns a snapshot of the cluster, as the bytes of a file. */
   saveSnapshot(options?: CallOptions): AsyncIterable<Uint8Array>;
-  /** @returns the revision after the restore. */
+  /** Replaces the cluster's data with a snapshot. @returns the revision after the restore. */
   restoreSnapshot(
     bytes: AsyncIterable<Uint8Array>,
     options?: CallOptions & RestoreOptions,
@@ -109,7 +109,7 @@ class Cli implements StrongroomClient {
     this.#login = login && new OwnLogin(login, { call, clock, random });
   }
 
-  /** Calls with a token of their own don't need that of the client. */
+  /** Logs in before a call, unless the call has its own token. */
   #loggedIn<T>({ token }: CallOptions, call: () => Promise<T>): Promise<T> {
     return this.#login === undefined || token !== undefined ? call() : this.#login.with(call);
   }
@@ -127,7 +127,7 @@ class Cli implements StrongroomClient {
     request: RequestOf<Name>,
     options: CallOptions = {},
   ): Promise<ResponseOf<Name>> {
-    // The types and the table of operations come from the same protocol files.
+    // The cast below is safe, because the types and the table of operations come from the same protocol files.
     const call = () => this.#caller.call(operation, request, options);
     return this.#loggedIn(options, call) as Promise<ResponseOf<Name>>;
   }
@@ -173,7 +173,7 @@ class Cli implements StrongroomClient {
     bytes: AsyncIterable<Uint8Array>,
     options: CallOptions & RestoreOptions = {},
   ): Promise<number> {
-    // Only the leader accepts a restore, and the bytes can be sent only once.
+    // The leader is looked up first, because only it accepts a restore, and the bytes can be sent only once.
     const isKnown = await this.call(
       'cluster.status',
       {},

@@ -22,7 +22,7 @@ export async function whyNotConnected(
   return { why: 'it speaks TLS, and was spoken to in plain text', isLasting: true };
 }
 
-/** Skips the certificate check, because nothing is sent to the server. */
+/** Probes whether a server speaks TLS. Its certificate isn't checked, because nothing is sent to it. */
 function speaksTls(target: string): Promise<boolean> {
   const { host, port } = splitAddress(target);
   return new Promise((resolve) => {

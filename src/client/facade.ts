@@ -7,7 +7,7 @@ interface Client {
 }
 
 export interface SecretRead {
-  /** Undefined if this version is deleted or destroyed. */
+  /** The secret's fields. Undefined if this version is deleted or destroyed. */
   readonly data: Payload | undefined;
   readonly version: number;
   readonly revision: number;
@@ -20,7 +20,7 @@ export interface SecretRead {
 export interface KvFacade {
   /** Returns the same functions for another mount: `kv.in('apps/kv').get('web/session')`. */
   in(mount: string): KvFacade;
-  /** @returns the new version. */
+  /** Writes a secret. @returns the new version. */
   put(
     path: string,
     data: Payload,

@@ -15,19 +15,20 @@ export function failureOfCall(error: ServiceError): StrongroomError {
       });
     // gRPC itself refuses a message that is too large, or a method that does not exist.
     case status.RESOURCE_EXHAUSTED:
-      // A node that is out of memory for requests ends a stream with this code, too.
+      // The message decides, because a node that is out of memory for requests ends a stream with the same code.
       return /larger than max/.test(error.details)
         ? new StrongroomError('request.too-large', `The node refused: ${error.details}`)
         : unreachable(error.details, { isSent: true, cause: error });
     case status.UNIMPLEMENTED:
       return new StrongroomError('request.unknown-operation', `The node refused: ${error.details}`);
-    // CANCELLED, too, because it means that the other side went away. A caller who cancels does not read this error.
+    // CANCELLED counts as a lost connection, too, because a caller that cancels never reads this error.
     default:
       return unreachable(error.details, { isSent: true, cause: error });
   }
 }
 
 /**
+ * Returns the error for a node that can't be reached.
  * @param isSent whether the node may have received the request. If not, the request certainly did nothing.
  * @param isLasting waiting does not help.
  */
@@ -54,7 +55,10 @@ export function notSent(failure: StrongroomError): StrongroomError {
   });
 }
 
-/** @param before the failure of an earlier attempt, which is probably why the last one was not answered. */
+/**
+ * Returns the error for a call that ran out of time.
+ * @param before the failure of an earlier attempt, which is probably why the last one was not answered.
+ */
 export function lateFailure(operation: string, before?: StrongroomError): StrongroomError {
   const why = before === undefined ? '' : ` (before that: ${before.code}, ${before.message})`;
   return new StrongroomError(
@@ -76,7 +80,7 @@ export function mayBeMade(error: StrongroomError): boolean {
   );
 }
 
-/** A later retry could overwrite a newer value with an old one. */
+/** Returns the error for a write that is too old to retry, because a retry could overwrite a newer value. */
 export function tooLateToRepeat(operation: string, cause: unknown): StrongroomError {
   return new StrongroomError(
     'raft.outcome-unknown',
@@ -85,7 +89,7 @@ export function tooLateToRepeat(operation: string, cause: unknown): StrongroomEr
   );
 }
 
-/** Converts the reason of the caller's aborted signal. */
+/** Converts the reason of a caller's aborted signal to a `StrongroomError`. */
 export function abortFailure(signal: Pick<Cancellation, 'reason'>): StrongroomError {
   const reason: unknown = signal.reason;
   if (reason instanceof StrongroomError) return reason;

@@ -14,9 +14,9 @@ export class Node {
   region: string | undefined;
   /** Whether the node is a replica, which forwards every request that needs the leader. */
   isReplica = false;
-  /** Monotonic. Until then, the other nodes are tried first. */
+  /** The monotonic time until which other nodes are tried before this one. */
   avoidUntilMs = 0;
-  /** The node is avoided only because it knows no leader. It answers, and may become the leader soon. */
+  /** Whether the node is avoided only because it knows no leader. It answers, and may become the leader soon. */
   lacksLeader = false;
   readonly #address: Address;
   readonly #settings: ClientSettings;
@@ -50,6 +50,7 @@ export class Node {
   }
 
   /**
+   * Returns the node's pipeline, and connects if necessary.
    * @param waitMs timeout of this caller. The caller that began to connect may have had a longer one.
    * @throws StrongroomError `client.unreachable` if nothing was sent, or the failure for an aborted `signal`.
    */
@@ -87,8 +88,7 @@ export class Node {
       await channelReady(channel, { target: this.target, isPlain }, clientBounds.connectMs);
       return channel;
     } catch (error) {
-      // gRPC never gives up an attempt. If the other process is frozen or the network is cut, the attempt never ends,
-      // and the next caller would wait for the same one.
+      // A channel that is still connecting is dropped, because gRPC never gives up on a frozen node or a cut network.
       if (isConnecting(channel)) this.#leave(channel);
       throw error;
     }

@@ -16,7 +16,7 @@ export class Nodes {
    * must not turn TLS off.
    */
   readonly #learnsPlaintext: boolean;
-  /** The leader, or else the node that answered last. */
+  /** The node that is tried first: the leader, or else the one that answered last. */
   #preferred: string | undefined;
   #knowsLeader = false;
 
@@ -27,14 +27,15 @@ export class Nodes {
     this.#learnsPlaintext = addresses.every((address) => isPlaintext(address, settings));
   }
 
-  /** Whether `learn` found the leader, and that node has not failed since. */
+  /** Whether the client has found the leader, and that node has not failed since. */
   get knowsLeader(): boolean {
     return this.#knowsLeader;
   }
 
   /**
-   * Reads that may be stale go to the client's region first. Everything else goes to voters first, because a replica
-   * only forwards it and is the first to be cut off. Nodes that failed recently come last.
+   * Returns the nodes in the order to try. Reads that may be stale go to the client's region first. Everything else
+   * goes to voters first, because a replica only forwards it and is the first to be cut off. Nodes that failed recently
+   * come last.
    */
   inOrder(isStaleFine: boolean): readonly Node[] {
     const nowMs = this.#settings.clock.monotonicMs();
@@ -64,7 +65,7 @@ export class Nodes {
     this.#preferred ??= node.target;
   }
 
-  /** @param lacksLeader the node answered, but knew no leader. */
+  /** Moves a node to the end of the order for a while. @param lacksLeader the node answered, but knew no leader. */
   failed(node: Node, { lacksLeader = false } = {}): void {
     node.avoidUntilMs = this.#settings.clock.monotonicMs() + clientBounds.avoidMs;
     node.lacksLeader = lacksLeader;
@@ -83,7 +84,7 @@ export class Nodes {
       node.isReplica = member.kind === 'replica';
       current.add(node.target);
     }
-    // A node that was cut off may still report itself as leader, in an older term.
+    // The leader with the highest term counts, because a node that was cut off may still report itself as leader.
     const leader = members
       .filter((member) => member.role === 'leader')
       .reduce<messages.ClusterMember | undefined>(
@@ -92,14 +93,17 @@ export class Nodes {
       );
     if (leader !== undefined && this.#mayLearn(leader.apiAddress)) this.#prefer(leader.apiAddress);
     for (const [target, node] of this.#nodes) {
-      // A node with running calls, such as a member under another name, is removed the next time.
+      // A node with running calls is not removed yet, because it may be a member under another name.
       if (current.has(target) || this.#given.has(target) || node.isBusy) continue;
       node.close();
       this.#nodes.delete(target);
     }
   }
 
-  /** A token must not be sent in plain text because one node says so, perhaps through a wrong configuration. */
+  /**
+   * Whether an address from a node's response may be used. A misconfigured node must not cause tokens to be sent in
+   * plain text.
+   */
   #mayLearn(address: string): boolean {
     if (!isAddress(address)) return false;
     return this.#learnsPlaintext || parseAddress(address).scheme !== 'http';
@@ -109,7 +113,7 @@ export class Nodes {
     const node = this.at(leader);
     this.#preferred = node.target;
     this.#knowsLeader = true;
-    // The node was avoided because it knew no leader during the election that it won.
+    // The new leader is tried first again if it was only avoided for knowing no leader during the election.
     if (node.lacksLeader) node.avoidUntilMs = 0;
   }
 

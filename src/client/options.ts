@@ -55,19 +55,19 @@ export interface CallOptions {
   readonly token?: string | undefined;
   readonly namespace?: string | undefined;
   readonly consistency?: Consistency | undefined;
-  /** A read that may be stale does not wait until the client has found the nearest node. */
+  /** Whether a read that may be stale goes to any node at once, before the client has found the nearest one. */
   readonly isPressing?: boolean | undefined;
   /** Timeout for all attempts together. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** 16 to 64 bytes. Default: a random id for each call. */
+  /** The id that makes a retried write apply only once, with 16 to 64 bytes. Default: a random id for each call. */
   readonly requestId?: Uint8Array | undefined;
   readonly correlationId?: string | undefined;
   /** The trace that the call belongs to, as a `traceparent` of W3C Trace Context. */
   readonly traceparent?: string | undefined;
   /** Calls only the node at this address: `host:port`. */
   readonly address?: string | undefined;
-  /** The most attempts. Use 1 to find out whether a node answers now. */
+  /** The maximum number of attempts. Use 1 to find out whether a node answers now. */
   readonly attemptsMax?: number | undefined;
 }
 
@@ -91,7 +91,10 @@ export interface ClientSettings {
 
 const TIMEOUT_MS = 30_000;
 
-/** @param token returns that of the client's own login, if it has one. */
+/**
+ * Fills in the defaults of a client's options.
+ * @param token returns the token of the client's own login, if it has one.
+ */
 export function settingsFrom(
   options: ClientOptions,
   token: () => string | undefined = () => options.token,
@@ -117,9 +120,9 @@ export function settingsFrom(
 /** Limits on what the client stores and sends. */
 export const clientBounds = {
   nodesMax: 1_000,
-  /** Calls in flight to one node, within the server's limit for one pipeline. */
+  /** Maximum number of running calls to one node, within the server's limit for one pipeline. */
   inFlightMax: 1_000,
-  /** Calls that are queued. */
+  /** Maximum number of queued calls. */
   waitingMax: 100_000,
   frameCallsMax: 512,
   frameBytes: 256 * 1024,
@@ -131,8 +134,8 @@ export const clientBounds = {
   /** Longest silence of one node before another is tried. */
   attemptMs: 5_000,
   /**
-   * Time after the first attempt at a write in which the last attempt must begin. Nodes remember a write for a minute,
-   * and an attempt may be on its way for some seconds.
+   * How long after its first attempt a write may be retried. Nodes remember a write for a minute, and an attempt may be
+   * on its way for some seconds.
    */
   repeatMs: 45_000,
   /** A node that stays silent for this long after a call was cancelled counts as gone. */

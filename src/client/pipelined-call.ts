@@ -20,15 +20,15 @@ type PipelineCall = Input<messages.PipelineCall> & { readonly operation: string 
 export interface PipelineProtocol {
   /** The path of the gRPC method. */
   readonly path: string;
-  /** The first message, before any call. */
+  /** The message that is sent first on the stream, before any call. */
   readonly greeting?: Uint8Array;
-  /** Every node that speaks this protocol accepts the age of a request. */
+  /** Whether all nodes with this protocol accept the field for a request's age, so that it needs no negotiation. */
   readonly hasAge?: boolean;
   encode(frame: {
     readonly calls: readonly (PipelineCall & { readonly id: number })[];
     readonly cancel: readonly number[];
   }): Uint8Array;
-  /** @throws if the bytes cannot be decoded. */
+  /** Decodes a frame of responses. @throws if the bytes are malformed. */
   decode(bytes: Uint8Array): readonly {
     readonly id: number;
     readonly response: Uint8Array;
@@ -59,20 +59,23 @@ export interface PipelineSessionOptions {
   readonly metadata?: Metadata;
   /** Called with the node's headers, once it has accepted the stream. */
   readonly onTaken?: (headers: Metadata) => void;
-  /** Sends nothing before the node has accepted the stream, so a call that fails earlier certainly did nothing. */
+  /**
+   * Whether calls are held back until the node has accepted the stream, so that an earlier failure certainly did
+   * nothing.
+   */
   readonly waitsForSign?: boolean;
   readonly bounds?: SessionBounds;
   readonly protocol?: PipelineProtocol;
 }
 
 interface SessionBounds {
-  /** Calls in flight. */
+  /** Maximum number of running calls. */
   readonly inFlightMax: number;
-  /** Calls that are queued. */
+  /** Maximum number of queued calls. */
   readonly waitingMax: number;
-  /** Bytes of all queued calls. Default: no limit. */
+  /** Maximum size of all queued calls. Default: no limit. */
   readonly waitingBytesMax?: number;
-  /** Bytes of one call. */
+  /** Maximum size of one call's request. */
   readonly requestBytesMax: number;
 }
 
@@ -83,7 +86,7 @@ interface Pending {
   readonly reject: (failure: StrongroomError) => void;
   timer: Timer | undefined;
   unlisten: () => void;
-  /** Set once the call is sent. */
+  /** The call's id on the stream. It is set once the call is sent. */
   id: number | undefined;
 }
 
@@ -102,16 +105,16 @@ export class PipelinedCall {
   #scheduled = false;
   #blocked = false;
   #ended = false;
-  /** The node has accepted the stream. */
+  /** Whether the node has accepted the stream. */
   #isTaken = false;
   /** How many frames were received. */
   #heard = 0;
   #silence: Timer | undefined;
-  /** The node accepts the age of a request. An older version would end the stream because of it. */
+  /** Whether the node accepts the field for a request's age. An older version would end the stream because of it. */
   #takesAge: boolean;
-  /** The node accepts the name of the client for which another node makes the call. */
+  /** Whether the node accepts the field with the name of a forwarded request's client. */
   #takesConsumer = false;
-  /** The node accepts the trace that a call belongs to. */
+  /** Whether the node accepts the field with a call's trace context. */
   #takesTrace = false;
 
   constructor(channel: Client, options: PipelineSessionOptions) {
@@ -159,6 +162,7 @@ export class PipelinedCall {
   }
 
   /**
+   * Sends a call.
    * @param timeoutMs undefined: no timeout, only `signal` ends the call.
    * @returns the encoded response.
    * @throws StrongroomError
@@ -220,7 +224,9 @@ export class PipelinedCall {
     }
   }
 
-  /** Calls with a trace wait as well, because the field can be sent only if the node has said that it accepts it. */
+  /**
+   * Whether calls must wait for the node's headers. Those with a trace do, because only some nodes accept that field.
+   */
   #needsSign(): boolean {
     if (this.#options.waitsForSign === true) return true;
     return this.#queue.some(({ call }) => (call.traceparent ?? '') !== '');
@@ -267,7 +273,8 @@ export class PipelinedCall {
     try {
       answers = this.#protocol.decode(bytes);
     } catch {
-      // Nobody knows which calls these responses belong to, so all calls are retried.
+      // An undecodable frame closes the stream, because its responses can't be matched to calls. All calls are then
+      // retried.
       this.close();
       return;
     }
@@ -297,10 +304,7 @@ export class PipelinedCall {
     pending.reject(failure);
   }
 
-  /**
-   * A node responds at once to a cancelled call. If it sends nothing at all, it is gone although its connection seems
-   * open, and further calls on it would be lost.
-   */
+  /** Closes the stream if the node stays silent after a cancelled call, to which a live node responds at once. */
   #expectSign(): void {
     const { onSilent } = this.#options;
     if (onSilent === undefined || this.#silence !== undefined || this.#ended) return;
@@ -312,13 +316,13 @@ export class PipelinedCall {
       this.#stream.cancel();
       onSilent();
     };
-    // Timers run before sockets are read, so frames that arrived while this process was frozen are read first.
+    // The check is deferred, so that frames that arrived while this process was frozen are read first.
     this.#silence = this.#clock.after(clientBounds.silenceMs, () => setImmediate(look));
   }
 
   /**
-   * A node that accepts only smaller messages ends the whole stream without naming the call. That was the largest one,
-   * so it fails, and the others are retried.
+   * Handles a failed stream. If a message was too large, the node doesn't say which, so the largest call fails, and the
+   * others are retried.
    */
   #onError(failure: StrongroomError): void {
     if (failure.code !== 'request.too-large') {
@@ -328,7 +332,7 @@ export class PipelinedCall {
     let largest: Pending | undefined;
     for (const pending of this.#inFlight.values())
       if (largest === undefined || pending.bytes > largest.bytes) largest = pending;
-    // Rejected before `#end` rejects all calls, because the first result of a promise counts.
+    // The largest call is rejected first, so that it gets this error and not that of the closed stream.
     largest?.reject(failure);
     this.#end(this.#lost(true));
   }

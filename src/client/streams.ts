@@ -18,7 +18,9 @@ import { requireWholeNumbers } from './whole-numbers.ts';
 export interface WatchRequest {
   readonly mount: string;
   readonly path: string;
-  /** Only these secrets, with an empty `path`. The right to read them is enough. At most 1,000. */
+  /**
+   * The secrets to watch instead of a folder, so `path` must be empty. The right to read them is enough. At most 1,000.
+   */
   readonly paths?: readonly string[];
   /** The revision to resume after. 0: from now on. */
   readonly afterRevision?: number;
@@ -31,7 +33,7 @@ export interface WatchBatch {
     readonly version: number;
     readonly revision: number;
   }[];
-  /** All changes up to this revision were reported. Resume after it. */
+  /** The revision up to which all changes were reported. A new watch can resume after it. */
   readonly revision: number;
 }
 
@@ -110,14 +112,14 @@ async function* watchOnce(
       yield decodeMessage(response, bytes);
   } catch (error) {
     const failure = failureFrom(error);
-    // A cancelled call, or one without the right, would fail on every node.
+    // A cancelled or denied watch is not retried, because it would fail on every node.
     if (options.signal?.aborted !== true && failure.traits.retry !== 'never') caller.failed(node);
     throw failure;
   }
   caller.failed(node);
 }
 
-/** Not resumed after a failure, because half a snapshot is worthless. */
+/** Downloads a snapshot. It is not resumed after a failure. */
 export async function* saveSnapshot(
   caller: Calls,
   options: CallOptions,
@@ -135,11 +137,14 @@ export async function* saveSnapshot(
 
 /** How a snapshot is restored. */
 export interface RestoreOptions {
-  /** The snapshot may come from another cluster, if the leader has seal slots of the same names that open its seal. */
+  /**
+   * Whether the snapshot may come from another cluster. The leader then needs seal slots of the same names that open
+   * its seal.
+   */
   readonly foreign?: boolean;
-  /** Shares of that cluster's shamir slot, if none of its other slots can be opened here. */
+  /** Key shares of the snapshot's cluster, needed if none of its other seal slots opens here. */
   readonly shares?: readonly string[];
-  /** Tokens that ended after the snapshot was taken become valid again. */
+  /** Whether tokens that ended after the snapshot was taken become valid again. */
   readonly reviveTokens?: boolean;
   /** Called for each thing that had ended after the snapshot and is valid again, such as a revoked certificate. */
   readonly onWarning?: (warning: string) => void;
@@ -204,7 +209,10 @@ export async function findRestorer(
 
 const NOTHING = Promise.resolve({ done: true, value: undefined } as const);
 
-/** `answered` fires with the response, because the node may refuse before everything was sent. */
+/**
+ * Opens the stream for a snapshot upload. `answered` fires with the response, because the node may refuse before
+ * everything was sent.
+ */
 function openUpload(channel: Client, path: string, metadata: Metadata) {
   const answered = new AbortController();
   const { promise, resolve, reject } = deferred<Buffer>();
@@ -238,10 +246,10 @@ async function* serverStream(
     metadataOf(caller, options),
   );
   const stopListening = cancelWith(caller, options, call);
-  // A cancelled call emits an error when nobody iterates any more.
+  // A cancelled call emits an error after the iteration has ended, which would crash the process without a listener.
   call.on('error', () => {});
   try {
-    // Iterating slows the node down if the reader is slow.
+    // The stream is iterated, so that a slow reader slows the node down.
     for await (const bytes of call) yield bytes as Buffer;
   } finally {
     stopListening();
@@ -249,7 +257,10 @@ async function* serverStream(
   }
 }
 
-/** Retries until the call's timeout, because on a busy machine a connection may take longer than one attempt allows. */
+/**
+ * Connects to a node, and retries until the call's timeout, because on a busy machine a connection may take longer than
+ * one attempt allows.
+ */
 async function channelInTime(caller: Calls, options: CallOptions): Promise<Client> {
   const { clock, onWaiting, random, timeoutMs } = caller.settings;
   const sinceMs = clock.monotonicMs();
@@ -281,7 +292,7 @@ async function reachableNode(
     try {
       return { node, channel: await node.channel(options.signal) };
     } catch (error) {
-      // The caller cancelled.
+      // Any other error than an unreachable node means that the caller has cancelled.
       if (!hasCode(error, 'client.unreachable')) throw error;
       caller.failed(node);
       last = error;
@@ -290,7 +301,7 @@ async function reachableNode(
   throw last;
 }
 
-/** @returns a function to call when the call has ended. */
+/** Cancels a gRPC call when a signal fires. @returns a function to call when the call has ended. */
 function cancelWith(
   { closing }: Calls,
   { signal }: CallOptions,

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../lib/index.ts';
 import type { CallOperation } from '../wire/index.ts';
 
-/** Changing one vote waits until the node has caught up and a majority knows of it. */
+/** Timeout for promoting or demoting one node, which has to catch up first. */
 const CHANGE_MS = 60_000;
 
 interface Caller {

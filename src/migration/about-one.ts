@@ -4,7 +4,7 @@ import { hasCode, StrongroomError } from '../lib/index.ts';
 export function isAboutOne(error: unknown): error is StrongroomError {
   if (!(error instanceof StrongroomError) || hasCode(error, 'auth.bad-token')) return false;
   if (hasCode(error, 'store.conflict')) return true;
-  // Vault also answers 500 for unsupported requests.
+  // A status 500 counts as one item's failure, because Vault also returns it for unsupported requests.
   const { retry, http } = error.traits;
   return error.details['status'] === 500 || (retry === 'never' && http < 500);
 }

@@ -1,29 +1,29 @@
-/** The counts for one kind of items in one place. */
+/** The import's counts for one kind of items, such as the secrets of one engine. */
 export interface Tally {
-  /** Such as "secrets in secret/". */
+  /** The name of these items in the report, such as "secrets in secret/". */
   readonly what: string;
-  /** How many the source has. */
+  /** The number of items in the source vault. */
   found: number;
-  /** How many were imported now, or would be. */
+  /** The number of items that this run has imported, or that a plan would import. */
   brought: number;
-  /** How many were already the same. */
+  /** The number of items that were already the same on both sides. */
   same: number;
-  /** How many were skipped. The remarks say why. */
+  /** The number of items that were skipped. The remarks say why. */
   left: number;
 }
 
 /** Something that a person has to know or do. */
 export interface Remark {
-  /** Includes the namespace. */
+  /** The item's path, with its namespace. */
   readonly path: string;
   readonly why: string;
-  /** The alternative, if there is one. */
+  /** What the user can do about it, if anything. */
   readonly next?: string;
-  /** The item is missing or different, so clients would notice if you switched now. */
+  /** Whether the item is missing or different, so that clients would notice a switch to the new vault. */
   readonly isFault?: boolean;
 }
 
-/** Limits the memory for remarks, because nobody reads a longer list. */
+/** Maximum number of remarks that an import stores and prints. */
 const REMARKS_MAX = 1_000;
 
 /** The results of an import. Their size does not grow with the number of secrets. */

@@ -21,7 +21,9 @@ import { SourceVault } from './source-vault.ts';
 import { SourceWindow } from './source-window.ts';
 import { TargetVault } from './target-vault.ts';
 
-/** Requests to the old vault for each parallel item. The versions of a secret are read in parallel. */
+/**
+ * Bounds of the parallel requests to the source vault, per item in progress. A secret's versions are read in parallel.
+ */
 const REQUESTS_OF_ONE = { min: 0.25, max: 4 };
 
 export interface ImportOptions {
@@ -31,17 +33,19 @@ export interface ImportOptions {
   readonly sourceNamespace?: string;
   /** The HTTP API of the cluster to import into. */
   readonly target: VaultHttp;
-  /** The namespace in that cluster. */
+  /** The namespace of the target cluster that receives the import. */
   readonly namespace?: string;
-  /** Connects to the same cluster for many parallel calls. */
+  /** Opens a gRPC connection to the target cluster, for many parallel calls. */
   connect(namespace: string): Promise<TargetCalls & AsyncDisposable>;
-  /** Paths of engines and methods, or "identity", "sys/policies", "sys/quotas". Empty: everything. */
+  /**
+   * What to import: paths of engines and auth methods, or "identity", "sys/policies", "sys/quotas". Empty: everything.
+   */
   readonly only?: readonly string[];
-  /** Also replace imported items that were changed here. */
+  /** Whether to replace imported items that were changed in the target since. */
   readonly overwrites?: boolean;
-  /** Delete imported items that were deleted at the source, unless they were changed here. */
+  /** Whether to delete imported items that the source has deleted, unless they were changed in the target. */
   readonly deletes?: boolean;
-  /** Limit of requests to the source. Undefined: as many as it can answer without delaying its other users. */
+  /** Maximum rate of requests to the source. Undefined: as many as it can answer without delaying its other users. */
   readonly perSecondMax?: number | undefined;
   readonly atOnceMax: number;
   readonly signal?: AbortSignal;
@@ -54,7 +58,7 @@ export interface ImportOutcome {
   readonly tallies: readonly Tally[];
   readonly proofs: readonly Proof[];
   readonly remarks: readonly Remark[];
-  /** How many remarks are not in the list. */
+  /** The number of remarks that were dropped because of the limit. */
   readonly untold: number;
   /** How many items are missing or different. */
   readonly faults: number;
@@ -68,7 +72,7 @@ export interface ImportOutcome {
  */
 export async function importVault(options: ImportOptions): Promise<ImportOutcome> {
   const { clock = waitingClock, signal } = options;
-  // Many parallel requests listen to this signal.
+  // The signal's limit of listeners is lifted, because many parallel requests listen to it.
   if (signal !== undefined) setMaxListeners(0, signal);
   const findings = new Findings(options.onBegin?.bind(options));
   const { perSecondMax = Number.POSITIVE_INFINITY, atOnceMax } = options;
@@ -90,7 +94,7 @@ export async function importVault(options: ImportOptions): Promise<ImportOutcome
   const run = { options, findings, notes, digests: new Digests(), proofs, clock };
   await importNamespace(run, source, '');
   const { tallies, untold, faults } = findings;
-  // The plan has already printed the advice.
+  // Remarks that are only advice are left out here, because the plan has already printed them.
   const remarks = findings.remarks.filter(
     ({ isFault }) => isFault === true || options.step !== 'verify',
   );
@@ -121,7 +125,10 @@ interface Run {
   readonly clock: Clock;
 }
 
-/** @param below the path of the namespace at both sides, relative to where the import begins. */
+/**
+ * Imports one namespace and those below it.
+ * @param below its path on both sides, relative to where the import begins.
+ */
 async function importNamespace(run: Run, top: SourceVault, below: string): Promise<void> {
   const { options, findings, notes, digests, proofs, clock } = run;
   const { step, signal } = options;

@@ -12,11 +12,11 @@ export interface Move {
   readonly source: SourceVault;
   readonly target: TargetCalls;
   readonly findings: Findings;
-  /** Only plan, and write nothing. */
+  /** Whether the run only plans, and writes nothing. */
   readonly isPlan: boolean;
-  /** Also replace items that were changed here. */
+  /** Whether to replace items that were changed in the target. */
   readonly overwrites: boolean;
-  /** Delete items that were deleted at the source and not changed here. */
+  /** Whether to delete items that the source has deleted, unless they were changed in the target. */
   readonly deletes: boolean;
   readonly atOnceMax: number;
   nowMs(): number;

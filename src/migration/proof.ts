@@ -21,7 +21,7 @@ export class Digests {
 
   of(...parts: readonly string[]): Buffer {
     const mac = createHmac('sha256', this.#key);
-    // The lengths are included, so that different lists of parts never give the same text.
+    // Each part is hashed with its length, so that different lists of parts never give the same input.
     for (const part of parts) mac.update(`${Buffer.byteLength(part)}:`).update(part);
     return mac.digest();
   }

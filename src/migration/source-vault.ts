@@ -7,24 +7,24 @@ type Query = Readonly<Record<string, string>>;
 
 export interface ListedName {
   readonly name: string;
-  /** Details in the list besides the name, if there are any. */
+  /** The details that the list has about this name, if any. */
   readonly info: Payload | undefined;
 }
 
-/** Names in one page, if the server supports pages. */
+/** The number of names in one page, if the server supports pages. */
 const PAGE_NAMES = 1_000;
-/** Fewer, because the server has to read each item. */
+/** The number of names in one page with details. It is lower, because the server has to read each item. */
 const DETAILED_NAMES = 200;
 
 export interface SourcePace {
   readonly window: SourceWindow;
-  /** The limit that the user has set. */
+  /** The rate limit that the user has set. */
   readonly limit: RequestPace;
 }
 
 /** The vault to import from. It is only read, and no faster than it can answer or the user allows. */
 export class SourceVault {
-  /** The path from the root, without slashes at the ends. */
+  /** The namespace that this object reads, without slashes at the ends. */
   readonly namespace: string;
   readonly #http: VaultHttp;
   readonly #pace: SourcePace;
@@ -50,7 +50,7 @@ export class SourceVault {
     return new SourceVault(this.#http, this.#pace, this.#signal, namespace, this.#home);
   }
 
-  /** @returns the response, even if it is a refusal. */
+  /** Sends a GET request. @returns the response, even if it is a refusal. */
   async ask(path: string, query: Query = {}): Promise<VaultAnswer> {
     const answer = await this.#ask(path, query, this.namespace);
     // An expired token ends the import here. Otherwise all remaining requests would be refused one by one.
@@ -81,7 +81,7 @@ export class SourceVault {
     });
   }
 
-  /** @returns undefined if there is nothing at the path. @throws StrongroomError the server's refusal. */
+  /** Reads the data at a path. @returns undefined if there is none. @throws StrongroomError the server's refusal. */
   async read<Data = Payload>(path: string, query?: Query): Promise<Data | undefined> {
     const answer = await this.ask(path, query);
     if (answer.status === 404) return undefined;
@@ -109,7 +109,7 @@ export class SourceVault {
   async *#pages(path: string, limit: number): AsyncGenerator<ListedName> {
     let [first, after] = ['', ''];
     for (;;) {
-      // A query parameter, because some proxies do not support the method LIST.
+      // The list is requested with a query parameter, because some proxies do not support the method LIST.
       const page = { list: 'true', limit: String(limit), ...(after === '' ? {} : { after }) };
       const answer = await this.ask(path, page);
       if (answer.status === 404) {
@@ -118,7 +118,7 @@ export class SourceVault {
       }
       const list = dataOf<http.List>(requireAnswer(answer, `Cannot list ${path}`));
       const keys = list?.keys ?? [];
-      // A server without pages returns all names each time.
+      // A server without pages returns all names each time, so the list ends when the first name repeats.
       if (after !== '' && keys[0] === first) return;
       for (const name of keys) yield { name, info: list?.key_info?.[name] };
       if (keys.length !== limit) return;

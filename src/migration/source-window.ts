@@ -1,8 +1,8 @@
 import type { Clock } from '../lib/index.ts';
 
-/** How many requests may wait at the old vault, in addition to those that it is processing. */
+/** How many requests may wait at the source vault, in addition to those that it is processing. */
 const QUEUE = { min: 4, max: 8 };
-/** After this many rounds, one request is sent alone, because the vault may have become slower. */
+/** After this many rounds, one request is sent alone, to measure the source's shortest response time again. */
 const ROUNDS = 100;
 
 /**
@@ -20,10 +20,10 @@ export class SourceWindow {
   #round: number[] = [];
   #rounds = 0;
   #shortestMs = Number.POSITIVE_INFINITY;
-  /** The size before one request was sent alone. */
+  /** The window's size before it shrank to one request for a measurement. */
   #usualSize: number | undefined;
 
-  /** @param bounds limits of the size. A vault that is always busy gets the minimum. */
+  /** @param bounds limits of the number of parallel requests. A vault that is always busy gets the minimum. */
   constructor(bounds: { readonly min: number; readonly max: number }, clock: Clock) {
     this.#bounds = bounds;
     this.#size = bounds.min;
@@ -52,12 +52,13 @@ export class SourceWindow {
   }
 
   /**
+   * Records a response time.
    * @param tookMs time from the request to its response.
    * @param isAlone no other request was running when it began.
    */
   note(tookMs: number, isAlone: boolean): void {
     if (this.#usualSize !== undefined) {
-      // Earlier requests are still running.
+      // The measurement waits for a request that ran without any other.
       if (!isAlone) return;
       this.#shortestMs = tookMs;
       this.#size = this.#usualSize;
@@ -67,7 +68,7 @@ export class SourceWindow {
     this.#shortestMs = Math.min(this.#shortestMs, tookMs);
     this.#round.push(tookMs);
     if (this.#round.length < this.#size) return;
-    // The median, because a list takes much longer than a secret, which does not mean that requests wait.
+    // The median time is used, because a slow list among fast reads does not mean that requests wait.
     const usualMs = this.#round.sort((a, b) => a - b)[Math.floor(this.#round.length / 2)] ?? 0;
     this.#round = [];
     this.#resize(this.#size * (1 - this.#shortestMs / Math.max(usualMs, 0.001)));

@@ -19,7 +19,7 @@ export class TargetVault {
     return bodyOf<http.SealStatus>(await this.#ask('GET', 'sys/seal-status')).cluster_id;
   }
 
-  /** @returns undefined if there is nothing at the path. */
+  /** Reads the data at a path. @returns undefined if there is none. */
   async read<Data = Payload>(path: string): Promise<Data | undefined> {
     const answer = await this.#ask('GET', path);
     if (answer.status === 404) return undefined;

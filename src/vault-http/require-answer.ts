@@ -25,7 +25,7 @@ export function requireAnswer(answer: VaultAnswer, what: string): VaultAnswer {
   });
 }
 
-/** Some errors of Vault are lists: "1 error occurred:", and then one line for each. */
+/** Joins an error of Vault into one line. Some are lists: "1 error occurred:", and then one line for each. */
 function inOneLine(error: string): string {
   const [head = '', ...items] = error.trim().split(/\s*\n\s*(?:\* )?/);
   return (/^\d+ errors? occurred:$/.test(head) ? items : [head, ...items]).join('; ');

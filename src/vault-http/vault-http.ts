@@ -25,7 +25,7 @@ import {
 } from '../lib/index.ts';
 
 export interface VaultHttpOptions {
-  /** `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */
+  /** The servers, as `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */
   readonly addresses: readonly string[];
   /** The CA certificates (PEM) to trust instead of the system's. */
   readonly ca?: string | readonly string[] | undefined;
@@ -37,7 +37,7 @@ export interface VaultHttpOptions {
   readonly skipsVerification?: boolean | undefined;
   readonly token?: string | undefined;
   readonly namespace?: string | undefined;
-  /** The name of this program, which shows people who has which version of a secret. */
+  /** The name of this program, under which the vault records the versions of secrets that it has read. */
   readonly consumer?: string | undefined;
   /** Timeout of one attempt. */
   readonly timeoutMs?: number | undefined;
@@ -53,15 +53,15 @@ export interface VaultQuestion {
   /** The path below `/v1/`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
-  /** Sent as JSON, except for bytes, which are sent unchanged. */
+  /** The request's body. It is sent as JSON, except for bytes, which are sent unchanged. */
   readonly body?: unknown;
-  /** Replace the values in the options. `""` sends none. */
+  /** Token, namespace and consumer for this request, instead of the client's. `""` sends none. */
   readonly token?: string | undefined;
   readonly namespace?: string | undefined;
   readonly consumer?: string | undefined;
   readonly headers?: OutgoingHttpHeaders;
   readonly answerBytesMax?: number;
-  /** Replace the values in the options, for callers with an alternative. */
+  /** Timeout and retries for this request, instead of the client's. */
   readonly timeoutMs?: number | undefined;
   readonly retriesMax?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -111,9 +111,10 @@ export class VaultHttp implements Disposable {
   }
 
   /**
+   * Sends a request.
    * @returns every response, including refusals. `requireAnswer` throws for those.
    * @throws StrongroomError `client.unreachable` if the request certainly did nothing, or else
-   *   `request.deadline-exceeded`
+   * `request.deadline-exceeded`
    */
   async ask(question: VaultQuestion): Promise<VaultAnswer> {
     const retriesMax = question.retriesMax ?? this.#options.retriesMax ?? 0;
@@ -194,13 +195,13 @@ export class VaultHttp implements Disposable {
       sent.on('error', (error) =>
         reject(isSent ? lost(name, error, place.protocol === 'http:') : unreachable(name, error)),
       );
-      // Without `AbortSignal.any`, because a combined signal costs more than the request itself and stays in memory as
-      // long as its sources.
+      // The timeout doesn't use `AbortSignal.any`, because a combined signal costs more than the request and stays in
+      // memory as long as its sources.
       const giveUp = (why: string) => sent.destroy(new Error(why));
       const timer = setTimeout(() => giveUp(`no answer within ${timeoutMs} ms`), timeoutMs);
       const cancel = () => giveUp('nobody waits for it any more');
       if (signal !== undefined) {
-        // The signal may belong to a whole program, with many parallel requests.
+        // The signal's limit of listeners is lifted, because a whole program with many parallel requests may share it.
         setMaxListeners(0, signal);
         signal.addEventListener('abort', cancel, { once: true });
       }
@@ -222,7 +223,7 @@ export class VaultHttp implements Disposable {
       ...(token === '' ? {} : { 'x-vault-token': token }),
       ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
       ...(consumer === '' ? {} : { 'x-strongroom-consumer': consumer }),
-      // Set explicitly, because Node sends the body of a DELETE without its length, and the server would ignore it.
+      // The length is set explicitly, because Node would omit it for a DELETE, and the server would ignore the body.
       ...(body === undefined ? {} : { 'content-type': type, 'content-length': body.length }),
     };
   }
@@ -262,7 +263,7 @@ function isPassing(status: number): boolean {
   return status === 412 || status === 429 || (status >= 500 && status !== 501);
 }
 
-/** A read can always be repeated. A write is repeated only if it certainly did nothing. */
+/** Whether a failed request may be repeated. A read always may, and a write only if it certainly did nothing. */
 function mayAskAgain({ method }: VaultQuestion, error: unknown): boolean {
   if (hasCode(error, 'client.unreachable')) return true;
   const isRead = method === 'GET' || method === 'LIST' || method === 'SCAN' || method === 'HEAD';

@@ -1,7 +1,7 @@
 import protobuf from 'protobufjs/minimal.js';
 import type { Input, MessageType } from './method.ts';
 
-/** The bytes are not the message they should be; `message` says why, without showing them. */
+/** Thrown for bytes that are not a valid message. The error's text says why, without quoting them. */
 export class WireFormatError extends Error {
   override readonly name = 'WireFormatError';
 }
@@ -39,7 +39,7 @@ export function decodeMessage<Shape>(type: MessageType<Shape>, bytes: Uint8Array
  * @throws WireFormatError
  */
 export function decodeStrictly<Shape>(type: MessageType<Shape>, bytes: Uint8Array): Shape {
-  // A field takes at least one byte, so short messages need no count.
+  // The fields of a short message need no counting, because each takes at least one byte.
   const Reader = bytes.length > FIELDS_MAX ? CountingReader : StrictReader;
   return decodeFrom(type, new Reader(asBuffer(bytes)));
 }
@@ -53,7 +53,7 @@ export function withDefaults<Shape>(
 }
 
 class StrictReader extends protobuf.BufferReader {
-  /** The generated decoders call this only for unknown fields. */
+  /** Rejects an unknown field. The generated decoders call this method only for those. */
   override skipType(_wireType: number, _depth?: number, fieldNumber?: number): never {
     throw new WireFormatError(`unknown field ${fieldNumber ?? ''}`);
   }
@@ -77,7 +77,7 @@ class CountingReader extends StrictReader {
     return super.uint64s(into);
   }
 
-  /** Counts numbers that share one field, by their size, because each takes at least one byte. */
+  /** Counts the numbers of a packed field by its size, because each takes at least one byte. */
   #countPacked(): void {
     const { pos } = this;
     this.#count(this.size());
@@ -115,8 +115,8 @@ function plainObject<Shape>(type: MessageType<Shape>, message: object): Shape {
 }
 
 /**
- * Missing message fields are null in protobufjs and undefined here. (Deleting them would make each message a hash
- * table.) The depth is limited, because no message type contains itself.
+ * Replaces protobufjs's null for missing message fields by undefined. Deleting them would make each message slow in V8.
+ * The depth is limited, because no message type contains itself.
  */
 function leaveOutAbsent(object: Record<string, unknown>): void {
   for (const name in object) {

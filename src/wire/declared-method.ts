@@ -18,7 +18,7 @@ type DeclaredMessage = Readonly<
 
 /** An operation that a plug-in declares, and that `proto/` does not contain. */
 export interface DeclaredOperation {
-  /** "greeter.greet" */
+  /** The operation's name, such as "greeter.greet". */
   readonly name: string;
   readonly request: DeclaredMessage;
   readonly response: DeclaredMessage;
@@ -58,7 +58,8 @@ function typeOf(name: string, fields: DeclaredMessage): protobuf.Type {
     const rule = isList ? 'repeated' : undefined;
     if (typeof one === 'string') {
       type.add(new protobuf.Field(field, number, one, rule));
-      // Distinguishes a default value from a missing field, in the way of protobuf: alone in a oneof.
+      // An optional field goes alone into a oneof, which is how protobuf distinguishes a default value from a missing
+      // field.
       if (optional === true && !isList) type.add(new protobuf.OneOf(`_${field}`, [field]));
       return;
     }

@@ -26,9 +26,9 @@ export type MethodKind = 'unary' | 'server-stream' | 'client-stream' | 'duplex';
 
 /** A method of the public API, with its codecs. */
 export interface Method<Name extends string, Kind extends MethodKind, Request, Response> {
-  /** "kv.put" */
+  /** The operation's name, such as "kv.put". */
   readonly operation: Name;
-  /** "/strongroom.v1.KvService/Put" */
+  /** The gRPC path, such as "/strongroom.v1.KvService/Put". */
   readonly path: string;
   readonly kind: Kind;
   readonly repeat: Repeat;

@@ -8,7 +8,10 @@ export type UnaryName = {
   [Name in keyof Methods]: Methods[Name] extends { readonly kind: 'unary' } ? Name : never;
 }[keyof Methods];
 
-/** A literal name must be that of an operation. A name that is known only at run time may be any text. */
+/**
+ * Checks the name of an operation: a literal must be a known one. A name that is known only at run time may be any
+ * text.
+ */
 export type KnownName<Name extends string> = string extends Name
   ? Name
   : Name extends UnaryName

@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs/minimal.js';
 import { programFile } from '../lib/index.ts';
 
-/** A file of `proto/` that is public. */
+/** A file of `proto/` that belongs to the public API. */
 export interface ProtoFile {
   readonly name: string;
   /** An encoded google.protobuf.FileDescriptorProto. */
   readonly descriptor: Uint8Array;
-  /** Names of the files that it imports. */
+  /** The names of the proto files that this one imports. */
   readonly imports: readonly string[];
-  /** Full names of its messages, enums, services and methods. */
+  /** The full names of the file's messages, enums, services and methods. */
   readonly symbols: readonly string[];
 }
 
@@ -25,7 +25,7 @@ const file: Declarations = new Map([
   [5, enumOrMethod],
   [6, service],
 ]);
-/** The name is the first field of every declaration. */
+/** The field number of a declaration's name, which is 1 in all messages of descriptor.proto. */
 const NAME = 1;
 const PACKAGE = 2;
 const DEPENDENCY = 3;
@@ -60,7 +60,7 @@ function symbolsIn(bytes: Uint8Array, scope: string, declarations: Declarations)
   });
 }
 
-/** The texts, bytes and messages in a message, in order. Numbers are skipped. */
+/** Returns the length-delimited fields of an encoded message, in order. Numbers are skipped. */
 function fieldsOf(bytes: Uint8Array): readonly (readonly [number: number, value: Uint8Array])[] {
   const LENGTH_DELIMITED = 2;
   const fields: (readonly [number, Uint8Array])[] = [];

@@ -8,7 +8,7 @@ import type { Logger } from '../../telemetry/index.ts';
 export function asFailure(error: unknown, log: Logger, correlationId: string): StrongroomError {
   if (error instanceof StrongroomError) return error;
   if (error instanceof InvariantError) {
-    // Only the top of the process may catch it: it stops the node.
+    // A broken invariant must stop the node, so it is thrown where only the process's top-level handler catches it.
     queueMicrotask(() => {
       throw error;
     });

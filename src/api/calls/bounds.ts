@@ -7,18 +7,18 @@ export interface ApiBounds {
   /** Time limit of calls that set none, and the longest that a call may set. */
   readonly callMsDefault: number;
   readonly callMsMax: number;
-  /** Calls that are running. */
+  /** Maximum number of calls that run on the node at once. */
   readonly nodeInFlightMax: number;
   readonly connectionInFlightMax: number;
-  /** Calls a second, with a second's worth saved up at most. */
+  /** Maximum rate of calls on the node. Bursts may use up to one second's allowance. */
   readonly nodeCallsPerSecond: number;
   readonly connectionCallsPerSecond: number;
-  /** Pipelines, watches, health watches and snapshot transfers that are open. */
+  /** Maximum number of open pipelines, watches, health watches and snapshot transfers. */
   readonly openStreamsMax: number;
   readonly connectionOpenStreamsMax: number;
-  /** Open streams that send changes to pages of the console. The others are for programs. */
+  /** Maximum number of streams that send changes to console pages, so that the rest remain for programs. */
   readonly followingPagesMax: number;
-  /** HTTP/2 streams, whatever they are for, and those of one connection. */
+  /** Maximum number of HTTP/2 streams of any kind, on the node and on one connection. */
   readonly http2StreamsMax: number;
   readonly connectionStreamsMax: number;
   /** One address's share of the node's calls in flight, rate, open streams and unread answers. */
@@ -29,10 +29,10 @@ export interface ApiBounds {
   readonly unreadBytesMax: number;
   readonly connectionUnreadBytesMax: number;
   readonly pipelineInFlightMax: number;
-  /** While more bytes of answers are unread or expected, no more calls of the pipeline begin. */
+  /** A pipeline starts no more calls while its unread and expected responses exceed this size. */
   readonly pipelineUnreadBytes: number;
   readonly pipelineFrameItemsMax: number;
-  /** An answer frame is sent when it holds this much. */
+  /** A pipeline sends a frame of responses as soon as it reaches this size. */
   readonly pipelineAnswerBytes: number;
   readonly tokenBytesMax: number;
   readonly namespaceBytesMax: number;
@@ -61,7 +61,7 @@ export const defaultApiBounds: ApiBounds = {
   pipelineUnreadBytes: 32 * 1024 * 1024,
   pipelineFrameItemsMax: 1024,
   pipelineAnswerBytes: 256 * 1024,
-  // Signed tokens can contain what they allow (RFC 9396).
+  // Tokens may be this long because signed ones can list their permissions (RFC 9396).
   tokenBytesMax: 16_384,
   namespaceBytesMax: 512,
   correlationIdBytesMax: 128,

@@ -16,7 +16,7 @@ export interface CallHeaders {
   /** How long the answer should stay wrapped; undefined: it isn't wrapped. */
   readonly wrapMs: number | undefined;
   readonly correlationId: string;
-  /** The header of that name, which says to which trace the call belongs. */
+  /** The W3C `traceparent` header, which names the trace that the call belongs to. */
   readonly traceparent?: string | undefined;
   /** The name that the client gives itself, if any. */
   readonly consumer?: string | undefined;
@@ -28,7 +28,7 @@ export interface CallHeaders {
   readonly askedPath?: VaultRequest['askedPath'];
 }
 
-/** The largest value in the protocol between nodes. Any such request is far too old. */
+/** The largest request age that the protocol between nodes can carry. Such a request is far too old anyway. */
 const AGE_MS_MAX = 2 ** 32 - 1;
 const REQUEST_ID_BYTES_MIN = 16;
 const REQUEST_ID_BYTES_MAX = 64;
@@ -69,7 +69,7 @@ export function callHeadersFrom(
   };
 }
 
-/** A malformed value is ignored, not refused. */
+/** Returns a header as text. A malformed value is ignored, not refused. */
 function textOf(value: OutgoingHttpHeaders[string]): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
@@ -84,7 +84,10 @@ function ageFrom(text: string | undefined): number {
   throw invalid('request age', 'is not a whole number of milliseconds');
 }
 
-/** A malformed value is refused, because the answer must not be sent unwrapped. The vault checks the maximum. */
+/**
+ * Parses the wrapping time. A malformed value is refused, because the answer must not be sent unwrapped. The vault
+ * checks the maximum.
+ */
 function wrapMsFrom(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const ms = /^\d{1,15}$/.test(text) ? Number(text) : 0;
@@ -104,8 +107,8 @@ function tokenFrom(headers: OutgoingHttpHeaders): string | undefined {
 }
 
 /**
- * A repeated entry is refused, because it is unclear which value is meant. HTTP/2 joins repeated entries with commas
- * (RFC 9110 5.3), and only a correlation id may contain commas itself.
+ * Returns the single value of a header. A repeated entry is refused, because it is unclear which value is meant. HTTP/2
+ * joins repeated entries with commas (RFC 9110 5.3), and only a correlation id may contain commas itself.
  */
 function only(headers: OutgoingHttpHeaders, key: string): string | undefined {
   const value = headers[key];
@@ -115,10 +118,7 @@ function only(headers: OutgoingHttpHeaders, key: string): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-/**
- * "" means no token.
- * @throws `request.invalid`
- */
+/** Validates a token from a header. "" means no token. @throws `request.invalid` */
 export function checkToken(token: string | undefined, bounds: ApiBounds): string | undefined {
   if (token === undefined || token === '') return undefined;
   if (Buffer.byteLength(token) > bounds.tokenBytesMax)
@@ -126,10 +126,7 @@ export function checkToken(token: string | undefined, bounds: ApiBounds): string
   return token;
 }
 
-/**
- * "" means no name.
- * @throws `request.invalid`
- */
+/** Validates the name that a client gives itself. "" means no name. @throws `request.invalid` */
 function checkConsumer(name: string | undefined): string | undefined {
   if (name === undefined || name === '') return undefined;
   const fault = faultOfConsumer(name);
@@ -154,7 +151,7 @@ export function checkRequestId(id: Uint8Array): Uint8Array {
   return id;
 }
 
-/** Generated if there is none. It must be printable, because it appears in the log. @throws `request.invalid` */
+/** Validates a correlation id, which must be printable because it appears in the log. @throws `request.invalid` */
 export function checkCorrelationId(id: string, bounds: ApiBounds, random: Random): string {
   if (id === '') return hex(random.bytes(8));
   if (id.length > bounds.correlationIdBytesMax || !/^[\x21-\x7e]+$/.test(id))

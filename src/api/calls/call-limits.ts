@@ -1,9 +1,9 @@
 import { addressGroupOfPeer, addressShare, type Clock, StrongroomError } from '../../lib/index.ts';
 import type { ApiBounds } from './bounds.ts';
 
-/** Connections whose rate is remembered at once; one that was idle for a second needs no memory. */
+/** Maximum number of connections whose call rate is tracked. One that was idle for a second needs no entry. */
 const REMEMBERED_CONNECTIONS_MAX = 16_384;
-/** Smaller answers are never refused, because they confirm writes. */
+/** Responses below this size are never refused for overload, because they confirm writes. */
 const SMALL_BYTES = 16 * 1024;
 
 interface LevelBounds {
@@ -14,7 +14,7 @@ interface LevelBounds {
   readonly unreadBytesMax: number;
 }
 
-/** The node, an address or a connection, each with bounds of its own. */
+/** The counters and limits of one scope: the node, an address or a connection. */
 interface Level {
   readonly who: string;
   readonly bounds: LevelBounds;
@@ -22,7 +22,7 @@ interface Level {
   inFlight: number;
   streams: number;
   unreadBytes: number;
-  /** Calls saved up; refilled by the time that passed. */
+  /** The calls that may still start now (a token bucket, refilled as time passes). */
   allowance: number;
   refilledAtMs: number;
 }
@@ -35,7 +35,7 @@ interface Address {
 
 interface Connection {
   readonly address: Address;
-  /** Itself, its address and the node. */
+  /** The limits that apply to a connection: its own, its address's and the node's. */
   readonly levels: readonly [Level, Level, Level];
 }
 
@@ -101,7 +101,7 @@ export class CallLimits {
   }
 
   /**
-   * Lets one call of `peer` (address and port) in.
+   * Admits one call from `peer` (address and port).
    * @returns a function to call once, when the work for it has ended.
    * @throws StrongroomError `request.overloaded`, `request.rate-limited`
    */

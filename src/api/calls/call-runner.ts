@@ -49,7 +49,7 @@ interface DecodedMethod<Shape> {
 }
 
 type AuditedCaller = Pick<CallHeaders, 'token' | 'namespace' | 'correlationId' | 'remoteAddress'>;
-/** For requests whose headers can't be read. */
+/** The caller that is recorded for requests whose headers can't be read. */
 const NOBODY = { token: undefined, namespace: '', correlationId: '' };
 
 /**
@@ -95,6 +95,7 @@ export class CallRunner {
   }
 
   /**
+   * Runs an encoded gRPC request.
    * @param request the operation's encoded request message.
    * @returns the encoded response, or that of `wrapping.wrap` if the caller wants it wrapped.
    * @throws StrongroomError and nothing else.
@@ -121,11 +122,7 @@ export class CallRunner {
     }
   }
 
-  /**
-   * The same for a request that is already decoded.
-   *
-   * @throws StrongroomError and nothing else.
-   */
+  /** Runs a request that is already decoded. @throws StrongroomError and nothing else. */
   async ask<Name extends string>(
     operation: Name & KnownName<Name>,
     payload: RequestOf<Name>,
@@ -182,7 +179,10 @@ export class CallRunner {
     return scope.until(vault.handle(request), leave);
   }
 
-  /** @throws StrongroomError `request.invalid`, which is on record then. */
+  /**
+   * Reads the caller from a call's headers.
+   * @throws StrongroomError `request.invalid`, after recording it in the audit log.
+   */
   callerOf(headers: OutgoingHttpHeaders, peer: string, operation: string): CallHeaders {
     // `cluster.locate` comes from members that have lost each other, never through a proxy. Their address doesn't
     // matter.
@@ -206,7 +206,7 @@ export class CallRunner {
     });
   }
 
-  /** @throws StrongroomError `request.invalid`, which is on record then. */
+  /** Decodes a request. @throws StrongroomError `request.invalid`, after recording it in the audit log. */
   decode<Shape>(method: DecodedMethod<Shape>, bytes: Uint8Array, caller: AuditedCaller): Shape {
     try {
       return decodeRequest(method, bytes);
@@ -228,7 +228,7 @@ export class CallRunner {
       });
   }
 
-  /** Written out, because a spread with additional fields needs twenty times the memory. */
+  /** Builds the vault's request field by field, because an object spread needs twenty times the memory. */
   #requestOf(
     caller: CallHeaders,
     operation: string,

@@ -14,7 +14,7 @@ export class CallScope implements Disposable {
   #disposed = false;
   #onEnd: ((reason: StrongroomError) => void) | undefined;
 
-  /** @param timeoutMs undefined: until the client disconnects. */
+  /** @param timeoutMs the call's time limit. Without one, the call lasts until the client disconnects. */
   constructor(clock: Pick<Clock, 'after'>, timeoutMs: number | undefined) {
     if (timeoutMs === undefined) return;
     this.#timer = clock.after(Math.max(0, timeoutMs), () =>

@@ -13,7 +13,7 @@ export function parseConsistency(text: string): Consistency {
     : { kind: 'bounded', stalenessMs: value };
 }
 
-/** The inverse of `parseConsistency`. */
+/** Formats a read consistency as the text of its header, such as "revision:7". */
 export function formatConsistency(consistency: Consistency): string {
   switch (consistency.kind) {
     case 'linearizable':
@@ -28,7 +28,7 @@ export function formatConsistency(consistency: Consistency): string {
   }
 }
 
-/** The message of a pipeline call; undefined when it names no level. @throws `request.invalid` */
+/** Decodes the read consistency of a pipelined call. Undefined if the call names none. @throws `request.invalid` */
 export function consistencyOf(message: messages.Consistency): Consistency | undefined {
   if (message.linearizable === true) return { kind: 'linearizable' };
   if (message.eventual === true) return { kind: 'eventual' };
@@ -39,7 +39,7 @@ export function consistencyOf(message: messages.Consistency): Consistency | unde
   return undefined;
 }
 
-/** The inverse of `consistencyOf`. */
+/** Encodes a read consistency for a pipelined call. */
 export function consistencyMessage(consistency: Consistency): Input<messages.Consistency> {
   switch (consistency.kind) {
     case 'linearizable':

@@ -7,7 +7,7 @@ export interface SnapshotControls {
    * @param form `archive`: as clients of Vault expect it; a restore takes both.
    */
   save(caller: StreamCaller, form?: 'archive'): AsyncIterable<Uint8Array>;
-  /** @returns the revision of the restored state. */
+  /** Replaces the whole state with a snapshot. @returns the revision of the restored state. */
   restore(
     caller: StreamCaller,
     chunks: AsyncIterable<Uint8Array>,
@@ -16,11 +16,11 @@ export interface SnapshotControls {
 }
 
 export interface RestoreOptions {
-  /** It may be of another cluster. */
+  /** Whether the snapshot may come from another cluster. */
   readonly foreign: boolean;
-  /** Shares of that cluster's shamir slot, if no other slot of it opens here. */
+  /** Key shares of the snapshot's cluster, needed if none of its other seal slots opens here. */
   readonly shares: readonly string[];
-  /** Tokens that ended since the snapshot was taken come to life again. */
+  /** Whether tokens that have ended since the snapshot was taken become valid again. */
   readonly reviveTokens: boolean;
   /** Called for each thing that had ended since the snapshot and is valid again, such as a revoked certificate. */
   readonly onWarning?: (warning: string) => void;

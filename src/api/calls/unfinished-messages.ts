@@ -2,7 +2,9 @@ import { constants, type ServerHttp2Stream } from 'node:http2';
 
 /** Memory for each piece of a message besides its bytes, because a message may arrive byte by byte. */
 const PIECE_BYTES = 128;
-/** This much of each stream isn't counted, so small messages get through while large ones are refused. */
+/**
+ * Bytes of each stream that don't count towards the limit, so that small messages pass while large ones are refused.
+ */
 const FREE_BYTES = 16 * 1024;
 const PREFIX_BYTES = 5;
 
@@ -28,10 +30,7 @@ export class UnfinishedMessages {
     return (bytes, pieces) => (stream.closed ? hold(0, 0) : hold(bytes, pieces));
   }
 
-  /**
-   * The same for any sender.
-   * @param refuse runs when it exceeds the limit; after that, it isn't counted.
-   */
+  /** Counts the incomplete messages of any sender. @param refuse runs once, when the sender exceeds the limit. */
   from(refuse: () => void): (bytes: number, pieces: number) => void {
     let held = 0;
     const hold = (bytes: number, pieces: number) => {
@@ -39,7 +38,7 @@ export class UnfinishedMessages {
       this.#bytes += now - held;
       held = now;
       if (held === 0 || this.#bytes <= this.#bytesMax) return;
-      // At once, because others would be refused for it in the meantime.
+      // The sender's memory is released at once, because other senders would be refused in the meantime.
       hold(0, 0);
       refuse();
     };
@@ -54,7 +53,7 @@ export class UnfinishedMessages {
       pieces++;
       for (let at = 0; at < chunk.length; ) {
         if (bytes < PREFIX_BYTES) {
-          // The first byte is a flag, and four of length follow.
+          // A gRPC message begins with a flag byte and four bytes of length.
           missing = bytes === 0 ? 0 : missing * 256 + (chunk[at] ?? 0);
           bytes++;
           at++;

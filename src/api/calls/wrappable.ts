@@ -12,7 +12,10 @@ export function wrappable(
   return { ...asked, body: JSON.stringify({ data: messageJson(answer) }) };
 }
 
-/** The recipient trusts the path of a wrapped answer, so clients can't choose it for data of their own. */
+/**
+ * Prepares the request of a client that wraps its own data. The recipient trusts the path of a wrapped answer, so
+ * clients can't choose it for data of their own.
+ */
 export function fromOutside(operation: string, asked: Payload): Payload {
   return operation === 'wrapping.wrap' ? { ...asked, path: 'sys/wrapping/wrap' } : asked;
 }

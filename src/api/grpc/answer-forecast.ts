@@ -1,6 +1,6 @@
 /** Assumed size of an answer before the first ones are known. */
 const FIRST_BYTES = 256 * 1024;
-/** Answers that count for the forecast. */
+/** The number of recent responses that the size forecast averages. */
 const REMEMBERED = 16;
 
 /**
@@ -19,7 +19,7 @@ export class AnswerForecast {
     this.#begun++;
   }
 
-  /** @param bytes of its answer; undefined for a failed call, which doesn't count for the forecast. */
+  /** Records a finished call. @param bytes the size of its response. A failed call has none, and doesn't count. */
   end(bytes: number | undefined): void {
     this.#begun--;
     if (bytes !== undefined) this.#eachBytes += (bytes - this.#eachBytes) / REMEMBERED;

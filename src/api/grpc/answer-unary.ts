@@ -7,7 +7,7 @@ import type { UnfinishedMessages } from '../calls/unfinished-messages.ts';
 import { ANSWER_HEADERS, isOver, OK_TRAILERS, refuse } from './call-end.ts';
 import { framed, readMessage } from './message-frame.ts';
 
-/** Smaller answers aren't counted as unread. */
+/** Responses below this size don't count towards the limit of unread bytes. */
 const COUNTED_BYTES_MIN = 16 * 1024;
 const EMPTY = new Uint8Array();
 
@@ -45,7 +45,7 @@ export async function answerUnary(
   } catch (error) {
     refuse(stream, asFailure(error, log, ''));
   } finally {
-    // Without `using`, because the compiled code would create a list of resources for each call.
+    // The scope is disposed by hand, because `using` would allocate a list of resources for each call.
     scope[Symbol.dispose]();
   }
 }

@@ -7,7 +7,7 @@ const CONTENT = { ':status': 200, 'content-type': 'application/grpc+proto' } as 
 export const ANSWER_HEADERS = { ...CONTENT, 'grpc-accept-encoding': KNOWN_ENCODINGS } as const;
 export const OK_TRAILERS = { 'grpc-status': 0 } as const;
 
-/** The caller has disconnected, and can't receive anything. */
+/** Whether the stream is closed, so that its caller can't receive anything. */
 export function isOver(stream: ServerHttp2Stream): boolean {
   return stream.destroyed || stream.closed;
 }
@@ -17,10 +17,10 @@ export function refuse(stream: ServerHttp2Stream, failure: StrongroomError): voi
   refuseWith(stream, failureTrailers(failure));
 }
 
-/** @param trailers `grpc-status` and its details. They are sent as headers, because there is nothing else. */
+/** Ends a call without a message. @param trailers `grpc-status` and its details, which are sent as headers. */
 export function refuseWith(stream: ServerHttp2Stream, trailers: OutgoingHttpHeaders): void {
   if (isOver(stream)) return;
-  // The answer has begun, but wasn't read in time.
+  // A response that has begun can't get an error status any more, so its stream is reset.
   if (stream.headersSent) return stream.close(constants.NGHTTP2_CANCEL);
   stream.respond({ ...ANSWER_HEADERS, ...trailers }, { endStream: true });
   hearNoMore(stream);

@@ -16,7 +16,10 @@ import type { StreamingCall } from './streaming-call.ts';
 
 const open = methods['pipeline.open'];
 
-/** PipelineService/Open of a client. `pipelines` holds the open ones, so that a stopping node can end them. */
+/**
+ * Handles a client's call of PipelineService/Open. `pipelines` holds the open ones, so that a stopping node can end
+ * them.
+ */
 export function pipelineHandler(
   runner: CallRunner,
   pipelines: Set<Pipeline>,
@@ -83,7 +86,7 @@ class ClientCalls implements PipelineCalls {
     return this.#runner.parts.vault.operations.get(operation)?.effect === 'read';
   }
 
-  /** A faulty call gets its error as the answer, and the others go on. */
+  /** Runs one call of the pipeline. An invalid call gets an error response, and the others continue. */
   run(one: messages.PipelineCall, scope: CallScope): Promise<Uint8Array> {
     try {
       const method = anyMethods.get(one.operation);

@@ -8,7 +8,7 @@ const MESSAGE_CHARACTERS_MAX = 1024;
 const DETAIL_CHARACTERS_MAX = 256;
 const DETAILS_MAX = 16;
 
-/** The failure in a form that programs can read. */
+/** Converts an error to the `ErrorDetail` message that gRPC clients parse. */
 export function errorDetail(failure: StrongroomError): messages.ErrorDetail {
   const details = Object.entries(failure.details)
     .slice(0, DETAILS_MAX)
@@ -23,8 +23,8 @@ export function errorDetail(failure: StrongroomError): messages.ErrorDetail {
 }
 
 /**
- * The failure as the end of a gRPC call: `strongroom-error-bin` holds an ErrorDetail, and
- * `grpc-status-details-bin` the same inside a google.rpc.Status for clients of other make.
+ * Converts an error to the trailers of a gRPC call: `strongroom-error-bin` holds an ErrorDetail, and
+ * `grpc-status-details-bin` the same inside a google.rpc.Status for other gRPC clients.
  */
 export function failureTrailers(failure: StrongroomError): OutgoingHttpHeaders {
   const detail = errorDetail(failure);
@@ -41,12 +41,12 @@ export function failureTrailers(failure: StrongroomError): OutgoingHttpHeaders {
   };
 }
 
-/** One of gRPC's own statuses, without details. */
+/** Returns the trailers for a plain gRPC status without error details. */
 export function statusTrailers(code: status, message: string): OutgoingHttpHeaders {
   return { 'grpc-status': code, 'grpc-message': encodeURI(message) };
 }
 
-/** Never ends with half a character, because that can't be encoded. */
+/** Shortens a text without splitting a surrogate pair, because half a character can't be encoded. */
 function cut(text: string, charactersMax: number): string {
   return text.slice(0, charactersMax).replace(/[\ud800-\udbff]$/, '');
 }

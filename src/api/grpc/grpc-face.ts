@@ -10,7 +10,7 @@ import { StreamingCall } from './streaming-call.ts';
 
 export type StreamHandler = (call: StreamingCall) => void;
 
-/** Media types are in any letter case; gRPC-Web is another protocol (its messages end in trailers). */
+/** Matches gRPC's media types in any letter case, but not gRPC-Web, which is another protocol. */
 const GRPC = /^application\/grpc(?:[+;\s]|$)/i;
 const TIMEOUT = /^(\d{1,8})([HMSmun])$/;
 const UNIT_MS = new Map([
@@ -80,7 +80,7 @@ export class GrpcFace {
   }
 }
 
-/** Milliseconds that a call's `grpc-timeout` leaves it: undefined when there is none, NaN when it cannot be read. */
+/** Parses a `grpc-timeout` header into milliseconds: undefined without the header, NaN if it is malformed. */
 function timeoutMsIn(header: string | string[] | undefined): number | undefined {
   if (header === undefined) return undefined;
   const [, digits, unit = ''] = TIMEOUT.exec(String(header)) ?? [];

@@ -23,7 +23,7 @@ export class HealthService {
   readonly #source: HealthSource;
   readonly #services: ReadonlySet<string>;
   readonly #runner: CallRunner;
-  /** Each watch, with whether its service exists. */
+  /** The open health watches, each with whether the service that it watches exists. */
   readonly #watches = new Map<StreamingCall, boolean>();
   readonly #unlisten: () => void;
   #stopping = false;

@@ -4,10 +4,10 @@ import { gunzip, inflate } from 'node:zlib';
 import { invalidRequest, StrongroomError } from '../../lib/index.ts';
 import type { UnfinishedMessages } from '../calls/unfinished-messages.ts';
 
-/** Before each message of gRPC: whether it is compressed in one byte, and its length in four. */
+/** The prefix of each gRPC message: one byte for the compression flag, and four for the length. */
 export const PREFIX_BYTES = 5;
 
-/** How callers may compress their messages, as their headers name it. */
+/** The compressions that callers may use, by their name in `grpc-encoding`. */
 const decompressors = new Map([
   ['gzip', promisify<Buffer, { maxOutputLength: number }, Buffer>(gunzip)],
   ['deflate', promisify<Buffer, { maxOutputLength: number }, Buffer>(inflate)],
@@ -15,12 +15,15 @@ const decompressors = new Map([
 
 export const KNOWN_ENCODINGS = 'identity,deflate,gzip';
 
-/** @param encoding of a call's `grpc-encoding`. */
+/**
+ * Whether the compression in a call's `grpc-encoding` header is supported.
+ * @param encoding of a call's `grpc-encoding`.
+ */
 export function isKnownEncoding(encoding: string | string[] | undefined): boolean {
   return encoding === undefined || encoding === 'identity' || decompressors.has(String(encoding));
 }
 
-/** A message as it goes on the wire. */
+/** Adds gRPC's length prefix to a message. */
 export function framed(message: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
   frame[0] = 0;
@@ -30,7 +33,7 @@ export function framed(message: Uint8Array): Buffer {
 }
 
 /**
- * The message in a complete frame. Only a compressed one takes time.
+ * Extracts the message of a complete gRPC frame, and decompresses it if necessary.
  * @throws StrongroomError `request.too-large`, `request.invalid`
  */
 export function messageIn(
@@ -44,7 +47,7 @@ export function messageIn(
   if (decompress === undefined)
     throw invalidBody('is compressed in a way that its headers do not name');
   return decompress(message, { maxOutputLength: bytesMax }).catch((cause: unknown) => {
-    // Node's error for more than the allowed size.
+    // Node throws a RangeError if the decompressed message exceeds the allowed size.
     if (cause instanceof RangeError) throw tooLarge(bytesMax);
     throw invalidBody('cannot be decompressed');
   });
@@ -67,7 +70,7 @@ export function readMessage(
     let hold: ReturnType<UnfinishedMessages['of']> | undefined;
     stream.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
-      // Most messages come in one piece.
+      // Only messages in several chunks are counted as incomplete. Most arrive in one.
       if (chunks.length > 0) hold ??= unfinished.of(stream);
       hold?.(bytes, chunks.length);
       if (bytes <= PREFIX_BYTES + bytesMax) chunks.push(chunk);

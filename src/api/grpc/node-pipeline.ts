@@ -21,7 +21,7 @@ const open = methods['pipeline.open'];
 /** Header with the challenge for the `keyProof` of all calls on a stream. */
 export const CHALLENGE_HEADER = 'x-strongroom-challenge';
 
-/** Client details that this version accepts and older nodes reject. */
+/** The header that announces which details of a forwarded client this version accepts. Older nodes reject them. */
 const BEHALF_ACCEPTS = { 'x-strongroom-accepts-behalf': 'consumer' } as const;
 
 /** Another node with a pipeline to this one, and its rights. */
@@ -33,7 +33,7 @@ export interface RequestingNode {
    * @throws StrongroomError if the node is no longer a member.
    */
   requireMember(): void;
-  /** Whether it may say who its clients are, and where. */
+  /** Whether the other node is trusted to report its client's address and certificate. */
   knowsClients(call: messages.PipelineCall): boolean;
   /** Answers the requests of the node's clients. */
   readonly vault: Pick<Vault, 'handle'>;
@@ -41,11 +41,11 @@ export interface RequestingNode {
   answer(call: messages.PipelineCall, signal: Cancellation): Promise<Uint8Array>;
 }
 
-/** Requests that one node may have in work here. */
+/** Maximum number of requests that one other node may have running here. */
 const IN_FLIGHT_MAX = 8192;
 const bounds = {
   ...defaultApiBounds,
-  // The node that has the client enforces its time limit.
+  // Forwarded calls get the longest time limit, because the forwarding node enforces the client's own.
   callMsDefault: defaultApiBounds.callMsMax,
   pipelineInFlightMax: IN_FLIGHT_MAX,
   pipelineFrameItemsMax: IN_FLIGHT_MAX,
@@ -64,7 +64,7 @@ export function openNodePipeline(
   new Pipeline(new NodeCalls(asking, parts), call, () => {});
 }
 
-/** @returns the encoded response. */
+/** Runs a call that another node has sent. @returns the encoded response. */
 export async function answerNode(
   asking: RequestingNode,
   call: messages.PipelineCall,
@@ -92,7 +92,7 @@ async function answerUnseen(
   try {
     return await vault.handle({ ...request, remoteAddress });
   } catch (error) {
-    // Its policies may only allow a wrapped answer.
+    // The client's policies may allow the request only if its response is wrapped.
     if (wrapMs !== undefined && hasCode(error, 'auth.permission-denied'))
       requireSeen(remoteAddress);
     throw error;
@@ -102,10 +102,13 @@ async function answerUnseen(
 class NodeCalls implements PipelineCalls {
   readonly clock: Clock;
   readonly bounds = bounds;
-  /** It is served until the port is closed, because a node that hands leadership over still needs its answers. */
+  /**
+   * A node's pipeline is served until the port closes, because a node that hands over leadership still needs its
+   * responses.
+   */
   readonly stopping = false;
   readonly isKnown = true;
-  /** Its unread answers are limited by the number of its calls in flight. */
+  /** A node's unread responses need no limit, because the number of its running calls has one. */
   readonly limits = { hold: () => () => {} };
   readonly #asking: RequestingNode;
   readonly #log: Logger;
@@ -116,7 +119,7 @@ class NodeCalls implements PipelineCalls {
     this.#log = log;
   }
 
-  /** Leniently: a later version may say more. */
+  /** Decodes a frame and ignores unknown fields, because a newer node may send more. */
   decode(frame: Buffer): messages.PipelineFrame {
     this.#asking.requireMember();
     return decodeMessage(open.request, frame);

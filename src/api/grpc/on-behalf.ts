@@ -14,7 +14,7 @@ import { invalid } from './pipeline.ts';
 
 const UINT32_MAX = 2 ** 32 - 1;
 
-/** Without the signal, which can't be sent. The other node creates its own. */
+/** A request that is forwarded to another node. It has no abort signal, because that node creates its own. */
 export type RequestOnBehalf = Omit<VaultRequest, 'signal'>;
 
 /** A call of a pipeline, without the id that it has there. */
@@ -57,7 +57,7 @@ export function callOnBehalf(request: RequestOnBehalf): NodeCall {
 }
 
 /**
- * The inverse of `callOnBehalf`.
+ * Decodes a client's request that another node has forwarded.
  * @throws StrongroomError `request.invalid`, `request.unknown-operation`
  */
 export function requestOnBehalf(
@@ -93,7 +93,10 @@ export function encodeAnswer(operation: string, { payload }: VaultAnswer): Uint8
   return encodeMessage(unaryMethod(operation).response, payload);
 }
 
-/** @throws StrongroomError `request.invalid`: the nodes do not speak the same protocol. */
+/**
+ * Decodes the response to a forwarded request.
+ * @throws StrongroomError `request.invalid` if the nodes' protocols differ.
+ */
 export function decodeAnswer(operation: string, bytes: Uint8Array): VaultAnswer {
   try {
     return { payload: decodeMessage(unaryMethod(operation).response, bytes) };

@@ -12,7 +12,7 @@ export class Outbox {
   readonly #onRead: () => void;
   #unreadBytes = 0;
 
-  /** @param onRead runs whenever some of it was read. */
+  /** @param onRead runs whenever the caller has read some of the data. */
   constructor(call: StreamingCall, limits: Pick<CallLimits, 'hold'>, onRead: () => void) {
     this.#call = call;
     this.#limits = limits;

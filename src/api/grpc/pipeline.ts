@@ -17,7 +17,7 @@ import { Outbox } from './outbox.ts';
 import type { StreamingCall } from './streaming-call.ts';
 
 const pipelineOpen = methods['pipeline.open'];
-/** Frames are read strictly, so clients must know which fields came since the first release. */
+/** The header that announces newer frame fields to clients, because a node rejects fields that it doesn't know. */
 export const ACCEPTS = {
   'x-strongroom-accepts': 'request-age',
   'x-strongroom-accepts-trace': 'traceparent',
@@ -47,9 +47,9 @@ export interface PipelineCalls {
   decode(frame: Buffer): messages.PipelineFrame;
   /** @throws StrongroomError `request.invalid` */
   setDefaults(defaults: messages.PipelineDefaults): void;
-  /** Writes have short answers. */
+  /** Whether an operation is a read. Only reads can have large responses. */
   isRead(operation: string): boolean;
-  /** @returns the encoded response. */
+  /** Runs one call. @returns the encoded response. */
   run(one: messages.PipelineCall, scope: CallScope): Promise<Uint8Array>;
   failureOf(error: unknown): StrongroomError;
 }
@@ -66,7 +66,7 @@ export class Pipeline {
   readonly #outbox: Outbox;
   readonly #inFlight = new NumberMap<CallScope>();
   readonly #forecast = new AnswerForecast();
-  /** Calls that wait for their caller to read, or for answers before theirs. */
+  /** Calls that have not started, because too many responses are unread or expected. */
   readonly #held: messages.PipelineCall[] = [];
   #idle: Timer | undefined;
   #wasUsed = false;
@@ -184,7 +184,7 @@ export class Pipeline {
     return this.#outbox.unreadBytes < this.#calls.bounds.pipelineUnreadBytes;
   }
 
-  /** The call begins when there is room for its answer. Nothing more is read from a caller that doesn't read. */
+  /** Queues a call until there is capacity for its response, and reads no more calls in the meantime. */
   #hold(one: messages.PipelineCall, scope: CallScope): void {
     this.#held.push(one);
     if (!this.#callerReads()) this.#frames.pause();
@@ -237,7 +237,7 @@ export class Pipeline {
       this.#answers = [];
       this.#answerBytes = 0;
       this.#outbox.write(frame);
-      // A caller that does not read its answers is not read either.
+      // Backpressure: no more calls are read while the caller doesn't read its responses.
       if (!this.#callerReads()) this.#frames.pause();
     }
     this.#endWhenIdle();

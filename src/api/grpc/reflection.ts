@@ -72,7 +72,7 @@ function answerTo(
   }
 }
 
-/** The file and all its imports, so the caller needs only one request. */
+/** Returns a proto file with all its imports, so that the caller needs only one reflection request. */
 function withImports(file: ProtoFile | undefined, files: readonly ProtoFile[]): Answer {
   if (file === undefined) return failed(status.NOT_FOUND, 'No file has this name or symbol');
   const found = new Set([file]);

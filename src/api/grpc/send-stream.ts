@@ -7,7 +7,7 @@ import { Outbox } from './outbox.ts';
 import { invalid } from './pipeline.ts';
 import type { StreamingCall } from './streaming-call.ts';
 
-/** Unread bytes above which no more data is produced. */
+/** A stream produces no more data while its caller has this many bytes unread. */
 const UNREAD_BYTES = 256 * 1024;
 
 /**
@@ -22,7 +22,7 @@ export async function sendStream(
   produce: (request: Buffer, caller: StreamCaller) => AsyncIterable<Uint8Array>,
 ): Promise<void> {
   const { clock, log } = runner.parts;
-  // No time limit of its own: the call ends at its deadline, if the caller set one.
+  // The stream has no time limit of its own. It ends at the caller's deadline, if there is one.
   using scope = new CallScope(clock, undefined);
   call.onClose(() => scope.cancel());
   let close: (() => void) | undefined;

@@ -70,7 +70,7 @@ async function* chunksOf(
   for await (const { data } of rest) yield data;
 }
 
-/** Slows the caller down when the disk is slower than the network. */
+/** Yields the uploaded messages one at a time, which slows the caller down if the disk is slower than the network. */
 async function* messagesOf(messages: AsyncIterable<Buffer>) {
   for await (const message of messages) {
     try {

@@ -14,7 +14,7 @@ export interface StreamingCallOptions {
   readonly clock: Clock;
   readonly messageBytesMax: number;
   readonly unfinished: UnfinishedMessages;
-  /** Undefined: for as long as the caller stays. */
+  /** The call's deadline. Without one, the call lasts as long as the caller stays connected. */
   readonly timeoutMs: number | undefined;
 }
 
@@ -64,7 +64,7 @@ export class StreamingCall {
     return readMessage(this.#stream, encoding, messageBytesMax, unfinished);
   }
 
-  /** The messages of a caller that sends many, as buffers; it sends no faster than they are read. */
+  /** Returns the caller's messages as a stream of buffers, with backpressure. */
   messages(): Readable {
     const { messageBytesMax, unfinished } = this.#options;
     const reader = new MessageReader({
@@ -72,7 +72,7 @@ export class StreamingCall {
       bytesMax: messageBytesMax,
       hold: unfinished.of(this.#stream),
     });
-    // The consumer of the messages gets the error. Without one, it doesn't matter.
+    // Errors reach whatever consumes the messages. This listener only prevents a crash if nothing does.
     reader.on('error', () => {});
     this.onClose(() => {
       if (!reader.writableEnded) reader.destroy(cancelled());
@@ -80,7 +80,7 @@ export class StreamingCall {
     return this.#stream.pipe(reader);
   }
 
-  /** Accepts the call before there is a message. */
+  /** Sends the response headers before the first message. */
   begin(headers: OutgoingHttpHeaders = {}): void {
     const stream = this.#stream;
     if (isOver(stream) || stream.headersSent) return;
@@ -92,7 +92,7 @@ export class StreamingCall {
     });
   }
 
-  /** @param onSent runs when the message has left, which means that the caller had room for it. */
+  /** Sends a message. @param onSent runs when it has left, so the caller's flow control had capacity for it. */
   send(message: Uint8Array, onSent?: () => void): void {
     if (this.#isEnded) return;
     this.begin();
@@ -109,7 +109,7 @@ export class StreamingCall {
     this.endWith(failureTrailers(failure));
   }
 
-  /** @param trailers `grpc-status` and its details. */
+  /** Ends the call with a status. @param trailers `grpc-status` and its details. */
   endWith(trailers: OutgoingHttpHeaders): void {
     if (this.#isEnded) return;
     this.#trailers = trailers;

@@ -8,7 +8,7 @@ import type { StreamingCall } from './streaming-call.ts';
 
 const method = methods['watch.watch'];
 
-/** WatchService/Watch: runs until the caller goes away, or the node stops (`scopes`). */
+/** Handles WatchService/Watch, until the caller disconnects or the stopping node ends its `scopes`. */
 export function watchHandler(
   runner: CallRunner,
   scopes: Set<CallScope>,

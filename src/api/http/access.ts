@@ -14,7 +14,8 @@ const CAPABILITIES = {
 } as const satisfies Record<Verb, string>;
 
 /**
- * A caller without any permission at a path must not learn what exists there, or what was wrong with the request.
+ * Refuses a caller without any permission at a path, because they must not learn what exists there, or what was wrong
+ * with the request.
  * @throws StrongroomError `auth.permission-denied`, `seal.sealed`, `namespace.not-found`
  */
 export async function requireAccess(call: HttpCall): Promise<void> {
@@ -57,7 +58,7 @@ export async function refuseFolder(call: HttpCall): Promise<never> {
   throw new HttpFault(400, `cannot ${doing} a path ending in '/'`);
 }
 
-/** @throws StrongroomError `auth.permission-denied` where nothing may be done at the path */
+/** @throws StrongroomError `auth.permission-denied` if the caller has no capability at the path. */
 async function requireCapability(call: HttpCall): Promise<void> {
   const { runner, caller, place } = call.parts;
   const asked = { paths: [place.path] };

@@ -10,7 +10,10 @@ import { wrapInfoOf } from './vault-api/wrapping.ts';
 
 type Routes = RouteTable<Route | DirectRoute>;
 
-/** A request as it was sent. It is stored with the operation, because the form of the answer depends on it. */
+/**
+ * An HTTP request that waits for approval. It is stored with its operation, because the form of the answer depends on
+ * it.
+ */
 interface Form {
   readonly method: string;
   readonly target: string;
@@ -44,7 +47,10 @@ export async function askForApproval(
   return { wrapInfo: wrapInfoOf(shown) };
 }
 
-/** Headers hold no more than Latin-1, so clients write other letters as in an address, or send them as they are. */
+/**
+ * Reads the reason for an approval from its header. Clients send letters beyond Latin-1 percent-encoded or as raw
+ * UTF-8.
+ */
 function reasonOf(request: HttpRequest): string {
   const given = onlyHeader(request, 'x-strongroom-reason') ?? '';
   const bytes = Buffer.from(given, 'latin1');
@@ -74,7 +80,7 @@ export async function approvedReply(
     isTold = true;
     const { data } = JSON.parse(ran.answer) as { readonly data: unknown };
     const shown = messageOfJson(operation.response, data);
-    // The stored list is complete.
+    // An approved list has no further pages, because only the stored response may be returned.
     return Promise.resolve(shown['more'] === undefined ? shown : { ...shown, more: false });
   };
   try {
@@ -94,7 +100,7 @@ export async function approvedReply(
   } catch (error) {
     if (isTold) throw error;
   }
-  // The form belongs to another request or program, so the answer has the same form as over gRPC.
+  // The stored HTTP request doesn't match the approved operation, so the response has the same form as over gRPC.
   return { reply: { bare: new JsonText(ran.answer) }, verb: 'read' };
 }
 

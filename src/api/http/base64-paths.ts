@@ -18,7 +18,7 @@ export class Base64Paths {
     });
   }
 
-  /** @param mountedAt what lies at a path that was sent. */
+  /** Rewrites the base 64 part of a request's target. @param mountedAt returns the engine at a path. */
   plain(target: string, mountedAt: (path: string) => Mounted | undefined): string {
     for (const { start, type } of this.#starts) {
       const at = target.indexOf(start);

@@ -10,7 +10,7 @@ const PATHS_MAX = 64;
 const LOGIN = /^(?:[^?]+\/)?auth\/[^?]+\/login(?:\/[^/?]+)?$/;
 const JSON_TYPE = 'application/json';
 const OF_TOKEN = ['x-vault-token', 'x-strongroom-token', 'authorization'];
-/** Headers that are only about the whole request. */
+/** Headers that apply only to the batch as a whole, and are not copied to its reads. */
 const OF_BATCH = [
   'content-type',
   'content-length',
@@ -23,7 +23,7 @@ type Headers = HttpRequest['headers'];
 
 interface BatchRequest {
   readonly login: { readonly path: string; readonly body: Uint8Array } | undefined;
-  /** Each as it would follow "/v1/" in a URL. */
+  /** The paths to read, each as it would follow "/v1/" in a URL. */
   readonly paths: readonly string[];
   readonly wantsToken: boolean;
 }
@@ -50,7 +50,7 @@ export function batchReadRoute(answer: HttpAnswerer['answer']): DirectRoute {
       if (login === undefined) return batch.reply(await batch.read(paths, batch.headers), null);
       const entered = await batch.logIn(login);
       const auth = authIn(entered);
-      // A refusal, or a login that needs a second factor.
+      // Without a token, the login was refused or needs a second factor, so its response is returned.
       if (!auth?.client_token) return entered;
       const headers = batch.headersOf(auth, entered);
       const answers = await batch.read(paths, headers);
@@ -77,11 +77,11 @@ function requestIn({ fields }: HttpCall): BatchRequest {
   return { ...named, login: { path, body: utf8Bytes(JSON.stringify(data)) } };
 }
 
-/** One request with everything that it leads to. */
+/** One batch request, with the login and the reads that it causes. */
 class Batch {
   readonly #call: HttpCall;
   readonly #answer: HttpAnswerer['answer'];
-  /** Those of the client. */
+  /** The client's headers, which each request of the batch gets. */
   readonly headers: Headers;
 
   constructor(call: HttpCall, answer: HttpAnswerer['answer']) {
@@ -89,7 +89,7 @@ class Batch {
     this.#call = call;
     this.#answer = answer;
     this.headers = changed(request.headers, OF_BATCH, {
-      // The path may have named a namespace, too.
+      // The namespace is passed on explicitly, because the client may have named it in the path.
       'x-vault-namespace': caller.namespace,
       'x-strongroom-correlation-id': caller.correlationId,
     });
@@ -98,7 +98,7 @@ class Batch {
   async logIn({ path, body }: NonNullable<BatchRequest['login']>): Promise<HttpAnswer> {
     const { headers } = this.#call.parts.request;
     const added: Record<string, string> = { 'content-type': JSON_TYPE };
-    // So that a client that repeats its request gets the same token.
+    // The login keeps the request id, so that a client that repeats its batch gets the same token.
     for (const name of ['x-strongroom-request-id', 'x-strongroom-request-age-ms']) {
       const [value] = headers.get(name) ?? [];
       if (value !== undefined) added[name] = value;
@@ -199,7 +199,10 @@ function envelopeOf(answer: HttpAnswer): http.Envelope {
   return isJson(answer) ? JSON.parse(utf8Text(answer.body ?? new Uint8Array())) : {};
 }
 
-/** The answer is inserted as it is, so that numbers keep all their digits. A body that isn't JSON becomes a text. */
+/**
+ * Formats one result of a batch. Its body is inserted unparsed, so that numbers keep all their digits. A body that
+ * isn't JSON becomes a text.
+ */
 function itemOf(answer: HttpAnswer): string {
   const { status, headers = {}, body } = answer;
   const text = utf8Text(body ?? new Uint8Array());

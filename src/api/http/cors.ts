@@ -3,14 +3,14 @@ import { answerOf } from './envelope.ts';
 import { type HttpAnswer, type HttpRequest, onlyHeader } from './message.ts';
 import { METHODS } from './request.ts';
 
-/** Seconds for which a browser caches the answer. */
+/** Seconds for which a browser caches the response to a CORS preflight request. */
 const KNOWN_SECONDS = '300';
 
 /** How requests from pages of other sites are answered (Fetch standard, 3.3). */
 export interface OfPage {
-  /** The whole answer, if the page isn't allowed, or its browser only checks whether it is. */
+  /** The complete response, for a CORS preflight or an origin that isn't allowed. */
   readonly answer?: HttpAnswer;
-  /** Headers for all other answers. */
+  /** The CORS headers that are added to all other responses. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -18,10 +18,10 @@ export const NO_PAGE: OfPage = { headers: {} };
 
 export function ofPage(request: HttpRequest, vault: Pick<Vault, 'cors'>): OfPage {
   const origin = onlyHeader(request, 'origin');
-  // The console's paths are only for its own pages.
+  // The console's paths get no CORS headers, because only its own pages may use them.
   if (origin === undefined || request.target.startsWith('/ui/')) return NO_PAGE;
   const allowed = vault.cors();
-  // Without a setting, browsers don't let other sites read answers, and that is enough.
+  // Without a CORS configuration no headers are needed, because browsers then block other sites by default.
   if (allowed === undefined) return NO_PAGE;
   if (!allowed.origins.includes('*') && !allowed.origins.includes(origin)) {
     const refusal = { status: 403, body: { errors: ['origin not allowed'] } };

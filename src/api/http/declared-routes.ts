@@ -51,7 +51,7 @@ function declaredRoute(operation: OperationFace, verb: Verb, path: string): Rout
   const { name, request, pathTemplate, namedBy = {}, access, http = {} } = operation;
   const inPath = fieldsIn(path).filter((field) => field in request);
   const ways = Object.keys(namedBy);
-  // The body can't name another place, neither by the same field nor by another one for it.
+  // The body must not override what the path names, neither by the same field nor by an alternative one.
   const isNamed = inPath.some((field) => ways.includes(field));
   const read = requestReader(
     request,
@@ -179,7 +179,7 @@ function replier({ response, http }: OperationFace): (answer: Payload) => Reply 
   return (answer) => {
     const warnings = ((answer['warnings'] ?? []) as readonly string[]).map(inOtherWords);
     const warned = warnings.length === 0 ? undefined : { warnings };
-    // Clients look for the status 204 where Vault has nothing to say.
+    // Warnings go into a header where Vault returns no body, because clients expect the status 204.
     const alone = http?.warnsInBody === true ? warned : warned && { asides: warnings };
     const lease = isLeased ? leaseIn(answer) : undefined;
     if (tells === 'begun') return { ...TIDIED, ...warned };
@@ -187,7 +187,7 @@ function replier({ response, http }: OperationFace): (answer: Payload) => Reply 
     if (tells === 'nothing') return lease === undefined ? alone : { ...lease, ...warned };
     if (!Object.keys(answer).some((field) => !around.has(field))) return alone;
     const told = tell(answer);
-    // An answer of another process has all fields, also those that were not set there.
+    // A response from another process has default values in its unset fields, so it may turn out empty only here.
     if (Object.keys(told).length === 0 && areLeftOut) return alone;
     const data = { ...told, ...older(told), ...fixed };
     if (tells === 'bare') return { bare: data };
@@ -195,13 +195,13 @@ function replier({ response, http }: OperationFace): (answer: Payload) => Reply 
   };
 }
 
-/** The answer to requests that delete expired items. */
+/** The response to `tidy` requests, which delete expired items. */
 const TIDIED: Reply = {
   status: 202,
   warnings: ['What has ended is tidied away by itself; it is looked for now'],
 };
 
-/** Fields that are sent outside `data`, where clients look for them. */
+/** Fields of a response that belong in the envelope and not in its `data`. */
 const AROUND: ReadonlySet<string> = new Set(['revision', 'warnings']);
 const AROUND_LEASED: ReadonlySet<string> = new Set([
   ...AROUND,

@@ -82,7 +82,7 @@ export class HttpDispatcher implements HttpAnswerer {
   readonly #base64Paths: Base64Paths;
   /** Paths whose routes read the body while it arrives. */
   readonly #streamed: readonly RegExp[];
-  /** Cached, because it never changes and the other facts are expensive. */
+  /** The cluster's id is cached, because it never changes and reading the node's facts is expensive. */
   #clusterId: string | undefined;
 
   constructor(parts: HttpParts) {
@@ -112,7 +112,7 @@ export class HttpDispatcher implements HttpAnswerer {
   readonly readsAsItComes = ({ method, target }: RequestHead): boolean =>
     (method === 'POST' || method === 'PUT') && this.#streamed.some((one) => one.test(target));
 
-  /** Never rejects. @param gone fires when the client has disconnected. */
+  /** Answers an HTTP request. The promise never rejects. @param gone fires when the client has disconnected. */
   async answer(request: HttpRequest, peer: string, gone: Cancellation): Promise<HttpAnswer> {
     const requestId = randomUUID();
     let page = NO_PAGE;
@@ -125,7 +125,7 @@ export class HttpDispatcher implements HttpAnswerer {
     }
   }
 
-  /** The answer to something that isn't HTTP. */
+  /** Returns the response to a request that is not valid HTTP. */
   fault(fault: HttpFault): HttpAnswer {
     return answerOf(refusalOf(fault, ''));
   }
@@ -195,7 +195,7 @@ export class HttpDispatcher implements HttpAnswerer {
       : { namespace, path, mounted: undefined };
   }
 
-  /** Finds the route of a request. Before it is refused, this process catches up. */
+  /** Finds the route of a request. If there is none, this process first catches up, because the mount may be new. */
   async #whereIs(target: Target, content: RequestContent, sender: CallHeaders, gone: Cancellation) {
     const look = () => {
       const place = this.#placeOf(sender, target);
@@ -207,7 +207,7 @@ export class HttpDispatcher implements HttpAnswerer {
     const first = look();
     const { catchUp } = this.#parts;
     if (catchUp === undefined || !target.isOfApi || isKnown(first)) return first;
-    // Without a leader, the answer is what this process knows.
+    // If catching up fails, such as without a leader, this process answers from the state that it has.
     await catchUp(gone).catch(() => undefined);
     return look();
   }
@@ -242,11 +242,11 @@ export class HttpDispatcher implements HttpAnswerer {
     const { request, content, place, isFolder, runner } = call.parts;
     const { path, mounted } = place;
     const { verb, hasBody } = content;
-    // Help is for anybody with a token.
+    // Any valid token may read the help of a path.
     if (verb === 'help' && !runner.parts.vault.knows(call.token ?? '')) await requireAccess(call);
     const route = found?.route ?? {};
     if (isFolder && hasBody && !('respond' in route)) await refuseFolder(call);
-    // A stream can't be answered without its body.
+    // A streaming route doesn't support HEAD, because it can't answer without producing its body.
     const isHeadAlone = request.method === 'HEAD' && 'isStream' in route && route.isStream === true;
     if (found === undefined || isHeadAlone) {
       if (!call.isOpen) await requireAccess(call);
@@ -257,7 +257,7 @@ export class HttpDispatcher implements HttpAnswerer {
       await requireAccess(call);
       return noRoute(path);
     }
-    // There may be a secret with the same name as the folder.
+    // A KV path with a final "/" is ambiguous, because a secret may have the same name as the folder.
     const isSecret = mounted !== undefined || path.startsWith('cubbyhole/');
     if (isFolder && verb === 'delete' && isSecret && found.path['path'] !== undefined)
       await refuseFolder(call);
@@ -275,7 +275,7 @@ export class HttpDispatcher implements HttpAnswerer {
       answer = shownReply(approved.reply, approved.verb, requestId);
     } else {
       const shown = reply && withWarnings(reply, content.fields, call.path);
-      // As in Vault, paths that need no token have none.
+      // As in Vault, responses of paths that need no token have no `mount_type`.
       const mountType = call.isOpen ? '' : mountTypeAt(place.path, place.mounted);
       answer = shownReply(shown, content.verb, requestId, mountType);
       if (shown !== undefined && call.wrapMs !== undefined)
@@ -309,8 +309,8 @@ export class HttpDispatcher implements HttpAnswerer {
   }
 
   /**
-   * Signs the token if the client wants that. Data that a client has wrapped itself is never signed, because
-   * it would look like an answer.
+   * Converts a wrapping token to a signed JWT if the client requests that. Data that a client has wrapped itself is
+   * never signed, because it would look like an answer.
    */
   #formed(info: http.WrapInfo, { parts }: HttpCall): http.WrapInfo {
     const isSigned = onlyHeader(parts.request, 'x-vault-wrap-format')?.toLowerCase() === 'jwt';
@@ -321,8 +321,8 @@ export class HttpDispatcher implements HttpAnswerer {
   }
 
   /**
-   * The revision that this node has applied, which includes everything in the answer. Writes that were committed
-   * together get the same header, so its keyed hash is computed only once.
+   * Returns the `X-Vault-Index` header with the revision that this node has applied, which includes everything in the
+   * answer. Writes that were committed together get the same header, so its keyed hash is computed only once.
    */
   #stateAt(revision: number): string {
     const { facts, runner, revision: applied } = this.#parts;
@@ -338,7 +338,7 @@ export class HttpDispatcher implements HttpAnswerer {
     return noPath(path, mounted);
   }
 
-  /** Explains to people what they have opened in their browser. */
+  /** Explains what this server is to people who open its root URL in a browser. */
   #greeting({ target, headers: given }: HttpRequest): HttpAnswer {
     const isBrowser = given.get('accept')?.some((one) => one.includes('text/html')) === true;
     if (target === '/' && isBrowser) return TO_CONSOLE;
@@ -377,13 +377,13 @@ function isKnown({
   return place.mounted !== undefined || !('isStray' in found.route && found.route.isStray === true);
 }
 
-/** @throws StrongroomError, HttpFault */
+/** Runs a route, and checks the caller's access before any failure is reported. @throws StrongroomError, HttpFault */
 async function run(call: HttpCall, found: Route): Promise<Reply | undefined> {
   try {
     return await found.handle(call);
   } catch (error) {
     if (call.unapproved !== undefined) return await askForApproval(call, call.unapproved);
-    // A caller without access only learns that, and not what was wrong with the request.
+    // A caller without access gets "permission denied", and not the reason why the request failed.
     if (!call.isJudged && !call.isOpen) await requireAccess(call);
     throw error;
   }

@@ -7,18 +7,18 @@ import type { RequestContent } from './request.ts';
 import type { RawAnswer, Reply } from './route.ts';
 import { wrapInfoOf } from './vault-api/wrapping.ts';
 
-/** Without a charset, because clients compare the type with "application/json". */
+/** The headers of JSON responses. The type has no charset, because clients compare it with "application/json". */
 const COMMON = { 'content-type': 'application/json', 'cache-control': 'no-store' };
 const NOTHING: Refusal = { status: 404, body: { errors: [] } };
 
-/** A body without the envelope. */
+/** Returns an HTTP response with a JSON body that has no envelope. */
 export function answerOf({ status, body, code, headers }: Refusal): HttpAnswer {
   const named = code === undefined ? COMMON : { ...COMMON, 'x-strongroom-error': code };
   const shown = headers === undefined ? named : { ...named, ...headers };
   return { status, headers: shown, body: jsonBody(body) };
 }
 
-/** An answer in the form that the API gives to all of them. @param mountType as Vault names it, for those that have one. */
+/** Puts a route's reply into Vault's envelope. @param mountType Vault's name of the engine, if the path has one. */
 export function shownReply(
   reply: Reply | undefined,
   verb: RequestContent['verb'],
@@ -37,12 +37,12 @@ export function shownReply(
   }
   const { data = null, auth = null, wrapInfo = null, warnings = [] } = reply;
   const { leaseId = '', isRenewable = false, leaseSeconds = 0, isDoubled, status = 200 } = reply;
-  // Empty folders don't exist.
+  // An empty list is reported as 404, as in Vault, where empty folders don't exist.
   if ((verb === 'list' || verb === 'scan') && isEmptyList(data)) return answerOf(NOTHING);
   const shown = encodeJson(data);
   const members = isDoubled === true ? shown.slice(1, -1) : '';
   const doubled = members === '' ? '' : `${members},`;
-  // Written as text, because this is faster and all answers have it.
+  // The envelope is built as text, because that is faster than encoding an object for every response.
   const body = `{${doubled}"request_id":"${requestId}","lease_id":${encodeJson(leaseId)},"renewable":${isRenewable},"lease_duration":${leaseSeconds},"data":${shown},"wrap_info":${encodeJson(wrapInfo)},"warnings":${encodeJson(warnings.length === 0 ? null : warnings)},"auth":${encodeJson(auth)},"mount_type":"${status === 200 ? mountType : ''}"}`;
   return answerOf({ status, body: new JsonText(body) });
 }
@@ -57,10 +57,10 @@ function rawAnswer({ status = 200, type, body, headers }: RawAnswer): HttpAnswer
   return { status, headers: shown, body: typeof body === 'string' ? utf8Bytes(body) : body };
 }
 
-/** Most answers between two writes share this object, so that its text can be cached. */
+/** The latest response headers. Most responses between two writes share them, so their text can be cached. */
 let latest = { index: '', headers: COMMON };
 
-/** @param index the value of `X-Vault-Index`, "" for none. */
+/** Adds the state header and others to a response. @param index the value of `X-Vault-Index`, "" for none. */
 export function withState(
   answer: HttpAnswer,
   index: string,
@@ -87,6 +87,7 @@ export function isWrappable(reply: Reply, { status }: HttpAnswer): boolean {
 }
 
 /**
+ * Replaces a response by a wrapping token.
  * @param keep stores the answer in the vault.
  * @param formed puts the wrapping token into the form that the client wants.
  */
@@ -98,7 +99,7 @@ export async function wrappedAnswer(
   formed: (info: http.WrapInfo) => http.WrapInfo,
 ): Promise<HttpAnswer> {
   const shown = await keep({ ...asked, body: utf8Text(plain.body ?? new Uint8Array()) });
-  // So the creator of a wrapped secret id can still revoke it.
+  // The accessor of a wrapped secret id is returned, so that its creator can still revoke it.
   const { secret_id_accessor: ofSecret } = (reply.data ?? {}) as { secret_id_accessor?: string };
   const accessor = reply.auth?.accessor ?? ofSecret;
   return shownReply({ wrapInfo: formed(wrapInfoOf(shown, accessor)) }, 'read', '');

@@ -3,7 +3,7 @@ import { withShownNames } from './fields/field-names.ts';
 import type { Json } from './fields/json.ts';
 import { HttpFault } from './message.ts';
 
-/** Texts that clients and their tests look for, where ours differ. */
+/** Vault's error messages by our error code, for those that clients and their tests search for. */
 const texts: Readonly<Record<string, string>> = {
   'auth.permission-denied': '1 error occurred:\n\t* permission denied\n\n',
   'auth.bad-token': 'bad token',
@@ -18,14 +18,14 @@ const texts: Readonly<Record<string, string>> = {
 };
 
 const statuses: Partial<Record<ErrorCode, number>> = {
-  // For clients, this status means "the requested state isn't here yet", and they try again.
+  // Vault's clients retry after 412, which means that the requested state hasn't reached this node yet.
   'replication.behind': 412,
-  // Clients repeat requests that got a 5xx status, and a write that may have succeeded must not run twice.
+  // An unknown outcome is no 5xx, because clients retry those, and a write that may have succeeded must not run twice.
   'raft.outcome-unknown': 409,
   'replication.outcome-unknown': 409,
 };
 
-/** A 404 has no text, except for these codes. */
+/** The error codes whose message is sent with a 404. Other 404 responses have none. */
 const shown: ReadonlySet<string> = new Set(['mount.not-found', 'policy.password-not-found']);
 
 export interface Refusal {
@@ -58,7 +58,7 @@ export function refusalOf(
 
 const ACCESSOR = /\/secret-id-accessor\/(?:lookup|destroy)$/;
 
-/** Clients see by the text whether their token is invalid, or only a policy forbids the request. */
+/** Whether the token itself is invalid. Clients distinguish that from a denial by a policy through the message. */
 function isTokenInvalid({ code, details }: StrongroomError): boolean {
   return (
     code === 'auth.permission-denied' &&
@@ -66,7 +66,7 @@ function isTokenInvalid({ code, details }: StrongroomError): boolean {
   );
 }
 
-/** Clients wait as long as the headers say, and recognise a quota by the text. */
+/** Formats an exceeded quota as Vault does, because clients recognise its message and wait as its headers say. */
 function overQuota({ details }: StrongroomError, path: string): Refusal {
   const seconds = String(Math.ceil(Number(details['retryAfterMs']) / 1000));
   return {
@@ -85,7 +85,7 @@ function describeRefusal(failure: StrongroomError, path: string, method: string)
   const { code, traits, message, details } = failure;
   if (code === 'request.rate-limited' && 'quota' in details) return overQuota(failure, path);
   if (code === 'auth.wrong-credentials') return wrongCredentials(details);
-  // Programs look for the first text. People need the second, because their password is right but refused.
+  // A locked-out login gets two messages: Vault's for programs, and one that explains why a correct password fails.
   if (details['because'] === 'locked-out')
     return { status: 403, body: { errors: lines('permission denied', message) } };
   // Terraform only recognises by this status that a secret id was deleted with its role.
@@ -110,18 +110,18 @@ function describeRefusal(failure: StrongroomError, path: string, method: string)
   return { status, body: { errors }, headers: { 'x-strongroom-refusal': refusal } };
 }
 
-/** Vault's command line prints errors without line ends between them. */
+/** Joins two error messages with a line end, because Vault's command line prints none between them. */
 function lines(first: string, second: string): readonly string[] {
   return [first.endsWith('\n') ? first : `${first}\n`, second];
 }
 
-/** A wrong namespace is always reported, because the caller would search for their secret in vain. */
+/** Whether a 404 needs a message. A wrong namespace always does, because the caller would search in vain. */
 function needsWords(code: string, path: string, method: string): boolean {
   if (code === 'namespace.not-found' && !path.startsWith('sys/namespaces')) return true;
   return method === 'POST' || method === 'PUT';
 }
 
-/** Vault's command line requests this before each `kv` command, and shows the reason if it fails. */
+/** The path that Vault's command line reads before each `kv` command. It prints the reason if that fails. */
 const PREFLIGHT = /^sys\/internal\/ui\/mounts\/(.+?)\/?$/s;
 
 function textOf(failure: StrongroomError, path: string): string {
@@ -132,7 +132,7 @@ function textOf(failure: StrongroomError, path: string): string {
   return `preflight capability check returned 403, please ensure client's policies grant access to path "${asked}/"`;
 }
 
-/** Clients look for the first reason. `strongroom why` shows the real one. */
+/** The message that Vault's clients expect for a failed login. `strongroom why` shows the real reason. */
 const NOT_VALIDATED =
   'error validating token: no known key successfully validated the token signature, or no role lets it in';
 

@@ -20,7 +20,7 @@ const OWN = [
   'traceparent',
 ];
 
-/** Headers whose result can't be cached, because they differ or must be checked for each request. */
+/** Headers that keep a caller from being cached, because they differ or must be checked for each request. */
 const CHANGING = [
   'x-strongroom-correlation-id',
   'x-correlation-id',
@@ -28,7 +28,7 @@ const CHANGING = [
   'traceparent',
 ];
 
-/** Results for headers that are repeated on a connection. */
+/** The parsed callers by their headers object, which requests on one connection share if their headers are equal. */
 const known = new WeakMap<HttpRequest['headers'], CallHeaders>();
 
 interface CallerParts extends CallHeaderParts {
@@ -69,7 +69,7 @@ function knownCaller(
   return caller;
 }
 
-/** Written out, because a changed spread would cost more than everything else for a known caller. */
+/** Copies a caller field by field, because an object spread would be the largest cost of a cached caller. */
 function withCorrelationId(caller: CallHeaders, correlationId: string): CallHeaders {
   return {
     token: caller.token,
@@ -97,7 +97,7 @@ function readCaller(
   headers['x-strongroom-correlation-id'] ??= headers['x-correlation-id'] ?? requestId;
   for (const [own, alias] of ALIASES)
     headers[own] = onlyHeader(request, alias) ?? onlyHeader(request, own);
-  // A proxy may send its own credentials in this header, so it only counts without a token.
+  // `Authorization` counts only if no token header is present, because a proxy may put its own credentials there.
   const authorization = onlyHeader(request, 'authorization');
   if (headers['x-strongroom-token'] === undefined && /^bearer /i.test(authorization ?? ''))
     headers['authorization'] = authorization;
@@ -119,7 +119,7 @@ export function basicOf(request: HttpRequest): readonly [string, string] | undef
   const text = Buffer.from(encoded ?? '', 'base64').toString('utf8');
   const at = text.indexOf(':');
   if (at < 0) return undefined;
-  // Both are form-encoded before they are joined (RFC 6749 2.3.1).
+  // OAuth client id and secret are form-encoded before they are joined (RFC 6749 2.3.1).
   const form = readForm(`name=${text.slice(0, at)}&password=${text.slice(at + 1)}`);
   return [form.get('name') ?? '', form.get('password') ?? ''];
 }
@@ -168,10 +168,10 @@ export function codesSentWith({
 
 type Marking = Pick<Vault, 'markOf'>;
 
-/** Clients send back the newest two that they have seen. */
+/** Maximum number of `X-Vault-Index` headers in a request. Clients send the newest two that they have seen. */
 const STATES_MAX = 2;
 
-/** Cached, because all reads between two writes have the same. */
+/** The latest `X-Vault-Index` header, cached because all reads between two writes have the same one. */
 const latest = { vault: undefined as Marking | undefined, revision: -1, header: '' };
 
 /**
@@ -188,7 +188,7 @@ export function stateHeader(clusterId: string, revision: number, vault: Marking)
   return latest.header;
 }
 
-/** The namespace exactly as it was sent, because clients compare it. Other characters aren't allowed in a header. */
+/** Returns the namespace header exactly as it was sent, because clients compare it with their own. */
 export function namespaceHeader({ headers }: HttpRequest): Record<string, string> {
   const [namespace = ''] = headers.get('x-vault-namespace') ?? [];
   return /^[\w./-]+$/.test(namespace) ? { 'x-vault-namespace': namespace } : {};

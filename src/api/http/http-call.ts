@@ -14,7 +14,7 @@ import type { Route, RouteCall } from './route.ts';
 /** A route that answers by itself: a page for browsers, or a stream. */
 export interface DirectRoute
   extends Pick<Route, 'verb' | 'template' | 'type' | 'isOpen' | 'aliasOf'> {
-  /** It lasts as long as the client wants, and the route reads the body while it arrives. */
+  /** Whether the route streams: it has no time limit, and reads the body while it arrives. */
   readonly isStream?: boolean;
   /** Followers redirect the client to the leader, because a stream can't be forwarded. */
   readonly isOfLeader?: boolean;
@@ -32,7 +32,7 @@ export interface HttpCallParts {
   readonly requestId: string;
   readonly content: RequestContent;
   readonly isFolder: boolean;
-  /** Where the path leads, as far as this node knows. */
+  /** The namespace and mount of the request's path, as far as this node knows. */
   readonly place: ReturnType<Vault['placeOf']>;
   readonly route: Pick<Route, 'isOpen' | 'aliasOf'> | undefined;
   readonly caller: CallHeaders;
@@ -58,7 +58,7 @@ export class HttpCall implements RouteCall {
   #asked = 0;
   #isSending = false;
 
-  /** @throws StrongroomError for one stream too many */
+  /** @throws StrongroomError if the call is a stream and too many are open. */
   constructor(parts: HttpCallParts) {
     const { runner, streams, gone, caller } = parts;
     this.parts = parts;
@@ -131,10 +131,10 @@ export class HttpCall implements RouteCall {
       this.isJudged = true;
       return answer;
     } catch (error) {
-      // If an earlier operation has already run, the request can't be repeated.
+      // Only a route's first operation can wait for approval, because earlier operations must not run twice.
       if (this.#asked === 1 && hasCode(error, 'auth.approval-needed'))
         this.unapproved = { operation, payload };
-      // A malformed request is refused before its token is checked.
+      // An error for a malformed request doesn't prove that the caller has access, because it precedes the token check.
       this.isJudged ||=
         !hasCode(error, 'request.invalid') || runner.parts.vault.knows(this.token ?? '');
       throw error;

@@ -3,11 +3,11 @@ import type { UnfinishedMessages } from '../calls/unfinished-messages.ts';
 
 /** A request, whatever version of HTTP brought it. */
 export interface HttpRequest {
-  /** In capitals, such as "LIST". */
+  /** The HTTP method in capitals, such as "LIST". */
   readonly method: string;
   /** Path and query as they were sent, percent-encoded. */
   readonly target: string;
-  /** By lower-case name, with all values in the order in which they were sent. */
+  /** The headers by lower-case name, each with its values in the order in which they were sent. */
   readonly headers: ReadonlyMap<string, readonly string[]>;
   /**
    * The previous request on this connection had the same headers, as the same object, so results can be cached by it.
@@ -25,7 +25,7 @@ export type RequestHead = Pick<HttpRequest, 'method' | 'target'>;
 export interface HttpAnswer {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Absent: the answer has no body, as with 204. */
+  /** The response body. Absent for statuses such as 204. */
   readonly body?: Uint8Array;
   /** A body that is sent while it is produced. If that fails, the client notices that it is incomplete. */
   readonly pieces?: AsyncIterable<Uint8Array>;
@@ -47,10 +47,7 @@ export class HttpFault extends Error {
 
 /** Answers requests of any HTTP version. */
 export interface HttpAnswerer {
-  /**
-   * Never rejects.
-   * @param gone fires when the client has disconnected.
-   */
+  /** Answers an HTTP request. The promise never rejects. @param gone fires when the client has disconnected. */
   answer(request: HttpRequest, peer: string, gone: Cancellation): Promise<HttpAnswer>;
   /** Whether the body of such a request is read while it arrives. */
   readonly readsAsItComes?: (head: RequestHead) => boolean;
@@ -63,7 +60,7 @@ export interface HttpAnswerer {
 /** Statuses whose answers never have a body (RFC 9110 6.4.1, 15.3.6). */
 export const BODILESS: ReadonlySet<number> = new Set([204, 205, 304]);
 
-/** The value of a header that may come once. @throws HttpFault */
+/** Returns the value of a header that must not be repeated. @throws HttpFault */
 export function onlyHeader(request: HttpRequest, name: string): string | undefined {
   const values = request.headers.get(name);
   if (values === undefined) return undefined;

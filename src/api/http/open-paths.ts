@@ -3,7 +3,7 @@
  * whatever else is wrong with the request.
  */
 const OPEN = [
-  // Pages, and not the API.
+  // Paths with a leading "/" are web pages, and not part of the API.
   /^\//,
   /^sys\/(?:init|seal-status|unseal|leader|health)$/,
   /^sys\/wrapping\/(?:lookup|unwrap|rewrap|pubkey)$/,
@@ -17,7 +17,7 @@ const OPEN = [
 /** Paths for the whole cluster, which don't exist in a namespace. */
 const OF_CLUSTER =
   /^sys\/(?:init|seal|unseal|health|step-down|rekey|rekey-recovery-key|generate-root|generate-root-token|rotate\/(?:root|recovery)|storage|raw|metrics|pprof|in-flight-req)(?:\/|$)/;
-/** Each node answers for itself. */
+/** Paths that describe the node that answers, and not the cluster. */
 const OF_NODE =
   /^sys\/(?:init|seal-status|unseal|seal|leader|health|host-info|metrics|monitor|config\/state\/sanitized|loggers(?:\/.+)?)$/;
 

@@ -11,8 +11,8 @@ type ItemIn<Name extends string, Field extends ListIn<Name>> =
     : unknown;
 
 /**
- * The names in a folder, which may have a million. Sorted pages would read all of them each time, so they are
- * sorted here, by code units as in the vault.
+ * Returns all names in a folder, which may have a million. Each sorted page would scan all of them, so they are sorted
+ * here, by code units as in the vault.
  */
 export async function allNames<Name extends string>(
   c: Caller,
@@ -28,7 +28,7 @@ export async function allNames<Name extends string>(
 }
 
 /**
- * All items of a list, because clients of this API don't use pages, unless they set a limit.
+ * Reads all pages of a list, because clients of this API don't use pages, unless they set a limit.
  * @param field of the operation's answer that has the items.
  * @param cursorOf returns the item after which the next page begins.
  */
@@ -59,7 +59,7 @@ export async function allItems<Item>(
   return found;
 }
 
-/** The names of a list that a client wants: all of them without a valid limit. */
+/** Reads `after` and `limit` from the query of a list. Without a valid limit, the client gets all names. */
 export function pageIn(query: Fields) {
   const after = query.text('after') ?? '';
   const isAll = /^-\d+$/.test(String(query.value('limit')));

@@ -8,18 +8,18 @@ import type { Verb } from './route.ts';
 
 /** The target of a request, in the one spelling that policies, the audit log and the operation see. */
 export interface Target {
-  /** A path of the API has no "/v1/" before it and no "/" after it. A page's path begins with "/". */
+  /** The request's path. One of the API has no "/v1/" before it and no "/" after it. A page's path begins with "/". */
   readonly path: string;
   readonly isOfApi: boolean;
-  /** Whether it ended with "/", like a folder. */
+  /** Whether the path ended with "/", like a folder. */
   readonly isFolder: boolean;
   readonly query: URLSearchParams;
 }
 
 const PREFIX = '/v1/';
-/** More than the longest name of a mount with the longest name of a secret below it. */
+/** Maximum length of a path. It exceeds the longest mount name plus the longest secret name. */
 const PATH_MAX = 8192;
-/** A segment that is empty, "." or "..". */
+/** Matches a path with a segment that is empty, "." or "..". */
 const ODD_SEGMENT = /(?:^|\/)\.{0,2}(?:\/|$)/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for.
 // oxlint-disable-next-line no-control-regex
@@ -36,7 +36,7 @@ export function readTarget(target: string): Target {
   const encoded = at < 0 ? target : target.slice(0, at);
   const query = queryOf(target);
   if (!encoded.startsWith(PREFIX)) {
-    // Always begins with "/", unlike paths of the API.
+    // The path of a web page always begins with "/", which distinguishes it from paths of the API.
     const path = `/${(decoded(encoded) ?? encoded).replace(/^\//, '')}`;
     return { path, isOfApi: false, isFolder: false, query };
   }
@@ -73,7 +73,7 @@ export function withoutEmptySegments(target: string): string | undefined {
   return path.replace(/\/{2,}/g, '/') + (at < 0 ? '' : target.slice(at));
 }
 
-/** For messages; "" if it can't be read. */
+/** Returns the path of a request's target for error messages, or "" if it is malformed. */
 export function pathOf(target: string): string {
   try {
     return readTarget(target).path;
@@ -82,7 +82,10 @@ export function pathOf(target: string): string {
   }
 }
 
-/** Undefined if the encoding is invalid. People type addresses of pages without encoding, and those are accepted. */
+/**
+ * Percent-decodes a path. Undefined if the encoding is invalid. People type addresses of pages without encoding, and
+ * those are accepted.
+ */
 function decoded(text: string): string | undefined {
   if (!text.includes('%')) return text;
   try {
@@ -106,7 +109,7 @@ const VERBS: ReadonlyMap<string, Verb | 'help' | 'options'> = new Map([
 ]);
 export const METHODS = [...VERBS.keys()].filter((method) => method !== 'HELP').join(', ');
 
-/** Most clients send exactly this text. */
+/** The content type that most clients send, which needs no parsing. */
 const JSON_TYPE = 'application/json';
 const MERGE_PATCH = 'application/merge-patch+json';
 const FORM = 'application/x-www-form-urlencoded';
@@ -147,7 +150,7 @@ export class RequestContent {
   }
 }
 
-/** "application/json" of "application/json; charset=utf-8". */
+/** Returns a request's media type without parameters such as "; charset=utf-8". */
 function typeOf(request: HttpRequest): string | undefined {
   const given = onlyHeader(request, 'content-type') ?? '';
   return given === JSON_TYPE ? given : given.split(';')[0]?.trim().toLowerCase();
@@ -163,13 +166,14 @@ function verbOf(method: string, query: Fields): RequestContent['verb'] {
   return isList ? 'list' : 'scan';
 }
 
-/** Parsed as JSON whatever its declared type, because curl calls every body a form by default. */
+/** Parses a body as JSON whatever its declared type, because curl calls every body a form by default. */
 function bodyOf(request: HttpRequest): Fields {
   const type = typeOf(request);
-  // Otherwise, a client that wants to replace a secret could change only a part of it.
+  // PATCH requires the merge-patch type. Otherwise a client that wants to replace a secret could change only a part of
+  // it.
   if (request.method === 'PATCH' && type !== MERGE_PATCH)
     throw new HttpFault(415, `PATCH requires Content-Type of ${MERGE_PATCH}`);
-  // Decoding it anyway would store the secret with other characters.
+  // Invalid UTF-8 is refused, because decoding it would store a secret with other characters.
   if (!isUtf8(request.body)) throw new HttpFault(400, 'failed to parse JSON input: it is no UTF-8');
   const text = utf8Text(request.body).trim();
   if (text === '') return Fields.none;

@@ -8,7 +8,7 @@ export type Verb = 'read' | 'list' | 'scan' | 'write' | 'patch' | 'delete';
 
 /** The request, as a route sees it. */
 export interface RouteCall {
-  /** In capitals, such as "GET". */
+  /** The HTTP method in capitals, such as "GET". */
   readonly method: string;
   /** The parts of the path that the template names. */
   readonly path: Readonly<Record<string, string>>;
@@ -35,10 +35,10 @@ export interface RouteCall {
 /** A request that others have approved, and the answer to it. */
 export interface ApprovedAnswer {
   readonly operation: string;
-  /** As `requestText` has it. */
+  /** The approved request, as `requestText` encodes it. */
   readonly request: string;
   readonly answer: string;
-  /** Stored with the request; the client may have made it up. */
+  /** The original HTTP request. It is untrusted, because the client may have made it up. */
   readonly form: string;
 }
 
@@ -51,9 +51,9 @@ export interface Reply {
   readonly status?: number;
   /** The whole body, for answers without an envelope. */
   readonly bare?: Json;
-  /** Additional headers of a bare body. */
+  /** Additional headers of a response without an envelope. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** The same for bodies that aren't JSON. */
+  /** The whole response, if its body isn't JSON. */
   readonly raw?: RawAnswer;
   /** The answer to a request that others have approved. The dispatcher formats it. */
   readonly approved?: ApprovedAnswer;
@@ -65,7 +65,7 @@ export interface Reply {
   readonly asides?: readonly string[];
   readonly leaseId?: string;
   readonly isRenewable?: boolean;
-  /** After this time, a client should read it again. */
+  /** The `lease_duration` of the response, after which a client should read the data again. */
   readonly leaseSeconds?: number;
   /** The members of `data` are repeated at the top level, where older clients look for them. */
   readonly isDoubled?: boolean;
@@ -73,17 +73,19 @@ export interface Reply {
 
 export interface Route {
   readonly verb: Verb;
-  /** Such as "sys/policies/acl/{name}". The last part may hold "/", and so may `{mount}` and `{path}`. */
+  /**
+   * The route's path, such as "sys/policies/acl/{name}". The last part may contain "/", as may `{mount}` and `{path}`.
+   */
   readonly template: string;
   /** The type of the engine or auth method at `{mount}`. */
   readonly type?: string;
-  /** It needs no token, so anybody may learn what was wrong with their request. */
+  /** Whether the route needs no token, so that anybody may learn what was wrong with their request. */
   readonly isOpen?: boolean;
   /** The operation that this path is another name for. Rules for the path count for it, too. */
   readonly aliasOf?: string;
-  /** It only returns a hint to the right path, and isn't documented. */
+  /** Whether the route only returns a hint to the right path. Such routes aren't documented. */
   readonly isStray?: boolean;
-  /** @returns undefined for an answer without a body. */
+  /** Answers a request. @returns undefined for a response without a body. */
   handle(call: RouteCall): Promise<Reply | undefined>;
 }
 
@@ -123,7 +125,7 @@ export interface FoundRoute<Entry = Route> {
 /** Finds routes. If several match, the first in the list wins. */
 export class RouteTable<Entry extends RouteKey = Route> {
   readonly #byVerb = new Map<Verb, Compiled<Entry>[]>();
-  /** By verb and type. Below a mount, only the routes of its engine can match. */
+  /** The routes of engines by verb and engine type, because below a mount only those of its engine can match. */
   readonly #ofEngines = new Map<string, Compiled<Entry>[]>();
 
   constructor(routes: readonly Entry[]) {
@@ -141,13 +143,13 @@ export class RouteTable<Entry extends RouteKey = Route> {
     }
   }
 
-  /** @param mounted what lies at the path, as far as this node knows. */
+  /** Finds the route of a request. @param mounted the engine or auth method at the path, as far as this node knows. */
   find(verb: Verb, path: string, mounted: Mounted | undefined): FoundRoute<Entry> | undefined {
     const routes =
       mounted !== undefined && BELOW_MOUNT.test(path)
         ? this.#ofEngines.get(`${verb} ${mounted.type}`)
         : this.#byVerb.get(verb);
-    // Without a known mount, any part could be the one after it, and most routes of engines can't match.
+    // If the mount is unknown, the path's segments are used to rule out most routes of engines cheaply.
     const parts = new Set(mounted === undefined ? path.split('/') : []);
     for (const { route: one, start, part, pattern, tail } of routes ?? []) {
       if (tail === undefined || mounted === undefined) {
@@ -163,7 +165,7 @@ export class RouteTable<Entry extends RouteKey = Route> {
     return undefined;
   }
 
-  /** Whether another verb would find something here. */
+  /** Whether the path has a route for any verb. */
   knows(path: string, mounted: Mounted | undefined): boolean {
     return [...this.#byVerb.keys()].some((verb) => this.find(verb, path, mounted) !== undefined);
   }
@@ -179,7 +181,7 @@ function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void 
 class PathTail {
   readonly #pattern: RegExp;
   /**
-   * For simple templates such as "/data/{path}": the text and the name. Matching them is ten times as fast as the
+   * The fixed text of a simple template, such as "/data/" of "/data/{path}". Comparing it is ten times as fast as a
    * pattern.
    */
   readonly #text: string | undefined;
@@ -192,7 +194,10 @@ class PathTail {
     this.#name = name;
   }
 
-  /** @returns undefined if the path doesn't match. */
+  /**
+   * Returns the values of the template's variables, or undefined if the path doesn't match.
+   * @returns undefined if the path doesn't match.
+   */
   partsOf(path: string, mount: string): Readonly<Record<string, string>> | undefined {
     const parts: Record<string, string> = {};
     const text = this.#text;

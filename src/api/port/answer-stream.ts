@@ -14,7 +14,7 @@ export async function answerStream(
   const gone = new CancelSource();
   stream.once('close', () => gone.abort(undefined));
   const { ':method': method = 'GET', ':path': target = '/' } = headers;
-  // This client waits for permission before it sends its body (RFC 9110 10.1.1).
+  // A client that sends "Expect: 100-continue" waits for permission before it sends its body (RFC 9110 10.1.1).
   if (headers.expect?.toLowerCase() === '100-continue')
     stream.additionalHeaders({ ':status': 100 });
   const isOpen = http.readsAsItComes?.({ method, target }) === true;
@@ -46,7 +46,7 @@ export async function answerStream(
   if (hasBody) stream.end(text);
 }
 
-/** @returns undefined if it is too long. */
+/** Reads the body of an HTTP/2 request. @returns undefined if it is too long. */
 function bodyOf(
   stream: ServerHttp2Stream,
   bytesMax: number,
@@ -70,8 +70,8 @@ function bodyOf(
 }
 
 /**
- * The headers by name, without HTTP/2's pseudo-headers. Only the host is kept, because it is a normal header
- * in HTTP/1.1 (RFC 9113 8.3.1). Node has joined repeated headers with commas.
+ * Returns the headers by name, without HTTP/2's pseudo-headers. Only the host is kept, because it is a normal header in
+ * HTTP/1.1 (RFC 9113 8.3.1). Node has joined repeated headers with commas.
  */
 function listed(headers: IncomingHttpHeaders): ReadonlyMap<string, readonly string[]> {
   const { ':authority': host, ...all } = headers;

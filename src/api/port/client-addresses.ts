@@ -3,20 +3,20 @@ import { addressOfPeer, invalidRequest, Networks, StrongroomError } from '../../
 
 /** Proxies that are trusted to name the address of a client. */
 export interface TrustedProxies {
-  /** By the header `X-Forwarded-For`, as HTTP proxies do. */
+  /** Trusts the header `X-Forwarded-For` from these HTTP proxies. */
   readonly forwardedFor?: {
     readonly proxies: readonly string[];
     /** Number of addresses at the end of the header that are proxies, too. */
     readonly hopsSkipped: number;
-    /** If others send the header, they are refused. Otherwise their header is ignored. */
+    /** Whether the header from an untrusted address refuses the request. Otherwise it is ignored. */
     readonly refuseOthers: boolean;
-    /** Requests without the header are refused. */
+    /** Whether requests without `X-Forwarded-For` are refused. */
     readonly refuseMissing: boolean;
   };
-  /** By the PROXY protocol, as TCP proxies do. */
+  /** Trusts the PROXY protocol from these TCP proxies. */
   readonly proxyProtocol?: {
     readonly proxies: readonly string[];
-    /** Connections from other addresses are refused. */
+    /** Whether connections from other addresses than those of the proxies are refused. */
     readonly refuseOthers: boolean;
   };
 }
@@ -30,7 +30,7 @@ export class ClientAddresses {
   readonly #announced = new Map<string, string>();
   #onForwarded: (() => void) | undefined;
 
-  /** @param onForwarded called once, when the first request comes with `X-Forwarded-For`, from whomever. */
+  /** @param onForwarded called once, when the first request comes with `X-Forwarded-For`, trusted or not. */
   constructor(trusted: TrustedProxies, onForwarded?: () => void) {
     this.#trusted = trusted;
     this.#onForwarded = onForwarded;
@@ -60,12 +60,13 @@ export class ClientAddresses {
     if (isBesideProxy(client, connection)) return;
     this.#announced.set(connection, client);
     socket.once('close', () => {
-      // The same port may already be in use again.
+      // The entry is removed only if it is still this connection's, because a new one may have reused the port.
       if (this.#announced.get(connection) === client) this.#announced.delete(connection);
     });
   }
 
   /**
+   * Returns the real address of a request's client.
    * @param connection address and port of the connection.
    * @param header `X-Forwarded-For`, joined by commas if it was repeated.
    * @returns the address and port of the client.
@@ -99,7 +100,10 @@ export class ClientAddresses {
 
 const OWN_MACHINE = new Networks(['127.0.0.0/8', '::1']);
 
-/** Whether a client runs on the machine of its proxy. It would have the address of this machine, which is trusted. */
+/**
+ * Whether a client runs on the machine of its proxy. Such a client must not get the trust that this machine's address
+ * has.
+ */
 function isBesideProxy(client: string, proxy: string): boolean {
   return OWN_MACHINE.has(addressOfPeer(client)) && !OWN_MACHINE.has(addressOfPeer(proxy));
 }

@@ -1,16 +1,16 @@
 import { createHash } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
-/** A leaf and its chain to an authority. */
+/** Maximum length of a client's certificate chain. */
 const CHAIN_MAX = 8;
 const CHAIN_BYTES_MAX = 32 * 1024;
 const REMEMBERED_MAX = 1000;
 
 /** The certificates of connected clients. */
 export class ClientCertificates {
-  /** By the connection's address and port, which no two have at once. */
+  /** The certificate chains by the address and port of their connection. */
   readonly #chains = new Map<string, readonly Uint8Array[]>();
-  /** By the client's own certificate, because a resumed session only has that one (RFC 8446 2.2). */
+  /** Recent chains by their leaf certificate, because a resumed TLS session presents only the leaf (RFC 8446 2.2). */
   readonly #remembered = new Map<string, readonly Uint8Array[]>();
 
   keep(socket: TLSSocket): void {
@@ -19,7 +19,7 @@ export class ClientCertificates {
     const connection = `${socket.remoteAddress}:${socket.remotePort}`;
     this.#chains.set(connection, chain);
     socket.once('close', () => {
-      // The same port may already be in use again.
+      // The entry is removed only if it is still this connection's, because a new one may have reused the port.
       if (this.#chains.get(connection) === chain) this.#chains.delete(connection);
     });
   }
@@ -34,7 +34,7 @@ export class ClientCertificates {
     return chain;
   }
 
-  /** As DER, the client's own first; undefined when it showed none. */
+  /** Returns a connection's certificate chain as DER, leaf first. Undefined if the client presented none. */
   of(connection: string): readonly Uint8Array[] | undefined {
     return this.#chains.size === 0 ? undefined : this.#chains.get(connection);
   }
@@ -46,7 +46,7 @@ function chainOf(socket: TLSSocket): readonly Uint8Array[] {
   let one: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
   while (one?.raw !== undefined && chain.length < CHAIN_MAX) {
     bytes += one.raw.length;
-    // Treated as no certificate, because a partial chain would be misleading.
+    // An oversized chain counts as no certificate, because a part of it would be misleading.
     if (bytes > CHAIN_BYTES_MAX) return [];
     chain.push(one.raw);
     const issuer: Partial<DetailedPeerCertificate> | undefined = one.issuerCertificate;

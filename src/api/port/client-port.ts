@@ -14,7 +14,7 @@ import type { PortIdentity } from './port-identity.ts';
 const HTTP2 = 'h2';
 const HTTP1 = 'http/1.1';
 
-/** With forward secrecy, and only ciphers that are considered safe (RFC 9325 4.2). */
+/** The settings for TLS 1.2: only ciphers with forward secrecy that are considered safe (RFC 9325 4.2). */
 const TLS_12: SecureContextOptions = {
   minVersion: 'TLSv1.2',
   ciphers: [
@@ -33,11 +33,11 @@ const TLS_12: SecureContextOptions = {
 type Connection = Pick<Socket, 'remoteAddress' | 'remotePort'>;
 
 export interface ClientPortOptions {
-  /** Undefined: plain text. */
+  /** The TLS certificate of the port. Without one, the port serves plain text. */
   readonly identity: PortIdentity | undefined;
   /** Also accept TLS 1.2, for proxies that can't speak TLS 1.3 to servers. */
   readonly speaksTls12?: boolean;
-  /** PEM of authorities: only clients with a certificate of one of them can connect. */
+  /** CA certificates as PEM. If set, only clients with a certificate from one of them can connect. */
   readonly clientCa?: string | undefined;
   /** How long a connection of HTTP/1.1 stays open between two requests. */
   readonly idleMs?: number;
@@ -50,7 +50,7 @@ export interface ClientPortOptions {
   readonly passOn?: (socket: Socket, gate: ConnectionGate, isPlain: boolean) => boolean;
   /** Called when a client has sent its first bytes. */
   readonly onGreeting?: (from: Connection) => void;
-  /** Keeps the certificates of clients. */
+  /** Stores the certificates that clients present. */
   readonly certificates?: Pick<ClientCertificates, 'keep'>;
   readonly clock: Clock;
   readonly connectionStreamsMax: number;
@@ -123,6 +123,7 @@ export class ClientPort {
   }
 
   /**
+   * Listens on an address.
    * @param address such as "0.0.0.0:8200"; port 0 takes any.
    * @param gate decides who may stay connected.
    * @returns the address that is listened on, with its port.
@@ -139,7 +140,7 @@ export class ClientPort {
     return this.#tcp.address;
   }
 
-  /** Serves a connection that was accepted by a port of the same kind. */
+  /** Serves a connection that another process has accepted on the same kind of port. */
   take(socket: Socket): void {
     if (this.#addresses?.hasRelays === true)
       whenRelayed(socket, this.#addresses, () => this.#take(socket));
@@ -158,7 +159,7 @@ export class ClientPort {
     this.#tcp?.[Symbol.dispose]();
   }
 
-  /** Has this share of the clients connect again, without losing a request. */
+  /** Makes this fraction of the clients reconnect, without losing a request. */
   shed(share: number): void {
     this.#http2.shed(share);
     this.#http1.shed(share);

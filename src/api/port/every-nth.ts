@@ -1,4 +1,4 @@
-/** Picks this share of the items, spread evenly: with 0.5, every second one. */
+/** Picks a fraction of the items, spread evenly: with 0.5, every second one. */
 export function everyNth<Item>(items: Iterable<Item>, share: number): readonly Item[] {
   let due = 0;
   return [...items].filter(() => {

@@ -36,8 +36,8 @@ export function whenRelayed(socket: Socket, addresses: ClientAddresses, begin: (
 }
 
 /**
- * @param judge returns undefined if it needs more bytes. The bytes that it doesn't use are put back before
- * anything else happens.
+ * Reads the first bytes of a connection, and puts back those that `judge` doesn't use.
+ * @param judge returns undefined if it needs more bytes.
  */
 function hear(
   socket: Socket,

@@ -4,7 +4,7 @@ import type { HttpAnswerer } from '../http/message.ts';
 import { everyNth } from './every-nth.ts';
 import { HttpConnection } from './http1/connection.ts';
 
-/** Load balancers keep connections for up to 600 s. If ours closed earlier, they could lose a request. */
+/** The idle timeout exceeds the 600 s of load balancers. If this side closed first, they could lose a request. */
 const IDLE_MS = 620_000;
 const HEAD_BYTES_MAX = 64 * 1024;
 const HEADERS_MAX = 100;
@@ -13,9 +13,9 @@ export interface Http1ConnectionsOptions {
   readonly clock: Clock;
   readonly http: HttpAnswerer;
   readonly bodyBytesMax: number;
-  /** Between two requests. */
+  /** How long a connection may be idle between two requests. */
   readonly idleMs?: number;
-  /** For one request to arrive completely. */
+  /** Time limit for one request to arrive completely. */
   readonly requestMsMax: number;
   /** Runs when the headers of the first request have arrived. */
   readonly onGreeting: (socket: Socket) => void;
@@ -31,7 +31,10 @@ export class Http1Connections {
     this.#options = options;
   }
 
-  /** @param socket its TLS handshake is done, if it has one. */
+  /**
+   * Serves a connection, whose TLS handshake must be complete if it has one.
+   * @param socket its TLS handshake is done, if it has one.
+   */
   take(socket: Socket): void {
     const { clock, http, bodyBytesMax, requestMsMax, idleMs = IDLE_MS, onGreeting } = this.#options;
     const peer = `${socket.remoteAddress}:${socket.remotePort}`;
@@ -41,7 +44,7 @@ export class Http1Connections {
       fault: (fault) => http.fault(fault),
       unfinished: http.unfinished,
       readsAsItComes(head) {
-        // Called before the body, which may take long to arrive.
+        // The connection counts as active from its first headers on, because the body may take long to arrive.
         if (!isGreeted) onGreeting(socket);
         isGreeted = true;
         return http.readsAsItComes?.(head) === true;
@@ -66,7 +69,7 @@ export class Http1Connections {
     });
   }
 
-  /** Has some clients connect again, after their next answer. */
+  /** Makes a fraction of the clients reconnect after their next response. */
   shed(share: number): void {
     for (const connection of everyNth(this.#open.values(), share)) connection.closeSoon();
   }

@@ -8,14 +8,14 @@ import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../lib/index.ts';
 import { everyNth } from './every-nth.ts';
 
-/** 25 MB a second from a sender that is 160 ms away, there and back. */
+/** The HTTP/2 flow-control window, which allows 25 MB a second at a round-trip time of 160 ms. */
 const RECEIVE_WINDOW_BYTES = 4 * 1024 * 1024;
 
-/** Checks whether the other end of a connection is still there. */
+/** The settings for pings, which check whether the other end of a connection is still there. */
 export interface KeepAlive {
-  /** Time between two checks. */
+  /** Time between two pings. */
   readonly everyMs: number;
-  /** Time for the answer to a check. */
+  /** Time limit for the reply to a ping. */
   readonly answerMs: number;
 }
 
@@ -24,11 +24,11 @@ const CLIENTS_ALIVE: KeepAlive = { everyMs: 30_000, answerMs: 10_000 };
 export interface Http2ConnectionsOptions {
   readonly clock: Clock;
   readonly connectionStreamsMax: number;
-  /** Default: for clients, which may be many. */
+  /** How idle connections are pinged. The default suits clients, of which there may be many. */
   readonly keepAlive?: KeepAlive;
   /** Runs once for each connection, when the client has sent its greeting. */
   readonly onGreeting: (from: Pick<Socket, 'remoteAddress' | 'remotePort'>) => void;
-  /** @param peer its address and port, of which no two connections share both at a time. */
+  /** Handles a new stream. @param peer the client's address and port, which identify the connection. */
   readonly onStream: (
     stream: ServerHttp2Stream,
     headers: IncomingHttpHeaders,
@@ -47,10 +47,10 @@ export class Http2Connections {
   constructor(options: Http2ConnectionsOptions) {
     this.#options = options;
     this.#server = createServer({
-      // The size of an answer's headers is limited where they are created.
+      // Node's limit for response headers is off, because the code that creates them limits their size.
       maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
-      // Above it, Node refuses streams in a way that looks like a broken connection to clients. Streams,
-      // messages and unread answers have limits of their own (`ApiBounds`).
+      // Node's memory limit is off, because exceeding it looks like a broken connection to clients. Streams, messages
+      // and unread answers have limits of their own (`ApiBounds`).
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
       settings: {
         maxConcurrentStreams: options.connectionStreamsMax,
@@ -60,7 +60,10 @@ export class Http2Connections {
     this.#server.on('session', (session) => this.#begin(session));
   }
 
-  /** @param socket its TLS handshake is done, if it has one. */
+  /**
+   * Serves a connection, whose TLS handshake must be complete if it has one.
+   * @param socket its TLS handshake is done, if it has one.
+   */
   take(socket: Socket): void {
     this.#server.emit('connection', socket);
   }
@@ -78,7 +81,7 @@ export class Http2Connections {
     });
   }
 
-  /** Has some clients connect again. Their open streams go on. */
+  /** Makes a fraction of the clients reconnect. Their open streams continue. */
   shed(share: number): void {
     for (const session of everyNth(this.#sessions, share)) session.close();
   }
@@ -92,7 +95,7 @@ export class Http2Connections {
     const { remoteAddress, remotePort } = session.socket;
     const peer = `${remoteAddress}:${remotePort}`;
     this.#sessions.add(session);
-    // For the whole connection. The settings have the same size for each stream (RFC 9113 5.2).
+    // This sets the window of the whole connection. That of each stream is in the settings (RFC 9113 5.2).
     session.setLocalWindowSize(RECEIVE_WINDOW_BYTES);
     session.once('remoteSettings', () => onGreeting({ remoteAddress, remotePort }));
     session.on('stream', (stream, headers) => onStream(stream, headers, peer));

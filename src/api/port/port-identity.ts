@@ -1,16 +1,15 @@
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 
 export interface ServerIdentity {
-  /** PEM: the node's certificate and its chain to the authority. */
+  /** The node's certificate and its chain, as PEM. */
   readonly certificate: string | Buffer;
-  /** PEM. */
+  /** The certificate's private key, as PEM. */
   readonly privateKey: string | Buffer;
 }
 
-/** TLS 1.3 and nothing older. */
 const minVersion = 'TLSv1.3';
 
-/** A second identity, for a server name that normal clients never request (RFC 6066 3). */
+/** A second certificate, which is presented only for a special server name (SNI, RFC 6066 3). */
 export interface AsideIdentity {
   readonly serverName: string;
   readonly identity: ServerIdentity;
@@ -30,7 +29,7 @@ export class PortIdentity {
     if (aside !== undefined) this.replaceAside(aside);
   }
 
-  /** Certificates and keys as they were set, for another process that shows them, too. */
+  /** The port's certificates and keys, for a worker process that must present the same. */
   get identities(): { readonly own: ServerIdentity; readonly aside: AsideIdentity | undefined } {
     const { serverName, identity } = this.#aside ?? {};
     const isSet = serverName !== undefined && identity !== undefined;
@@ -41,7 +40,10 @@ export class PortIdentity {
     return contextOf(this.#current);
   }
 
-  /** @returns undefined if the name has no identity of its own. */
+  /**
+   * Returns the TLS context for a server name, or undefined if the name has no certificate of its own.
+   * @returns undefined if the name has no identity of its own.
+   */
   contextFor(serverName: string): SecureContext | undefined {
     return this.#aside?.serverName === serverName ? this.#aside.context : undefined;
   }
@@ -61,7 +63,7 @@ export class PortIdentity {
     for (const listener of this.#listeners) listener(this.context);
   }
 
-  /** @returns a function that removes the listener. */
+  /** Calls a listener when the certificate is replaced. @returns a function that removes the listener. */
   onReplace(listener: (context: SecureContextOptions) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -6,17 +6,20 @@ const TEXT = 'PROXY ';
 const TEXT_BYTES_MAX = 107;
 const SIGNATURE = Buffer.from('\r\n\r\n\0\r\nQUIT\n', 'latin1');
 const HEAD_BYTES = 16;
-/** Space for additional fields that proxies send about themselves. */
+/** Maximum size of a version 2 header, with the optional fields that proxies add. */
 const BODY_BYTES_MAX = 4096;
 const VERSION_2 = 0x20;
 const PROXIED = 0x21;
 const TCP4 = 0x11;
 const TCP6 = 0x21;
 
-/** The start of a connection. */
+/** The result of parsing the PROXY header at the start of a connection. */
 export type ProxyHeader =
   | { readonly kind: 'unfinished' | 'none' | 'malformed' }
-  /** `client`: its address and port; undefined if the proxy speaks for itself, such as for a health check. */
+  /**
+   * `client` is the client's address and port, or undefined if the proxy connects on its own behalf, such as for a
+   * health check.
+   */
   | { readonly kind: 'read'; readonly bytes: number; readonly client: string | undefined };
 
 export function readProxyHeader(bytes: Buffer): ProxyHeader {
@@ -55,6 +58,6 @@ function readBinary(bytes: Buffer): ProxyHeader {
     const groups = Array.from({ length: 8 }, (_, at) => body.readUInt16BE(at * 2).toString(16));
     return { ...read, client: `${groups.join(':')}:${body.readUInt16BE(32)}` };
   }
-  // Another type of address, which we can't read.
+  // The header has an address family other than IPv4 and IPv6, so the client is unknown.
   return { ...read, client: undefined };
 }

@@ -1,7 +1,7 @@
 import { VaultAccess, type VaultAccessParts } from '../../delivery/brokering/index.ts';
 import type { ProgramSession } from '../program-run/program-session.ts';
 
-/** The access of a program with the login of the person who starts it. */
+/** The services that a program may use with the login of the person who starts it. */
 export class OwnAccess extends VaultAccess {
   readonly #copies: ReturnType<ProgramSession['copies']>;
 
@@ -29,7 +29,7 @@ export class OwnAccess extends VaultAccess {
     ];
   }
 
-  /** Also ends the logins that the vault has issued for the program. */
+  /** Closes the access, and revokes the logins that the vault has issued for the program. */
   override async [Symbol.asyncDispose](): Promise<void> {
     await super[Symbol.asyncDispose]();
     await this.#copies.close();

@@ -18,14 +18,14 @@ interface Known {
   usedAtMs: number;
 }
 
-/** The accesses of all programs that use a shared broker. Each is known by its own token. */
+/** The permissions and logins of all programs that use a shared broker, by their tokens. */
 export class ProgramAccesses implements AsyncDisposable {
   readonly #session: Session;
   /** Secrets that the broker reads with its own login. */
   readonly #copies: SecretCopies;
   readonly #log: Logger;
   readonly #clock: Clock;
-  /** By the hash of the token. The least recently used one is first. */
+  /** The programs' accesses by the hash of their token, least recently used first. */
   readonly #known = new Map<string, Known>();
 
   constructor(session: Session, log: Logger, clock: Clock = systemClock) {
@@ -35,7 +35,7 @@ export class ProgramAccesses implements AsyncDisposable {
     this.#clock = clock;
   }
 
-  /** Returns undefined if the vault doesn't accept the token. */
+  /** Returns the access for a program's token, or undefined if the vault doesn't accept the token. */
   async find(proxyAuthorization: string | undefined): Promise<VaultAccess | undefined> {
     const token = tokenIn(proxyAuthorization);
     if (token === undefined) return undefined;
@@ -43,12 +43,12 @@ export class ProgramAccesses implements AsyncDisposable {
     const key = createHash('sha256').update(token).digest('base64url');
     const before = this.#known.get(key);
     const known = before ?? this.#open(token);
-    // Stored before the vault answers, so that concurrent requests share one access with its limits and logins.
+    // The access is stored before the vault has checked it, so that concurrent requests share its limits and logins.
     known.usedAtMs = this.#clock.wallMs();
     this.#known.delete(key);
     this.#known.set(key, known);
     try {
-      // Its answer is cached for a moment.
+      // Listing the services checks the token. The result is cached for a moment.
       await known.access.services();
       if (before === undefined) await this.#warnOfReading(known.access);
       return known.access;
@@ -107,7 +107,10 @@ export class ProgramAccesses implements AsyncDisposable {
   }
 }
 
-/** Programs send it as "Bearer TOKEN", or as the password of a proxy address: http://agent:TOKEN@broker:3128. */
+/**
+ * Extracts a program's token, which it sends as "Bearer TOKEN", or as the password of a proxy address:
+ * http://agent:TOKEN@broker:3128.
+ */
 function tokenIn(header = ''): string | undefined {
   const [, scheme = '', value = ''] = /^(bearer|basic) +(\S+)$/i.exec(header) ?? [];
   if (scheme.toLowerCase() !== 'basic') return value || undefined;

@@ -3,7 +3,7 @@ import { hasCode, invalidRequest, SystemRandom, utf8Bytes, utf8Text } from '../.
 import type { ProgramSession } from '../program-run/program-session.ts';
 
 /**
- * Returns the authority that several brokers share, from a secret. The first one creates it.
+ * Returns the certificate authority that several brokers share, from a secret. The first broker creates it.
  * @param path such as "secret/broker/authority".
  */
 export async function sharedAuthority(
@@ -20,7 +20,7 @@ export async function sharedAuthority(
     await session.call('kv.put', { ...place, data, cas: 0 });
     return { caCert, caKey };
   } catch (error) {
-    // Another broker has just created it.
+    // Another broker has just created the authority, so this one uses that.
     const created = await readAuthority(session, place);
     if (created === undefined) throw error;
     return created;

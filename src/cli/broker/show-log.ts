@@ -3,7 +3,7 @@ import { renderTable } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 import { findAudits } from '../search-audits.ts';
 
-/** The fields of the audit records that this reads. */
+/** The fields that `broker log` reads from an audit record. */
 interface UseRecord {
   readonly request?: Readonly<Record<'service' | 'method' | 'host' | 'path', string>>;
   readonly response?: { readonly useId?: string };

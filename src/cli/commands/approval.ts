@@ -11,7 +11,7 @@ import { unwrap } from './path.ts';
 
 const ofRequest = { '<accessor>': 'of the request' };
 
-/** Requests that need the approval of others because a policy says so. */
+/** Commands for requests that need the approval of others because a policy says so. */
 export const approvalCommands: CommandTable = {
   approval: { about: 'request secrets that need approval, approve and review requests' },
   'approval ask': {
@@ -96,7 +96,7 @@ function shownRequest(answer: ResponseOf<'approval.get'>): Payload {
     asked_at: timeText(asked?.atMs),
     reason,
     request: `${capability} ${path} (${operation})`,
-    // In a row of their own, because the requester chooses their names.
+    // The request's fields get a row of their own, so that the requester can't imitate other rows with their names.
     fields: details === '' ? '' : parseExactly(details),
     needs: needs.join('; '),
     approved_by: answer.approved.map(({ name }) => name).join(', '),
@@ -107,7 +107,7 @@ function shownRequest(answer: ResponseOf<'approval.get'>): Payload {
   };
 }
 
-/** Factors that still need approvals. */
+/** Returns the approval factors of a request that still lack approvals. */
 function unmetOf({ factors }: Pick<messages.ApprovalAsked, 'factors'>): string {
   const unmet = factors.filter(({ isMet }) => !isMet);
   return unmet.map(({ name }) => name).join(', ');

@@ -70,7 +70,7 @@ export const auditCommands: CommandTable = {
 };
 
 async function exportHeads(cli: Cli, file: string): Promise<number> {
-  // Checks the path before the nodes are called.
+  // The output file is checked first, so that the nodes are not called in vain.
   newDestination(file);
   const known = await askForHeads(cli);
   await writeNewSecret(cli.io, file, headsAsText(known));
@@ -81,7 +81,7 @@ async function exportHeads(cli: Cli, file: string): Promise<number> {
   return shown(cli, known.differences);
 }
 
-/** Prints the problems. Nodes that disagree count as a failed check. */
+/** Prints the differences between the nodes' audit heads. Any difference counts as a failed check. */
 function shown(cli: Cli, problems: readonly string[]): number {
   for (const sentence of problems) cli.io.err(`${sentence}\n`);
   return problems.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
@@ -158,7 +158,7 @@ async function committedHeads(cli: Cli): Promise<Committed> {
     nodesAsked,
     differences,
     heads: all.filter((head) => head.sink === sink),
-    // A head that is signed with another key proves nothing, even if it was committed.
+    // The key is passed on, because a head that is signed with another key proves nothing, even if it was committed.
     ...(publicKey === undefined ? {} : { publicKey }),
   };
 }

@@ -24,7 +24,7 @@ export const breadthCommand: CommandTable = {
 async function breadth(cli: Cli, who = ''): Promise<void> {
   const unusedDays = cli.options.number('days') ?? 0;
   const isShort = cli.options.flag('unused');
-  // Formats for programs list each path.
+  // Only the table of all holders is shortened. JSON and YAML list each path.
   const brief = who === '' && cli.format === 'table';
   const holders: messages.BreadthHolder[] = [];
   let countedSinceMs = 0;
@@ -63,13 +63,16 @@ async function breadth(cli: Cli, who = ''): Promise<void> {
   });
 }
 
-/** Includes the kind, because a policy, a person and a role often have the same name. */
+/**
+ * Describes what one holder can read. The text includes the kind, because a policy, a person and a role often have the
+ * same name.
+ */
 function reachOfOne(one: messages.BreadthHolder): string {
   const title = [one.kind, one.name, one.id === '' ? '' : `(${one.id})`].join(' ').trim();
   return renderSection(safeForTerminal(title), reachTable([one]));
 }
 
-/** One row for each path. People have the rules of their policies, so these are listed only once. */
+/** Formats one row for each readable path. Rules that people get from a policy are listed only under that policy. */
 function reachTable(holders: readonly messages.BreadthHolder[]): string {
   const rows = holders.flatMap((one) => {
     const who = one.name;

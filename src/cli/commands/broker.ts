@@ -125,14 +125,14 @@ export const brokerCommands: CommandTable = {
   },
 };
 
-/** A write to an unknown name would create an entity, and stop nobody. */
+/** Checks that an entity exists, because disabling a mistyped name would create a new entity and stop nobody. */
 async function entityName(cli: Cli, name: string): Promise<string> {
   try {
     await cli.call('identity.getEntity', { name });
     return name;
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
-    // The stop button also works for those who may change entities, but not read them.
+    // The check is skipped for callers who may change entities but not read them, so that they can still stop an agent.
     if (error.code === 'auth.permission-denied') return name;
     if (error.traits.http !== 404) throw error;
     throw new StrongroomError(
@@ -179,7 +179,10 @@ function headerOf(line: string): { readonly header: string; readonly format: str
   throw new StrongroomError('cli.usage', 'Write a header as "X-Api-Key: {value}"');
 }
 
-/** The strictest rules come first. If only some requests are denied or need approval, all others are allowed. */
+/**
+ * Builds a service's rules from the flags, strictest first. If only some requests are denied or need approval, all
+ * others are allowed.
+ */
 function rulesOf(wanted: {
   readonly deny: readonly string[];
   readonly approve: readonly string[];

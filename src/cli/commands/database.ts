@@ -114,7 +114,7 @@ async function login(cli: Cli, role: string): Promise<void> {
   });
 }
 
-/** The variables that psql and all programs with PostgreSQL's library read. */
+/** Formats a login as the environment variables that psql and PostgreSQL's library read. */
 function settings({ username, password }: ResponseOf<'database.login'>): string {
   return [
     `export PGUSER=${shellWord(username)}`,

@@ -31,13 +31,15 @@ export interface DevNode extends Disposable {
   greet(): Promise<void>;
 }
 
-/** Prefix of the temporary folders of these servers. */
+/** Prefix of the temporary folders of development servers. */
 const PASSING = 'strongroom-dev-';
 const LISTEN = '127.0.0.1:8200';
-/** Short, because a single node waits for no votes. */
+/** The Raft tick of a development server. It is short, because a single node waits for no votes. */
 const TICK_MS = 5;
 
-/** Works like `vault server -dev`, with the flags, variables and output that scripts expect. */
+/**
+ * Configures a development server like `vault server -dev`, with the flags, variables and output that scripts expect.
+ */
 export function devNode(io: CliIo, flags: DevFlags): DevNode {
   const given = (flag: string | undefined, name: string) => {
     const value = flag ?? io.env[`STRONGROOM_DEV_${name}`] ?? io.env[`VAULT_DEV_${name}`];
@@ -46,7 +48,8 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
   const listen = given(flags.devListenAddress, 'LISTEN_ADDRESS') ?? LISTEN;
   const rootToken = given(flags.devRootTokenId, 'ROOT_TOKEN_ID');
   const { host, port } = splitAddress(listen);
-  // On other addresses only through a variable. It is meant for tests of clients, so it is not a flag.
+  // Vault's token format is used on loopback addresses, or with a variable. That is for tests of clients, so it is no
+  // flag.
   const isCompat = isOwnMachine(host) || given(undefined, 'VAULT_COMPAT') !== undefined;
   const isSecure = flags.devTls === true;
   const folder = mkdtempSync(join(tmpdir(), PASSING));
@@ -58,7 +61,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
     config: {
       name: 'dev',
       dataDir: join(folder, 'data'),
-      // Clients that are tested with this node may not support a newer version.
+      // A development server accepts TLS 1.2, because clients that are tested with it may not support 1.3.
       api: { listen, insecurePlaintext: !isSecure, tlsMin: '1.2' },
       peer: { listen: `${host.includes(':') ? `[${host}]` : host}:${port + 1}` },
       bootstrap: true,
@@ -76,7 +79,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
       raft: { tickMs: TICK_MS },
       seal: { slots: [{ name: 'main', kind: 'shamir' }] },
       audit: {
-        // Clients may enable audit devices and expect the name "file" to be free.
+        // The audit file has another name than "file", because clients may enable a device of that name.
         files: [
           {
             name: isCompat ? 'own' : 'file',
@@ -133,7 +136,7 @@ function lendToken(io: CliIo, token: string): () => void {
     return () => {};
   }
   return () => {
-    // Somebody has logged in since, so their token stays.
+    // The previous token is not restored if somebody has logged in since.
     if (storedToken(io) !== token) return;
     if (before === undefined) forgetToken(io);
     else keepToken(io, before);
@@ -161,7 +164,7 @@ async function dropVersions(io: CliIo, target: Target): Promise<void> {
 
 interface Greeting {
   readonly address: string;
-  /** Undefined without TLS. */
+  /** The file with the server's CA. Undefined without TLS. */
   readonly caFile: string | undefined;
   readonly share: string;
   readonly token: string;

@@ -9,7 +9,7 @@ import { bare } from './mounts.ts';
 
 const ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** People use names, and programs use ids. */
+/** Names an entity by its id if the argument looks like one, and otherwise by its name. */
 function named(given: string): RequestOf<'identity.getEntity'> {
   return ID.test(given) ? { id: given } : { name: given };
 }
@@ -40,7 +40,7 @@ const settings = {
   },
 };
 
-/** Sends only the typed settings, so that the others do not change. */
+/** Returns only the settings that have a flag on the command line, so that the others do not change. */
 function settingsOf({ options }: Cli) {
   return {
     ...(options.has('policy') ? { policies: { items: options.list('policy') } } : {}),

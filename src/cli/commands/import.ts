@@ -9,9 +9,9 @@ import { renderTable, safeForTerminal } from '../output/table.ts';
 import { httpAddresses, resolveTarget } from '../target.ts';
 
 const AT_ONCE = '32';
-/** Limit of connections. Each parallel secret reads several versions at the same time. */
+/** Maximum number of connections to the source vault. Each secret in progress reads several versions at once. */
 const SOCKETS_MAX = 128;
-/** Retries, because the source may pause, for example while its leader changes. */
+/** Retries of a request to the source vault, which may pause while its leader changes. */
 const RETRIES = 5;
 const PROGRESS_MS = 10_000;
 
@@ -69,7 +69,7 @@ async function importFromVault(cli: Cli): Promise<number> {
       timeoutMs: target.deadlineMs,
     },
   ];
-  // A wrong address is reported at once. Only a server that has answered once is waited for later.
+  // Both vaults are checked without retries first, so that a wrong address is reported at once.
   for (const one of [from, to]) {
     using once = new VaultHttp(one);
     try {
@@ -116,7 +116,7 @@ async function importFromVault(cli: Cli): Promise<number> {
   return copied.faults === 0 ? exitStatus.ok : exitStatus.server;
 }
 
-/** The source's address and token, from its own flags and variables. */
+/** Returns the source vault's address and token, from its own flags and variables. */
 async function sourceOf(cli: Cli) {
   const { io, options } = cli;
   const address = options.text('from') ?? sourceVariable(cli, 'ADDR');
@@ -144,7 +144,9 @@ async function sourceOf(cli: Cli) {
   };
 }
 
-/** OpenBao's variables come first, as in its own command line. */
+/**
+ * Reads a variable for the source vault. OpenBao's name takes precedence over Vault's, as in OpenBao's command line.
+ */
 function sourceVariable({ io }: Cli, name: string): string | undefined {
   return io.env[`BAO_${name}`]?.trim() || io.env[`VAULT_${name}`]?.trim() || undefined;
 }
@@ -198,7 +200,10 @@ function tableOf(outcome: ImportOutcome, brought: string): string {
   return `${renderTable(['What', 'There', brought, 'Same', 'Left'], rows)}${remarksOf(outcome)}`;
 }
 
-/** A plan does not compare secrets that exist here already, so it prints a range. */
+/**
+ * Formats the number of copied items. A plan prints a range, because it does not compare secrets that exist here
+ * already.
+ */
 function broughtOf({ found, brought, same, left }: Tally): string {
   const most = found - same - left;
   return most > brought ? `${brought} to ${most}` : `${brought}`;

@@ -9,7 +9,7 @@ import { durationText, timeText } from '../output/times.ts';
 const PAGE = 1000;
 const LISTED = 100;
 const USERS_SHOWN = 3;
-/** Limit of items in memory. */
+/** Maximum number of inventory items that the command holds in memory. */
 const ITEMS_MAX = 2_000_000;
 const SECOND_MS = 1_000;
 const DAY_MS = 86_400_000;
@@ -124,7 +124,7 @@ function problemsText({ problems }: messages.InventorySecret): string {
   return problems.map((problem) => PROBLEMS[problem] ?? problem).join(', ');
 }
 
-/** Includes why the value has not changed, because that is the next question about an old secret. */
+/** Describes a secret's problems, including why its value has not been rotated. */
 function allProblemsText(one: messages.InventorySecret): string {
   const why = safeForTerminal(one.whyUnchanged);
   return [problemsText(one), why === '' ? '' : `not changed: ${why}`]
@@ -132,7 +132,7 @@ function allProblemsText(one: messages.InventorySecret): string {
     .join(', ');
 }
 
-/** Long times are shown in days, because nobody counts the hours of last year. */
+/** Formats an age. Long ones are shown in days. */
 function daysText(ms: number): string {
   if (ms >= 2 * DAY_MS) return `${Math.floor(ms / DAY_MS)}d`;
   return durationText(Math.floor(ms / SECOND_MS) * SECOND_MS);
@@ -176,7 +176,7 @@ function rowsOf(secrets: readonly messages.InventorySecret[]): readonly (readonl
   ];
 }
 
-/** Lists what ends soon. */
+/** Lists the secrets, tokens and certificates that expire soon. */
 async function ending(cli: Cli, below: string): Promise<void> {
   const answer = await cli.call('inventory.listEnding', {});
   const all = answer.endings;

@@ -5,11 +5,11 @@ import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { httpAddresses, resolveTarget } from '../target.ts';
 
-// Loaded on demand, because no other command needs them.
+// The code for Kubernetes is loaded on demand, because no other command needs it.
 const loadKubernetes = () => import('../../kubernetes/index.ts');
 const loadDelivery = () => import('../../delivery/index.ts');
 
-/** Programs that deliver secrets to pods. Each runs in a pod itself. */
+/** Commands that run the programs that deliver secrets to pods. Each runs in a pod itself. */
 export const kubernetesCommands: CommandTable = {
   kubernetes: { about: 'deliver secrets to the pods of a Kubernetes cluster' },
   'kubernetes controller': {

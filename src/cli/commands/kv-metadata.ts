@@ -36,7 +36,7 @@ const changingFlags = {
   ...limitFlags,
 };
 
-/** The metadata of a secret, and the defaults of a whole mount. */
+/** Commands for the metadata of a secret, and for the defaults of a whole mount. */
 export const kvMetadataCommands: CommandTable = {
   'kv metadata': { about: "a secret's versions, limits and custom metadata" },
   'kv metadata get': {
@@ -159,7 +159,7 @@ function settingsInForce(answer: ResponseOf<'kv.getMetadata'>): Payload {
   );
 }
 
-/** A version that will be deleted later is not deleted yet, so that date has its own column. */
+/** Formats a secret's versions. A deletion time in the future has its own column, because that version still exists. */
 function versionTable(versions: readonly messages.KvVersion[], nowMs: number): string {
   const isDue = ({ deletedAtMs }: messages.KvVersion) => deletedAtMs > nowMs;
   const hasDue = versions.some(isDue);

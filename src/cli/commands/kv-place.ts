@@ -13,7 +13,7 @@ export function placeOf({ options }: Cli, path: string): SecretPath {
   return secretPath(path, options.text('mount'));
 }
 
-/** The same as a request by its path, which differs if the mount keeps no versions. */
+/** Returns the HTTP request that reads a secret. Its path depends on whether the mount keeps versions. */
 export async function pathOfVersion(cli: Cli, typed: string): Promise<PathRequest> {
   const place = placeOf(cli, typed);
   const whole = `${place.mount}/${place.path}`;

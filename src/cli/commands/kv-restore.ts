@@ -67,7 +67,7 @@ async function restore(cli: Cli, path: string): Promise<number> {
   return print(cli, await pass(cli, path, true));
 }
 
-/** Reads the snapshot once. */
+/** Sends the snapshot to the cluster once, to preview the secrets in it or to restore them. */
 async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
   const { io, options } = cli;
   const { namespace, ...target } = resolveTarget(io, options);

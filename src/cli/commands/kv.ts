@@ -165,7 +165,7 @@ async function readAndWrite(cli: Cli, place: SecretPath, changes: JsonObject): P
   if (present === undefined) {
     throw new StrongroomError('kv.not-found', 'Cannot patch the secret: its version is deleted');
   }
-  // Null in the change removes a key. Null in the stored secret is a value like any other.
+  // Null in the patch removes a key. Null in the stored secret is a value like any other.
   const stored = Object.entries({ ...present, ...changes }).filter(
     ([key]) => !Object.hasOwn(changes, key) || changes[key] !== null,
   );
@@ -281,7 +281,7 @@ function printField(cli: Cli, answer: ResponseOf<'kv.get'>, field: string): void
     cli.print({ document: value, table: () => '' });
     return;
   }
-  // Any text for null could be mistaken for the secret.
+  // A null value is an error, because any text for it could be mistaken for the secret.
   if (value === null) {
     throw new StrongroomError(
       'cli.no-such-field',

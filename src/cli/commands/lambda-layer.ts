@@ -18,11 +18,11 @@ export const lambdaLayerCommands: CommandTable = {
   },
 };
 
-/** Lambda starts every file in this folder. */
+/** The script that starts the extension. Lambda runs every file in the folder `extensions`. */
 const LAUNCHER = 'extensions/strongroom';
 const FOLDER = 'strongroom';
 
-/** The options of the function's own Node aren't for the extension, and may load much more. */
+/** The launcher clears `NODE_OPTIONS`, because they are meant for the function and may load much more code. */
 const SCRIPT = `#!/bin/sh
 unset NODE_OPTIONS
 folder="\${0%/*}/../${FOLDER}"

@@ -24,7 +24,7 @@ import { safeForTerminal } from '../output/table.ts';
 import { durationText } from '../output/times.ts';
 
 const LOOK_MS = 200;
-/** Namespaces that are searched at the same time. */
+/** The number of namespaces that are searched in parallel. */
 const AT_ONCE = 8;
 
 export const leakedCommand: CommandTable = {
@@ -56,7 +56,7 @@ const accountEngines = {
   database: {
     ofAccounts: ['static-creds', 'static-roles', 'rotate-role'],
     ofLogins: 'roles',
-    // The vault knows which program has which password.
+    // The path under which the vault tracks which program has which password.
     drift: 'static-creds',
   },
   directory: {
@@ -88,7 +88,7 @@ async function leaked(cli: Cli, what?: string, ...data: string[]): Promise<numbe
   }
   if (cli.format === 'table') cli.io.err(`${done}.\n`);
   const seen = await followed(remedy.cli ?? cli, remedy.read, beganMs).catch((error: unknown) => {
-    // The change was made, and nobody should repeat it because of this failure.
+    // A missing right is ignored here, because the secret has been changed and nobody should repeat that.
     if (hasCode(error, 'auth.permission-denied')) return undefined;
     throw error;
   });
@@ -137,7 +137,7 @@ export async function remedyOf(
     }
     return { done: `Nothing had to change: ${stored.path} has another value by now` };
   }
-  // A token in the arguments is visible to other users, but it is revoked now.
+  // A token in the arguments is accepted although other users can see it, because it is revoked at once.
   if (isOurToken(what)) return await revokeToken(cli, what);
   const path = what.replace(/^\/+|\/+$/g, '');
   if (!path.includes('/')) return await remedyOfName(cli, path);
@@ -189,8 +189,8 @@ async function changeSecret(
 }
 
 /**
- * Returns the current version. A mistyped path fails, because the user has to know that nothing was changed. Without
- * the right to read metadata, the secret is changed without this check.
+ * Returns the current version of a leaked secret. A mistyped path fails, because the user has to know that nothing was
+ * changed. Without the right to read metadata, the secret is changed without this check.
  *
  * @throws StrongroomError `kv.not-found`
  */
@@ -239,7 +239,7 @@ async function rotateRole({ cli, type, mount, path }: Account): Promise<Remedy> 
   const sinceMs = cli.io.nowMs();
   const { drift } = accountEngines[type];
   const read = drift === undefined ? undefined : `${mount}/${drift}/${path}`;
-  // The vault notices the new password by itself.
+  // Only the leak is reported, because the vault notices the new password by itself.
   if (read !== undefined) await reportLeak(cli, { path: read });
   await cli.call(`${type}.rotateRole` as const, { mount, name: path, endsFormer: true });
   const done = 'Changed the password';
@@ -257,7 +257,7 @@ async function revokeLeases(cli: Cli, path: string): Promise<Remedy> {
     if (!hasCode(error, 'lease.not-found')) throw error;
     const answer = await cli.call('lease.revokePrefix', { prefix: path });
     const [nothing] = answer.warnings;
-    // If the path was mistyped, the user has to know that the leaked secret still works.
+    // Revoking nothing is an error, because after a mistyped path the leaked secret still works.
     if (nothing !== undefined) throw new StrongroomError('cli.usage', nothing);
     await reportLeak(cli, { path, sinceMs, ended: true });
     return { done: `Revoked all that was given below ${safeForTerminal(path)}` };
@@ -300,7 +300,7 @@ function placeOf({ cli, mount, path }: Account): string {
   return `${mount}/${path}${namespace === '' ? '' : ` (--namespace ${namespace})`}`;
 }
 
-/** This namespace, and all below it in which the caller has any rights. */
+/** Returns this namespace, and all below it in which the caller has any rights. */
 async function namespacesBelow(cli: Cli): Promise<readonly Cli[]> {
   const found = [cli];
   // The loop also visits the namespaces that it adds.
@@ -311,7 +311,7 @@ async function namespacesBelow(cli: Cli): Promise<readonly Cli[]> {
   return found;
 }
 
-/** Calls `ask` in each namespace. Inner namespaces that the caller may not read are skipped. */
+/** Runs a request in each namespace. Inner namespaces that the caller may not read are skipped. */
 async function inEach<T>(
   [own, ...inner]: readonly Cli[],
   ask: (cli: Cli) => Promise<readonly T[]>,
@@ -335,7 +335,7 @@ async function inEach<T>(
   }
 }
 
-/** Returns all matches, because several servers may have an account of the same name. */
+/** Returns all accounts with a user name, because several servers may have an account of the same name. */
 async function accountsOf(cli: Cli, username: string): Promise<readonly Account[]> {
   const found: Account[] = [];
   const { secrets } = await cli.call('namespace.reachableMounts', {});

@@ -114,7 +114,7 @@ async function sweep(cli: Cli, given = ''): Promise<void> {
   const remove = cli.options.flag('remove');
   const body = JSON.stringify({ name: whole.slice(mount.length + 1), remove });
   const request = { method: 'PUT', path: `${mount}/sweep`, body } as const;
-  // Engines have their own operations for this, with the same fields, so the request goes by its path.
+  // Each engine has its own sweep operation with the same fields, so the request goes by its HTTP path.
   const answer = (await sendPathRequest<Input<ResponseOf<'database.sweep'>>>(cli, request)) ?? {};
   const rows = (answer.data?.servers ?? []).flatMap(({ name = '', why, unknown, gone, more }) => [
     ...(why ? [[name, '', `not compared: ${why}`]] : []),
@@ -133,8 +133,8 @@ async function sweep(cli: Cli, given = ''): Promise<void> {
 }
 
 /**
- * Thousands of leases may wait for one server, so it gets one row with their number. Other leases are listed one by
- * one.
+ * Prints the leases that can't be revoked. Those that wait for the same server share a row, because there may be
+ * thousands.
  */
 function printStuck(cli: Cli, answer: ResponseOf<'lease.listStuck'>): void {
   const { servers, leases } = answer;

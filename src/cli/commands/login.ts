@@ -44,7 +44,7 @@ async function login(cli: Cli, ...given: string[]): Promise<void> {
           path: options.text('path') ?? method,
           given,
         });
-  // Written as a new file, because a previous one may be readable by others.
+  // The token is written to a new file, because a previous one may be readable by others.
   const to = { ...destinationOf(file), before: undefined };
   await writeTo(io, to, [utf8Bytes(`${token}\n`)]);
   cli.printDone(`Logged in; the token is kept in ${file}`, answer);
@@ -67,7 +67,7 @@ async function checked(
   return { token, answer };
 }
 
-/** Uses this token instead of the token file, which may be invalid and is about to be replaced. */
+/** Returns the target of a login, ignoring the token file, which may be invalid and is about to be replaced. */
 function asNobody(io: CliIo, { options }: Cli, token: string): Target {
   return resolveTarget({ ...io, env: { ...io.env, STRONGROOM_TOKEN: token } }, options);
 }

@@ -130,7 +130,7 @@ export const mountCommands: CommandTable = {
   },
 };
 
-/** Accepts the names that Vault uses for engines. */
+/** Translates Vault's names for the KV engines to ours. */
 function engineOf(given: string, version: string | undefined): string {
   if (given === 'kv-v1' || (given === 'kv' && version === '1')) return 'kv1';
   return given === 'kv-v2' ? 'kv' : given;

@@ -17,7 +17,10 @@ const writing = {
   flags: { ...fieldFlag, ...wrapFlag },
 };
 
-/** Requests by path, so that every function of the cluster can be used from the command line. */
+/**
+ * Commands that send a request to any HTTP path, so that every function of the cluster can be used from the command
+ * line.
+ */
 export const pathCommands: CommandTable = {
   read: {
     about: 'read a path',

@@ -81,11 +81,12 @@ async function sign(cli: Cli, by: string, file: string): Promise<void> {
 }
 
 function certificateRequest(cli: Cli, by: string) {
-  // Checks the path before the request, so that no certificate is issued in vain.
+  // Checks the output file before the request, so that no certificate is issued in vain.
   const out = cli.options.text('out');
   if (out !== undefined) destinationOf(out);
   const ttlMs = cli.options.number('ttl') ?? 0;
-  // A program that trusts only the previous root rejects a chain in which the new one follows the certificate.
+  // Roots are left out of the chain, because a program that trusts only the previous root would reject the new one
+  // there.
   return { mount: mountOf(cli), role: by, ttlMs, removeRootsFromChain: true };
 }
 
@@ -98,7 +99,7 @@ async function deliver(cli: Cli, answer: ResponseOf<'pki.issue'>): Promise<void>
   const out = cli.options.text('out');
   if (out === undefined) {
     cli.print({ document: answer, table: () => pem });
-    // To standard error, so that redirected output has only the certificate.
+    // The note goes to standard error, so that redirected output has only the certificate.
     if (cli.format === 'table') cli.io.err(`Issued ${ends}\n`);
   } else {
     await writeTo(cli.io, destinationOf(out), [utf8Bytes(pem)]);
@@ -118,7 +119,7 @@ async function listEnding(cli: Cli): Promise<void> {
     all.push(...issuers);
     for (let after = ''; ; ) {
       const { certificates, next } = await cli.call('pki.listEnding', { mount, withinMs, after });
-      // Certificates of authorities that were issued here are in this list, too.
+      // Certificates of the mount's own authorities are left out here, because they are listed separately.
       const others = certificates.filter(({ serial }) =>
         issuers.every((one) => one.serial !== serial),
       );
@@ -147,7 +148,7 @@ function table(all: readonly Ending[]): string {
   return renderTable(['For', 'Ends in', 'Asked for by', 'Role', 'Mount', 'Serial'], rows);
 }
 
-/** Lists authorities, because all certificates of an authority end with it. */
+/** Lists the authorities that expire soon, because all their certificates expire with them. */
 async function endingIssuers(cli: Cli, mount: string, untilMs: number): Promise<readonly Ending[]> {
   const { issuers } = await cli.call('pki.listIssuers', { mount });
   return issuers

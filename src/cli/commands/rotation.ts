@@ -12,7 +12,10 @@ const rotatingArg = {
   '<path>': 'MOUNT/PATH of a secret, or a static role such as database/static-roles/app',
 };
 
-/** Secrets and passwords that change on a schedule. The schedule of a secret is written to `MOUNT/rotation/PATH`. */
+/**
+ * Commands for secrets and passwords that change on a schedule. The schedule of a secret is written to
+ * `MOUNT/rotation/PATH`.
+ */
 export const rotationCommands: CommandTable = {
   rotation: { about: 'secrets that change on a schedule' },
   'rotation list': {
@@ -77,7 +80,7 @@ const roleEngines = { database: 'static-roles', directory: 'static-role' } as co
 type RoleEngine = keyof typeof roleEngines;
 const ROLE = /^(.+)\/static-roles?\/([^/]+)$/;
 
-/** Undefined for a secret, which may have such a path, too. */
+/** Returns the static role that a path names. Undefined for a KV secret, which may have such a path, too. */
 async function roleAt(cli: Cli, typed: string) {
   const [, mount, name] = ROLE.exec(typed.replace(/^\/+|\/+$/g, '')) ?? [];
   if (mount === undefined || name === undefined || cli.options.has('mount')) return undefined;
@@ -138,7 +141,7 @@ async function rolesOf(cli: Cli, engine: RoleEngine, mount: string): Promise<Lis
 
 function printState(cli: Cli, answer: RotationState): void {
   const { waitsFor, why, remedy } = answer;
-  // Only secrets report these two.
+  // Only KV secrets report `formerUntilMs` and `failures`. Static roles don't.
   const { formerUntilMs, failures = 0 }: Partial<ResponseOf<'kv.getRotationState'>> = answer;
   cli.printAnswer(answer, {
     state: answer.phase,

@@ -1,7 +1,7 @@
 import type { CommandTable } from '../command-table.ts';
 import { collectList } from '../input/key-values.ts';
 
-/** A path can contain a comma. */
+/** Collects a repeated flag without splitting it at commas, because a path can contain one. */
 const collectPaths = (path: string, before: readonly string[] = []) => [...before, path];
 
 export const runCommand: CommandTable = {

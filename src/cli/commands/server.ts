@@ -35,7 +35,7 @@ export function serverCommand(io: CliIo): Command {
     });
 }
 
-/** @param added settings in addition to those of every development server. */
+/** Runs a development server. @param added settings in addition to the usual ones. */
 export async function runDevServer(
   io: CliIo,
   flags: DevFlags,
@@ -52,7 +52,7 @@ interface Purpose {
   readonly firstRootToken?: string | undefined;
   /** Prefix of the temporary folders of such servers, if they store nothing permanently. */
   readonly foldersBegin?: string;
-  /** Called before clients can connect, with an address that only this function knows. */
+  /** Prepares the vault before clients can connect, through a temporary address that only this callback learns. */
   readonly setUp?: (address: string) => Promise<void>;
   /** Called when the node serves requests. */
   greet(): Promise<void>;
@@ -70,7 +70,7 @@ export async function runServer(
   purpose?: Purpose,
 ): Promise<number> {
   const stopSignal = io.signal;
-  // Imported here, so that every other command starts without loading a whole node.
+  // The server's code is imported here, so that every other command starts without loading a whole node.
   const {
     beginsAgain,
     RetainedRoot,
@@ -90,7 +90,7 @@ export async function runServer(
     destination: config.log.file ?? 'stdout',
   });
   using _survival = surviveLostConnections(log);
-  // Nothing else keeps the process alive while it waits to join.
+  // This timer keeps the process alive while the node waits to join, because nothing else does.
   const alive = setInterval(() => {}, 2 ** 30);
   const stopping = new Promise<'told'>((resolve) => {
     const stop = () => {
@@ -99,7 +99,7 @@ export async function runServer(
       setTimeout(() => process.exit(FAILED), STOP_MS_MAX).unref();
     };
     stopSignal.addEventListener('abort', stop, { once: true });
-    // The signal may have fired while the node was still being loaded.
+    // The stop signal may have fired while the node was still being loaded.
     if (stopSignal.aborted) stop();
   });
   using kept = new RetainedRoot(systemClock);
@@ -118,7 +118,8 @@ export async function runServer(
         setUp: purpose?.setUp,
       });
       await purpose?.greet();
-      // Only now, because V8 rejects cached code that was compiled with another setting.
+      // The heap setting changes only after all code is loaded, because V8 rejects cached code that was compiled with
+      // another.
       letHeapGrow();
       const ended = await Promise.race([stopping, node.stopped]);
       if (ended === 'told') {
@@ -128,7 +129,7 @@ export async function runServer(
       if (ended.because instanceof KindChange)
         log.info({ kind: ended.because.kind }, 'Restarting the node, because its kind was changed');
       else log.error({ error: describe(ended.because) }, 'The node has stopped by itself');
-      // Recorded first, because a crash from here on must not restore the old state.
+      // The restart with empty state is recorded first, because a crash from here on must not restore the old state.
       const anew = await beginsAgain(config.dataDir, ended.because, systemClock);
       await node.stop(anew ? 'begin-again' : undefined);
       if (!anew) return exitCodeOf(ended.because);

@@ -36,7 +36,7 @@ async function sign(cli: Cli, role: string, file: string): Promise<void> {
   const { options } = cli;
   const publicKey = readTextFile(file === '-' ? '/dev/stdin' : file);
   const out = options.text('out') ?? (file === '-' ? '-' : certificateOf(file));
-  // Checks the path before the request, so that nothing is signed in vain.
+  // Checks the output file before the request, so that nothing is signed in vain.
   const to = destinationOf(out);
   const answer = await cli.call('ssh.sign', {
     mount: bare(options.text('mount') ?? 'ssh'),
@@ -51,7 +51,7 @@ async function sign(cli: Cli, role: string, file: string): Promise<void> {
   cli.warn(answer);
 }
 
-/** "id_ed25519-cert.pub" for "id_ed25519.pub". */
+/** Returns the file name of a public key's certificate, such as "id_ed25519-cert.pub" for "id_ed25519.pub". */
 function certificateOf(file: string): string {
   return `${file.replace(/\.pub$/, '')}-cert.pub`;
 }

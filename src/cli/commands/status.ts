@@ -22,8 +22,8 @@ async function status(cli: Cli): Promise<number> {
 const BACKUPS_MS = 5_000;
 
 /**
- * Undefined if no node makes backups, if the caller may not read their state, or if the cluster's release has no
- * backups.
+ * Returns the state of the backups. Undefined if no node makes backups, if the caller may not read their state, or if
+ * the cluster's release has no backups.
  */
 async function backupsOf(cli: Cli): Promise<ResponseOf<'cluster.backups'> | undefined> {
   const client = await cli.client();

@@ -169,7 +169,7 @@ async function revoke(cli: Cli, which?: string): Promise<void> {
   cli.printDone('Revoked', await end(cli, named, leavesOrphans));
 }
 
-/** @param named absent: the caller's own token. */
+/** Revokes a token. @param named the token; without it, the caller's own. */
 async function end(
   cli: Cli,
   named: NamedToken | undefined,

@@ -171,7 +171,7 @@ function printKey(cli: Cli, answer: ResponseOf<'transit.getKey'>): void {
   cli.warn(answer);
 }
 
-/** Writes the exact bytes, because the plaintext may be a file. */
+/** Decrypts a message and writes its exact bytes, because the plaintext may be a file. */
 async function decrypt(cli: Cli, name = '', given?: string): Promise<void> {
   const ciphertext = (given ?? (await cli.io.readStdin())).trim();
   const answer = await cli.call('transit.decrypt', { ...sealedBy(cli, name), ciphertext });
@@ -193,7 +193,7 @@ async function importKey(cli: Cli, name = '', from = ''): Promise<void> {
   if (bytes === undefined)
     throw new StrongroomError('cli.usage', 'Cannot import the key: it is not in base 64');
   const where = { mount: cli.options.text('mount') };
-  // The key may have to be created first, which takes a while.
+  // The engine's wrapping key may have to be created first, so the call gets a longer timeout.
   const { publicKey } = await cli.makeKeys('transit.getWrappingKey', where);
   const ciphertext = wrappedKey(String(publicKey), bytes);
   bytes.fill(0);

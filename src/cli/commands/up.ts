@@ -4,7 +4,8 @@ import type { UpFlags } from '../up/up.ts';
 
 const DATA = '.strongroom';
 
-// Loaded on demand, because only a local cluster needs the client, a node's configuration and HSMs.
+// The code for `up` is loaded on demand, because only a local cluster needs the client, a node's configuration and
+// HSMs.
 const loadCluster = () => import('../up/up.ts');
 
 /** `strongroom up`: starts a cluster on this machine, with one process for each node. */
@@ -12,7 +13,7 @@ export function upCommand(io: CliIo): Command {
   return (
     new Command('up')
       .description('start a local cluster and show its state until Ctrl-C')
-      // Without defaults, because missing options are taken from an existing cluster.
+      // These options have no defaults, because missing ones are taken from an existing cluster.
       .option('--voters <count>', 'number of voters (3)', count(1, 9))
       .option(
         '--replica <region=count...>',
@@ -40,7 +41,7 @@ export function upCommand(io: CliIo): Command {
       )
       .option('--tick-ms <ms>', "Raft's unit of time", count(5, 5000))
       .action(async (_own: unknown, command: Command) => {
-        // Includes the global options, because the program reads a flag that is both before this command does.
+        // The global options are included, because commander gives a flag that both levels have to the program.
         const { up } = await loadCluster();
         await up(io, command.optsWithGlobals<UpFlags>());
       })

@@ -1,7 +1,9 @@
 import { Command } from 'commander';
 import { StrongroomError } from '../../lib/index.ts';
 
-/** Only lists the command in the help. It has other flags than the rest, so it runs before those are parsed. */
+/**
+ * Lists `strongroom vault` in the help. The command itself runs before commander, because it parses flags differently.
+ */
 export function vaultCommand(): Command {
   return new Command('vault')
     .description("a drop-in replacement for Vault's command line, for scripts")

@@ -5,7 +5,7 @@ import type { CallOperation } from '../../wire/index.ts';
 interface Wanted {
   readonly mount: string;
   readonly name: string;
-  /** Undefined: the password of another connection to this server with the same account. */
+  /** The account's password. If undefined, that of another connection to this server with the same account is used. */
   readonly password: string | undefined;
   readonly place: DatabasePlace;
   /** Whether others use the account, too, so that its password must not change. */

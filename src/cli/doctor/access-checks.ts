@@ -5,7 +5,7 @@ import { timeText } from '../output/times.ts';
 import type { Check, Trouble } from './check.ts';
 import type { Facts } from './facts.ts';
 
-/** How many problems are named. The others are counted. */
+/** Maximum number of problems that a check lists by name. The others are only counted. */
 const NAMED_MAX = 5;
 const PAGES_MAX = 100;
 const OLD_MS = 90 * 86_400_000;
@@ -158,7 +158,7 @@ async function secrets(
 async function secretsSeen(facts: Facts): Promise<readonly messages.InventorySecret[]> {
   const { secrets: seen } = await facts.ask('inventory.list', all);
   if (seen.length > 0) return seen;
-  // A root token can list everything, so there are no secrets yet.
+  // If a root token sees no secrets, there are none yet, because it can list everything.
   const { policies } = await facts.ask('token.lookupSelf', {});
   if (policies.includes('root')) return seen;
   throw unseen('There are no secrets, or none that this token may list');

@@ -2,7 +2,7 @@ import { StrongroomError } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 
 const ASK_MS = 10_000;
-/** One alert from each file of rules. */
+/** One alert from each file of Prometheus rules, to check that all files are loaded. */
 const WANTED = ['StrongroomNoLeader', 'StrongroomUnavailable', 'StrongroomDiskFillsUp'];
 
 export const alertCheck: Check = {

@@ -7,24 +7,25 @@ export type Day = (typeof days)[number];
 export interface Trouble {
   /** The problem, as a sentence without a full stop. */
   readonly found: string;
-  /** A command that solves it, or an instruction. */
+  /** A command or an instruction that solves the problem. */
   readonly mend: string;
 }
 
 /** One check of the cluster. */
 export interface Check {
-  /** Programs rely on this id, so never rename it. */
+  /** The check's id. Programs rely on it, so never rename it. */
   readonly id: string;
   readonly fromDay: Day;
-  /** Whether only the root namespace can run it. */
+  /** Whether the check can run only in the root namespace. */
   readonly isOfCluster?: true;
-  /** The state if there is no problem. */
+  /** The sentence that is printed if the check finds no problem. */
   readonly about: string;
-  /** The consequence of a problem. */
+  /** Why a problem that this check finds matters. */
   readonly why: string;
   /**
-   * @returns the problems, or "skipped" if the user did not request the check. @throws StrongroomError if the state
-   *   is unknown.
+   * Runs the check.
+   * @returns the problems, or "skipped" if the user did not request the check.
+   * @throws StrongroomError if the state is unknown.
    */
   look(facts: Facts): Promise<readonly Trouble[] | 'skipped'>;
 }

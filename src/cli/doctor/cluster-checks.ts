@@ -6,20 +6,20 @@ import type { Facts, OfNode } from './facts.ts';
 
 const DAY_MS = 86_400_000;
 const VOTERS_MIN = 3;
-/** Tokens, leases and certificates expire by the clock. */
+/** The largest acceptable difference between clocks, which decide when tokens, leases and certificates expire. */
 const CLOCKS_APART_MS = 1_000;
-/** Short of the normal minimum, because a node renews its certificate after 60 of 90 days. */
+/** A node's certificate with less time left is reported. Normally it is renewed with 30 days left. */
 const CERTIFICATE_LEFT_MS = 20 * DAY_MS;
 /** The oldest release line of Node.js that still gets security fixes. */
 const NODE_RELEASE_MIN = 24;
-/** A target that is this many records behind probably receives nothing. */
+/** An audit target that is this many records behind probably receives nothing. */
 const BEHIND_MAX = 10_000;
-/** A cluster makes fewer changes than this by itself after its first backup. */
+/** A new cluster makes fewer changes than this by itself, so more mean that users have stored something. */
 const CHANGES_OF_START = 100;
 
 const ADD_HSM =
   'name a pkcs11 slot in the configuration of each node (SIGHUP reloads it), then: strongroom operator slot add ITS-NAME --kind pkcs11';
-/** A configuration of Vault has the profile if it only listens on this machine and does not say otherwise. */
+/** The advice for the `dev` profile, which a Vault configuration gets by default if it only listens on this machine. */
 const STRICT =
   'remove "profile" from its configuration, or in one for Vault, set disable_unauthed_rekey_endpoints = true in the listener';
 const BY_ITSELF = 'see to what the reason says. The nodes notice by themselves: strongroom status';
@@ -96,7 +96,7 @@ export const clusterChecks: readonly Check[] = [
     why: 'Otherwise nobody can read a secret after a power cut until people have unsealed the nodes',
     async look(facts) {
       const { nodes } = await sealOf(facts);
-      // Another check reports unreachable nodes.
+      // Unreachable nodes are skipped, because another check reports them.
       return nodes
         .filter(({ restartReady, state }) => restartReady !== true && state !== 'unreachable')
         .map(({ node, reason }) => ({
@@ -208,7 +208,7 @@ export const clusterChecks: readonly Check[] = [
     async look(facts) {
       const hosts = [...(await facts.ofEachNode('cluster.host'))];
       return hosts.flatMap(([name, { nodeRelease: release }]) => {
-        // Older nodes do not report it.
+        // Older nodes do not report their release of Node.js, and are skipped.
         if (release === '' || Number.parseInt(release, 10) >= NODE_RELEASE_MIN) return [];
         return [
           {
@@ -293,7 +293,7 @@ export const clusterChecks: readonly Check[] = [
   },
 ];
 
-/** The first backup of a new cluster is made before anything is stored, and would count as good until the next one. */
+/** Reports a cluster whose only backup was made before anything was stored. It would count as good otherwise. */
 function outgrown(backupRevision: number, revision: number) {
   const changes = revision - backupRevision;
   if (changes <= Math.max(backupRevision, CHANGES_OF_START)) return [];
@@ -301,7 +301,10 @@ function outgrown(backupRevision: number, revision: number) {
   return [{ found, mend: 'strongroom operator backup' }];
 }
 
-/** Everybody may read the state of the seal, but only some see its slots. Without them, the check must not pass. */
+/**
+ * Returns the seal's state with its slots. It fails if the caller may not see those, because the check must not pass
+ * then.
+ */
 async function sealOf(facts: Facts) {
   const status = await facts.ask('seal.status', {});
   if (status.slots.length > 0) return status;
@@ -312,7 +315,10 @@ function namesOf(nodes: readonly (readonly [name: string, ...unknown[]])[]): str
   return nodes.map(([name]) => safeForTerminal(name)).join(', ');
 }
 
-/** How far a clock is ahead of this machine's. It was read at some moment between the request and the response. */
+/**
+ * Returns the range by which a node's clock is ahead of this machine's. The clock was read at some moment between the
+ * request and the response.
+ */
 function aheadMs(host: OfNode<'cluster.host'>): { readonly least: number; readonly most: number } {
   const { takenAtMs, askedAtMs, answeredAtMs } = host;
   return { least: takenAtMs - answeredAtMs, most: takenAtMs - askedAtMs };

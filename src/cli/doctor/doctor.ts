@@ -17,7 +17,7 @@ interface Result extends Pick<Check, 'id' | 'fromDay' | 'about' | 'why'> {
 
 const MARKS = { ok: 'ok', trouble: 'TROUBLE', unknown: 'UNKNOWN', skipped: 'skipped' };
 
-/** Returns exit status 3 if there is a problem, or if a check could not run. */
+/** Runs the checks of `doctor`. Returns exit status 3 if there is a problem, or if a check could not run. */
 export async function doctor(cli: Cli): Promise<number> {
   const day = cli.options.number('day') ?? Number.POSITIVE_INFINITY;
   const facts = new Facts(cli, Date.now());
@@ -54,7 +54,7 @@ function mendOf(error: StrongroomError): string {
   if (hasCode(error, 'auth.permission-denied'))
     return 'use a token that may see it: strongroom doctor --show-policy';
   if (hasCode(error, 'client.unreachable')) return 'run it where every node can be reached';
-  // The address of Prometheus is the only value that comes from the arguments.
+  // A usage error can only concern the address of Prometheus, because no other value comes from the arguments.
   return hasCode(error, 'cli.usage')
     ? 'give --prometheus its address, such as http://prometheus:9090'
     : 'strongroom status';

@@ -6,7 +6,7 @@ import type { CallOptions } from '../io.ts';
 /** The response that `--show-policy` assumes, so that the other requests are made, too. */
 const assumed = { members: [{}] };
 
-/** The response of one node, which was created between these two times. */
+/** The response of one node, with the times between which it was created. */
 export type OfNode<Name extends string> = ResponseOf<Name> & {
   readonly askedAtMs: number;
   readonly answeredAtMs: number;

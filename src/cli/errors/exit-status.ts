@@ -7,7 +7,10 @@ export const exitStatus = {
   local: 1,
   /** The cluster refused or failed. For `status`: the node is sealed. */
   server: 2,
-  /** The check failed: `audit verify`, `ceremony verify`, `policy test`, `policy fmt --check`, `scan`, `doctor`. */
+  /**
+   * The command ran, but its check failed: `audit verify`, `ceremony verify`, `policy test`, `policy fmt --check`,
+   * `scan`, `doctor`.
+   */
   failedCheck: 3,
   /** No node could be reached in time. */
   unreachable: 4,

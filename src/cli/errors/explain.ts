@@ -27,7 +27,7 @@ function factsOf(error: unknown) {
   return { code: undefined, message, next: undefined };
 }
 
-/** Without the next step, which has its own field. */
+/** Returns an error's details without the next step, which is printed in its own field. */
 function detailsOf(error: StrongroomError) {
   const { next: _, ...details } = error.details;
   return Object.keys(details).length > 0 ? { details } : {};

@@ -21,7 +21,7 @@ export function unwritable(path: string, cause: unknown): StrongroomError {
   return trouble('cli.file-unwritable', `Cannot write ${path}`, cause);
 }
 
-/** An error that is already explained is returned unchanged. */
+/** Explains a file error. One that is already a `StrongroomError` is returned unchanged. */
 function trouble(
   code: 'cli.file-unreadable' | 'cli.file-unwritable',
   what: string,

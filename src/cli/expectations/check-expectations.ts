@@ -17,7 +17,7 @@ export interface Miss {
 
 export interface Checked {
   readonly misses: readonly Miss[];
-  /** Expectations that are met by any policy, because no request uses such a path. Each with the reason. */
+  /** Explanations of the expectations that any policy meets, because no request uses their path. */
   readonly pointless: readonly string[];
 }
 
@@ -78,7 +78,7 @@ async function questionsOf(expectation: Expectation): Promise<readonly Question[
   const policyRuleFor = await policyRules();
   const bare = on.replace(/^\//, '');
   const [mount = '', ...inside] = bare.split('/');
-  // The path may be written as in policies, so that capabilities and operations can use the same one.
+  // A KV path may contain "data/" or "metadata/" as in policies, so that capabilities and operations can share it.
   if (what.startsWith('kv.') && /^(?:meta)?data$/.test(inside[0] ?? '')) inside.shift();
   const place = { mount, path: inside.join('/') };
   const rule = policyRuleFor(what, { ...place, name: bare, ...expectation.with });

@@ -117,7 +117,7 @@ function expectationsOf(given: unknown, file: string, line: number): readonly Ex
   ]);
 }
 
-/** Returns the text itself, or reads it from a file relative to this one. */
+/** Returns a policy that is written inline, or reads it from a file relative to the file of expectations. */
 function policyText(file: string, said: string): string {
   const isText = said.includes('{');
   return isText ? said : readTextFile(resolve(dirname(resolve(file)), said));
@@ -127,7 +127,7 @@ function bare(mount: string): string {
   return mount.replace(/^\/|\/$/g, '');
 }
 
-/** Reports an unknown word first, because it explains more than the missing one. */
+/** Explains an invalid expectation. An unknown key is reported first, because it is often a misspelled missing one. */
 function faultOf(error: z.ZodError, given: unknown, known: readonly string[]): string {
   const unknown = error.issues.find(({ code }) => code === 'unrecognized_keys');
   if (unknown?.code === 'unrecognized_keys') {

@@ -21,7 +21,7 @@ export async function runExpectations(cli: Cli, files: readonly string[]): Promi
     const policyOf = (name: string) => {
       const text = policies.get(name);
       if (text !== undefined) return text;
-      // Every cluster has these policies, although nobody has written them.
+      // `default` and `root` need no file, because every cluster has them.
       if (name === 'default' || name === 'root') return '';
       throw new StrongroomError(
         'cli.usage',
@@ -51,7 +51,7 @@ export async function runExpectations(cli: Cli, files: readonly string[]): Promi
   return misses.length + pointless.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
 }
 
-/** Guesses where secrets with versions are, from the paths in the policies. */
+/** Guesses where KV engines are mounted, from the paths in the policies. */
 function likelyMounts(policies: readonly string[]): ReadonlyMap<string, string> {
   const mounts = new Map([['secret', 'kv']]);
   for (const text of policies)
@@ -60,7 +60,7 @@ function likelyMounts(policies: readonly string[]): ReadonlyMap<string, string> 
   return mounts;
 }
 
-/** Undefined if the caller may read policies but not the list of mounts. */
+/** Returns the cluster's mounts. Undefined if the caller may read policies but not the list of mounts. */
 async function liveMounts(cli: Cli): Promise<ReadonlyMap<string, string> | undefined> {
   try {
     const { mounts } = await cli.call('namespace.listMounts', {});

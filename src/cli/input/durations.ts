@@ -26,7 +26,7 @@ export function parseCount(text: string): number {
   return Number(text);
 }
 
-/** `1,2,5` or a repeated flag. @throws StrongroomError `cli.usage` */
+/** Parses version numbers, as `1,2,5` or from a repeated flag. @throws StrongroomError `cli.usage` */
 export function parseVersions(text: string, before: readonly number[] = []): number[] {
   return [...before, ...text.split(',').map((one) => parseCount(one.trim()))];
 }

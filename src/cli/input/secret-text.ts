@@ -58,7 +58,7 @@ export async function readTyped(
   return (await io.askHidden(question)) ?? (await io.readStdin());
 }
 
-/** Variables are allowed, because only this user can see them, while everybody can see the arguments. */
+/** Reads a secret from an environment variable, which unlike the arguments is hidden from other users. */
 function variable(io: CliIo, name: string, what: string): string {
   const value = io.env[name] ?? '';
   if (value !== '') return value;

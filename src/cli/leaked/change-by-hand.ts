@@ -11,8 +11,8 @@ import type { Remedy } from './remedy.ts';
 import { reportLeak } from './report-leak.ts';
 
 /**
- * Replaces a secret without versions. No schedule changes it, and the vault cannot tell when it was replaced, so the
- * person who does it reports that.
+ * Replaces a leaked secret without versions, and reports that itself, because the vault can't see when such a secret
+ * changed.
  */
 export async function changePlainSecret(
   cli: Cli,

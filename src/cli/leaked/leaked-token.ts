@@ -6,7 +6,7 @@ import { timeText } from '../output/times.ts';
 import type { Remedy } from './remedy.ts';
 import { reportLeak } from './report-leak.ts';
 
-/** How many addresses are named. */
+/** Maximum number of client addresses that are listed for a leaked token. */
 const NAMED_MAX = 5;
 
 export function isOurToken(text: string): boolean {
@@ -44,10 +44,7 @@ function usesIn(records: readonly messages.AuditFound[], accessor: string): read
   return [`Requests came from ${named.join(', ')}${others}.`, more];
 }
 
-/**
- * Returns undefined if the request is refused, because the result is only extra information. The token is revoked in
- * any case.
- */
+/** Runs a request for extra information about a revoked token, and returns undefined if it is refused. */
 async function unlessRefused<T>(ask: () => Promise<T>): Promise<T | undefined> {
   try {
     return await ask();

@@ -8,6 +8,6 @@ export interface Remedy {
   /** The users of the leaked secret, and their addresses. */
   readonly uses?: string;
   readonly read?: string;
-  /** Makes calls in the namespace of `read`, if it is another one. */
+  /** The context for calls about the new secret, if that is in another namespace. */
   readonly cli?: Cli;
 }

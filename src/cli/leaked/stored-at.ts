@@ -26,7 +26,7 @@ export async function storedAt(cli: Cli, value: string): Promise<Stored | undefi
     const [path = named[0]?.path, ...alsoAt] = used;
     return path === undefined ? undefined : { path, inUse: used.length > 0, alsoAt };
   } catch (error) {
-    // The value may still be a token.
+    // A failed search is ignored, because the leaked value may still be a token.
     if (error instanceof StrongroomError) return undefined;
     throw error;
   }

@@ -35,7 +35,7 @@ export class AgentAccesses implements AsyncDisposable {
     this.#granted.add(await this.#open(token));
   }
 
-  /** Each service is listed once. The own login comes first. */
+  /** Lists the services that the agent may use, each once. Those of its own login come first. */
   async services(): Promise<readonly UsableService[]> {
     const found = new Map<string, UsableService>();
     for (const one of [this.#own, ...this.#granted])
@@ -44,7 +44,7 @@ export class AgentAccesses implements AsyncDisposable {
     return [...found.values()];
   }
 
-  /** The broker for a request. If no service matches, that of the own login explains the refusal. */
+  /** Returns the broker for a URL. If no service matches, the broker of the agent's own login explains the refusal. */
   async doorFor(url: URL): Promise<BrokerDoor> {
     const [origin, path] = [requestTarget(url.origin), canonicalPath(url.pathname)];
     if (this.#granted.size === 0 || origin === undefined || path === undefined)

@@ -14,7 +14,7 @@ If you lack a service, call how_to_get_access.`;
 
 const text = (description: string) => ({ type: 'string', description });
 
-/** The tools of an agent. None of them returns a credential. */
+/** Returns the MCP tools for an AI agent. None of them returns a credential. */
 export function brokerTools(accesses: AgentAccesses, call: CallOperation): readonly McpTool[] {
   return [
     {

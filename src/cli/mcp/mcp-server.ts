@@ -1,8 +1,8 @@
 import { Semaphore } from '../../lib/index.ts';
 
 /**
- * Revisions of the Model Context Protocol that this server speaks, the latest first. They differ in nothing that it
- * uses.
+ * Revisions of the Model Context Protocol that this server speaks, the latest first. The features that it uses are the
+ * same in all.
  */
 const REVISIONS = ['2025-11-25', '2025-06-18', '2025-03-26', '2024-11-05'] as const;
 const [PARSE_ERROR, INVALID_REQUEST, NO_SUCH_METHOD, INVALID_PARAMS] = [
@@ -10,17 +10,20 @@ const [PARSE_ERROR, INVALID_REQUEST, NO_SUCH_METHOD, INVALID_PARAMS] = [
 ] as const;
 const LINE_BYTES_MAX = 4 * 1024 * 1024;
 const CALLS_MAX = 16;
-/** Calls that still run when the input ends get this long, because a pipe ends at once. */
+/** Time that running tool calls get to finish after standard input has ended. */
 const GRACE_MS = 5_000;
 
 export interface McpTool {
   readonly name: string;
   readonly title: string;
   readonly description: string;
-  /** JSON Schema. */
+  /** The JSON Schema of the tool's arguments. */
   readonly inputSchema: object;
   readonly annotations?: { readonly readOnlyHint?: boolean; readonly openWorldHint?: boolean };
-  /** Returns texts for the model. An error becomes a result that says so, because the model can react to it. */
+  /**
+   * Runs the tool and returns texts for the model. An error becomes a result that says so, because the model can react
+   * to it.
+   */
   readonly call: (
     input: Readonly<Record<string, unknown>>,
     signal: AbortSignal,
@@ -74,7 +77,7 @@ export async function serveMcp(
       const result = await calls.use(stop.signal, () =>
         resultOf(options, method, params, stop.signal),
       );
-      // The protocol wants no answer to a cancelled request.
+      // MCP forbids a response to a cancelled request.
       if (!stop.signal.aborted) answer(id, { result });
     } catch (error) {
       const { message: text } = error as Error;
@@ -119,7 +122,7 @@ async function resultOf(
     case 'ping':
       return {};
     case 'tools/list':
-      // JSON leaves out functions.
+      // The tools can be returned whole, because JSON leaves out their functions.
       return { tools };
     case 'tools/call': {
       const tool = tools.find(({ name }) => name === params['name']);
@@ -148,7 +151,7 @@ function parsed(line: string): unknown {
   }
 }
 
-/** Yields undefined for a line that is too long. */
+/** Splits the input into lines, and yields undefined for one that is too long. */
 async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncGenerator<string | undefined> {
   let pieces: Uint8Array[] = [];
   let bytes = 0;

@@ -2,7 +2,7 @@ import { StrongroomError } from '../../lib/index.ts';
 import type { CallOperation } from '../../wire/index.ts';
 
 export interface RoleRequest {
-  /** Of the auth method `emergency`. */
+  /** The mount path of the auth method `emergency`. */
   readonly mount: string;
   readonly role: string;
   readonly reason: string;
@@ -11,7 +11,7 @@ export interface RoleRequest {
 export type RoleOutcome =
   | { readonly kind: 'waiting'; readonly id: string; readonly approvalsLeft: number }
   | { readonly kind: 'granted'; readonly token: string; readonly ttlMs: number }
-  /** It was refused, or has expired. */
+  /** The request for the role was refused, or has expired. */
   | { readonly kind: 'ended' };
 
 /** The open requests of an agent for roles that people have to approve. Their keys never leave this process. */
@@ -33,13 +33,14 @@ export class RequestedRoles {
       return { kind: 'waiting', id, approvalsLeft: approvals };
     }
     const { id } = open;
-    // A login before the approval would fail, and count towards a lock-out.
+    // The request's state is read first, because a login before the approval would fail, and count towards a lock-out.
     const found = await this.#call('emergency.get', { mount, id }).catch((error: unknown) => {
       if (error instanceof StrongroomError && error.traits.http === 404) return undefined;
       throw error;
     });
     if (found?.state === 'waiting') {
-      // Approvals of people who were disabled since are listed, but don't count.
+      // At least one approval is reported as missing, because those of people who were disabled since are listed but
+      // don't count.
       const approvalsLeft = Math.max(1, found.approvals - found.approved.length);
       return { kind: 'waiting', id, approvalsLeft };
     }

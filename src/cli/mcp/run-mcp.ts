@@ -15,7 +15,9 @@ import { brokerTools, INSTRUCTIONS } from './broker-tools.ts';
 import { serveMcp } from './mcp-server.ts';
 import type { BrokerDoor } from './send-request.ts';
 
-/** Clients of the protocol give up on a call after a minute or less. The agent can send the request again. */
+/**
+ * How long a tool call waits for an approval. MCP clients give up after a minute or less, and the agent can try again.
+ */
 const APPROVAL_WAIT_MS = 20_000;
 
 /** Serves an agent until it closes standard input, with the login of the person who has started it. */
@@ -64,7 +66,7 @@ async function openAccess(
 }
 
 async function ownDoor(access: OwnAccess): Promise<BrokerDoor & AsyncDisposable> {
-  // Other people on this machine can reach the port, too.
+  // The broker's port needs a random token, because other users of this machine can reach it, too.
   const proxyAuthorization = `Bearer ${randomBytes(32).toString('base64url')}`;
   const broker = await openBroker({
     accessFor: (given) => Promise.resolve(given === proxyAuthorization ? access : undefined),

@@ -4,10 +4,10 @@ import { HttpsProxyAgent } from 'https-proxy-agent';
 import { StrongroomError } from '../../lib/index.ts';
 import { trustedBundle } from '../../sandbox/index.ts';
 
-/** More would only fill the context of a model. */
+/** Maximum length of a response body that is passed to the model, so that it doesn't fill the model's context. */
 const BODY_CHARS_MAX = 100_000;
 const BODY_BYTES_MAX = 4 * BODY_CHARS_MAX;
-/** Other headers say nothing to a model. */
+/** The response headers that are useful to a model. */
 const SHOWN = /^(?:content-type|link|location|retry-after|x-ratelimit-.*|x-total-count|etag)$/;
 
 export interface ServiceRequest {
@@ -22,7 +22,7 @@ export interface BrokerDoor {
   readonly url: URL;
   readonly caCert: string;
   readonly proxyAuthorization: string;
-  /** The made-up values that the broker replaces, by variable. */
+  /** The placeholders that the broker replaces by credentials, by variable name. */
   readonly variables: () => Promise<Readonly<Record<string, string>>>;
 }
 

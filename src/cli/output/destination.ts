@@ -4,10 +4,10 @@ import { homePath, StrongroomError } from '../../lib/index.ts';
 import { unwritable } from '../errors/file-trouble.ts';
 
 const STANDARD_OUTPUT = 1;
-/** The same limit as the system's. */
+/** Maximum length of a chain of symbolic links, the same as on Linux. */
 const LINKS_MAX = 40;
 
-/** The output of a command. All commands resolve paths by the same rules. */
+/** Where a command writes its output file. All commands resolve paths by the same rules. */
 export type Destination =
   /** "-", or another name of standard output. */
   | { readonly kind: 'standard-output' }
@@ -48,7 +48,7 @@ function isStandardOutput(found: Stats): boolean {
     const own = fstatSync(STANDARD_OUTPUT);
     return own.dev === found.dev && own.ino === found.ino;
   } catch {
-    // Standard output is closed.
+    // If standard output is closed, no file can be the same as it.
     return false;
   }
 }

@@ -2,14 +2,14 @@ import { stringifyExactly } from '../../lib/index.ts';
 import { csvOf } from './csv.ts';
 
 export const formats = ['table', 'json', 'yaml'] as const;
-/** Includes CSV, which only some lists support, for spreadsheets. */
+/** All output formats, including CSV, which only some lists support. */
 export const everyFormat = [...formats, 'csv'] as const;
 export type Format = (typeof everyFormat)[number];
 
 /** A response in both forms: the document for programs, and the table for people. */
 export interface View {
   readonly document: unknown;
-  /** Called only if a table is printed. It ends with a line break. */
+  /** Formats the table, with a final line break. It is called only if a table is printed. */
   readonly table: () => string;
   /** The rows for CSV, if the command supports it. The first one has the names of the columns. */
   readonly rows?: () => readonly (readonly string[])[];

@@ -10,7 +10,7 @@ const TIMES_MIN = 1_000_000_000_000;
 
 const OTHERS = 'More programs have read it than are kept here: some of those may lag behind.';
 
-/** A version as people read it. */
+/** Formats the version of a secret as a number, and that of a login as a time. */
 export function versionText(version: number): string {
   return version >= TIMES_MIN ? timeText(version) : String(version);
 }

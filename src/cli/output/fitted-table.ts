@@ -1,6 +1,6 @@
 import { displayWidth, GAP, renderTable } from './table.ts';
 
-/** Columns are not made narrower than this. */
+/** Minimum width of a column whose cells are wrapped. */
 const COLUMN_MIN = 16;
 
 /** Wraps long cells, so that the table fits into the given width if its columns allow it. */
@@ -28,7 +28,7 @@ export function renderFittedTable(
 
 const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total + one, 0);
 
-/** Breaks between words. A word that is too long gets its own line. */
+/** Wraps a text between words. A word that is too long gets its own line. */
 function foldedText(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let line = '';

@@ -1,7 +1,7 @@
 import type { messages } from '../../wire/index.ts';
 import { renderTable, textOf } from './table.ts';
 
-/** How many names a row has. The others are counted. */
+/** Maximum number of names in a row. The others are only counted. */
 const NAMES_MAX = 5;
 
 /**
@@ -30,7 +30,9 @@ export function holdersTable(holders: readonly messages.WhoCanHolder[]): string 
   );
 }
 
-/** Programs often create many tokens with the same name. The id is added if a name has only one token. */
+/**
+ * Lists holders by name, because programs often create many tokens with the same one. A single token also gets its id.
+ */
 function namesOf(all: readonly messages.WhoCanHolder[]): string {
   const counts = new Map<string, messages.WhoCanHolder[]>();
   for (const one of all) {

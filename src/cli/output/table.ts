@@ -37,7 +37,7 @@ export function renderTable(
   return `${printed.join('\n')}\n`;
 }
 
-/** A PEM block keeps its lines, because people copy it into a file. */
+/** Escapes the line breaks in a cell, except in a PEM block, because people copy that into a file. */
 function oneLine(cell: string): string {
   const safe = safeForTerminal(cell);
   if (PEM.test(cell)) return safe;
@@ -62,7 +62,7 @@ export function renderSection(title: string, body: string): string {
   return `${left} ${title} ${right}\n${body}`;
 }
 
-/** One value as text: scalars as they are, lists in brackets, anything else as JSON. */
+/** Formats a value for a table: scalars as they are, lists in brackets, anything else as JSON. */
 export function cellText(given: unknown): string {
   const value = plainNumber(given);
   if (value === undefined || value === null || value === '') return 'n/a';
@@ -94,7 +94,7 @@ function readsAsAnother(text: string): boolean {
   return text === '' || text === 'null' || /^".*"$/s.test(text);
 }
 
-/** Shows control characters (terminal escapes, changes of direction) instead of sending them. */
+/** Escapes control characters, so that a value can't control the terminal or reverse the text's direction. */
 export function safeForTerminal(text: string): string {
   return text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (char) =>
     char === '\n' || char === '\t'

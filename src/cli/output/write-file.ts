@@ -6,7 +6,7 @@ import { unwritable } from '../errors/file-trouble.ts';
 import type { CliIo } from '../io.ts';
 import { type Destination, destinationOf } from './destination.ts';
 
-/** Only the owner can read a new file. A replaced file keeps its permissions. */
+/** The mode of a new file: only its owner can read it. A replaced file keeps its permissions. */
 const OWNER_ONLY = 0o600;
 const PERMISSIONS = 0o777;
 /**
@@ -75,7 +75,7 @@ export async function writeNewSecret(io: CliIo, path: string, text: string): Pro
     return;
   }
   try {
-    // `wx`, because an existing file might be readable by others, or a link to somewhere else.
+    // The flag `wx` refuses an existing file, which might be readable by others, or be a link to somewhere else.
     await writeFile(to.path, text, { mode: OWNER_ONLY, flag: 'wx' });
   } catch (error) {
     const isThere = error instanceof Error && 'code' in error && error.code === 'EEXIST';
@@ -84,7 +84,8 @@ export async function writeNewSecret(io: CliIo, path: string, text: string): Pro
 }
 
 async function replaceFile({ path, before }: FileDestination, chunks: Chunks): Promise<number> {
-  // The name has the process id, so that two processes with the same destination do not write to one file.
+  // The temporary file's name has the process id, so that two processes with the same destination do not write to one
+  // file.
   const beside = `${path}.${process.pid}.partial`;
   try {
     const bytes = await writeWhole(beside, before, chunks);

@@ -1,7 +1,7 @@
 import { Document, type ScalarTag, visit } from 'yaml';
 import { plainNumber } from '../../lib/index.ts';
 
-/** Numbers that are stored as text, to keep all their digits, are printed as numbers. */
+/** A YAML tag that prints large numbers unquoted, although they are stored as text to keep all their digits. */
 const exactNumber: ScalarTag = {
   tag: 'tag:yaml.org,2002:float',
   default: true,
@@ -15,8 +15,8 @@ const UNPRINTABLE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 const NEEDS_QUOTES = new RegExp(`${UNPRINTABLE.source}|\\t|^=$`);
 
 /**
- * Quotes text that parsers of YAML 1.1 would convert. Most parsers use that version, and read a bare `yes` as true,
- * `1_000` as a number and `2020-01-01` as a date.
+ * Formats a document as YAML. It quotes text that parsers of YAML 1.1 would convert, such as `yes`, `1_000` and
+ * `2020-01-01`.
  */
 export function yamlOf(document: unknown): string {
   const yaml = new Document(document, {

@@ -10,18 +10,18 @@ export interface ZippedFile {
 const LOCAL = 0x04034b50;
 const CENTRAL = 0x02014b50;
 const END = 0x06054b50;
-/** Version 2.0 of the format; in the directory, also "made on Unix", so that the files have a mode. */
+/** ZIP format version 2.0. The archive's directory adds "made on Unix", so that the files have a mode. */
 const VERSION = 20;
 const ON_UNIX = (3 << 8) | VERSION;
 const UTF8_NAMES = 1 << 11;
 const DEFLATED = 8;
-/** 1 January 1980, so that the same files always make the same archive. */
+/** The date of all files in the archive is 1 January 1980, so that the same files always make the same archive. */
 const DAY = 33;
 const REGULAR = 0o100000;
 
 const deflate = promisify(deflateRaw);
 
-/** A ZIP archive (APPNOTE 6.3). @param files of less than 4 GiB together. */
+/** Creates a ZIP archive (APPNOTE 6.3). @param files less than 4 GiB together. */
 export async function zipOf(files: readonly ZippedFile[]): Promise<Buffer> {
   const parts: Buffer[] = [];
   const directory: Buffer[] = [];
@@ -55,7 +55,7 @@ export async function zipOf(files: readonly ZippedFile[]): Promise<Buffer> {
   return Buffer.concat([...parts, ...directory, numbers(4, END), ...counts]);
 }
 
-/** Little-endian numbers of this many bytes each. */
+/** Encodes numbers as little-endian integers of 2 or 4 bytes. */
 function numbers(bytes: 2 | 4, ...values: readonly number[]): Buffer {
   const buffer = Buffer.alloc(bytes * values.length);
   for (const [at, value] of values.entries()) buffer.writeUIntLE(value, at * bytes, bytes);

@@ -6,19 +6,19 @@ import { type ProgramPlan, programPlan, settingsOf } from './program-plan.ts';
 
 /** The settings of `strongroom run --broker`. */
 export interface BrokeredPlan extends ProgramPlan {
-  /** Names of services. Undefined: all that the user may use. */
+  /** The names of the services that the program may use. Undefined: all that the user may use. */
   readonly only: readonly string[] | undefined;
   readonly otherHosts: OtherHosts;
   /** The address of a broker that runs as a service. Undefined: one in this process. */
   readonly sharedBroker: URL | undefined;
   readonly readable: readonly string[];
   readonly writable: readonly string[];
-  /** Names of variables. */
+  /** The names of the user's environment variables that are passed to the program. */
   readonly variables: readonly string[];
   readonly passesToken: boolean;
 }
 
-/** Flags with which a program gets secrets. */
+/** The flags that give a program secrets, which contradict `--broker`. */
 const ofSecrets = {
   from: '--from',
   variable: '--variable',
@@ -44,7 +44,10 @@ const ofBroker = {
 /** Flags that a shared broker ignores. */
 const ofOwnBroker = { only: '--only', allowHost: '--allow-host', allowOthers: '--allow-others' };
 
-/** @throws StrongroomError before any request is sent or any program is started. */
+/**
+ * Reads the settings of `run --broker`.
+ * @throws StrongroomError before any request is sent or any program is started.
+ */
 export function brokeredPlan(cli: Cli, words: readonly string[]): BrokeredPlan {
   const { io, options } = cli;
   const secret = firstOf(options, ofSecrets);
@@ -80,7 +83,7 @@ export function sharedBrokerOf(options: Options): URL | undefined {
   );
 }
 
-/** The token is sent there, so the way has to be encrypted unless it ends on this machine. */
+/** Parses the broker's address. It needs TLS unless it is on this machine, because the token is sent there. */
 function brokerAddress(text: string, options: Options): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isOwn = url !== undefined && /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(url.hostname);

@@ -8,12 +8,11 @@ export interface BrokeredServer extends ReachableServer {
 }
 
 const own = new Set(['localhost', '127.0.0.1']);
-/** Programs without rights can't listen at lower ones. */
+/** The lowest port on which an unprivileged program can listen. */
 const PORT_MIN = 1024;
 
 /**
- * The servers of services that programs don't reach through their HTTP proxy: databases, and servers of this machine,
- * which has another loopback than the sandbox.
+ * Returns the servers that need a tunnel out of the sandbox: databases, and servers on this machine's loopback address.
  */
 export function brokeredServers(services: readonly BrokeredService[]): readonly BrokeredServer[] {
   const servers = services
@@ -36,7 +35,7 @@ function ownServers(service: BrokeredService): readonly BrokeredServer[] {
     .map(({ host, port }) => ({ service, host, port }));
 }
 
-/** @param earlier the services before this one. */
+/** Returns the tunnel for a database service. @param earlier the services before this one. */
 function databaseOf(
   service: BrokeredService,
   earlier: readonly BrokeredService[],
@@ -47,13 +46,13 @@ function databaseOf(
   const isTaken = earlier
     .map(databaseAddress)
     .some((one) => one?.host === host && one.port === port);
-  // The sandbox can't have the address of another machine, so the server gets a name.
+  // A remote IP address can't be assigned inside the sandbox, so such a server gets a host name there.
   const isRemote = (isIP(host) !== 0 || host.startsWith('[')) && !own.has(host);
   const name = isTaken || isRemote ? service.name : host;
   return [{ service, host: name, port, socket: `database-${earlier.length}` }];
 }
 
-/** The variables by which clients find their database, if there is only one of its kind. */
+/** Returns the environment variables by which clients find their database, if there is only one of its kind. */
 export function databaseVariables(
   servers: readonly BrokeredServer[],
 ): Readonly<Record<string, string>> {

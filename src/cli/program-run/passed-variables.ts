@@ -9,8 +9,8 @@ const secretNames =
 const passwordInAddress = /:\/\/[^\s/:@]*:[^\s/@]+@/;
 
 /**
- * The variables of the user that a program gets which must not see credentials.
- * @param named further ones that the user has named.
+ * Returns the user's environment variables that a sandboxed program may see.
+ * @param named further variables that the user has named.
  * @throws StrongroomError `cli.usage` if one of them looks like a secret.
  */
 export function passedVariables(

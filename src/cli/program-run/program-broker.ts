@@ -40,7 +40,7 @@ export async function openOwnBroker(
           await broker.listenForDatabase(sandbox.socket(socket), access, service.name);
         servers.push(server);
       } catch (error) {
-        // The program may not need this one.
+        // A failure here only produces a warning, because the program may not need this service.
         if (!(error instanceof StrongroomError)) throw error;
         say(`${service.name} can't be used: ${error.message}`);
       }

@@ -23,7 +23,7 @@ export function ownLogin(
     return undefined;
   }
   return async () => {
-    // The program will use the terminal, so nothing is asked there.
+    // The login never prompts, because the terminal belongs to the program.
     const silent = { ...io, askHidden: async () => undefined };
     const { token, answer } = await loginWith(silent, { ...target, token: undefined }, login);
     const { lease_duration: seconds, renewable } = answer;
@@ -37,7 +37,7 @@ function hasProof(io: CliIo, { method, given }: LoginSettings): boolean {
   if (kind === '@') return existsSync(homePath(name));
   if (kind === 'env:') return (io.env[name] ?? '') !== '';
   if (method === 'kubernetes') return existsSync(POD_TOKEN);
-  // Not the variables with a key: people also have one on their own machine.
+  // AWS keys in variables don't count as a machine's identity, because people have them on their own machines, too.
   if (method === 'aws')
     return [
       'AWS_CONTAINER_CREDENTIALS_FULL_URI',

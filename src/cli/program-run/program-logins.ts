@@ -22,7 +22,7 @@ export class ProgramLogins implements AsyncDisposable {
     return this.#logins.size === 0;
   }
 
-  /** @returns undefined if the path is that of a secret. @throws StrongroomError */
+  /** Reads a login from the vault. @returns undefined if the path is that of a KV secret. @throws StrongroomError */
   async read(place: SecretPlace): Promise<KnownSecret | undefined> {
     const path = `${place.mount}/${place.path}`;
     if (likelyLogin(path) === undefined || this.#secrets.has(path)) return undefined;

@@ -17,13 +17,14 @@ export interface ProgramPlan {
   readonly args: readonly string[];
   readonly target: Target;
   readonly login: LoginSettings | undefined;
-  /** Whether the login was named for this command. */
+  /** Whether the login comes from this command's flags, and not from the project's file. */
   readonly isLoginAsked: boolean;
   /** The variables through which other programs find the same cluster, without a token. */
   readonly connection: Readonly<Record<string, string>>;
 }
 
 /**
+ * Reads the settings that all forms of `run` share.
  * @param file the settings of the project, if there are any.
  * @throws StrongroomError before any request is sent or any program is started.
  */
@@ -49,7 +50,7 @@ export function programPlan(
   };
 }
 
-/** Reads the file of the project. */
+/** Reads the project's settings file for `run`. */
 export function settingsOf(io: CliIo, options: Options): RunSettings | undefined {
   const named = options.text('file');
   const file = named === undefined ? findRunFile('.') : readRunFile(homePath(named));
@@ -78,7 +79,10 @@ export function loginOf([method = '', ...given]: readonly string[]): LoginSettin
   };
 }
 
-/** The user's own settings override the file. A CA is used only with the address that it belongs to. */
+/**
+ * Combines the connection settings. The user's own override the project's file. A CA is used only with the address that
+ * it belongs to.
+ */
 function connectionOf(
   io: CliIo,
   options: Options,

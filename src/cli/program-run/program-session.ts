@@ -32,7 +32,7 @@ export class ProgramSession implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #clock: Clock = systemClock;
   #login: OwnLogin | undefined;
-  /** Concurrent calls share one login. */
+  /** The login in progress, which concurrent calls share. */
   #loggingIn: Promise<OwnLogin> | undefined;
 
   private constructor(
@@ -45,7 +45,7 @@ export class ProgramSession implements AsyncDisposable {
     this.#logIn = logIn;
   }
 
-  /** @param logIn undefined if the target has a token. */
+  /** Connects to the vault. @param logIn how the session gets a token; undefined if the target has one. */
   static async open(
     io: CliIo,
     target: Target,
@@ -58,7 +58,7 @@ export class ProgramSession implements AsyncDisposable {
     return this.#login?.token ?? this.#target.token;
   }
 
-  /** @throws StrongroomError also if the login fails. */
+  /** Runs an operation, and logs in first if necessary. @throws StrongroomError also if the login fails. */
   async call<Name extends string>(
     operation: Name & KnownName<Name>,
     request: RequestOf<Name>,
@@ -99,7 +99,7 @@ export class ProgramSession implements AsyncDisposable {
       },
       watch: ({ afterRevision = 0, ...request }, options = {}) => {
         const signal = AbortSignal.any([closing, ...(options.signal ? [options.signal] : [])]);
-        // `watch` sends all fields of the request, and returns the client's events.
+        // The cast is safe, because `watch` passes on all fields of the request and returns the client's events.
         return client.watch({ ...request, afterRevision }, signal, options) as ReturnType<
           ConstructorParameters<typeof SecretChanges>[0]['watch']
         >;
@@ -122,7 +122,7 @@ export class ProgramSession implements AsyncDisposable {
     while (!signal.aborted) {
       try {
         const first = await this.#loggedIn(logIn);
-        // The token does not expire.
+        // A token that does not expire needs no renewal.
         if (first.ttlMs === 0) return;
         await this.#renewWhileItLasts(first);
         if (signal.aborted) return;
@@ -158,7 +158,7 @@ export class ProgramSession implements AsyncDisposable {
     return this.#login;
   }
 
-  /** Returns when the login has to be replaced. */
+  /** Renews the token for as long as possible. Returns when a new login is needed. */
   async #renewWhileItLasts(login: OwnLogin): Promise<void> {
     const { signal } = this.#closing;
     const clock = this.#clock;
@@ -189,7 +189,7 @@ export class ProgramSession implements AsyncDisposable {
 
   async #revoke(token: string): Promise<void> {
     const asked: CallAs = { token, timeoutMs: REVOKE_MS };
-    // If the vault cannot be reached, the token expires by itself.
+    // A failed revocation is ignored, because the token expires by itself.
     await this.#client.call('token.revokeSelf', {}, asked).catch(() => undefined);
   }
 

@@ -13,12 +13,12 @@ import { type ProgramPlan, programPlan, settingsOf } from './program-plan.ts';
 /** The settings of `strongroom run` for a program that gets secrets, from its flags and the project's file. */
 export interface RunPlan extends ProgramPlan {
   readonly wanted: WantedSecrets;
-  /** How long copies may be used. 0: no copies. */
+  /** How long stored copies of the secrets may be used while the vault is unreachable. 0: none are stored. */
   readonly offlineMs: number;
   readonly offlineKeyFile: string | undefined;
 }
 
-/** @throws StrongroomError before any request is sent or any program is started. */
+/** Reads the settings of `run`. @throws StrongroomError before any request is sent or any program is started. */
 export function runPlan(cli: Cli, words: readonly string[]): RunPlan {
   const { io, options } = cli;
   const file = settingsOf(io, options);

@@ -35,7 +35,7 @@ import { startFailure } from './start-failure.ts';
 
 type Values = Readonly<Record<string, string>>;
 
-/** Timeout of requests if there are copies to fall back on. */
+/** Timeout of requests to the vault if stored copies of the secrets can be used instead. */
 const AWAY_AFTER_MS = 5_000;
 const STANDARD_ERROR = 2;
 
@@ -104,7 +104,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
         );
       })
     : undefined;
-  // The logins that the vault has issued for the program end with the token, so it is renewed.
+  // The token is renewed while the program runs, because its database and cloud logins end with it.
   if (!logins.isEmpty)
     void session.stayLoggedIn(troubleOf(io), async () => {
       if (isWatching) await logins.replace();
@@ -118,13 +118,13 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   return statusOf(ending);
 }
 
-/** GitHub stores the output of this process, so it gets the values to mask. */
+/** Has GitHub Actions mask the secret values in its log, because it stores this process's output. */
 function hideInLog(io: CliIo, values: Values): void {
   if (io.env['GITHUB_ACTIONS'] === 'true' && isReadByRunner(STANDARD_ERROR))
     io.err(masksForGitHub(Object.values(values)));
 }
 
-/** Makes the requests of `--show-policy`. */
+/** Makes the reads of `run` without starting the program, for `--show-policy`. */
 async function rehearseReads(cli: Cli, { wanted }: RunPlan): Promise<number> {
   const places = placesOf(wanted);
   const assumed = { data: utf8Bytes('{}'), version: {} };
@@ -239,7 +239,7 @@ function keepCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecr
   }
 }
 
-/** Reports values that really changed, until it is disposed of. */
+/** Watches the program's secrets, and reports those whose value has really changed. */
 function follow(
   io: CliIo,
   sources: Sources,
@@ -258,7 +258,7 @@ function follow(
     async read() {
       const read = await readSecrets(sourceOf(sources), placesOf(plan.wanted));
       const { values } = variablesIn(plan, read);
-      // Without messages, because a failure to store copies was already reported at the start.
+      // A failure to store the copies is not printed again, because it was reported at the start.
       keepCopies({ ...io, err: () => {} }, start.copies, read);
       return values;
     },

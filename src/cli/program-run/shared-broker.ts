@@ -44,7 +44,7 @@ export async function openSharedBroker(
     server.once('error', reject);
     server.listen(sandbox.proxySocket, resolve);
   });
-  // Databases are reached through tunnels, too.
+  // With a shared broker, the program reaches databases through tunnels, too.
   const servers = brokeredServers(services);
   return {
     caCert,
@@ -69,7 +69,7 @@ export async function settingsFrom(
   return { variables, caCert: await read(broker, '/ca.pem') };
 }
 
-/** A request to the broker itself, or through it. */
+/** Sends a request to the shared broker itself, or through it to a service. */
 function ask(
   { address, token }: SharedBroker,
   options: Pick<IncomingMessage, 'method'> & { readonly path: string; readonly headers?: object },
@@ -108,7 +108,7 @@ async function read(broker: SharedBroker, path: string): Promise<string> {
   );
 }
 
-/** Requests without TLS. */
+/** Forwards a program's plain HTTP request to the shared broker. */
 function passOn(broker: SharedBroker, asked: IncomingMessage, answer: ServerResponse): void {
   const { method, url: path = '/', headers } = asked;
   const passed = ask(broker, { method, path, headers });

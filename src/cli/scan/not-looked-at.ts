@@ -1,6 +1,6 @@
 import type { LeftOut, LeftOutReason } from '../../leaks/index.ts';
 
-/** How many paths the warning names. The others are counted. */
+/** Maximum number of skipped files that the warning names. The others are only counted. */
 const NAMED_MAX = 5;
 
 const WARNINGS: Readonly<Record<LeftOutReason, string>> = {

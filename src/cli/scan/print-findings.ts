@@ -5,11 +5,11 @@ import { durationText } from '../output/times.ts';
 import { type Answered, answersText } from './answer-findings.ts';
 import type { AnyFinding } from './stored-secrets.ts';
 
-/** Longer lists help nobody. */
+/** Maximum number of findings that a scan prints. */
 export const FOUND_MAX = 10_000;
 
 interface Tally {
-  /** Findings that the baseline or gitleaks' ignore file lists. */
+  /** The number of findings that the baseline or gitleaks' ignore file already lists. */
   readonly known: number;
   readonly bytes: number;
   readonly tookMs: number;

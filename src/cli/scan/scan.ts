@@ -42,7 +42,7 @@ export async function scan(cli: Cli, paths: readonly string[]): Promise<number> 
     return exitStatus.ok;
   }
   const known = [baselineOf(cli, top), ignoredOf(cli, top)];
-  // A secret that is still in use is always reported.
+  // A secret that is still in use is reported even if the baseline lists it.
   const fresh = all.filter((one) => isStoredAndUsed(one) || !known.some((by) => by?.has(one)));
   const answers = cli.options.flag('answer') ? await answerFindings(cli, fresh) : [];
   const tookMs = Math.round(performance.now() - beganMs);
@@ -88,10 +88,7 @@ async function findAll(cli: Cli, paths: readonly string[], top: string, leftOut:
   return { all: withStored([...findings.values()], stored?.found ?? []), bytes };
 }
 
-/**
- * Replaces findings by those of the vault, which knows more than the pattern shows. One value may be stored in several
- * places.
- */
+/** Replaces findings of patterns by the vault's own matches, which also say where each value is stored. */
 function withStored(
   findings: readonly Finding[],
   stored: readonly StoredFinding[],
@@ -108,7 +105,7 @@ function withStored(
   return [...findings.filter((one) => !isTold(one)), ...shown.values()];
 }
 
-/** A history is read from its beginning, so the commit that added a secret counts, not one that moved it. */
+/** Identifies a finding. In a Git history, only the first commit with the secret counts, and not one that moved it. */
 function keyOf({ path, rule, secret, commit, line }: Finding): string {
   return JSON.stringify([path, rule, secret, commit === undefined ? line : 0]);
 }

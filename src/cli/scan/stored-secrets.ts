@@ -19,7 +19,7 @@ const REMEMBERED_DIGESTS_MAX = 2_000_000;
 
 /** A stored secret, as the vault reports it. */
 interface StoredAt {
-  /** Empty if the caller may not list it. */
+  /** The path of the secret in the vault. Empty if the caller may not list it. */
   readonly storedAt: string;
   readonly version: number;
   readonly inUse: boolean;
@@ -37,7 +37,7 @@ interface Seen extends ScannedText {
 /** A part of a text that may be a secret. */
 interface Candidate {
   readonly secret: string;
-  /** As it is written in the text, perhaps encoded. */
+  /** The candidate as it appears in the text, perhaps encoded. */
   readonly written: string;
   readonly seen: Seen;
 }
@@ -49,11 +49,13 @@ interface Candidate {
 export class StoredSecrets {
   readonly #cli: Cli;
   readonly #key: Uint8Array;
-  /** Digests instead of texts, because a substring would keep its whole text in memory. */
+  /**
+   * The digests that were already sent. The texts are not stored, because a substring keeps its whole file in memory.
+   */
   readonly #asked = new Set<string>();
   readonly #known = new Map<string, StoredAt[]>();
   readonly #warned = new Set<string>();
-  /** By digest. */
+  /** The candidates that were not sent yet, by digest. */
   #waiting = new Map<string, Candidate[]>();
   #waitingBytes = 0;
   readonly found: StoredFinding[] = [];
@@ -135,7 +137,7 @@ export class StoredSecrets {
       .toString('latin1');
     const waiting = this.#waiting.get(digest);
     if (waiting !== undefined) {
-      // Each text is listed once, because people will find further occurrences in it.
+      // Each file is listed once for a secret, because people can find further occurrences in it themselves.
       if (waiting.at(-1)?.seen !== candidate.seen) waiting.push(candidate);
     } else if (this.#asked.has(digest)) {
       for (const stored of this.#known.get(digest) ?? [])

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { LocalOptions } from '../../local-cluster/index.ts';
 
-/** The options that were set by flags. Others are undefined. */
+/** The options of a local cluster that were set by flags. The others are undefined. */
 export type FlagOptions = Partial<Omit<LocalOptions, 'data'>>;
 
 const flags = {

@@ -5,7 +5,7 @@ const REFRESH_MS = 1_000;
 const CALL_MS = 2_000;
 const GAP = '  ';
 
-/** A row of the table. Only this machine knows the process id. */
+/** A row of the table of nodes, with the process id that only this machine knows. */
 export interface ShownMember extends MemberState {
   readonly pid: number | undefined;
 }
@@ -13,7 +13,7 @@ export interface ShownMember extends MemberState {
 interface Column {
   readonly title: string;
   readonly cell: (one: ShownMember) => string;
-  /** The initial width, so that a growing number does not move the other columns. */
+  /** The column's initial width, so that a growing number does not move the other columns. */
   readonly widthMin?: number;
 }
 
@@ -38,10 +38,10 @@ const columns: readonly Column[] = [
   { title: 'address', cell: (one) => one.apiAddress },
   { title: 'pid', cell: (one) => (one.pid === undefined ? '-' : String(one.pid)) },
 ];
-/** Columns that are left out first on a narrow terminal. The names say the most. */
+/** The columns that are left out first on a narrow terminal. */
 const DISPENSABLE = ['region', 'node', 'term', 'applied', 'lag'];
 
-/** The output of the table: a terminal, or a program that reads lines. */
+/** Where the table of nodes is written: a terminal, or a program that reads lines. */
 export interface LiveOutput {
   write(text: string): unknown;
   readonly isTTY?: boolean;
@@ -52,7 +52,7 @@ export interface LiveOutput {
 export interface NodeProcesses {
   /** The process id of a running node. */
   pidOf(name: string): number | undefined;
-  /** Whether there is any process, even one that is just starting. */
+  /** Whether any node's process exists, even one that is just starting. */
   isAnyLeft(): boolean;
 }
 
@@ -91,8 +91,8 @@ function drawn(out: LiveOutput, pidOf: (name: string) => number | undefined): Sh
       silentMs === undefined
         ? 'Ctrl-C stops the nodes and keeps the data'
         : `No answer for ${Math.ceil(silentMs / 1_000)} s: an election, or too few nodes run`;
-    // A wrapped line would take two rows, and the next update would start in the wrong place. A terminal of unknown
-    // size reports 0.
+    // Lines are cut to the terminal's width, because after a wrapped line the next update would start in the wrong
+    // place. A terminal of unknown size reports 0.
     const width = out.columns || Number.POSITIVE_INFINITY;
     const shown = members.map((one) => ({ ...one, pid: pidOf(one.name) }));
     const table = renderMembers(shown, width, widths);
@@ -150,7 +150,7 @@ async function membersOrNothing(
   try {
     return await read({ timeoutMs: CALL_MS, signal });
   } catch {
-    // An election is running, so the next update shows the result.
+    // A failed status request is ignored, because an election may be running and the next update shows its result.
     return undefined;
   }
 }

@@ -33,7 +33,7 @@ export function nextSteps(
   ].join('\n');
 }
 
-/** All voters, so that the command still finds the cluster after one was killed. */
+/** Returns the addresses of all voters, so that commands still find the cluster after one was killed. */
 function voterAddresses(
   { nodes }: LocalDocument,
   { insecurePlaintext }: LocalOptions,

@@ -57,7 +57,7 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
       `Cannot restore into ${options.data}: a cluster is there already; name another folder with --data`,
     );
   }
-  // The program as it was called.
+  // The path by which this program was called.
   const script = process.argv[1] ?? '';
   const stop = stopSignal(io);
   const parts = { program: nodeProgram(script), say, signal: stop };
@@ -83,9 +83,9 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
   {
     await using client = await clientOf(cluster);
     using reader = new MemberReader(client, cluster);
-    // With another format, the table goes to standard error, so that standard output has only the document.
+    // With JSON or YAML output, the table goes to standard error, so that standard output has only the document.
     const out = format === 'table' ? process.stdout : process.stderr;
-    // Read each time, because a restarted node has a new process id.
+    // The process ids are read each time, because a restarted node has a new one.
     const processes = {
       pidOf(name: string) {
         const node = cluster.nodes.find((one) => one.name === name);
@@ -104,7 +104,7 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
   await Promise.all([stopCluster(cluster.nodes), stopLocalPostgres(options.data)]);
 }
 
-/** @throws StrongroomError `cli.usage` if there is no cluster in `data`. */
+/** Stops a local cluster. @throws StrongroomError `cli.usage` if there is none in the folder. */
 export async function down(io: CliIo, asked: string): Promise<void> {
   const data = resolve(homePath(asked));
   const cluster = readLocalCluster(data);
@@ -178,7 +178,7 @@ function sealInWords(seal: LocalOptions['seal']): string {
   }
 }
 
-/** The cluster in a folder, unless its first start was interrupted before anybody could use it. */
+/** Returns the cluster in a folder, unless its first start was interrupted before anybody could use it. */
 function foundedCluster(data: string): LocalCluster | undefined {
   const cluster = readLocalCluster(data);
   return cluster !== undefined && isFounded(cluster) ? cluster : undefined;
@@ -239,7 +239,7 @@ function sealOf(asked: string): LocalOptions['seal'] {
   );
 }
 
-/** "eu-west=2" returns that region twice. */
+/** Parses the regions of replicas. "eu-west=2" returns that region twice. */
 function regionsOf(text: string): readonly string[] {
   const [, region = '', number = ''] = /^([a-z0-9][a-z0-9.-]{0,31})=(\d{1,2})$/.exec(text) ?? [];
   if (region === '') {

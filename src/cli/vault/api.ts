@@ -22,7 +22,7 @@ import { type Instead, insteadOf, ShownInstead, type Unsent } from './unsent-req
 
 interface Response<Body> {
   readonly status: number;
-  /** Undefined for a response without a body. */
+  /** The parsed JSON body. Undefined for a response without one. */
   readonly body: Body | undefined;
 }
 
@@ -107,7 +107,7 @@ export class Api {
       ...(cert === undefined ? {} : { cert }),
       ...(key === undefined ? {} : { key }),
       ...(servername === undefined ? {} : { servername }),
-      // Only if the user requests it explicitly, for example for a server with a self-signed certificate.
+      // The certificate check is skipped only if the user requests that, for example for a self-signed certificate.
       ...(isTrue(shown('tls-skip-verify', 'VAULT_SKIP_VERIFY'))
         ? { rejectUnauthorized: false }
         : {}),
@@ -136,7 +136,10 @@ export class Api {
     return response;
   }
 
-  /** Like `send`, for a request whose response must have a body. @returns that body. */
+  /**
+   * Sends a command's main request like `send`, and returns the response's body, which must exist.
+   * @returns that body.
+   */
   async fetch<Body = http.Envelope>(...request: Parameters<Api['send']>): Promise<Body> {
     return required((await this.send<Body>(...request)).body);
   }
@@ -146,7 +149,7 @@ export class Api {
     return (await this.#exchange<Body>('GET', path, undefined, UNWRAPPED)).body;
   }
 
-  /** Like `get`, but returns only the `data` of the response. */
+  /** Reads a path for a command's own use, and returns only the `data` of the response. */
   async getData<Data = Payload>(path: string): Promise<Data | undefined> {
     return (await this.get<http.Envelope<Data>>(path))?.data ?? undefined;
   }
@@ -171,7 +174,7 @@ export class Api {
     write: (request: ClientRequest) => Promise<void>,
   ): Promise<void> {
     await this.#showInstead({ method: 'POST', path, file });
-    // If the response arrives before the whole body was sent, the rest is not needed.
+    // A failed upload is ignored, because the server may answer with an error before the whole body was sent.
     const response = await this.#stream('POST', path, (request) => write(request).catch(() => {}));
     for await (const _ of response);
   }
@@ -204,7 +207,7 @@ export class Api {
   ): Promise<Response<Body>> {
     const url = this.#urlOf(path);
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-    // Node sends the body of a DELETE without its length, and the server would ignore it.
+    // The length is set explicitly, because Node would omit it for a DELETE, and the server would ignore the body.
     const content =
       body === undefined ? {} : { 'content-type': type, 'content-length': Buffer.byteLength(body) };
     let timeout: Error | undefined;

@@ -65,7 +65,7 @@ const newShares = command({
   run: rekey,
 });
 
-/** Commands for nodes, snapshots, namespaces, and everything that needs key shares. */
+/** Commands for nodes, snapshots, audit devices, and the ceremonies that need key shares. */
 export const clusterCommands: VaultCommands = {
   'operator raft list-peers': command({
     about: 'list the nodes',
@@ -139,7 +139,7 @@ export const clusterCommands: VaultCommands = {
     async run(c) {
       const [file = ''] = c.args;
       const isForced = c.flags.flag('force') === true;
-      // Checked before the server waits for a file that does not exist.
+      // The file is checked first, so that the server doesn't wait for one that does not exist.
       await requireReadable(file);
       // Reads the file again for each server, because a node that does not lead may have received a part before it
       // redirects.
@@ -179,7 +179,7 @@ export const clusterCommands: VaultCommands = {
     run: generateRoot,
   }),
   'operator rekey': newShares,
-  // The name in newer versions of OpenBao.
+  // Newer versions of OpenBao call `operator rekey` by this name.
   'operator rotate-keys': newShares,
   'audit list': command({
     about: 'list the audit devices',
@@ -239,7 +239,7 @@ export const clusterCommands: VaultCommands = {
         const lines = await c.api.download(`sys/monitor?${query.toString()}`);
         for await (const piece of lines) c.io.out(Buffer.from(piece).toString());
       } catch (error) {
-        // Only Ctrl-C ends this command.
+        // Ctrl-C is the normal end of `monitor`, so it is no failure.
         if (!c.io.signal.aborted) throw error;
       }
     },
@@ -256,7 +256,7 @@ function memberCommand(action: string, about: string, done: string) {
   });
 }
 
-/** Reads a byte, because a folder can be opened but not read. */
+/** Checks that a file can be read. Opening it isn't enough, because that also works for a folder. */
 async function requireReadable(file: string): Promise<void> {
   const bytes = createReadStream(homePath(file));
   try {
@@ -313,7 +313,7 @@ async function showRoot(c: CommandCall<never>, shown: http.Ceremony): Promise<vo
   );
 }
 
-/** The same for new key shares. */
+/** Runs `operator rekey`, which starts the creation of new key shares and submits old ones until there are enough. */
 async function rekey(c: CommandCall<keyof typeof rekeyFlags>): Promise<void> {
   const { flags, api, out } = c;
   const isBeside = ['recovery', 'hsm'].includes(flags.text('target') ?? '');

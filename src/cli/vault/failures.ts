@@ -46,7 +46,7 @@ const FAILED: Readonly<Record<string, string>> = {
   'operator seal': 'sealing',
 };
 
-/** @returns the message and the exit status. */
+/** Formats a command's failure like `vault`. @returns the message and the exit status. */
 export function failureOf(
   error: unknown,
   command: string,

@@ -1,7 +1,10 @@
 /** A flag of `vault`, with its type and description. Parsing, help, completion and the tests use it. */
 export interface Flag {
   readonly about: string;
-  /** A switch alone means true, and can have "=false" after it. Lists and pairs can be repeated. */
+  /**
+   * The type of the flag's value. A switch alone means true, and can have "=false" after it. Lists and pairs can be
+   * repeated.
+   */
   readonly takes: 'switch' | 'text' | 'count' | 'duration' | 'list' | 'pairs';
   readonly choices?: readonly string[];
   /** A second name of the flag. */
@@ -28,7 +31,7 @@ export const pairs = maker('pairs');
 
 export const help = { help: isSwitch('show this', { short: 'h' }) };
 
-/** The flags for the connection, and for the format of the response. */
+/** The flags that all commands with a server have. */
 export const connection = {
   address: text('the address of the server', { variable: 'VAULT_ADDR' }),
   'agent-address': text('that of an agent, which goes before it', { variable: 'VAULT_AGENT_ADDR' }),

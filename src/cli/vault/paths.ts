@@ -76,7 +76,7 @@ export const pathCommands: VaultCommands = {
     flags: printed,
     async run(c) {
       const [token = c.api.token] = c.args;
-      // With the wrapping token as credentials, so that no other token is needed.
+      // The wrapping token authenticates the request itself, so that no other token is needed.
       const headers = token === undefined ? {} : { 'x-vault-token': token };
       const { body } = await c.api.send('PUT', 'sys/wrapping/unwrap', undefined, headers);
       if (body === undefined) throw new CommandEnd(2, 'Could not find wrapped response');
@@ -104,7 +104,7 @@ async function write(c: CommandCall<'force'>, method: string, path: string): Pro
 
 interface Listing {
   readonly how: 'list' | 'scan';
-  /** More parameters of the query. */
+  /** The query parameters that select a page of the list. */
   readonly page?: string;
   readonly isDetailed?: boolean;
 }

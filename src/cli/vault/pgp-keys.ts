@@ -27,7 +27,7 @@ export function pgpKeyIn(file: string): string {
   const bytes = bytesOf(homePath(file));
   const text = savedText(bytes);
   if (text === undefined) return bytes.toString('base64');
-  // Vault's manual exports keys in binary form and stores them as base64.
+  // A file may also hold the PGP key as base64, which is how Vault's manual exports keys.
   const joined = text.replace(/\s/g, '');
   return /^[A-Za-z0-9+/]+={0,2}$/.test(joined) ? joined : Buffer.from(text).toString('base64');
 }

@@ -20,7 +20,7 @@ interface Role {
 
 const DAY_MS = 86_400_000;
 
-/** Returns the findings about a mount, with the worst of each kind. */
+/** Checks the issuers, roles and tidying of a PKI mount. */
 export async function checksOf(api: Api, mount: string): Promise<readonly Finding[]> {
   const read = <Data>(path: string) => api.getData<Data>(`${mount}/${path}`);
   const { body } = await api.send<http.Envelope<http.List>>('GET', `${mount}/issuers?list=true`);

@@ -154,7 +154,7 @@ async function makeBelow(
     required((await c.api.fetch<http.Envelope<Data>>('POST', path, body, UNWRAPPED)).data);
   const { csr } = await write<{ csr: string }>(`${child}/intermediate/generate/internal`, data);
   const signed = await write<Signed>(`${trimSlashes(parent)}/sign-intermediate`, { ...data, csr });
-  // Older servers leave the new certificate out of the chain.
+  // The new certificate is added to its chain, because older servers leave it out.
   const certificates = new Set([signed.certificate, ...signed.ca_chain]);
   const { mapping } = await write<{ mapping: Record<string, string> }>(
     `${child}/intermediate/set-signed`,

@@ -28,7 +28,7 @@ export class Printer {
     this.#io.out(`${text}\n`);
   }
 
-  /** Prints that a command succeeded. Programs see that from the exit status. */
+  /** Prints a success message, except in JSON or YAML, where the exit status is enough. */
   done(text: string): void {
     if (this.isTable) this.line(text);
   }
@@ -79,7 +79,7 @@ export class Printer {
     return true;
   }
 
-  /** @param known details of each name. */
+  /** Prints a list of names. @param known details of each name, for further columns. */
   async names(keys: readonly string[], known?: http.List['key_info']): Promise<void> {
     const told = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
     const head = [...new Set(told)].sort();
@@ -105,12 +105,12 @@ export class Printer {
   }
 }
 
-/** Sorted by name, so that scripts find fields in the same order. */
+/** Sorts fields by name, so that scripts find them in the same order as with Vault. */
 export function sorted(data: Payload): Payload {
   return Object.fromEntries(Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** The policies of a login are quoted as in Go. */
+/** Quotes the items of lists as Go does, for the policies of a login. */
 export function quoted(data: Payload): Payload {
   const entries = Object.entries(data).map(([name, value]) => [
     name,
@@ -178,7 +178,7 @@ function factorsOf({ mfa_request_id, mfa_constraints }: http.MfaRequirement): Pa
   return { mfa_request_id, ...Object.fromEntries(factors) };
 }
 
-/** Removes empty members, like `vault` does for programs. */
+/** Returns the envelope's members that `vault` prints as JSON, without an empty `auth` or `wrap_info`. */
 function withoutEmpty(answer: http.Envelope): Payload {
   const { request_id, lease_id, lease_duration, renewable, data, warnings, auth, wrap_info } =
     answer;
@@ -194,7 +194,7 @@ function withoutEmpty(answer: http.Envelope): Payload {
   };
 }
 
-/** "768h", "1h30m", "45s". */
+/** Formats seconds like `vault`: "768h", "1h30m", "45s". */
 export function duration(seconds: number): string {
   const parts = [
     [Math.floor(seconds / 3600), 'h'],

@@ -21,7 +21,7 @@ import { FlagValues, readTyped, type TypedCommand } from './typed-command.ts';
 import { ShownInstead } from './unsent-request.ts';
 
 const WORDS_MAX = 4;
-/** The same status as in shells. */
+/** The exit status for an unknown command, the same as in shells. */
 const NO_COMMAND = 127;
 const allFlags: Flags = Object.assign(
   { ...connection, ...help },
@@ -84,7 +84,8 @@ async function runWord(
       flags,
       out,
       args,
-      // Created on demand, because not every command needs a server, and the settings for it may be invalid.
+      // The HTTP client is created on demand, because not every command needs a server, and the settings for it may be
+      // invalid.
       get api() {
         api ??= new Api(io, flags);
         return api;
@@ -113,7 +114,7 @@ async function ended({ io, out }: CommandCall, run: Promise<number | void>): Pro
   }
 }
 
-/** Behaves as if there were no terminal and no input. */
+/** Returns an environment without a terminal or input, for `-non-interactive`. */
 function withoutUser(io: CliIo): CliIo {
   const nobody = () => Promise.resolve(undefined);
   return { ...io, readStdin: () => Promise.resolve(''), askHidden: nobody, ask: nobody };
@@ -126,7 +127,7 @@ function unknownCommandMessage(words: readonly string[]): string {
   if (names.some((name) => name === whole || name.startsWith(`${whole} `)) || whole === '')
     return '';
   const [near] = [...Array(WORDS_MAX).keys()].flatMap((length) => {
-    // The words after the mistyped command are its arguments.
+    // Shorter beginnings are compared, too, because the words after a mistyped command are its arguments.
     const said = words.slice(0, WORDS_MAX - length).join(' ');
     return nearestWord(said, names) ?? [];
   });

@@ -40,7 +40,7 @@ const sshFlags = {
 };
 type Call = CommandCall<keyof typeof sshFlags>;
 
-/** The extensions that `vault` always requests, whatever the role's defaults are. */
+/** The SSH certificate extensions that `vault` always requests, whatever the role's defaults are. */
 const EXTENSIONS = {
   'permit-X11-forwarding': '',
   'permit-agent-forwarding': '',
@@ -144,14 +144,14 @@ async function byPassword(c: Call, login: Login): Promise<number | void> {
   });
   if (c.flags.flag('no-exec') === true) return await c.out.envelope(body);
   const { key } = required(body.data);
-  // `sshpass` types the password, which it reads from a source that the list of processes does not show.
+  // `sshpass` types the one-time password. It reads it from the environment, which the list of processes does not show.
   if (spawnSync('sshpass', ['-V']).error === undefined)
     return await logIn(c, login, hostOptions(c), key);
   c.io.err(`OTP for the session is: ${key}\nType it when ssh asks for a password.\n`);
   return await logIn(c, login, hostOptions(c));
 }
 
-/** @returns the exit status of the session. */
+/** Runs `ssh`. @returns the exit status of the session. */
 async function logIn(
   c: Call,
   { user, host, args }: Login,

@@ -22,7 +22,7 @@ const initFlags = {
   'root-token-pgp-key': pgpKey,
 };
 
-/** Commands for policies, engines, auth methods and the seal. */
+/** Commands for policies, versions, the seal and its keys. */
 export const systemCommands: VaultCommands = {
   status: command({
     about: 'show the seal (exit status 0: unsealed, 2: sealed)',
@@ -151,7 +151,7 @@ interface Initialized {
   readonly root_token: string;
 }
 
-/** Returns 0 if the server is unsealed and 2 if it is sealed. Scripts wait for that. */
+/** Prints the seal's state. Returns 0 if the server is unsealed and 2 if it is sealed. Scripts wait for that. */
 async function status(c: CommandCall<never>): Promise<number> {
   const seal = await c.api.fetch<http.SealStatus>('GET', 'sys/seal-status');
   const leader = seal.sealed ? {} : await c.api.fetch<Leader>('GET', 'sys/leader');

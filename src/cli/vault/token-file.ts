@@ -18,7 +18,7 @@ export function storedToken(io: CliIo): string | undefined {
   }
 }
 
-/** @throws Error if the user has no home folder. */
+/** Stores the token for later commands. @throws Error if the user has no home folder. */
 export function keepToken(io: CliIo, token: string): void {
   const file = tokenFile(io);
   if (file === undefined) throw new Error('this user has no home folder to keep a token in');

@@ -159,7 +159,8 @@ export const tokenCommands: VaultCommands = {
 
 function createPath({ flags }: CommandCall<'role' | 'orphan'>): string {
   const role = flags.text('role');
-  // An empty role comes from an unset variable. Without this check, the new token would have all rights of the caller.
+  // An empty role, such as from an unset shell variable, is refused. Otherwise the new token would have all rights of
+  // the caller.
   if (role === '') throw new CommandEnd(1, 'The role is empty: name one, or leave out -role');
   if (role !== undefined) return `auth/token/create/${role}`;
   return `auth/token/create${flags.flag('orphan') === true ? '-orphan' : ''}`;
@@ -218,7 +219,7 @@ async function login(c: CommandCall<keyof typeof loginFlags>): Promise<void> {
     async (error: unknown): Promise<http.Envelope> => {
       if (!(error instanceof Wrapped)) throw error;
       const { token } = error;
-      // The response stays wrapped only if it is for somebody else.
+      // A wrapped login is unwrapped at once if its token is to be stored. Otherwise it is meant for somebody else.
       if (isKept) return await c.api.unwrap(token);
       if (isAlone) return { auth: { client_token: token } };
       throw error;

@@ -15,11 +15,12 @@ export interface TypedCommand {
 
 interface TypedFlag {
   readonly name: string;
-  /** Undefined if the flag has no value. */
+  /** The flag's value. Undefined if none was typed. */
   readonly value: string | undefined;
 }
 
 /**
+ * Splits the arguments into words and flags.
  * @param all every known flag, which decides whether the next argument is a flag's value.
  * @param isWhole whether everything after these words is for another program.
  */
@@ -49,7 +50,7 @@ export function readTyped(
 /** The checked flags of one command. Only flags that the command declares can be read. */
 export class FlagValues<in Name extends string = string> {
   readonly #values: ReadonlyMap<string, readonly string[]>;
-  /** The flags that have an effect. "-self=false" does not count. */
+  /** The names of the flags that have an effect. A switch such as "-self=false" has none. */
   readonly names: readonly string[];
 
   /** @throws CommandEnd for an unknown flag or an invalid value. No flag is ignored. */
@@ -81,7 +82,7 @@ export class FlagValues<in Name extends string = string> {
     return text === undefined ? undefined : Number(text);
   }
 
-  /** Undefined if the flag is not set. */
+  /** Returns the value of a switch. Undefined if it is not set. */
   flag(name: Name): boolean | undefined {
     const text = this.text(name);
     return text === undefined ? undefined : isTrue(text);
@@ -104,7 +105,7 @@ export function splitPair(pair: string): [key: string, value: string] {
   return [pair.slice(0, at), pair.slice(at + 1)];
 }
 
-/** The same values as in Go. */
+/** Whether a text means true, by the rules of Go's `ParseBool`. */
 export function isTrue(text: string | undefined): boolean {
   return /^(?:1|t|true)$/i.test(text ?? '');
 }
@@ -117,7 +118,7 @@ function flagOf(name: string, flags: Flags): readonly [string, Flag] | undefined
 
 function unknown(word: string, name: string, flags: Flags): never {
   const names = Object.keys(flags);
-  // Compares the beginnings, too, because "-policies" differs from "-policy" by more than a typo.
+  // The beginnings of flags are compared, too, because "-policies" differs from "-policy" by more than a typo.
   const alike = names.find((one) => one.slice(0, ALIKE) === name.slice(0, ALIKE));
   const near = nearestWord(name, names) ?? alike;
   const hint = near === undefined ? '' : ` Did you mean -${near}?`;
@@ -155,7 +156,7 @@ function faultOf({ takes, choices }: Flag, value: string): string | undefined {
 }
 
 function isDuration(text: string): boolean {
-  // "system" means the server's default.
+  // Besides durations, Vault accepts "system" for the server's default, "-1" and an empty text.
   if (['', 'system', '-1'].includes(text)) return true;
   try {
     parseDuration(text);

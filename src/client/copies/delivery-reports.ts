@@ -15,7 +15,7 @@ export interface PassedOn {
   readonly path: string;
   /** The version in the vault's response. For a static role, its `lastRotationAtMs`. */
   readonly version: number;
-  /** The name that the program calls itself. */
+  /** The name that the receiving program has given itself. */
   readonly consumer: string;
 }
 
@@ -39,7 +39,7 @@ const GATHER_MS = 1_000;
 const RETRY_MS = 10_000;
 /** How often a delivery is reported again while the program still has the same version. */
 const AGAIN_MS = 6 * 3_600_000;
-/** Deliveries in one message. */
+/** Maximum number of deliveries in one report. */
 const NAMES_MAX = 1_000;
 const KNOWN_MAX = 65_536;
 
@@ -103,7 +103,7 @@ export class DeliveryReports implements AsyncDisposable {
     });
   }
 
-  /** Never rejects. */
+  /** Sends the queued reports. The promise never rejects. */
   async #report(): Promise<void> {
     while (this.#waiting.size > 0) {
       const some = [...this.#waiting].slice(0, NAMES_MAX);
@@ -119,7 +119,7 @@ export class DeliveryReports implements AsyncDisposable {
           },
         );
       } catch (error) {
-        // The vault refused the report or runs an older version, so it would refuse a retry as well.
+        // A report that the vault has refused is dropped, because it would refuse a retry as well.
         if (!isUnanswered(error) || this.#isClosed) continue;
         for (const [key, one] of some) if (!this.#waiting.has(key)) this.#waiting.set(key, one);
         this.#scheduleReport(RETRY_MS);

@@ -4,9 +4,9 @@ import type { ChangeSettings, SecretChange } from './secret-change.ts';
 /** A subscriber to the changes of one secret. */
 export class Follower {
   readonly path: string;
-  /** The revision that the subscriber has. 0: unknown, so they have to compare. */
+  /** The revision of the subscriber's copy. 0 if it is unknown, so that the subscriber has to read and compare. */
   afterRevision: number;
-  /** The value of `confirmedAtMs` before the watch had to start again. */
+  /** The time up to which changes had been confirmed before the watch was restarted. */
   confirmedAtMs = 0;
   readonly #onChange: (change: SecretChange) => void;
   readonly #settings: ChangeSettings;

@@ -15,6 +15,7 @@ export interface CopyParts {
   readonly clock: Clock;
   readonly random: Random;
   /**
+   * Reads the secret from the vault.
    * @param revision the oldest revision that the response may have. 0: any that is at most a few seconds old.
    * @param isHurried there is a copy to fall back on.
    */
@@ -27,27 +28,27 @@ export interface CopyParts {
   /** Whether the vault failed to answer a moment ago. */
   isAway(): boolean;
   wentAway(): void;
-  /** Called after each response. */
+  /** Called after each response of the vault. */
   onRead(): void;
 }
 
 /** A copy that the vault confirmed this recently is used without a request. */
 export const FRESH_MS = 5_000;
 /**
- * A copy that is used for longer is read again. This shows the vault that the program still uses the secret, and picks
+ * A copy in use is read again after this time. This shows the vault that the program still uses the secret, and picks
  * up a new `offline_ttl`.
  */
 const AGAIN_MS = 6 * 3_600_000;
 const RETRY = { minMs: 1_000, maxMs: 30_000 };
 
 /**
- * One secret as a program has it. It is read with the first `get`, and again after each change. Each `get` checks its
- * age by the wall clock, because timers stop while a process is frozen.
+ * A program's cached copy of one secret. It is read with the first `get`, and again after each change. Each `get`
+ * checks its age by the wall clock, because timers stop while a process is frozen.
  */
 export class LiveCopy {
   readonly #parts: CopyParts;
   #held: ReadSecret | undefined;
-  /** The last known value, also of a secret that is gone. */
+  /** The last known value, which is retained even after the secret is deleted. */
   #last: SecretCopy | undefined;
   #mount: string | undefined;
   #reading: Promise<ReadSecret> | undefined;
@@ -76,7 +77,10 @@ export class LiveCopy {
     return this.#reading !== undefined || this.#listeners.size > 0;
   }
 
-  /** @throws StrongroomError the vault's refusal, or why it does not answer if no copy may be used. */
+  /**
+   * Returns the secret, from the copy if that is fresh enough.
+   * @throws StrongroomError the vault's refusal, or why it does not answer if no copy may be used.
+   */
   async get(): Promise<ReadSecret> {
     this.#wasUsed = true;
     const held = this.#held;
@@ -92,7 +96,7 @@ export class LiveCopy {
     } catch (error) {
       if (!isUnanswered(error)) throw error;
       this.#parts.wentAway();
-      // The watch may have confirmed the copy meanwhile.
+      // The copy's age is computed again, because the watch may have confirmed it during the failed read.
       const leftMs = held.offlineTtlMs - this.#ageMs(held);
       if (leftMs >= 0) return held;
       throw tooOld(error, held.offlineTtlMs);
@@ -131,7 +135,7 @@ export class LiveCopy {
     }
   }
 
-  /** Concurrent callers share one read. */
+  /** Reads the secret from the vault. Concurrent callers share one read. */
   #read(): Promise<ReadSecret> {
     this.#reading ??= this.#readOnce().finally(() => {
       this.#reading = undefined;
@@ -187,7 +191,7 @@ export class LiveCopy {
   #changed({ kind, revision }: SecretChange): void {
     this.#told++;
     this.#revision = Math.max(this.#revision, revision);
-    // If the program only has to compare and does not use the secret at present, the next `get` reads it.
+    // A secret that may have changed is read at once only if it is in use. Otherwise the next `get` reads it.
     const isNeeded = this.#wasUsed || this.#listeners.size > 0;
     if (isNeeded || (kind !== 'compare' && this.#held !== undefined)) this.#refresh();
   }
@@ -207,7 +211,7 @@ export class LiveCopy {
   }
 
   #retryLater(because: unknown): void {
-    // A deleted secret is still watched, so its return would be reported.
+    // A deleted secret needs no retries, because its watch reports if it is created again.
     if (this.#isClosed || (this.#following !== undefined && hasCode(because, 'kv.not-found')))
       return;
     const { clock, random } = this.#parts;

@@ -5,7 +5,7 @@ import type { CallOperation, ResponseOf } from '../../wire/index.ts';
 export interface Login {
   readonly username: string;
   readonly password: string;
-  /** Only for sessions of AWS. */
+  /** The session token, which only temporary AWS credentials have. */
   readonly sessionToken?: string;
 }
 
@@ -16,7 +16,7 @@ export interface IssuedLogin {
   readonly life: Life;
   /** Undefined for a static login, whose password the vault changes from time to time. */
   readonly leaseId: string | undefined;
-  /** The revision of the response. */
+  /** The revision at which the vault issued the login. */
   readonly revision: number;
 }
 
@@ -30,7 +30,7 @@ type LoginOperation =
   | 'directory.staticLogin'
   | 'rabbitmq.login';
 
-/** By the type of the engine, and the first part of the path below its mount. */
+/** The operations that issue logins, by engine type and by the first part of the path below the mount. */
 const OPERATIONS: Readonly<Record<string, Readonly<Record<string, LoginOperation>>>> = {
   database: { creds: 'database.login', 'static-creds': 'database.staticLogin' },
   directory: { creds: 'directory.makeAccount', 'static-cred': 'directory.staticLogin' },
@@ -54,7 +54,11 @@ export class LoginSource {
     this.isFollowed = operation === 'database.staticLogin';
   }
 
-  /** @returns undefined if the engine at this path issues no logins. @throws StrongroomError */
+  /**
+   * Looks up the engine at a path.
+   * @returns undefined if the engine at this path issues no logins.
+   * @throws StrongroomError
+   */
   static async find(call: Call, path: string): Promise<LoginSource | undefined> {
     const { path: mount, type } = await call('namespace.findMount', { path });
     const [kind = '', ...name] = path.slice(mount.length + 1).split('/');

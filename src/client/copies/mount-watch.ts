@@ -12,10 +12,10 @@ import type { ChangeSettings, ChangeSource } from './secret-change.ts';
 
 /** Followers that are added within this time share one stream. Later ones wait for the next stream. */
 const GATHER_MS = 10;
-/** If followers are added and removed all the time, the stream is replaced less often. */
+/** The longer delays before a watch stream is replaced, if subscribers are added and removed all the time. */
 const GATHER_LATER = { minMs: 300, maxMs: 10_000 };
 const SETTLED_MS = 30_000;
-/** Paths that one stream can name. */
+/** Maximum number of paths in one watch stream. */
 const PATHS_MAX = 1_000;
 const PAUSE = { minMs: 50, maxMs: 2_000 };
 /**
@@ -36,21 +36,21 @@ export class MountWatch {
   readonly #place: WatchedMount;
   readonly #settings: ChangeSettings;
   readonly #onClosed: () => void;
-  /** By path. */
+  /** The subscribers by the path of their secret. */
   readonly #followers = new Map<string, Set<Follower>>();
-  /** Followers that may have to be notified of changes before `#notified`. */
+  /** New subscribers, which may have missed changes that the others were already notified of. */
   readonly #fresh = new Set<Follower>();
   /** The paths that the stream names. Undefined: the whole mount, because the node cannot watch single secrets yet. */
   #watched: ReadonlySet<string> | undefined = new Set();
   #knowsPaths = true;
-  /** All other followers were notified of every change up to this revision. 0: no changes were reported yet. */
+  /** The revision up to which the established subscribers were notified of every change. 0 before the first one. */
   #notified = 0;
   /** Fires when the stream has to be replaced. */
   #turn = new AbortController();
   #gathering: Timer | undefined;
-  /** How many streams in a row were soon replaced. */
+  /** How many watch streams in a row were replaced soon after they were opened. */
   #replaced = 0;
-  /** Monotonic. */
+  /** When the current stream was opened, on the monotonic clock. */
   #openedAtMs = 0;
   #isRunning = false;
   #isClosed = false;
@@ -59,7 +59,7 @@ export class MountWatch {
   #confirmedAtMs = 0;
   /** When the stream was opened, or when the node last sent a message. */
   #lastAtMs = 0;
-  /** Monotonic time at which all followers compare next. 0: the watch works. */
+  /** While the watch fails, the monotonic time at which all subscribers next get a `compare`. Otherwise 0. */
   #compareAtMs = 0;
 
   constructor(
@@ -74,7 +74,7 @@ export class MountWatch {
     this.#onClosed = onClosed;
   }
 
-  /** Whether it can take a follower of this path. */
+  /** Whether this watch can take another subscriber for a path. */
   hasRoomFor(path: string): boolean {
     return this.#followers.size < PATHS_MAX || this.#followers.has(path);
   }
@@ -86,7 +86,7 @@ export class MountWatch {
     else others.add(follower);
     this.#fresh.add(follower);
     if (!this.#isRunning) void this.#run();
-    // The new stream repeats the changes since then, for this follower alone.
+    // The stream is replaced by one that covers the new subscriber's path, and repeats the changes that it has missed.
     else if (!this.#isWatched(path) || (afterRevision > 0 && afterRevision < this.#notified))
       this.#restart();
   }
@@ -151,7 +151,7 @@ export class MountWatch {
     }
   }
 
-  /** Follows the stream of one node. @returns why it ended. Undefined: it has to be replaced. */
+  /** Reads the watch stream of one node. @returns the failure that ended it, or undefined if it has to be replaced. */
   async #watch(token: string | undefined): Promise<StrongroomError | undefined> {
     const { mount, namespace } = this.#place;
     const turn = this.#turn;
@@ -172,7 +172,7 @@ export class MountWatch {
     return lost;
   }
 
-  /** The revision to resume after. 0, from now on, if no follower's revision is known. */
+  /** Returns the revision after which a new stream starts. 0, which means now, if no subscriber's revision is known. */
   #afterRevision(): number {
     let least = this.#notified;
     for (const { afterRevision } of this.#fresh)
@@ -180,7 +180,10 @@ export class MountWatch {
     return least;
   }
 
-  /** @returns false if the message does not prove that the copies are current. */
+  /**
+   * Passes a batch of changes to the subscribers.
+   * @returns false if the message does not prove that the copies are current.
+   */
   #heard({ events, revision: upTo }: WatchBatch): boolean {
     for (const { kind, path, version, revision } of events) {
       const shown = { kind: kind === 'purge' ? 'gone' : 'changed', version, revision } as const;
@@ -191,7 +194,7 @@ export class MountWatch {
     }
     this.#failures = 0;
     this.#compareAtMs = 0;
-    // Otherwise these changes were reported before, and are repeated for a new follower.
+    // New subscribers join the others once the stream has caught up with the changes that those already know.
     if (upTo >= this.#notified) this.#join(upTo);
     const nowMs = this.#settings.clock.wallMs();
     if (nowMs - this.#lastAtMs > SILENCE_MS) return false;
@@ -210,8 +213,8 @@ export class MountWatch {
   }
 
   /**
-   * The missed changes are no longer available, or the watch was refused. All followers compare, at the latest when a
-   * watch has started.
+   * Handles a watch that was refused or can't resume. All subscribers get a `compare`, at the latest when a watch has
+   * started.
    */
   async #refused(failure: StrongroomError, token: string | undefined): Promise<void> {
     if (this.#isOver) return;
@@ -227,7 +230,7 @@ export class MountWatch {
     }
     const isBehind = hasCode(failure, 'store.compacted', 'replication.unknown-revision');
     if (isBehind || this.#settings.token() !== token) return;
-    // Jitter, because many programs may have been refused at the same moment.
+    // The retry time has jitter, because many programs may have been refused at the same moment.
     const nextAtMs = () =>
       clock.monotonicMs() + compareEveryMs - random.below(Math.ceil(compareEveryMs / 5));
     if (this.#compareAtMs === 0) {

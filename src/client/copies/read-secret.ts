@@ -1,22 +1,22 @@
 import type { Payload } from '../../lib/index.ts';
 import type { ResponseOf } from '../../wire/index.ts';
 
-/** A secret as a program has it. All callers share the same frozen data. */
+/** A program's copy of a secret. All callers share the same frozen data. */
 export interface SecretCopy {
-  /** Undefined if the secret, or this version of it, is deleted. */
+  /** The secret's fields. Undefined if the secret, or this version of it, is deleted. */
   readonly data: Payload | undefined;
-  /** 0: the secret no longer exists. */
+  /** The secret's version, or 0 if it no longer exists. */
   readonly version: number;
   readonly revision: number;
 }
 
-/** The result of one read. */
+/** The result of one read of a secret. */
 export interface ReadSecret {
   readonly copy: SecretCopy;
   /** The mount of the secret, and its path below that. */
   readonly mount: string;
   readonly path: string;
-  /** Wall-clock time of the request. The response was true then, or later. */
+  /** The wall-clock time at which the request was sent, so the copy was current at least until then. */
   readonly askedAtMs: number;
   /** How long the copy may be used after the vault last confirmed it. */
   readonly offlineTtlMs: number;
@@ -24,17 +24,17 @@ export interface ReadSecret {
   readonly bytes: number;
 }
 
-/** Default for secrets whose owner has set no `offline_ttl`: one day, in memory. */
+/** How long a copy in memory may be used while the vault is unreachable, if its secret has no `offline_ttl`. */
 const OFFLINE_TTL_MS = 24 * 3_600_000;
 
-/** @param asked the mount and path that the secret was requested with. */
+/** Converts a response to a copy. @param asked the mount and path that the secret was requested with. */
 export function readSecretCopy(
   answer: ResponseOf<'kv.get'>,
   asked: { readonly mount: string; readonly path: string },
   askedAtMs: number,
 ): ReadSecret {
   const { data, version, revision, offlineTtlMs = OFFLINE_TTL_MS, mount } = answer;
-  // The caller may have split the path at another point than the engine's mount.
+  // The vault's mount is used, because the caller may have split the path at another point.
   const at = mount || asked.mount;
   return {
     copy: {

@@ -14,7 +14,7 @@ import { type Call, type IssuedLogin, type Login, LoginSource, noLogins } from '
 
 export interface RenewedLoginParts {
   readonly call: Call;
-  /** Calls `changed` when the password of a static login is newer than that revision. */
+  /** Calls `changed` when the password of a static login changes after the given revision. */
   follow(
     mount: string,
     name: string,
@@ -35,7 +35,7 @@ interface Held extends IssuedLogin {
 
 const RETRY = { minMs: 1_000, maxMs: 60_000 };
 const REVOKE_MS = 2_000;
-/** The new password is available a moment after the previous one ends. */
+/** The delay after a static password's rotation time before the new password is read. */
 const CHANGED_AFTER_MS = 1_000;
 
 /**
@@ -59,7 +59,7 @@ export class KeptLogin {
     this.#parts = parts;
   }
 
-  /** Whether it has no login, requests none and has no listener, so that nothing is lost if it is closed. */
+  /** Whether this object can be dropped: it has no login, no running request and no listener. */
   get isIdle(): boolean {
     return this.#held === undefined && this.#asking === undefined && this.#listeners.size === 0;
   }
@@ -78,7 +78,7 @@ export class KeptLogin {
     try {
       return (await this.#ask()).login;
     } catch (error) {
-      // While the vault is unreachable, it cannot change the password either.
+      // A static password stays usable while the vault is unreachable, because the vault can't rotate it either.
       if (held?.leaseId === undefined && held !== undefined && isUnanswered(error))
         return held.login;
       throw error;
@@ -112,7 +112,7 @@ export class KeptLogin {
     await this.#parts.call('lease.revoke', asked, { timeoutMs: REVOKE_MS }).catch(() => undefined);
   }
 
-  /** Concurrent callers share one request. */
+  /** Requests a login from the vault. Concurrent callers share one request. */
   #ask(): Promise<Held> {
     this.#asking ??= this.#askOnce().finally(() => {
       this.#asking = undefined;
@@ -171,7 +171,7 @@ export class KeptLogin {
       }
     if (over.aborted) return;
     if (this.#wasUsed || this.#listeners.size > 0) await this.#replaceSoon(held);
-    // The login was not used in its whole life, so the next `get` requests another.
+    // A login that was never used is not replaced. The next `get` requests another.
     else if (this.#held === held) {
       this.#held = undefined;
       this.#parts.onLeft?.();

@@ -2,7 +2,7 @@ import type { Clock, Random, StrongroomError } from '../../lib/index.ts';
 import type { CallOptions } from '../options.ts';
 import type { WatchBatch, WatchOptions, WatchRequest } from '../streams.ts';
 
-/** A notification that a secret changed. It has no values, so read the secret after it. */
+/** A notification that a secret changed. It contains no values, so read the secret to get them. */
 export interface SecretChange {
   /**
    * - `changed`: the secret has a new version, its newest one was deleted or restored, or its metadata changed.
@@ -31,7 +31,7 @@ export interface SecretChangesOptions {
    */
   readonly onUnwatched?: ((because: StrongroomError, mount: string) => void) | undefined;
   /**
-   * Each follower is notified after a random part of this time, so that a thousand programs do not read at once.
+   * Each subscriber is notified after a random part of this time, so that a thousand programs do not read at once.
    * Default: 250, at most 1000.
    */
   readonly spreadMs?: number | undefined;

@@ -20,7 +20,7 @@ export interface Following {
 
 export interface FollowOptions {
   readonly namespace?: string | undefined;
-  /** The revision of your copy. Without it you get one `compare` when the watch has started. */
+  /** The revision of your copy. Without it, you get one `compare` when the watch has started. */
   readonly afterRevision?: number | undefined;
 }
 
@@ -37,7 +37,7 @@ const COMPARE_EVERY_MS = 60_000;
 export class SecretChanges implements Disposable {
   readonly #client: ChangeSource;
   readonly #settings: ChangeSettings;
-  /** By mount. A mount has several watches if one cannot name all followed secrets. */
+  /** The watches by mount. A mount has several if it has more subscribed paths than one stream can name. */
   readonly #watches = new Map<string, Set<MountWatch>>();
   #followers = 0;
   #isClosed = false;

@@ -45,11 +45,11 @@ export interface CopyOptions {
   readonly consumer?: string | undefined;
 }
 
-/** A first read may be a few seconds old, because later changes are reported right after it. */
+/** The first read of a secret may be a few seconds old, because later changes are reported right after it. */
 const FIRST: Consistency = { kind: 'bounded', stalenessMs: 5_000 };
 /** Timeout of a read if there is a copy to fall back on. */
 const HURRIED_MS = 2_000;
-/** After such a timeout, copies are used without a request for this long. */
+/** After a read has timed out, copies are used without a request for this long. */
 const AWAY_MS = 5_000;
 const COPIES_MAX = 1_000;
 const BYTES_MAX = 64 * 1024 * 1024;
@@ -67,11 +67,11 @@ export class SecretCopies implements AsyncDisposable {
   readonly #changes: SecretChanges;
   readonly #reports: DeliveryReports;
   readonly #pace: RequestPace;
-  /** By mount and path. The most recently used copy is last. */
+  /** The cached secrets by mount and path, least recently used first. */
   readonly #copies = new Map<string, LiveCopy>();
   readonly #logins = new Map<string, KeptLogin>();
   readonly #closing = new AbortController();
-  /** Wall clock. */
+  /** The wall-clock time at which the vault last failed to answer. */
   #awayAtMs = Number.NEGATIVE_INFINITY;
 
   /** @throws StrongroomError `request.invalid` */
@@ -82,7 +82,7 @@ export class SecretCopies implements AsyncDisposable {
     this.#random = options.random ?? new SystemRandom();
     this.#changes = new SecretChanges(client, options);
     this.#reports = new DeliveryReports(client, options);
-    // Each read and each follower adds a listener to this signal.
+    // The signal's limit of listeners is lifted, because each read and each subscriber adds one.
     setMaxListeners(0, this.#closing.signal);
     const { readsPerSecondMax: perSecondMax = READS_PER_SECOND_MAX } = options;
     this.#pace = new RequestPace({ perSecondMax, savedMs: 1_000 }, this.#clock);
@@ -198,7 +198,7 @@ export class SecretCopies implements AsyncDisposable {
     return stored;
   }
 
-  /** Without this, each path that was ever refused or has expired would stay in memory. */
+  /** Removes unused logins. Otherwise each path that was ever refused or has expired would stay in memory. */
   #dropIdleLogins(): void {
     for (const [path, login] of this.#logins) {
       if (!login.isIdle) continue;

@@ -1,7 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
 import { type ClientLogin, ownIdentity } from '../../own-identity/index.ts';
 
-/** The request of a login, with credentials as they are now. @throws StrongroomError */
+/** Builds a login request from the program's current credentials. @throws StrongroomError */
 export async function loginRequest(login: ClientLogin): Promise<Payload> {
   const fields = await ownIdentity(login);
   const mount = login.path ?? login.method;

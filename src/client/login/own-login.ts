@@ -15,15 +15,15 @@ import { loginRequest } from './login-request.ts';
 
 interface Parts {
   call(operation: string, request: Payload, options: CallOptions): Promise<Payload>;
-  /** Its timers must not keep the process alive. */
+  /** A clock whose timers don't keep the process alive. */
   readonly clock: Clock;
   readonly random: Random;
 }
 
-/** One login, with the end of its token. */
+/** One login, with the time at which its token expires. */
 interface Session {
   readonly token: string;
-  /** Wall time, because a function may have been frozen in the meantime. */
+  /** When the token expires. It is wall time, because a serverless function may be frozen in between. */
   endsAtMs: number;
 }
 

@@ -3,13 +3,13 @@ import { type Clock, systemClock } from '../../lib/index.ts';
 
 /** How long addresses are used without another lookup. */
 const FRESH_MS = 5_000;
-/** How long a failure is cached. It is short, because a new name must be found soon. */
+/** How long a failed lookup is cached. It is short, because a newly created host name must be found soon. */
 const FAILED_MS = 1_000;
 /** How long a caller waits for a lookup if the name has known addresses. */
 const LOOKUP_WAIT_MS = 250;
 const HOSTS_MAX = 1_000;
 
-/** @throws if the name does not exist, or no name server answers. */
+/** Finds the addresses of a host name. @throws if the name does not exist, or no name server answers. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
 
 interface ResolvedAddresses {
@@ -36,7 +36,7 @@ export class HostNames {
     this.#lookup = lookupOne;
   }
 
-  /** @throws the error of the lookup, if no addresses were ever found. */
+  /** Returns the addresses of a host. @throws the error of the lookup, if no addresses were ever found. */
   async addressesOf(host: string): Promise<readonly string[]> {
     const known = this.#known.get(host);
     const ageMs = known === undefined ? 0 : this.#clock.monotonicMs() - known.askedAtMs;

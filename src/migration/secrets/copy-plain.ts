@@ -20,7 +20,7 @@ export async function copyPlain(
   return 'brought';
 }
 
-/** @returns undefined if there is no readable value. */
+/** Reads a secret's value from the target. @returns undefined if there is no readable one. */
 export async function valueHere(
   target: TargetCalls,
   operation: 'kv.get' | 'kv1.get',

@@ -62,13 +62,13 @@ async function copy(move: Move, place: SecretsPlace, one: FoundSecret, tally: Ta
   else tally[copied]++;
 }
 
-/** @returns whether the secret was imported and is deleted at the source now. */
+/** Deletes an imported secret that the source no longer has. @returns whether that is the case. */
 async function remove(
   move: Move,
   { mount, isVersioned }: SecretsPlace,
   { path }: FoundSecret,
 ): Promise<boolean> {
-  // Checked again, because the merged lists miss a name if their sort orders differ.
+  // The source is checked again before a deletion, because the merged lists miss a name if their sort orders differ.
   if (
     (await move.source.read(isVersioned ? `${mount}/metadata/${path}` : `${mount}/${path}`)) !==
     undefined

@@ -6,12 +6,12 @@ import { dataOf, type SourceVault } from '../source-vault.ts';
 import type { FoundSecret } from './found-secrets.ts';
 import { type History, historyOf, isReadable, textOfHistory, type Version } from './history.ts';
 
-/** A message can have 2 MiB, and a secret 1 MiB. */
+/** Size of the versions after which an import request is sent, so that it stays below the message limit of 2 MiB. */
 const BYTES_AT_ONCE = 900 * 1024;
 const VALUES_AT_ONCE = 100;
 /** Parallel reads for one secret. Each response is slow, and can have 1 MiB. */
 export const READS_AT_ONCE = 8;
-/** Attempts, because a secret may change while it is read. */
+/** Attempts to copy a secret, which may change at the source while it is read. */
 const ATTEMPTS = 5;
 
 export type Copied = 'same' | 'brought' | 'gone';
@@ -60,7 +60,7 @@ export async function historyAt(
   }
 }
 
-/** @returns undefined for a version that can no longer be read. */
+/** Reads one version of a secret from the source. @returns undefined if it can no longer be read. */
 export async function valueThere(
   source: SourceVault,
   mount: string,
@@ -114,7 +114,7 @@ async function bring(
     for (const [at, { version }] of some.entries()) {
       if (read[at] === undefined) throw new ChangedMeanwhile();
       const data = utf8Bytes(stringifyExactly(read[at]));
-      // The request then includes all versions before this one.
+      // A full batch is sent with all versions before this one.
       if (values.size === VALUES_AT_ONCE || (bytes > 0 && bytes + data.length > BYTES_AT_ONCE))
         await send(version - 1);
       values.set(version, data);
@@ -124,7 +124,7 @@ async function bring(
   await send(versions.at(-1)?.version ?? 0);
 }
 
-/** Whether the version has its value here. It has none if it was deleted when it was imported. */
+/** Whether the target has a version's value. It has none if the version was deleted at the time of its import. */
 function hasValue(
   here: History | undefined,
   { version, createdAtMs }: Version,

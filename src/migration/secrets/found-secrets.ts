@@ -4,14 +4,14 @@ import type { TargetCalls } from '../move.ts';
 import type { ListedName, SourceVault } from '../source-vault.ts';
 
 export interface SecretsPlace {
-  /** Without a slash at the end. */
+  /** The engine's mount path, without a final slash. */
   readonly mount: string;
   readonly isVersioned: boolean;
 }
 
 export interface FoundSecret {
   readonly path: string;
-  /** Undefined if the secret exists only here. */
+  /** The secret's entry in the source's list. Undefined if it exists only in the target. */
   readonly there: ListedName | undefined;
   readonly isHere: boolean;
 }
@@ -26,7 +26,7 @@ export class FoundSecrets {
   /** Whether the source is an OpenBao server, which returns the metadata of all secrets in a folder at once. */
   #knowsDetails: boolean;
 
-  /** @param target undefined: lists only the secrets of the source. */
+  /** @param target the cluster to compare with. Without it, only the secrets of the source are listed. */
   constructor(source: SourceVault, target: TargetCalls | undefined, place: SecretsPlace) {
     this.#source = source;
     this.#target = target;
@@ -55,7 +55,7 @@ export class FoundSecrets {
         yield* this.#source.detailedNames(`${mount}/detailed-metadata/${folder}`);
         return;
       } catch (error) {
-        // Denied, for example, if the policy allows only `metadata`.
+        // If the detailed list is unsupported or denied, the plain list is used instead.
         if (
           !hasCode(error, 'request.unknown-operation', 'auth.permission-denied') &&
           !isDenied(error)

@@ -2,8 +2,7 @@ import { readDuration } from '../../hcl/index.ts';
 import type { http, messages, ResponseOf } from '../../wire/index.ts';
 
 /**
- * `deletedAtMs` is 0 if it is not deleted. A time in the future: will be deleted then. Another vault does not say who has
- * written it.
+ * A version of a secret, without its author, which Vault doesn't report. `deletedAtMs` is 0 or may be in the future.
  */
 export type Version = Omit<messages.KvVersion, 'writtenBy'>;
 
@@ -18,7 +17,7 @@ export type History = Pick<
   | 'customMetadata'
 > & { readonly versions: readonly Version[] };
 
-/** The limit of versions here. */
+/** The most versions of a secret that the target can keep. */
 const VERSIONS_MAX = 1_000;
 const YEARS_100_MS = 100 * 365 * 86_400_000;
 
@@ -63,7 +62,7 @@ export function isReadable({ destroyed, deletedAtMs }: Version, nowMs: number): 
   return !destroyed && (deletedAtMs === 0 || deletedAtMs > nowMs);
 }
 
-/** Times are stored in milliseconds here. "" and the year 1 mean never. */
+/** Parses a time of Vault's API into milliseconds. "" and the year 1 mean never, which becomes 0. */
 function timeMs(text: unknown): number {
   const ms = typeof text === 'string' && text !== '' ? Date.parse(text) : 0;
   return Number.isFinite(ms) ? Math.max(0, ms) : 0;

@@ -28,7 +28,7 @@ export class Accessors {
     return pairs.find(([, one]) => one === accessor)?.[0];
   }
 
-  /** Undefined in a plan, if the method is not mounted yet. */
+  /** Returns the target's accessor of an auth method. Undefined in a plan, if the method is not mounted yet. */
   accessorHere(path: string): string | undefined {
     return this.#here.find(([one]) => one === path)?.[1];
   }

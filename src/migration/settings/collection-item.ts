@@ -6,7 +6,7 @@ import type { Advice, ItemSet, SettingsItem, Sides } from './settings-item.ts';
 export class CollectionItem implements SettingsItem {
   readonly path: string;
   readonly partOf?: string;
-  /** A person has to supply a part of it. */
+  /** Whether a person has to supply a part of the item, such as a password. */
   isByHand = false;
   readonly obstacle: Advice | undefined;
   readonly #sides: Sides;
@@ -49,7 +49,7 @@ export class CollectionItem implements SettingsItem {
   }
 }
 
-/** @param at the path of the engine or method, such as "auth/approle". */
+/** Returns the items of one collection. @param at the path of the engine or method, such as "auth/approle". */
 export function setOn(sides: Sides, at: string, collection: Collection): ItemSet {
   const { list, item, byHand } = collection;
   return {

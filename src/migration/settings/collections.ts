@@ -4,11 +4,11 @@ import type { Advice } from './settings-item.ts';
 
 /** One kind of items in an engine or auth method, at paths that both servers have. */
 export interface Collection {
-  /** The path that lists their names. Undefined for a single item. */
+  /** The path that lists the items' names. Undefined for a single item. */
   readonly list?: string;
   /** The path below the mount. `{name}` is a listed name. */
   readonly item: string;
-  /** See `Thing`. */
+  /** The path of the item that creates this one automatically (`SettingsItem.partOf`). */
   readonly partOf?: string;
   /** Response fields that cannot be set, or have no meaning here. */
   readonly without?: readonly string[];
@@ -18,14 +18,17 @@ export interface Collection {
   readonly first?: () => Payload;
   /** Secrets that no server returns, so a person has to supply them. */
   readonly byHand?: ByHand;
-  /** Why a person has to create them. Until there is one with the same name here, the import and the proof fail. */
+  /**
+   * Why a person has to create these items. Until the target has one of the same name, the import and its verification
+   * fail.
+   */
   readonly obstacle?: Advice;
 }
 
 interface ByHand {
   readonly why: string;
   readonly next: string;
-  /** Only for items that match. */
+  /** Selects the items to which the advice applies. */
   readonly of?: (shown: Payload) => boolean;
 }
 
@@ -42,7 +45,8 @@ const jwt: Collections = {
     {
       item: CONFIG,
       without: ['status'],
-      // This server always uses that value, and does not return the field.
+      // `oidc_response_types` is dropped if it has the value that this server always uses, because the field isn't
+      // returned here.
       written: ({ oidc_response_types: types, ...told }) =>
         String(types) === 'code' ? told : { ...told, oidc_response_types: types },
       byHand: {
@@ -55,7 +59,7 @@ const jwt: Collections = {
   ],
 };
 
-/** By the type of the auth method. */
+/** The settings to import, by the type of the auth method. */
 export const methodCollections: Readonly<Record<string, Collections>> = {
   token: { collections: [{ list: 'roles', item: 'roles/{name}', without: ['name'] }] },
   approle: {
@@ -77,7 +81,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
       {
         list: 'users',
         item: 'users/{name}',
-        // A random password that nobody knows, so that nobody can log in until a new one is set.
+        // An imported user gets a random password, so that nobody can log in until a new one is set.
         first: () => ({ password: randomBytes(48).toString('base64') }),
         byHand: {
           why: 'no server reveals passwords, so these users cannot log in yet',
@@ -92,7 +96,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
     collections: [
       {
         item: CONFIG,
-        // Ignored, because this server returns results in one piece.
+        // `max_page_size` is ignored, because this server reads LDAP results in one piece.
         without: ['max_page_size'],
         byHand: {
           why: 'no server reveals the password with which it searches the directory',
@@ -135,7 +139,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         list: 'roles',
         item: 'role/{name}',
         without: ['role_id', 'bound_iam_principal_id'],
-        // The ids can't be looked up yet, because there is no key.
+        // Unique ids are not resolved during the import, because the target has no AWS key yet.
         written: (shown) => ({ ...shown, resolve_aws_unique_ids: false }),
         byHand: {
           why: 'they accept a role of AWS that is deleted and created again, until its unique id is known',
@@ -202,7 +206,7 @@ const OIDC_BY_HAND: Advice = {
   next: 'create it here with the same name, and tell the programs that use it',
 };
 
-/** Below `identity`, in addition to entities and groups. */
+/** The settings to import below `identity`, in addition to entities and groups. */
 export const identityCollections: readonly Collection[] = [
   {
     list: 'mfa/login-enforcement',
@@ -222,7 +226,7 @@ export const identityCollections: readonly Collection[] = [
   })),
 ];
 
-/** Only for KV with versions. Without versions, this is the path of a secret. */
+/** The settings of a KV engine with versions. Without versions, "config" would be the path of a secret. */
 export const versionedCollections: Collections = { collections: [{ item: CONFIG }] };
 
 export const quotaCollections: readonly Collection[] = ['rate-limit', 'lease-count'].map(
@@ -230,12 +234,15 @@ export const quotaCollections: readonly Collection[] = ['rate-limit', 'lease-cou
     list: kind,
     item: `${kind}/{name}`,
     without: ['name', 'type'],
-    // A quota without a path applies everywhere.
+    // A quota without a path applies everywhere, so `inheritable` is left out for it.
     written: ({ inheritable, ...rest }) => (rest['path'] === '' ? rest : { ...rest, inheritable }),
   }),
 );
 
-/** By the type of the secrets engine. Keys of transit and authorities of PKI are imported separately. */
+/**
+ * The settings to import, by the type of the secrets engine. Keys of transit and authorities of PKI are imported
+ * separately.
+ */
 export const engineCollections: Readonly<Record<string, Collections>> = {
   kv: { collections: [] },
   transit: { collections: [{ item: 'config/keys' }] },
@@ -268,7 +275,7 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
           ...rest,
           ...(details as Payload | undefined),
         }),
-        // The connection has no password yet, so its login would fail.
+        // The connection is not verified, because it has no password yet.
         first: () => ({ verify_connection: false }),
         byHand: {
           why: 'no server reveals the password with which it logs in',
@@ -317,7 +324,7 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
     collections: [
       {
         item: CONFIG,
-        // A password is required.
+        // The configuration gets a random password, because one is required and the source doesn't return its own.
         first: () => ({ bindpass: randomBytes(48).toString('base64') }),
         byHand: {
           why: 'no server reveals the password with which it logs in to the directory',

@@ -11,7 +11,7 @@ export interface SettingsMove extends Move {
   readonly notes: Notes;
 }
 
-/** Copies each item, unless it was changed here. */
+/** Copies each item, unless it was changed in the target. */
 export async function copyItems(move: SettingsMove, set: ItemSet): Promise<void> {
   const name = placeOf(move, set.name);
   const tally = move.findings.tally(name);
@@ -55,7 +55,7 @@ async function copyItem(
       await notes.write(path, there, sameFields(there, here), note?.isMade === true);
     return 'same';
   }
-  // The item was not changed since the import, so it is as similar as possible.
+  // An item that neither side has changed since its import counts as the same, even if some fields couldn't be copied.
   if (isKnown && here !== undefined && note.here === notes.digest(sameFields(there, here)))
     return 'same';
   if (item.obstacle !== undefined) {
@@ -90,7 +90,7 @@ async function copyItem(
   return here === undefined ? 'new' : 'brought';
 }
 
-/** Whether an imported item was changed here, or an item was created here independently. */
+/** Whether an item was changed in the target after its import, or was created there independently. */
 function wasChanged(
   notes: Notes,
   note: Note | undefined,
@@ -98,7 +98,7 @@ function wasChanged(
   here: Payload | undefined,
 ): boolean {
   if (here === undefined) return note !== undefined;
-  // An item without settings can be replaced without a loss.
+  // An item without any settings in the target can be replaced, because nothing is lost.
   if (note === undefined && textOfSettings(sameFields(there, here)) === NOTHING) return false;
   return note?.here !== notes.digest(sameFields(there, here));
 }

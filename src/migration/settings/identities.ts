@@ -41,7 +41,7 @@ export function identitySets(sides: Identities): readonly ItemSet[] {
   return [
     set('identity/entity/*', 'identity/entity/name', entityItem),
     set('identity/group/*', 'identity/group/name', groupItem),
-    // Members come last, because all groups have their ids now.
+    // Members are imported last, because all groups have their ids by then.
     set('identity/group/* members', 'identity/group/name', membersItem),
   ];
 }
@@ -68,7 +68,7 @@ function entityItem(sides: Identities, name: string): SettingsItem {
   };
 }
 
-/** A group without its members, because they may not exist here yet. */
+/** Imports a group without its members, because they may not exist in the target yet. */
 function groupItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/group/name/${name}`;
   const shaped = (side: 'there' | 'here', shown: Identity | undefined) => {
@@ -95,7 +95,7 @@ function groupItem(sides: Identities, name: string): SettingsItem {
   };
 }
 
-/** The members of a group, by name. Those of an external group follow from the logins. */
+/** Imports the members of a group by name. The entities of an external group follow from logins instead. */
 function membersItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/group/name/${name}`;
   const named = async (side: 'there' | 'here', shown: Identity | undefined) => {

@@ -8,13 +8,13 @@ export type Base = 'sys/mounts' | 'sys/auth';
 
 /** An engine or auth method that both sides support. */
 export interface Mounted {
-  /** The path as in requests, such as "auth/approle" or "secret". */
+  /** The mount's path as in requests, such as "auth/approle" or "secret". */
   readonly at: string;
   readonly type: string;
-  /** For KV engines. */
+  /** Whether a KV engine keeps versions. */
   readonly isVersioned: boolean;
   readonly accessor: string;
-  /** The source's response. */
+  /** The mount as the source has described it. */
   readonly told: http.Mount;
 }
 
@@ -31,7 +31,7 @@ const SETTINGS = [
   'token_type',
 ] as const;
 
-/** Returns the engines or methods of the source that can be mounted here. */
+/** Returns the engines or methods of the source except its built-in ones. */
 export async function mountsThere(source: SourceVault, base: Base): Promise<readonly Mounted[]> {
   const shown = Object.entries((await source.read<Record<string, http.Mount>>(base)) ?? {});
   return shown
@@ -55,7 +55,7 @@ export function isKnown(base: Base, { type }: Mounted): boolean {
   return Object.hasOwn(base === 'sys/auth' ? methodCollections : engineCollections, type);
 }
 
-/** Whether the path has the same type here. Somebody may have mounted another engine there. */
+/** Whether the target has the same type at a mount's path. Somebody may have mounted another engine there. */
 export async function isSameHere(sides: Sides, base: Base, { at, type, isVersioned }: Mounted) {
   const here = await readMount(sides, base, at.replace(/^auth\//, ''));
   if (here === undefined || typeOf(here) !== type) return false;
@@ -105,13 +105,13 @@ function settingsOf(shown: http.Mount): Payload {
   const isKv = typeOf(shown) === 'kv';
   const set = SETTINGS.flatMap((name) => {
     const value = config[name];
-    // "hidden" and "default-service" are the defaults.
+    // The values "hidden" and "default-service" count as unset, because they are the defaults.
     const isSet = value !== undefined && value !== 'hidden' && value !== 'default-service';
     return isSet ? [[name, value]] : [];
   });
   return {
     type: typeOf(shown),
-    // Kept, because it was set for a reason. If it is not supported here, the mount fails until a person has decided.
+    // `seal_wrap` is copied, so if the target doesn't support it, the mount fails until a person has decided.
     ...(shown.seal_wrap === true ? { seal_wrap: true } : {}),
     ...(shown.local === true ? { local: true } : {}),
     ...(isKv ? { version: versionOf(shown) } : {}),
@@ -131,7 +131,7 @@ function lockoutOf(shown: unknown): Payload {
   return { lockout: Object.fromEntries(given) };
 }
 
-/** Vault has used several names for KV. */
+/** Returns a mount's type, with "kv" for all the names that Vault has used for that engine. */
 function typeOf({ type }: http.Mount): string {
   return /^(?:kv|kv-v1|kv-v2|generic)$/.test(type) ? 'kv' : type;
 }

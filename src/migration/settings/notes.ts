@@ -11,13 +11,13 @@ const KEY = 'key';
 export interface Note {
   readonly there: string;
   readonly here: string;
-  /** The item did not exist here before. */
+  /** Whether the import has created the item, which did not exist in the target before. */
   readonly isMade: boolean;
 }
 
 /**
- * Distinguishes changes here from changes at the source. The notes are stored in the cluster, so an import can continue
- * on any machine after an interruption.
+ * Records what was imported, to distinguish later changes in the target from those at the source. The notes are stored
+ * in the cluster, so an import can continue on any machine after an interruption.
  */
 export class Notes {
   readonly #target: TargetCalls;
@@ -28,7 +28,7 @@ export class Notes {
     this.#key = key;
   }
 
-  /** @param isPlan writes nothing, so there may be no notes. */
+  /** Opens the notes of earlier imports. @param isPlan writes nothing, so there may be no notes. */
   static async open(target: TargetCalls, isPlan: boolean): Promise<Notes> {
     const known = await read<{ readonly key: string }>(target, KEY);
     if (known !== undefined) return new Notes(target, Buffer.from(known.key, 'hex'));
@@ -65,7 +65,7 @@ export class Notes {
   }
 }
 
-/** Hashes the path, because it may be longer than a name can be. */
+/** Returns the name of an item's note. It is a hash, because the path may be longer than a name can be. */
 function nameOf(path: string): string {
   const hash = createHash('sha256').update(path).digest('hex');
   return `${hash.slice(0, 2)}/${hash.slice(2, 40)}`;

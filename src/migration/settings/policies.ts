@@ -31,7 +31,7 @@ function policyItem(sides: Identities, path: string): SettingsItem {
   };
 }
 
-/** Replaces the ids of auth methods and groups in templates, because they differ here. */
+/** Replaces the ids of auth methods and groups in a policy's templates, because they differ in the target. */
 async function translated(sides: Identities, text: string): Promise<string> {
   let said = sides.accessors.translated(text);
   for (const id of new Set(said.match(GROUP_ID))) {

@@ -1,7 +1,7 @@
 import type { Payload } from '../../lib/index.ts';
 import { canonical } from '../canonical.ts';
 
-/** The last one is a duration. */
+/** The values that count as unset when settings are compared, including a duration of zero. */
 const EMPTY: readonly unknown[] = [undefined, null, '', 0, false, '0s'];
 
 /** Returns the same text for equal settings. A missing field equals an empty one. */
@@ -9,7 +9,7 @@ export function textOfSettings(settings: Payload): string {
   return canonical(shown(settings) ?? {});
 }
 
-/** Returns the fields of `here` that `there` has as well. */
+/** Returns the fields of the target's item that the source's item has as well. */
 export function sameFields(there: Payload, here: Payload): Payload {
   return Object.fromEntries(Object.keys(there).map((name) => [name, here[name]]));
 }

@@ -4,20 +4,22 @@ import type { TargetVault } from '../target-vault.ts';
 
 /** An item with a few settings, such as a role, a policy or an engine. */
 export interface SettingsItem {
-  /** The name for people, such as "auth/approle/role/web". */
+  /** The item's name in reports, such as "auth/approle/role/web". */
   readonly path: string;
-  /** The settings as they should be here. Undefined if the source has deleted the item. */
+  /**
+   * Reads the settings from the source, as the target should have them. Undefined if the source has deleted the item.
+   */
   there(): Promise<Payload | undefined>;
-  /** The current settings here. */
+  /** Reads the current settings from the target. */
   here(): Promise<Payload | undefined>;
   write(wanted: Payload, isNew: boolean): Promise<void>;
   /**
    * The path of the item that creates this one automatically. If an import created that item, it created this one, too.
    */
   readonly partOf?: string;
-  /** Available after `there`: whether a person has to supply a part of it. */
+  /** Whether a person has to supply a part of the item. It is known once `there` has run. */
   readonly isByHand?: boolean;
-  /** Available after `there`: why it cannot be imported. */
+  /** Why the item cannot be imported. It is known once `there` has run. */
   readonly obstacle?: Advice | undefined;
 }
 
@@ -26,12 +28,12 @@ export interface Advice {
   readonly next: string;
 }
 
-/** Items of one kind in one place. */
+/** The items of one kind, such as the roles of one auth method. */
 export interface ItemSet {
-  /** Such as "auth/approle/role/*". */
+  /** The set's name in reports, such as "auth/approle/role/*". */
   readonly name: string;
   things(): AsyncIterable<SettingsItem> | Iterable<SettingsItem>;
-  /** Printed once, if any new item needs a person. */
+  /** Advice that is printed once if a person has to complete any new item. */
   readonly byHand?: Advice | undefined;
 }
 

@@ -54,7 +54,7 @@ class TransitKey implements SettingsItem {
     return shown && shaped(shown);
   }
 
-  /** Copies the key without writing it to disk. */
+  /** Copies a transit key by backup and restore, without writing it to disk. */
   async write(): Promise<void> {
     const { source, settings } = this.#sides;
     const shown = await source.read(`${this.#at}/backup/${this.#name}`);

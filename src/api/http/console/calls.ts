@@ -94,7 +94,7 @@ async function sessionByToken(call: HttpCall, by: CallHeaders): Promise<Session>
   return { token, namespace: by.namespace, by: 'token' };
 }
 
-/** Revokes the token of the previous login, because the new one replaces it. */
+/** Revokes the token of the previous login, because the new login replaces it. */
 async function endFormer(call: HttpCall, stranger: CallHeaders): Promise<void> {
   const former = sessionOf(call.parts.request);
   if (former?.by !== 'login') return;
@@ -129,7 +129,7 @@ export function bodyOf(call: HttpCall): Payload {
   return (text === '' ? undefined : readObject(text, ITEMS_MAX)?.values) ?? {};
 }
 
-/** With the names of its declaration, but without the session's own token. */
+/** Formats a response for the console, with the declared field names but without the session's own token. */
 function shown(call: HttpCall, spec: OperationFace['response'], answer: Payload): HttpAnswer {
   const { token = '' } = call;
   const isOwn = (text: string) => text.length === token.length && isSameSecret(token, text);

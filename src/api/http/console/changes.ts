@@ -67,7 +67,7 @@ async function* linesOf(
   try {
     for (let at = first; at.done !== true; at = await changes.next()) yield line(at.value);
   } catch (error) {
-    // The answer has already begun, so its last line has the error.
+    // The response has already begun, so the error is sent as its last line.
     if (error instanceof StrongroomError && !call.signal.aborted) yield line(failureJson(error));
   } finally {
     close();

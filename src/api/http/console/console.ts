@@ -10,13 +10,13 @@ import { reportRights } from './rights.ts';
 import { logOut, reportSession } from './session.ts';
 import { comeBack, leave } from './single-sign-on.ts';
 
-/** Where browsers return from an identity provider. It is the same address as for applications. */
+/** The path to which identity providers redirect browsers, for logins to the console and to applications alike. */
 const CALLBACK = '/ui/vault/auth/{path}/oidc/callback';
 
 /**
- * The console: its files, and the requests of its pages.
+ * Returns the routes of the console's files and of its pages' requests.
  * @param signIn other pages below "/ui/", which come first.
- * @param folder where the build has put it.
+ * @param folder where the build has put the files.
  */
 export function consoleRoutes(
   signIn: readonly DirectRoute[],
@@ -60,7 +60,7 @@ function asked(template: string, respond: DirectRoute['respond']): DirectRoute {
   return { verb: 'write', template, respond };
 }
 
-/** With the headers that operators have set for pages. The console's own headers take precedence. */
+/** Adds the headers that operators have configured for pages. The console's own headers take precedence. */
 function shown(answer: (call: HttpCall) => HttpAnswer): DirectRoute['respond'] {
   return async (call) => {
     const { status, headers, body } = answer(call);

@@ -3,8 +3,8 @@ import type { FieldSpec, MessageSpec } from '../../../vault/index.ts';
 import type { Json, JsonObject } from '../fields/json.ts';
 
 /**
- * An answer with the names of its declaration and all of its fields, so pages needn't check which are
- * present. Bytes are base64.
+ * Formats a response with the names of its declaration and all of its fields, so pages needn't check which are present.
+ * Bytes are base64.
  * @param isHidden whether the text of a sensitive field must not reach the page.
  */
 export function declaredJson(
@@ -20,7 +20,7 @@ export function declaredJson(
         valueOf({ type: type.list, sensitive }, item),
       );
     if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
-    // A policy may have the same name as the token.
+    // Only sensitive fields are hidden, because a policy's name may equal the token.
     if (sensitive === true && typeof value === 'string' && isHidden(value)) return '';
     return value as Json;
   };

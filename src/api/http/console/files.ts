@@ -10,7 +10,7 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
 };
 
-/** Pages load nothing from other sites, and no text can become a script. */
+/** The Content-Security-Policy: pages load nothing from other sites, and no text can become a script. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -55,13 +55,13 @@ export class ConsoleFiles {
   }
 
   /**
-   * The same page for all addresses. Its script reads the address.
+   * Returns the console's HTML page, which is the same for all URLs.
    * @param others origins of other nodes. The page may ask them whether they serve.
    */
   page(others: readonly string[]): HttpAnswer {
     const page = this.#files.get('index.html');
     if (page === undefined) return missing('This build has no console');
-    // An older page would request files that a newer node doesn't have.
+    // The page is never cached, because an old copy would request files that a newer node doesn't have.
     const headers = { 'cache-control': 'no-store' };
     if (others.length === 0) return answerOf(page, headers);
     const list = others.join(' ');
@@ -73,7 +73,7 @@ export class ConsoleFiles {
     );
   }
 
-  /** A file never changes, because its name contains a hash. */
+  /** Returns a file of the console. Browsers may cache it forever, because its name contains a hash. */
   file({ path, parts }: HttpCall): HttpAnswer {
     const file = this.#files.get(path['name'] ?? '');
     if (file === undefined) return missing('There is no such file');

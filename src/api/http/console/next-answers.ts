@@ -3,7 +3,7 @@ import type { HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
 import { callOperation, messageIn, operationOf, telling } from './calls.ts';
 
-/** Proxies end a request after a minute without data. */
+/** How long a long poll is held. It is below a minute, because proxies end idle requests then. */
 const HELD_MS = 45_000;
 
 /**

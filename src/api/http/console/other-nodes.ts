@@ -2,7 +2,7 @@ import type { HttpCall } from '../http-call.ts';
 import { type HttpAnswer, type HttpRequest, onlyHeader } from '../message.ts';
 import type { ClientAddresses, NodeFacts } from '../vault-api/seal.ts';
 
-/** Any other text could add a rule to the page's content policy. */
+/** Matches "host:port" strictly, because any other text could add a rule to the page's Content-Security-Policy. */
 const HOST = /^(?:[\w.-]+|\[[\da-f:.]+\]):\d{1,5}$/i;
 
 /**
@@ -24,7 +24,10 @@ function hostOf(address: string): string {
   return address.replace(/:\d+$/, '');
 }
 
-/** Tells the pages of other nodes whether they can continue here. Like `sys/health`, it is open to everybody. */
+/**
+ * Reports to console pages of other nodes whether this node serves requests. Like `sys/health`, it is open to
+ * everybody.
+ */
 export async function reportServing(
   call: HttpCall,
   { leaderAddress }: Pick<NodeFacts, 'leaderAddress'>,

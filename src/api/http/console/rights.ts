@@ -4,7 +4,7 @@ import type { HttpAnswer } from '../message.ts';
 import { bodyOf, jsonAnswer, telling } from './calls.ts';
 
 const NO_MOUNTS: HandlerResponseOf<'namespace.reachableMounts'> = {};
-/** More than the console has pages. */
+/** Maximum number of operations in one check of rights. The console has fewer pages than that. */
 const OPERATIONS_MAX = 64;
 
 /**

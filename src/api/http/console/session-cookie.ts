@@ -5,7 +5,7 @@ import { type HttpAnswer, HttpFault, type HttpRequest, onlyHeader } from '../mes
 /** A session, as the browser stores it. No script can read it, and no other site can send it. */
 export interface Session {
   readonly token: string;
-  /** Where the token belongs. */
+  /** The namespace of the session's token. */
   readonly namespace: string;
   /** `token`: the user logged in with an existing token, which outlives the session. */
   readonly by: 'login' | 'token';
@@ -32,7 +32,7 @@ export function consoleCaller(
       403,
       'only pages of this console may ask here, in a browser that came by HTTPS or is on this machine',
     );
-  // A form or a link cannot send it.
+  // A custom header protects against cross-site requests, because a form or link can't send one.
   if (!request.headers.has('x-strongroom-console'))
     throw new HttpFault(403, 'the header x-strongroom-console is missing');
   return { ...sender, token: sessionOf(request)?.token };
@@ -46,7 +46,7 @@ export function sessionOf(request: HttpRequest): Session | undefined {
   return { token, namespace: stored.get('in') ?? '', by };
 }
 
-/** @throws StrongroomError for a token that is too long for a cookie */
+/** Sets the session cookie. @throws StrongroomError if the token is too long for a cookie. */
 export function withSession(
   answer: HttpAnswer,
   request: HttpRequest,
@@ -62,12 +62,12 @@ export function withSession(
   return withCookie(answer, request, 'session', { value });
 }
 
-/** The cookie is changed, so that browsers don't restore older pages. */
+/** Ends the session by changing its cookie, so that browsers don't restore older pages from their cache. */
 export function withoutSession(answer: HttpAnswer, request: HttpRequest): HttpAnswer {
   return withCookie(answer, request, 'session', { value: '', seconds: 0 });
 }
 
-/** `visit` is stored during a login at another site, because the browser returns from there. */
+/** The console's cookies. `visit` exists only during a login at an identity provider. */
 type Cookie = 'session' | 'visit';
 
 export function withCookie(
@@ -90,7 +90,7 @@ export function withCookie(
 
 export function cookieOf(request: HttpRequest, name: Cookie): URLSearchParams | undefined {
   const pairs = (request.headers.get('cookie') ?? []).flatMap((line) => line.split(/;\s*/));
-  // Another host of the domain can set the plain one, so it only counts without HTTPS.
+  // Over HTTPS only the "__Host-" cookie counts, because another host of the domain can set the plain one.
   const names = isEncrypted(request)
     ? [nameOf(name, true)]
     : [true, false].map((is) => nameOf(name, is));
@@ -102,7 +102,7 @@ export function cookieOf(request: HttpRequest, name: Cookie): URLSearchParams | 
 }
 
 /**
- * The prefix binds a cookie to this host and to HTTPS (RFC 6265bis 4.1.3). A development node without HTTPS
+ * The prefix "__Host-" binds a cookie to this host and to HTTPS (RFC 6265bis 4.1.3). A development node without HTTPS
  * has none.
  */
 function nameOf(name: Cookie, isSafe: boolean): string {
@@ -110,8 +110,8 @@ function nameOf(name: Cookie, isSafe: boolean): string {
 }
 
 /**
- * Decided by what the browser sends, because a proxy may terminate TLS. A page that is being opened has no
- * origin yet.
+ * Whether the browser uses HTTPS. Its headers decide, because a proxy may terminate TLS. A page that is being opened
+ * has no origin yet.
  */
 function isEncrypted(request: HttpRequest): boolean {
   const origin = onlyHeader(request, 'origin');

@@ -30,7 +30,7 @@ export async function reportSession(call: HttpCall): Promise<HttpAnswer> {
   });
 }
 
-/** A browser may have been sent anything. */
+/** Parses the `visit` cookie, which is untrusted input. */
 function visitIn(shown: string): Json {
   try {
     return JSON.parse(shown) as Json;
@@ -39,7 +39,10 @@ function visitIn(shown: string): Json {
   }
 }
 
-/** Undefined if the session has ended. If its token may not look itself up, only the namespace is known. */
+/**
+ * Looks up the session's token. Undefined if the session has ended. If its token may not look itself up, only the
+ * namespace is known.
+ */
 async function lookUp(
   call: HttpCall,
   namespace: string,
@@ -65,7 +68,7 @@ export async function logOut(call: HttpCall): Promise<HttpAnswer> {
   });
 }
 
-/** @returns false for a token that can't be revoked and has to expire. */
+/** Revokes the session's token. @returns false if it can't be revoked and has to expire. */
 async function end(call: HttpCall, by: HttpCall['parts']['caller']): Promise<boolean> {
   try {
     await call.ask('token.revokeSelf', {}, by);

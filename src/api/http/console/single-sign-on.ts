@@ -8,7 +8,7 @@ import { bodyOf, jsonAnswer, sessionOrFactor, telling } from './calls.ts';
 import { cookieOf, withCookie, withSession } from './session-cookie.ts';
 
 const AWAY_SECONDS = 600;
-/** A page of the console, and nothing that a browser could interpret as another site. */
+/** Matches only paths of the console, so that the redirect after a login can't lead to another site. */
 const OWN_PAGE = /^\/ui\/(?!\/)[!-~]{0,2000}$/;
 
 /** Returns the address of the identity provider, which opens in the same tab. */
@@ -30,7 +30,7 @@ export async function leave(call: HttpCall): Promise<HttpAnswer> {
       throw invalidRequest(
         `Nobody can log in here that way yet: the role has to allow ${redirectUri}`,
       );
-    // The state shows that a returning browser began its login here.
+    // The OAuth `state` proves later that a returning browser began its login here.
     const state = new URL(authUrl).searchParams.get('state') ?? '';
     const { namespace } = caller;
     const stored = { type, mount, state, clientNonce, namespace, back: back ?? '' };

@@ -13,7 +13,7 @@ const CERT_MOUNT = 'cert';
  */
 export const estRoutes: readonly DirectRoute[] = [
   { verb: 'read', template: at('cacerts'), respond: showAuthorities },
-  // No attributes are required in requests.
+  // Status 204: certificate requests need no particular attributes.
   { verb: 'read', template: at('csrattrs'), respond: async () => ({ status: 204, headers: {} }) },
   { verb: 'write', template: at('simpleenroll'), respond: enroll },
   { verb: 'write', template: at('simplereenroll'), respond: enroll },
@@ -23,7 +23,10 @@ function at(what: string): string {
   return `/.well-known/est/{label}/${what}`;
 }
 
-/** @returns the mount and the role in the label. A label without a colon is a role of the mount "pki". */
+/**
+ * Parses an EST label into a mount and a role. A label without a colon is a role of the mount "pki".
+ * @returns the mount and the role in the label. A label without a colon is a role of the mount "pki".
+ */
 function placeIn({ path: { label = '' } }: HttpCall): {
   readonly mount: string;
   readonly role: string;
@@ -49,7 +52,7 @@ async function enroll(call: HttpCall): Promise<HttpAnswer> {
   return certificatesIn(bag);
 }
 
-/** The token that was sent as a password, such as a code for one use, or that of the device's certificate. */
+/** Returns a device's token: the one that it sent as a password, or one from a login with its client certificate. */
 async function tokenOf(call: HttpCall): Promise<string | undefined> {
   const password = call.basic?.[1] ?? '';
   if (password !== '') return password;
@@ -62,7 +65,7 @@ async function tokenOf(call: HttpCall): Promise<string | undefined> {
   }
 }
 
-/** Devices send the request in base64 (RFC 7030 4.2.1), and some in DER or PEM. */
+/** Reads a certificate request, which devices send in base64 (RFC 7030 4.2.1), and some in DER or PEM. */
 function requestIn(body: Uint8Array): string {
   const bytes = Buffer.from(body);
   const text = bytes[0] === 0x30 ? bytes.toString('base64') : bytes.toString('latin1');

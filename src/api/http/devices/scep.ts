@@ -1,7 +1,7 @@
 import type { DirectRoute, HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
 
-/** Some routers only know the name of the server, and ask at this path for everything. */
+/** The fixed path of all SCEP requests from routers that can be configured only with a server's name. */
 const PATH = '/cgi-bin/pkiclient.exe';
 const MOUNT = 'pki';
 

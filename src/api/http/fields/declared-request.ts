@@ -41,7 +41,7 @@ export function requestReader(
   );
   return (fields) => {
     const payload: Record<string, unknown> = {};
-    // A field that is empty under one name may be set under the next.
+    // A field can have several names, and the first one with a value counts.
     for (const { field, read } of readers) payload[field] ||= read(fields);
     return payload;
   };
@@ -101,7 +101,7 @@ function listReader(name: string, item: FieldSpec['type']): Reader {
   return (fields) => (isNumber(item) ? fields.list(name)?.map(Number) : fields.list(name));
 }
 
-/** For a list or map inside a message, it matters whether it was sent at all. */
+/** Reads a nested message. A list or map that was not sent stays absent, because that differs from an empty one. */
 function messageReader(name: string, message: MessageSpec): Reader {
   if ('items' in message)
     return (fields) => {
@@ -132,7 +132,7 @@ function emptied(field: string, { type, isJson, sensitive }: FieldSpec): unknown
   return 'entries' in type.message ? { entries: {} } : undefined;
 }
 
-/** JSON as a client wrote it, or as a string that contains it. */
+/** Returns a field's JSON text, whether the client sent it as JSON or inside a string. */
 function jsonIn(fields: Fields, name: string): string | undefined {
   const value = fields.value(name);
   return typeof value === 'string' ? value : fields.json(name);

@@ -1,6 +1,6 @@
 import { shownName } from '../../../vault/index.ts';
 
-/** A field name within a sentence. Settings of the node's configuration follow a dot, and keep their names. */
+/** Matches a camelCase field name in a message, except after a dot, where it names a setting of the node. */
 const FIELD = /(?<![\w./-])[a-z]+(?:[A-Z][a-z]+)+(?![\w./-])/g;
 
 /** Replaces field names in a text by their names in HTTP requests. */

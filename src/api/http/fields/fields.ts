@@ -9,10 +9,10 @@ const NONE: readonly string[] = [];
  * no meaning.
  */
 export class Fields {
-  /** Shared, so it doesn't record which fields were read. */
+  /** A request without fields. The object is shared, so it doesn't record which fields were read. */
   static readonly none = new Fields(new Map());
   readonly #members: ReadonlyMap<string, string>;
-  /** The same as values; undefined: they are parsed on first use. */
+  /** The parsed fields. Undefined until they are first needed. */
   readonly #values: Payload | undefined;
   readonly #parsed = new Map<string, unknown>();
   readonly #looked = new Set<string>();
@@ -91,7 +91,7 @@ export class Fields {
     return this.#parsed.get(name) ?? undefined;
   }
 
-  /** Whether it was sent as null, which clears the existing value. */
+  /** Whether a field was sent as null, which clears the stored value. */
   isEmptied(name: string): boolean {
     return this.value(name) === undefined && this.#members.has(name);
   }
@@ -103,7 +103,7 @@ export class Fields {
     throw unfit(name, 'a text');
   }
 
-  /** A whole number from 0. */
+  /** Reads a field as a whole number that is not negative. */
   count(name: string): number | undefined {
     const value = this.value(name);
     if (value === undefined || value === '') return undefined;
@@ -112,7 +112,7 @@ export class Fields {
     throw unfit(name, 'a whole number');
   }
 
-  /** Whether it is a negative number or duration, which clients use to switch something off. */
+  /** Whether a field is a negative number or duration, which clients use to switch something off. */
   isNegative(name: string): boolean {
     const value = this.value(name);
     return isPlain(value) && /^-\d{1,12}s?$/.test(String(value));
@@ -128,7 +128,7 @@ export class Fields {
     throw unfit(name, 'true or false');
   }
 
-  /** Milliseconds. */
+  /** Reads a field as a duration, in milliseconds. */
   duration(name: string): number | undefined {
     const value = this.value(name);
     if (value === undefined || value === '') return undefined;
@@ -139,7 +139,7 @@ export class Fields {
     throw unfit(name, 'a duration such as 90, "90s" or "1h30m"');
   }
 
-  /** From base 64. */
+  /** Reads a field as base 64. */
   bytes(name: string): Uint8Array | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
@@ -158,20 +158,17 @@ export class Fields {
     return listWritten(text) ?? text.split(',').map((item) => item.trim());
   }
 
-  /** For changes: the same as `list`, but null means no items. */
+  /** Reads a list in an update, where null means an empty list. */
   changedList(name: string): readonly string[] | undefined {
     return this.isEmptied(name) ? [] : this.list(name);
   }
 
-  /** The same for `map`. */
+  /** Reads a map in an update, where null means an empty map. */
   changedMap(name: string): Readonly<Record<string, string>> | undefined {
     return this.isEmptied(name) ? {} : this.map(name);
   }
 
-  /**
-   * An object, or a list of "name=value".
-   * @param without names to leave out.
-   */
+  /** Reads a field as a map, from an object or a list of "name=value". @param without names to leave out. */
   map(name: string, without: readonly string[] = []): Readonly<Record<string, string>> | undefined {
     const value = this.value(name);
     if (value === undefined) return undefined;
@@ -203,7 +200,7 @@ function isPlain(value: unknown): value is string | number | boolean {
   return ['string', 'number', 'boolean'].includes(typeof value);
 }
 
-/** The message doesn't contain the value, because it may be a secret. */
+/** Returns the error for a field of the wrong type, without its value, because that may be a secret. */
 function unfit(name: string, wanted: string): HttpFault {
   const shown = /^[\w.-]{1,64}$/.test(name) ? `field "${name}"` : 'a field';
   return new HttpFault(400, `${shown} is not ${wanted}`);

@@ -5,7 +5,7 @@ import type { Json, JsonObject } from './json.ts';
 
 export type FixedSettings = NonNullable<NonNullable<OperationFace['http']>['fixed']>;
 
-/** A setting that OpenBao has wherever tokens are issued. Answers don't contain it. */
+/** OpenBao's fixed setting of every operation that issues tokens. Requests may contain it, but responses don't. */
 const ofTokens: FixedSettings = {
   token_strictly_bind_ip: {
     is: false,
@@ -13,7 +13,10 @@ const ofTokens: FixedSettings = {
   },
 };
 
-/** @throws StrongroomError `request.invalid` if a request sets one of them to another value. */
+/**
+ * Returns a check that throws `request.invalid` if a request changes a setting that has only one possible value here.
+ * @throws StrongroomError `request.invalid` if a request sets one of them to another value.
+ */
 export function refuserOfOthers({
   request,
   effect,
@@ -38,7 +41,7 @@ export function refuseOthers(settings: FixedSettings, fields: Fields): void {
   }
 }
 
-/** Numbers and booleans may be sent as texts, and a list as a text with commas. */
+/** Compares a sent value with a fixed setting. Numbers, booleans and lists may be sent as text. */
 function sameAs(given: unknown, wanted: unknown): boolean {
   const plain = (value: unknown) =>
     typeof value === 'string' ? value.toLowerCase() : JSON.stringify(value);
@@ -48,7 +51,7 @@ function sameAs(given: unknown, wanted: unknown): boolean {
   );
 }
 
-/** The settings in the form of an answer. */
+/** Returns the values of fixed settings, for a response. */
 export function shownSettings(settings: FixedSettings): JsonObject {
   return Object.fromEntries(Object.entries(settings).map(([name, { is }]) => [name, is as Json]));
 }

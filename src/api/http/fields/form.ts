@@ -12,14 +12,14 @@ export function readForm(text: string): URLSearchParams {
   let pairs = 1;
   for (let at = text.indexOf('&'); at >= 0; at = text.indexOf('&', at + 1))
     if (++pairs > ITEMS_MAX) throw tooManyFields(ITEMS_MAX);
-  // Blanks and "+" mean the same, but Node takes ten times as long for each "+".
+  // "+" is replaced by a space first, because Node parses each "+" ten times as slowly.
   const blanks = text.replaceAll('+', ' ');
   return new URLSearchParams(pairs > FEW_PAIRS ? withValues(blanks) : blanks);
 }
 
 const FEW_PAIRS = 32;
 
-/** Node searches for the "=" of a name in everything that follows it. So each name gets one, which means the same. */
+/** Adds "=" to each name without a value, because Node would search the whole rest of the text for it. */
 function withValues(text: string): string {
   const pairs = text.split('&');
   return pairs.map((pair) => (pair === '' || pair.includes('=') ? pair : `${pair}=`)).join('&');
@@ -34,11 +34,11 @@ export function queryOf(target: string): URLSearchParams {
   return at < 0 ? NO_QUERY : readForm(target.slice(at + 1));
 }
 
-/** Shared, because nobody changes it. */
+/** The query of requests without one. It can be shared, because nothing changes it. */
 const NO_QUERY = new URLSearchParams();
 
 /**
- * Limits bodies without a token. No login needs more. With a token, only the port's limit counts.
+ * Limits the body of a request without a token to what a login needs. With a token, only the port's limit counts.
  * @throws HttpFault
  */
 export function requireShort(body: Uint8Array): void {

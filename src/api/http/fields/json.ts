@@ -20,7 +20,7 @@ export interface JsonObject {
 /** A JSON object with at least the fields that clients read from a `Body`. Undefined fields are not sent. */
 export type JsonOf<Body> = { readonly [Name in keyof Body]: Body[Name] | undefined } & JsonObject;
 
-/** Whether the platform's own encoder has met a `JsonText`, which it can't write. */
+/** Whether `JSON.stringify` has just met a `JsonText`, which it can't write unchanged. */
 let hasMetText = false;
 
 /** JSON exactly as it was written, with its numbers, its order and its spaces. */
@@ -37,7 +37,7 @@ export class JsonText {
   }
 }
 
-/** Names that JSON needs not escape: nearly all. */
+/** Matches member names that need no escaping in JSON, which nearly all are. */
 const PLAIN = /^\w+$/;
 const DEPTH_MAX = 100;
 const [QUOTE, COMMA, COLON, BACKSLASH] = [0x22, 0x2c, 0x3a, 0x5c];
@@ -59,7 +59,7 @@ export function encodeJson(value: Json): string {
   return `{${members}}`;
 }
 
-/** Lists may be long, and the platform's encoder is several times as fast. */
+/** Encodes a list with `JSON.stringify` if possible, because lists may be long and it is several times as fast. */
 function encodeList(list: readonly Json[]): string {
   hasMetText = false;
   const text = JSON.stringify(list);
@@ -70,12 +70,12 @@ function encodeName(name: string): string {
   return PLAIN.test(name) ? `"${name}"` : JSON.stringify(name);
 }
 
-/** JSON has no other numbers. */
+/** Drops NaN and the infinities, which JSON can't represent. */
 function finite<Value>(value: Value): Value | undefined {
   return typeof value === 'number' && !Number.isFinite(value) ? undefined : value;
 }
 
-/** The form in which clients expect a body: with a line end, as Go's encoder writes it. */
+/** Encodes a response body with a final line end, as Go's encoder does for Vault. */
 export function jsonBody(value: Json): Uint8Array {
   return Buffer.from(`${encodeJson(value)}\n`);
 }
@@ -87,11 +87,12 @@ export interface ReadObject {
    * the order of keys.
    */
   readonly texts: ReadonlyMap<string, string>;
-  /** The same as values. */
+  /** The members of the object, parsed. */
   readonly values: Payload;
 }
 
 /**
+ * Parses a JSON request body.
  * @param itemsMax of one object or list; all of them together may have as many as a message has fields.
  * @returns undefined for `null`, which clients send for "nothing".
  * @throws HttpFault for anything else, and for more levels than real bodies have.
@@ -100,7 +101,7 @@ export function readObject(
   text: string,
   itemsMax = Number.POSITIVE_INFINITY,
 ): ReadObject | undefined {
-  // Checked before V8 parses it, which takes a hundred times as long for many small values as for one long text.
+  // The size is checked before parsing, because V8 takes a hundred times as long for many small values as for one text.
   const members = cut(text, itemsMax);
   const values = parse(text);
   if (values === null) return undefined;
@@ -109,7 +110,7 @@ export function readObject(
   return { texts, values: values as Payload };
 }
 
-/** Only the texts of {@link readObject}. @throws HttpFault */
+/** Returns the members of a JSON object, each as its original text. @throws HttpFault */
 export function jsonMembers(text: string): ReadonlyMap<string, string> | undefined {
   return readObject(text)?.texts;
 }
@@ -150,7 +151,7 @@ function cut(text: string, itemsMax: number): readonly (readonly [string, string
   return members;
 }
 
-/** Where the text that begins at `from` ends. */
+/** Returns the end of the JSON string that begins at `from`. */
 function endOfText(text: string, from: number): number {
   for (let at = from + 1; at < text.length; at++) {
     const character = text.charCodeAt(at);
@@ -165,7 +166,7 @@ function parse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // V8's message would contain the text itself, which may be a secret.
+    // V8's error message is not used, because it quotes the input, which may be a secret.
     throw unreadable(jsonFault(text) ?? 'it is malformed');
   }
 }

@@ -36,7 +36,7 @@ function asSent(value: unknown): unknown {
   return value;
 }
 
-/** Undefined for a value of another type. */
+/** Converts a JSON value to a field's declared type. Undefined if it doesn't fit. */
 function valueOf(type: FieldSpec['type'], value: unknown): unknown {
   switch (type) {
     case 'bytes':
@@ -51,7 +51,7 @@ function valueOf(type: FieldSpec['type'], value: unknown): unknown {
       return Number.isSafeInteger(number) && Number(number) >= 0 ? number : undefined;
     }
     default:
-      // The declaration has more rules, which the vault checks.
+      // Other types pass unchecked, because the vault validates them against the declaration.
       return value;
   }
 }

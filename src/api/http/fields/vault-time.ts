@@ -1,7 +1,7 @@
 /** How the API writes "never". */
 const NEVER = '0001-01-01T00:00:00Z';
 
-/** RFC 3339, in UTC. */
+/** Formats a time as in RFC 3339, in UTC. 0 becomes Vault's "never". */
 export function timeText(ms: unknown): string {
   return typeof ms === 'number' && ms > 0 ? new Date(ms).toISOString() : NEVER;
 }

@@ -29,10 +29,7 @@ const fit = (warnings: readonly string[], inShort: string): string => {
   return text.length <= HEADER_MAX && PRINTABLE.test(text) ? text : inShort;
 };
 
-/**
- * A longer name isn't a typo but a whole file. Proxies refuse an answer with such a header, although the
- * write was made.
- */
+/** Maximum length of the warning header. Proxies refuse a response with a longer one, although the write was made. */
 const HEADER_MAX = 1_000;
 const PRINTABLE = /^[\x20-\x7e]*$/;
 
@@ -53,5 +50,5 @@ function warningsOf(fields: Fields, path: Path): readonly string[] {
   ];
 }
 
-/** These are read before the route is found. */
+/** Query parameters that choose the route, so they are not reported as ignored. */
 const TAKEN: ReadonlySet<string> = new Set(['list', 'help']);

@@ -39,8 +39,9 @@ const TOKEN = `<details><summary>You have a token of the vault</summary>
 <button name="by" value="token" formnovalidate>Go on with it</button></details>`;
 
 /**
- * For users who have returned from their identity provider and need a second factor here.
- * @param waiting the id of the login.
+ * Returns the page with the code form, for users who have returned from their identity provider and need a second
+ * factor here.
+ * @param waiting the id of the pending login.
  */
 export function codePage(visit: Visit, waiting: string, factors: string, problem?: string) {
   const hidden = hiddenFields([
@@ -66,8 +67,8 @@ ${fields}</form>
 }
 
 /**
- * A link instead of a redirect, because browsers only submit a form if its page allows all sites that it
- * leads to, and the identity provider may redirect further.
+ * Returns a page that links to the identity provider. It is no redirect, because browsers only submit a form if its
+ * page allows all sites that it leads to, and the identity provider may redirect further.
  */
 export function leavingPage(address: string): HttpAnswer {
   const there = escaped(address);
@@ -87,7 +88,7 @@ function hiddenFields(fields: Iterable<readonly [string, string]>): string {
 export const valueOf = ({ path, type }: LoginMethod) => escaped(`${type}/${path}`);
 const nameOf = ({ path, description }: LoginMethod) => escaped(description || path);
 
-/** Only shown if there is a choice. */
+/** Returns the field for choosing a login method, if there are several. */
 function choiceOf(methods: readonly LoginMethod[]): string {
   const [only, ...others] = methods;
   if (only !== undefined && others.length === 0)
@@ -100,7 +101,10 @@ export function errorPage(status: number, sentence: string): HttpAnswer {
   return page(status, 'Strongroom', `<p role="alert">${escaped(sentence)}</p>`, []);
 }
 
-/** @param goesTo sites that a form may lead to, because browsers also check its redirects. */
+/**
+ * Returns an HTML page.
+ * @param goesTo sites that its form may lead to, because browsers also check a form's redirects.
+ */
 function page(status: number, title: string, body: string, goesTo: readonly string[]): HttpAnswer {
   const styleHash = createHash('sha256').update(STYLE).digest('base64');
   const policy = [
@@ -120,7 +124,7 @@ function page(status: number, title: string, body: string, goesTo: readonly stri
       'content-type': 'text/html; charset=utf-8',
       'cache-control': 'no-store',
       'content-security-policy': policy.join('; '),
-      // With "no-referrer", a browser wouldn't report either that its form is from here.
+      // The policy is not "no-referrer", because browsers would then hide the origin of this page's own form, too.
       'referrer-policy': 'same-origin',
       'x-content-type-options': 'nosniff',
       'x-frame-options': 'DENY',
@@ -129,7 +133,7 @@ function page(status: number, title: string, body: string, goesTo: readonly stri
   };
 }
 
-/** The part of an address that people recognise. If it opens a program, that is only the scheme. */
+/** Returns the part of a redirect URL that people recognise: the host, or the scheme if the URL opens a program. */
 function placeOf(address: string): string {
   const { origin, protocol } = new URL(address);
   return origin === 'null' ? protocol : origin;

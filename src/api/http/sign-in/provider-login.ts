@@ -17,7 +17,7 @@ export const CALLBACK = '/ui/vault/auth/{path}/oidc/callback';
 const AWAY_SECONDS = 600;
 /** Browsers silently drop longer cookies. */
 const COOKIE_BYTES_MAX = 3800;
-/** Size of the cookie's content after it was unpacked. */
+/** Maximum size of the login cookie after decompression. */
 const AWAY_BYTES_MAX = 32 * 1024;
 
 /** The state of a login at another site. Only the browser with this cookie can complete the login. */
@@ -27,7 +27,7 @@ interface Away {
   readonly type: string;
   readonly path: string;
   readonly clientNonce: string;
-  /** The application's request. */
+  /** The query string of the application's authorisation request. */
   readonly asked: string;
 }
 
@@ -106,7 +106,9 @@ export async function finishProviderLogin(
   }
 }
 
-/** The prefix prevents other hosts of the domain from setting it (RFC 6265bis 4.1.3). */
+/**
+ * Names the login cookie. The prefix "__Host-" prevents other hosts of the domain from setting it (RFC 6265bis 4.1.3).
+ */
 const nameFor = (origin: string) =>
   origin.startsWith('https:') ? '__Host-strongroom-login' : 'strongroom-login';
 

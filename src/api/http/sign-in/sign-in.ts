@@ -23,12 +23,12 @@ export const signInRoutes: readonly DirectRoute[] = (['read', 'write'] as const)
   { verb, template: CALLBACK, respond: pageBy(welcomeBack) },
 ]);
 
-/** @throws StrongroomError, HttpFault */
+/** Wraps the handler of a sign-in page as a route. @throws StrongroomError, HttpFault */
 function pageBy(show: (call: HttpCall, by: CallHeaders, ask: Ask) => Promise<HttpAnswer>) {
   return async (call: HttpCall): Promise<HttpAnswer> => {
     const { caller, runner } = call.parts;
     try {
-      // It writes several times, and each write needs an id of its own.
+      // The request id is dropped, because a sign-in makes several writes, and each needs its own id.
       const page = await show(call, { ...caller, requestId: undefined }, call.ask.bind(call));
       return { ...page, headers: { ...runner.parts.vault.pageHeaders(), ...page.headers } };
     } catch (error) {
@@ -92,13 +92,15 @@ async function useToken(visit: Visit, token: string): Promise<HttpAnswer> {
   return (await goOn(visit, token, 'himself')) ?? loginPage(visit, problem);
 }
 
-/** A token without an entity is refused, because the application couldn't learn who the user is. */
+/**
+ * Looks up a user's token. One without an entity is refused, because the application couldn't learn who the user is.
+ */
 async function lookUp({ ask, stranger }: Visit, token: string): Promise<string | undefined> {
   const { entityId } = await ask('token.lookupSelf', {}, { ...stranger, token });
   return entityId === '' ? undefined : token;
 }
 
-/** A second factor may be needed here even after a login at an identity provider. */
+/** Continues a login after the identity provider, which may still need a second factor here. */
 async function welcomeBack(
   { parts, path }: HttpCall,
   by: CallHeaders,
@@ -116,17 +118,14 @@ async function welcomeBack(
   return withoutLoginCookie(page, parts.request);
 }
 
-/** Browsers report the site of a form. Without this check, another site could log users in as somebody else. */
+/** Whether a form was sent from this site. Without this check, another site could log users in as somebody else. */
 function isFromHere(request: HttpRequest): boolean {
   const origin = onlyHeader(request, 'origin');
   if (origin === undefined) return true;
   return URL.canParse(origin) && new URL(origin).host === onlyHeader(request, 'host');
 }
 
-/**
- * With name and password.
- * @returns undefined if the login is refused.
- */
+/** Logs in with a name and password. @returns undefined if the login is refused. */
 async function logIn(visit: Visit, typed: URLSearchParams): Promise<string | undefined> {
   const { ask, stranger, methods } = visit;
   const wanted = typed.get('method') ?? '';
@@ -157,14 +156,14 @@ async function withCode(
   return String((await ask('mfa.validate', { requestId, codes }, stranger)).token);
 }
 
-/** A login that needs a second factor, with one method for each requirement. */
+/** Returns the pending login in a response that requires a second factor, with one method for each requirement. */
 function waitingIn({ mfaRequestId: id, mfaConstraints }: HandlerResponseOf<'userpass.login'>) {
   if (id === undefined || id === '') return undefined;
   const constraints = mfaConstraints ?? [];
   return { id, factors: constraints.flatMap(({ methods }) => methods?.[0]?.id ?? []) };
 }
 
-/** @returns undefined if the login is refused for good. Other failures are thrown. */
+/** Runs a login. @returns undefined if the credentials are refused. Other failures are thrown. */
 async function letIn(log: () => Promise<string | undefined>): Promise<string | undefined> {
   try {
     return await log();

@@ -25,7 +25,7 @@ const REQUEST_PARAMETERS = [
   'prompt',
   'response_mode',
 ] as const;
-/** Used if no method is visible without a token. */
+/** The login method that is offered if no auth method is listed for unauthenticated clients. */
 const USUAL: LoginMethod = { path: 'userpass', type: 'userpass', description: 'Name and password' };
 
 export interface SignInPlace {
@@ -45,7 +45,10 @@ export interface Visit extends SignInPlace {
   readonly methods: readonly LoginMethod[];
 }
 
-/** @returns undefined for an unknown application, or an address that isn't registered for it. */
+/**
+ * Reads an application's authorisation request.
+ * @returns undefined if the application or its redirect URL is unknown.
+ */
 export async function visitOf(
   { namespace, provider }: SignInPlace,
   given: URLSearchParams,
@@ -95,7 +98,7 @@ export async function goOn(
     if (!hasCode(error, 'auth.permission-denied')) throw error;
     return backTo(redirectUri, { error: 'access_denied', state });
   } finally {
-    // A token that can't revoke itself expires.
+    // A failed revocation is ignored, because the token expires anyway.
     if (from === 'this-login') await ask('token.revokeSelf', {}, person).catch(() => {});
   }
 }
@@ -103,7 +106,7 @@ export async function goOn(
 function termsOf(asked: Visit['asked'], from: 'this-login' | 'himself') {
   const text = (name: string) => asked.get(name) ?? '';
   const maxAge = text('max_age');
-  // A new login takes a moment to get here, so it must not count as too old.
+  // A login that has just happened gets a minute of tolerance, so that `max_age=0` doesn't reject it.
   const leastSeconds = from === 'himself' ? 0 : 60;
   return {
     ...loginTerms(text),

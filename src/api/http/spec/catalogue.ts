@@ -13,7 +13,7 @@ import {
 import { type MountsByType, openApiDocument } from './openapi.ts';
 import { type Sketch, sketch } from './sketch.ts';
 
-/** Documents of 700 KB each. */
+/** Maximum number of cached OpenAPI documents, which have 700 KB each. */
 const DOCUMENTS_MAX = 8;
 
 /** Describes the API: the OpenAPI document, and the help of each path. */
@@ -22,7 +22,7 @@ export class Catalogue {
   readonly #operations: ReadonlyMap<string, OperationFace>;
   #sketches: Promise<readonly Sketch[]> | undefined;
   /**
-   * Cached, because anybody may request the document, and writing it takes a tenth of a second. The key
+   * OpenAPI documents are cached, because anybody may request one, and generating it takes a tenth of a second. The key
    * contains everything that it depends on.
    */
   readonly #documents = new RecentCache<string, Uint8Array>({ sizeMax: DOCUMENTS_MAX });
@@ -58,9 +58,9 @@ export class Catalogue {
     c: Pick<RouteCall, 'ask'>,
   ): Promise<Reply> {
     const all = await this.#all();
-    // The address of an engine includes all paths below it.
+    // The help of a mount covers all paths below it.
     const isMount = mounted !== undefined && mounted.mount === path;
-    // Without an engine, its paths don't exist.
+    // An engine's paths are described only where such an engine is mounted.
     const here =
       mounted === undefined
         ? all.filter(({ route: { template } }) => !template.includes('{mount}'))
@@ -96,7 +96,7 @@ export class Catalogue {
   }
 }
 
-/** The vault's own mounts. Their addresses include all paths below them, too. */
+/** The built-in mounts, whose help covers all paths below them. */
 const OWN_MOUNTS: Readonly<Record<string, string>> = {
   sys: 'system',
   'auth/token': 'token',
@@ -137,7 +137,7 @@ async function versionOf(c: Pick<RouteCall, 'ask'>): Promise<string> {
   return String((await c.ask('seal.status')).version);
 }
 
-/** If the caller may not list the mounts, the document has the engines without their paths. */
+/** Returns the mounts for the OpenAPI document. If the caller may not list them, engines appear without mount paths. */
 async function mountsSeenBy(c: RouteCall): Promise<MountsByType> {
   const found = new Map<string, string[]>();
   try {

@@ -9,7 +9,7 @@ export type MountsByType = ReadonlyMap<string, readonly string[]>;
 const METHODS: Readonly<Record<Verb, string>> = {
   read: 'get',
   list: 'get',
-  // Always at the same path as a list, which is the one in the document.
+  // A scan always has the same path as a list, and only the list is documented.
   scan: 'get',
   write: 'post',
   patch: 'patch',

@@ -7,7 +7,7 @@ export type FieldKind = 'text' | 'count' | 'flag' | 'duration' | 'list' | 'map' 
 /** The fields and the operation of a route, found by running it without a vault. */
 export interface Sketch {
   readonly route: Route;
-  /** The operation that it calls. */
+  /** The operation that the route calls. */
   readonly operation: OperationFace | undefined;
   readonly fields: ReadonlyMap<string, FieldKind>;
 }
@@ -27,7 +27,7 @@ export async function sketch(
     ({ name, pathTemplate, capability }) =>
       pathTemplate === route.template &&
       capabilities.includes(capability) &&
-      // Several auth methods may have a "config".
+      // The operation must belong to the route's type, because several auth methods may have a path "config".
       name.startsWith(route.type === undefined ? '' : `${route.type}.`),
   );
   try {
@@ -46,9 +46,9 @@ export async function sketch(
       }) as RouteCall['ask'],
     });
   } catch {
-    // By then, it has read its fields.
+    // The route is expected to fail, but it has read its fields by then.
   }
-  // Some types are only known from the operation.
+  // The types of some fields come from the operation's declaration, because reading them doesn't reveal it.
   for (const [name, kind] of fields.noted) {
     const type = declaredField(operation, name)?.type;
     if (kind === 'any' && typeof type === 'string') fields.noted.set(name, KINDS[type]);

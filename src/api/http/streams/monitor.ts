@@ -3,7 +3,7 @@ import type { DirectRoute, HttpCall } from '../http-call.ts';
 import { HttpFault } from '../message.ts';
 
 const FORMATS = ['', 'standard', 'json'];
-/** The reader's rights are checked at least this often. */
+/** Longest wait for new log lines, after which the reader's rights are checked again. */
 const WAIT_MS = 10_000;
 
 /** The log of this node, line by line as it is written, as long as its reader has the right to read it. */
@@ -35,6 +35,6 @@ async function* lines(
       from = read.next;
     }
   } catch {
-    // The reader has disconnected, or their token has expired. Log streams normally end like this.
+    // A log stream normally ends with an error: the reader has disconnected, or their token has expired.
   }
 }

@@ -11,7 +11,7 @@ const PATH = 'sys/internal/counters';
 /** Maximum number of clients in one answer. */
 const EXPORTED_MAX = 100_000;
 
-/** Usage of the vault, in the names and numbers that Vault has for clients. */
+/** Routes for the counts of active clients, in the format of Vault's activity log. */
 export const activityRoutes: readonly Route[] = [
   route('read', `${PATH}/activity/monthly`, async (c) => {
     const { months } = await c.ask('counter.activity', { startAtMs: 0, endAtMs: 0 });
@@ -39,7 +39,7 @@ export const activityRoutes: readonly Route[] = [
   }),
 ];
 
-/** Times as in RFC 3339, or in seconds since 1970. */
+/** Reads the start and end of a period, as RFC 3339 times or seconds since 1970. */
 function periodOf(fields: Fields) {
   const timeOf = (name: string): number => {
     const text = fields.text(name) ?? '';
@@ -51,7 +51,7 @@ function periodOf(fields: Fields) {
   return { startAtMs: timeOf('start_time'), endAtMs: timeOf('end_time') };
 }
 
-/** Some programs expect the older names, and some the newer ones. */
+/** Returns counts of clients under both Vault's older and newer field names, because programs expect either. */
 function countsOf({ entities = 0, tokens = 0 }: Input<messages.CounterMountClients>): JsonObject {
   return {
     distinct_entities: entities,
@@ -142,7 +142,7 @@ function rowOf(
   };
 }
 
-/** Spreadsheets would run text that begins like a formula. */
+/** Escapes a CSV cell, because spreadsheets would run text that begins like a formula. */
 function cell(text: string): string {
   const plain = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
   return /[",\r\n]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;

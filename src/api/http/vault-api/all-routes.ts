@@ -52,8 +52,8 @@ export function allRoutes(
 }
 
 /**
- * How much text the template of a route has. Engines and logins come first, because they get most requests.
- * They can't match paths of the vault itself.
+ * Ranks a route by the length of its template's fixed text. Engines and logins come first, because they get most
+ * requests. They can't match paths of the vault itself.
  */
 function weightOf({ template }: Route): number {
   const words = template.replace(/\{\w+\}/g, '').length;

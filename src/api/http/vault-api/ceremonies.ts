@@ -4,12 +4,12 @@ import { numberOf, textOf } from '../fields/text-of.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { shareIn, shownShares } from './shares.ts';
 
-/** Where clients look for an answer: without an envelope at Vault's paths, with one at OpenBao's. */
+/** Formats a ceremony's response: without an envelope at Vault's paths, and with one at OpenBao's. */
 type AnswerForm = (told: JsonObject) => Reply;
 const bare: AnswerForm = (told) => ({ bare: told });
 const within: AnswerForm = (data) => ({ data });
 
-/** Ceremonies of share holders, who create new shares and root tokens. */
+/** Routes for the ceremonies in which share holders create new shares or a root token. */
 export const ceremonyRoutes: readonly Route[] = [
   ...['sys/rekey', 'sys/rekey-recovery-key'].flatMap((base) => rekeyRoutes(base, bare)),
   ...['sys/rotate/root', 'sys/rotate/recovery'].flatMap((base) => rekeyRoutes(base, within)),
@@ -116,7 +116,7 @@ function nonceOf(c: RouteCall): string {
   return c.fields.text('nonce') ?? '';
 }
 
-/** Public keys of OpenPGP, in base 64. */
+/** Reads a field with OpenPGP public keys in base 64. */
 export function pgpKeys(c: RouteCall, name: string): readonly Uint8Array[] {
   return (c.fields.list(name) ?? []).map(pgpKey);
 }
@@ -162,7 +162,7 @@ function rootOf(told: HandlerResponseOf<'recovery.agreeToRoot'>): JsonOf<http.Ce
     required: numberOf(told.sharesNeeded),
     complete: told.complete === true,
     encoded_token: encoded,
-    // The older name.
+    // Older clients read the token under this name.
     encoded_root_token: encoded,
     pgp_fingerprint: textOf(told.pgpFingerprint),
     otp: textOf(told.otp),

@@ -17,7 +17,7 @@ const THRESHOLDS = {
   server_stabilization_time: 'serverStabilizationTimeMs',
 } as const;
 
-/** Nodes, and their state. */
+/** Routes that show and change the cluster's nodes. */
 export const clusterRoutes: readonly Route[] = [
   route('read', `${RAFT}/configuration`, async (c) => {
     const status = await c.ask('cluster.raftConfiguration');
@@ -84,7 +84,7 @@ export const clusterRoutes: readonly Route[] = [
       'Cannot join another cluster: this node has one of its own; a new one joins with a token of "strongroom operator members invite"',
     );
   }),
-  // In Vault, for nodes with external storage. Ours use Raft as soon as they are unsealed.
+  // Vault has this route for nodes with external storage. Here it does nothing, because every unsealed node uses Raft.
   route('write', `${RAFT}/bootstrap`, async (c) => {
     if ((await c.ask('seal.status')).sealed !== true) return undefined;
     throw invalidRequest('node must be unsealed to bootstrap');
@@ -94,7 +94,7 @@ export const clusterRoutes: readonly Route[] = [
       await c.ask('cluster.stepDown', { node: 0 });
     } catch (error) {
       if (!hasCode(error, 'raft.transfer-failed')) throw error;
-      // A single node would become the leader again a moment later.
+      // A failed step-down is no error for a single voter, which would become the leader again anyway.
       if (voters(await c.ask('cluster.raftConfiguration')).length > 1) throw error;
     }
     return undefined;
@@ -137,12 +137,12 @@ export const clusterRoutes: readonly Route[] = [
     route('write', path, async (c) => {
       const { fields } = c;
       const isOff = fields.flag('enabled') === false;
-      // Only a request that leaves the interval out needs `read`.
+      // The schedule is read only if the request omits the interval, so other requests need no `read` capability.
       const wanted =
         fields.duration('interval') ??
         (isOff ? 0 : numberOf((await c.ask('seal.getRotationSchedule')).intervalMs));
       await c.ask('seal.putRotationSchedule', { intervalMs: isOff ? 0 : wanted });
-      // Keys of 256 bits with nonces of 192 bits don't wear out as those of other servers do.
+      // `max_operations` is ignored, because keys with random 192-bit nonces have no practical limit of uses.
       return (fields.count('max_operations') ?? 0) === 0
         ? undefined
         : { asides: ['max_operations has no effect: keys here do not wear out by being used'] };
@@ -150,7 +150,10 @@ export const clusterRoutes: readonly Route[] = [
   ]),
 ];
 
-/** @param facts with the address at which clients reach the leader. All nodes of a cluster use the same scheme. */
+/**
+ * Returns the route `sys/ha-status`.
+ * @param facts with the address at which clients reach the leader. All nodes of a cluster use the same scheme.
+ */
 export function haRoutes(facts: () => Pick<NodeFacts, 'leaderAddress'>): readonly Route[] {
   return [
     route('read', 'sys/ha-status', async (c) => {
@@ -174,7 +177,7 @@ function membersOf(status: ClusterStatus): readonly Member[] {
   return status.members ?? [];
 }
 
-/** Read replicas aren't members of Raft. */
+/** Returns the members of Raft, which excludes read replicas. */
 function voters(status: ClusterStatus): readonly Member[] {
   return membersOf(status).filter(({ kind }) => kind !== 'replica');
 }
@@ -184,7 +187,7 @@ function idOf({ name, node }: Member): string {
   return textOf(name) || String(node);
 }
 
-/** Clients use the name or number from the configuration. */
+/** Returns the number of the node in `server_id`, which clients give by its name or number. */
 async function nodeOf(c: RouteCall): Promise<number> {
   const wanted = c.fields.text('server_id') ?? '';
   const members = voters(await c.ask('cluster.raftConfiguration'));

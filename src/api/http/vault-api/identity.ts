@@ -7,7 +7,9 @@ type Item = Input<messages.IdentityListItem>;
 type ListName = `identity.list${'Entities' | 'Groups' | 'EntityAliases' | 'GroupAliases'}`;
 type Shape = (item: Item) => JsonObject;
 
-/** Lists by id have details of each item, and lists by name only have the names. */
+/**
+ * Routes that list entities and groups. Lists by id have details of each item, and lists by name only have the names.
+ */
 export const identityRoutes: readonly Route[] = [
   list('identity/entity/id', 'identity.listEntities', entityInfo),
   list('identity/entity/name', 'identity.listEntities'),

@@ -70,7 +70,7 @@ function place(c: RouteCall) {
 async function write(c: RouteCall, operation: 'kv.put' | 'kv.patch'): Promise<Reply> {
   const given = c.fields.json('data');
   if (given === undefined) throw new StrongroomError('request.invalid', 'no data provided');
-  // A command line sends each value as a text, even an object.
+  // The secret may arrive as a JSON string, because command lines send every value as text.
   const data = given.startsWith('"') ? (c.fields.text('data') ?? '') : given;
   const options = c.fields.json('options');
   const cas = options === undefined ? undefined : casOf(options);
@@ -82,7 +82,7 @@ async function write(c: RouteCall, operation: 'kv.put' | 'kv.patch'): Promise<Re
   return { data: versionOf(answer) };
 }
 
-/** Some clients send -1 for "any version", which no version ever has. */
+/** Reads `cas` from the options of a write. A negative value, which some clients send, matches no version. */
 function casOf(options: string): number | undefined {
   const cas: unknown = JSON.parse(jsonMembers(options)?.get('cas') ?? 'null');
   if (cas === null) return undefined;
@@ -101,7 +101,7 @@ async function onVersions(
   await c.ask(operation, { ...place(c), versions });
 }
 
-/** With details of each secret; for secrets that the caller may not read, only the names. */
+/** Lists secrets with their metadata. Those that the caller may not read appear only by name. */
 async function detailed(c: RouteCall, verb: 'list' | 'scan'): Promise<Reply> {
   const keys = await allNames(c, `kv.${verb}`, { ...place(c), ...pageIn(c.query) }, 'names');
   const secrets = keys.filter((key) => !key.endsWith('/'));
@@ -177,7 +177,7 @@ function settingsFrom(fields: Fields, deleteVersionAfterMs: number | undefined) 
   };
 }
 
-/** "default" removes the setting. */
+/** Reads `offline_ttl` from a request. The value "default" removes the setting. */
 function offlineTtlFrom(fields: Fields) {
   if (fields.value('offline_ttl') === 'default') return { resetOfflineTtl: true };
   return { offlineTtlMs: fields.duration('offline_ttl') };
@@ -191,7 +191,7 @@ function settingsOf(found: HandlerResponseOf<'kv.getConfig'>) {
       found.deleteVersionAfterMs === SWITCHED_OFF_MS
         ? '-1s'
         : goDuration(found.deleteVersionAfterMs),
-    // Vault has no such setting, so it is only returned if it is in use.
+    // Vault has no `offline_ttl`, so it is only returned if it is in use.
     ...(found.offlineTtlMs === undefined ? {} : { offline_ttl: goDuration(found.offlineTtlMs) }),
   };
 }
@@ -205,7 +205,7 @@ function timesOf(version: Input<messages.KvVersion>) {
   };
 }
 
-/** As text, because most answers of a vault contain it. */
+/** Returns the metadata of a version. It is built as JSON text for speed, because most responses contain it. */
 function versionOf(answer: HandlerResponseOf<'kv.get'>): Json {
   const version = answer.version ?? {};
   const { created_time, deletion_time, destroyed } = timesOf(version);

@@ -3,7 +3,7 @@ import type { HandlerResponseOf } from '../../../wire/index.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
 import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../route.ts';
 
-/** Leases can be looked up, renewed and revoked. */
+/** Routes that look up, renew and revoke leases. */
 export const leaseRoutes: readonly Route[] = [
   route('write', 'sys/leases/lookup', async (c) => lookup(await c.ask('lease.lookup', named(c)))),
   route('read', 'sys/leases/count', async (c) => {
@@ -22,7 +22,7 @@ export const leaseRoutes: readonly Route[] = [
     }));
     return { data: { lease_count: found.length, leases: found } };
   }),
-  // The older routes run the same operations, so their rules are the same.
+  // The older paths without "leases/" run the same operations, so the same policy rules apply.
   ...['sys/leases', 'sys'].flatMap((base) => [
     aliasRoute('lease.renew', 'write', `${base}/renew`, renew),
     aliasRoute('lease.renew', 'write', `${base}/renew/{id}`, renew),

@@ -22,7 +22,7 @@ export function metricsAsJson(text: string, nowMs: number): JsonObject {
     if (name === '' || !Number.isFinite(value)) continue;
     if (kind === 'gauge') gauges.push({ Name: name, Value: value, Labels: labelsOf(labels) });
     else if (kind === 'counter')
-      // Collectors don't accept fractions as counts.
+      // The count is rounded, because Vault's metric collectors reject fractions.
       counters.push({
         Name: name,
         Count: Math.floor(value),
@@ -31,7 +31,7 @@ export function metricsAsJson(text: string, nowMs: number): JsonObject {
       });
     else if (name === `${family}_sum`) sums.set(labels, value);
     else if (name === `${family}_count`) {
-      // The count follows its sum.
+      // In the Prometheus format a histogram's count follows its sum, so the sum is known by now.
       const sum = sums.get(labels) ?? 0;
       const mean = value === 0 ? 0 : sum / value;
       samples.push({

@@ -9,7 +9,7 @@ import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { idleWarning } from './idle-methods.ts';
 import { vaultTypeOf } from './mount-type.ts';
 
-/** Fields that clients can set and read, with our names for them. */
+/** The list settings of a mount: Vault's field names, and ours. */
 const LISTS = {
   audit_non_hmac_request_keys: 'auditNonHmacRequestKeys',
   audit_non_hmac_response_keys: 'auditNonHmacResponseKeys',
@@ -26,7 +26,7 @@ const EXTERNAL = 'engines and auth methods come with the node';
 const FIXED: FixedSettings = {
   local: { is: false, why: 'what is stored goes to all nodes, read replicas included' },
   external_entropy_access: { is: false, why: 'keys are made of what the system and the seal give' },
-  // This is true for every mount, because answers never come from an outdated cache.
+  // `force_no_cache` accepts both values, because no response ever comes from an outdated cache.
   force_no_cache: { is: false, or: [true], why: 'no answer comes from an old cache' },
   plugin_version: { is: '', why: EXTERNAL },
   delegated_auth_accessors: { is: [], why: 'no engine hands logins on' },
@@ -119,7 +119,7 @@ function routesOf(kind: MountKind): readonly Route[] {
       try {
         await c.ask(kind.disable, { path });
       } catch (error) {
-        // Scripts also clean up mounts that may not exist.
+        // Disabling a missing mount succeeds, because cleanup scripts rely on that.
         if (!hasCode(error, 'mount.not-found')) throw error;
       }
       return undefined;
@@ -212,7 +212,7 @@ function ownAt({ base, own }: MountKind, path: string): MountJson | undefined {
 /** A mount in the form of `sys/mounts`, where unset values are 0. */
 export function mountOf(shown: Mount): MountJson {
   const { type = '', options } = shown;
-  // Clients use one name for both versions, and recognise this one by its option.
+  // Vault's clients call both KV engines "kv", and recognise the versioned one by this option.
   const all = { ...(type === 'kv' ? { version: '2' } : {}), ...options };
   // The id of a built-in mount is its type.
   const isOwn = shown.id === type;
@@ -268,7 +268,7 @@ function givenSettings(shown: Mount): JsonObject {
   };
 }
 
-/** With the names that clients read; undefined if nothing is set. */
+/** Returns a mount's lockout settings under Vault's names, or undefined if none is set. */
 function shownLockout(shown: Mount): JsonObject | undefined {
   const { lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff } = shown;
   if (![lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff].some(Boolean)) return undefined;
@@ -285,7 +285,7 @@ function givenLockout(fields: Fields) {
   return {
     lockoutFailures: config.count('lockout_threshold'),
     lockoutMs: ttl(config, 'lockout_duration'),
-    // Go clients use the longer name.
+    // The reset time has two names, because Go clients use the longer one.
     lockoutForgottenMs:
       ttl(config, 'lockout_counter_reset_duration') ?? ttl(config, 'lockout_counter_reset'),
     lockoutOff: config.flag('lockout_disable'),
@@ -297,7 +297,7 @@ function newMount(fields: Fields, given: string) {
   const options = { ...first, ...fields.map('options') };
   const config = Fields.ofObject((fields.value('config') ?? {}) as object);
   refuseOthers(FIXED, config);
-  // Clients that need versions request them.
+  // As in Vault, "kv" means the engine without versions unless the client requests version 2.
   const isFirst =
     given === 'kv-v1' ||
     given === 'generic' ||
@@ -329,7 +329,9 @@ function settings(fields: Fields): RequestOf<'namespace.tuneMount'> {
   return Object.fromEntries(Object.entries(wanted).filter(([, value]) => value !== undefined));
 }
 
-/** "system" restores the vault's default. Go clients send an empty text for unset values. */
+/**
+ * Reads a lifetime of a mount. "system" restores the vault's default. Go clients send an empty text for unset values.
+ */
 function ttl(fields: Fields, name: string): number | undefined {
   return fields.value(name) === 'system' ? 0 : fields.duration(name);
 }
@@ -342,7 +344,7 @@ function ownMount(
   return { ...mountOf({ type, id: type, accessor: `${type}_own`, description }), ...more };
 }
 
-/** Clients expect ids with dashes. Any other text stays as it is. */
+/** Formats an id as a UUID with dashes, as Vault's clients expect. Any other text stays as it is. */
 function uuidOf(id: string): string {
   return id.replace(/^(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/, '$1-$2-$3-$4-$5');
 }

@@ -5,7 +5,7 @@ import { type Route, type RouteCall, route } from '../route.ts';
 
 const ONE = 'sys/namespaces/{path}';
 
-/** Programs create namespaces that may exist, merge their metadata, and delete those that may be gone. */
+/** Routes for namespaces. Creating an existing one merges its metadata, and deleting a missing one succeeds. */
 export const namespaceRoutes = (tell: AnswerFormatter): readonly Route[] => [
   route('write', ONE, async (c) => {
     const customMetadata = c.fields.changedMap('custom_metadata');
@@ -32,14 +32,14 @@ export const namespaceRoutes = (tell: AnswerFormatter): readonly Route[] => [
       // Clients of OpenBao read the state of the deletion, and fail without a body.
       return { data: { status: 'in-progress' } };
     } catch (error) {
-      // Scripts also clean up namespaces that may not exist.
+      // Deleting a missing namespace succeeds, because cleanup scripts rely on that.
       if (!hasCode(error, 'namespace.not-found')) throw error;
       return { warnings: ['requested namespace does not exist'] };
     }
   }),
 ];
 
-/** Declarative programs write an existing namespace again, with its metadata. */
+/** Updates the metadata of an existing namespace, because tools such as Terraform create it again for that. */
 async function renoted(
   c: RouteCall,
   customMetadata: Readonly<Record<string, string>> | undefined,

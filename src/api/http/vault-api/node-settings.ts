@@ -4,7 +4,7 @@ import { type Route, route } from '../route.ts';
 
 /** Settings of the node that answers. */
 export const nodeSettingRoutes: readonly Route[] = [
-  // With a name: for one part of the node.
+  // The path with `{part}` applies to the logger of one part of the node.
   ...['sys/loggers', 'sys/loggers/{part}'].map((path) =>
     route('read', path, async (c) => {
       const { loggers } = await c.ask('cluster.loggers', { part: c.path['part'] ?? '' });
@@ -17,7 +17,9 @@ export const nodeSettingRoutes: readonly Route[] = [
   })),
 ];
 
-/** In the form of other servers. Settings that they don't have are in `settings`, by their names in the file. */
+/**
+ * Formats the node's configuration as Vault does. Settings that Vault lacks are in `settings`, under their own names.
+ */
 function configOf(shown: HandlerResponseOf<'cluster.configuration'>): {
   readonly [name: string]: Json;
 } {

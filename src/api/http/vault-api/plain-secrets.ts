@@ -40,7 +40,7 @@ function replyOf({ data, defaultTtlMs, maxTtlMs }: HandlerResponseOf<'kv1.get'>)
   const text = utf8Text(data ?? new Uint8Array());
   if (maxTtlMs === undefined) return { data: new JsonText(text) };
   const ms = Math.min(refreshIntervalIn(text) ?? Number(defaultTtlMs), maxTtlMs);
-  // Rounded down, because the client would otherwise come back too late.
+  // The refresh interval is rounded down, because the client would otherwise read again too late.
   return { data: new JsonText(text), leaseSeconds: Math.floor(ms / 1000) };
 }
 

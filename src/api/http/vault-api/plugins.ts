@@ -4,11 +4,13 @@ import type { Json } from '../fields/json.ts';
 import { aliasRoute, type Route, type RouteCall, route } from '../route.ts';
 
 type PluginName = Input<messages.KnownPlugin>;
-/** The kinds by their names in this API. Databases don't have a kind of their own here. */
+/**
+ * Our kinds of plug-ins, by their names in Vault's plugin catalogue. Database drivers are no kind of their own here.
+ */
 const KINDS = { auth: 'auth', secret: 'secrets', database: 'database' } as const;
 type Kind = keyof typeof KINDS;
 
-/** The available engines and auth methods. */
+/** Routes of Vault's plugin catalogue, which list the available engines and auth methods. */
 export const pluginRoutes: readonly Route[] = [
   route('read', 'sys/plugins/catalog', async (c) => {
     const known = await all(c);
@@ -42,7 +44,7 @@ function shown(kind: string | undefined, name: string): { readonly [name: string
     name,
     builtin: true,
     deprecation_status: 'supported',
-    // Clients expect the version of the server whose API this is.
+    // Built-in plug-ins report the version of Vault whose API this server speaks, as clients expect.
     version: `v${VAULT_SPOKEN}+builtin`,
   };
 }

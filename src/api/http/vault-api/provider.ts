@@ -10,7 +10,7 @@ const PROVIDERS = 'identity/oidc/provider';
 const PATH = `${PROVIDERS}/{name}`;
 const CLIENTS = 'identity/oidc/client';
 
-/** Requests of applications and their libraries, in the form of the standards: without this API's envelope. */
+/** Routes of the OpenID Connect provider. They answer as the standards require, without Vault's envelope. */
 export const providerRoutes = (tell: AnswerFormatter): readonly Route[] => [
   route('read', `${PATH}/.well-known/openid-configuration`, async (c) => {
     const { issuer, scopesSupported } = await c.ask('provider.discovery', nameIn(c));
@@ -81,7 +81,7 @@ const keysReply = ({ keySet = '' }: HandlerResponseOf<'provider.keys'>) => ({
 
 const nameIn = ({ path }: RouteCall) => ({ name: path['name'] });
 
-/** For pages and programs that have logged a user in themselves. */
+/** Issues an authorisation code to a page or program that has logged the user in itself. */
 async function authorize(c: RouteCall): Promise<Reply> {
   const { fields } = c;
   const maxAgeMs = fields.duration('max_age');
@@ -123,7 +123,7 @@ async function token(c: RouteCall): Promise<Reply> {
     codeVerifier: text('code_verifier'),
   });
   const refused = failureIn(answer);
-  // RFC 6749 5.2.
+  // A wrong client id or secret gets the status 401 (RFC 6749 5.2).
   if (refused?.error === 'invalid_client')
     return { status: 401, bare: refused, headers: { 'www-authenticate': 'Basic' } };
   if (refused !== undefined) return { status: 400, bare: refused };
@@ -141,7 +141,7 @@ async function userInfo(c: RouteCall): Promise<Reply> {
   const answer = await c.ask('provider.userInfo', { ...nameIn(c), accessToken: c.token ?? '' });
   const refused = failureIn(answer);
   if (refused === undefined) return { bare: new JsonText(answer.claims ?? '') };
-  // RFC 6750 3.
+  // A refused access token is reported in `WWW-Authenticate` (RFC 6750 3).
   const headers = { 'www-authenticate': `Bearer error="${refused.error}"` };
   return { status: 401, bare: refused, headers };
 }

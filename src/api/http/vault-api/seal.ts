@@ -13,30 +13,30 @@ type SealStatus = HandlerResponseOf<'seal.status'>;
 /** Public facts about a node and its cluster. */
 export interface NodeFacts {
   readonly isLeader: boolean;
-  /** A read replica: it answers reads, and never leads. */
+  /** Whether the node is a read replica, which answers reads and never leads. */
   readonly isReplica: boolean;
   /** Where clients reach the leader; undefined while nobody knows one. */
   readonly leaderAddress: string | undefined;
-  /** Where other nodes reach it. */
+  /** The address at which other nodes reach the leader. */
   readonly leaderPeerAddress?: string | undefined;
   /** Whether the node is meant to run without others. */
   readonly isAlone?: boolean;
-  /** Wall time since when this node leads; 0 when it does not. */
+  /** The wall time at which this node became the leader; 0 if it does not lead. */
   readonly leadsSinceMs?: number;
   readonly committed: number;
   readonly applied: number;
-  /** Where clients reach this node, and the others. */
+  /** The addresses at which clients reach this node and the other nodes. */
   readonly clientAddresses?: ClientAddresses;
 }
 
-/** Addresses such as "vault-1.example.com:8200". */
+/** The clients' addresses of the nodes, each such as "vault-1.example.com:8200". */
 export interface ClientAddresses {
   readonly scheme: 'http' | 'https';
   readonly own: string;
   readonly others: readonly string[];
 }
 
-/** The state of a node (sealed, serving, leading), and how to unseal it. */
+/** Routes that initialise and unseal a node, and report whether it is sealed, serving and leading. */
 export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readonly Route[] {
   const attempt = new Attempt();
   const statusOf = (status: SealStatus) => ({
@@ -78,7 +78,7 @@ async function init(c: RouteCall): Promise<Reply> {
     threshold,
     pgpKeys: holders,
     rootTokenPgpKey: owner,
-    // As in Vault, the node is sealed again. When the share holders unseal it, they know that their shares are right.
+    // As in Vault, a node with key shares is sealed again after `init`, so that unsealing proves that the shares work.
     sealAgain: isShamir,
   });
   const { keys, keys_base64 } = shownShares(made.shares ?? [], holders.length > 0);
@@ -88,7 +88,7 @@ async function init(c: RouteCall): Promise<Reply> {
   return { bare: { ...shown, root_token: made.rootToken } };
 }
 
-/** An attempt to unseal this node keeps its name from the first share on. */
+/** The nonce of an attempt to unseal this node, which stays the same from the first share on. */
 class Attempt {
   #nonce = '';
 
@@ -100,7 +100,7 @@ class Attempt {
 }
 
 async function unsealed(c: RouteCall): Promise<SealStatus> {
-  // Go ignores the case of these names.
+  // Vault, being written in Go, accepts the fields `key` and `reset` in any letter case.
   const named = (wanted: string) =>
     c.fields.names.find((name) => name.toLowerCase() === wanted) ?? wanted;
   const reset = c.fields.flag(named('reset')) ?? false;
@@ -157,7 +157,7 @@ function leaderOf(facts: NodeFacts): JsonObject {
   };
 }
 
-/** Load balancers only read the status. The caller may choose another one for each state. */
+/** Answers `sys/health`. Load balancers read only the HTTP status, which the query can choose for each state. */
 async function health(c: RouteCall, facts: NodeFacts, wallMs: number): Promise<Reply> {
   const status = await c.ask('seal.status');
   const initialized = status.initialized === true;
@@ -188,14 +188,14 @@ async function health(c: RouteCall, facts: NodeFacts, wallMs: number): Promise<R
   };
 }
 
-/** @throws HttpFault if an answer can't have this status. */
+/** Returns the HTTP status that the query chooses for a state. @throws HttpFault if it is no valid status. */
 function requestedStatus({ query }: RouteCall, name: string, usual: number): number {
   const code = query.count(name) ?? usual;
   if (code >= 200 && code <= 599) return code;
   throw new HttpFault(400, `${name} is not a status of HTTP`);
 }
 
-/** Without a value it means yes, as in `?standbyok`. */
+/** Reads a switch of the query. Without a value it is on, as in `?standbyok`. */
 function isOk({ query }: RouteCall, name: string): boolean {
   return query.names.includes(name) && query.flag(name) !== false;
 }

@@ -1,6 +1,6 @@
 import { hex, utf8Bytes } from '../../../lib/index.ts';
 
-/** Shares are returned as hex and as base 64, as clients expect them. Custodians have them in their original form. */
+/** Decodes a key share that a client sends as hex, as base 64, or in the original form that custodians have. */
 export function shareIn(key = ''): string {
   const isHex = /^(?:[0-9a-f]{2})+$/i.test(key);
   for (const coding of isHex ? (['hex', 'base64'] as const) : (['base64'] as const)) {
@@ -10,12 +10,15 @@ export function shareIn(key = ''): string {
   return key;
 }
 
-/** Whether it has the form of a share. The seal checks its value. */
+/** Whether a text has the form of a key share. Only the seal can check its value. */
 export function isShare(text: string): boolean {
   return text.startsWith('srshare');
 }
 
-/** @param isSealed whether each share is encrypted for its holder, and encoded in base 64. */
+/**
+ * Returns key shares as hex and as base 64.
+ * @param isSealed whether each is already encrypted for its holder, in base 64.
+ */
 export function shownShares(shares: readonly string[], isSealed = false) {
   const bytes = shares.map((share) =>
     isSealed ? new Uint8Array(Buffer.from(share, 'base64')) : utf8Bytes(share),

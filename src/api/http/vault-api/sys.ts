@@ -15,10 +15,10 @@ import { nodeSettingRoutes } from './node-settings.ts';
 import { pageHeaderRoutes } from './page-headers.ts';
 import { pluginRoutes } from './plugins.ts';
 
-/** Mounts, policies, namespaces and the audit log of the vault itself. */
+/** Routes for mounts, policies, namespaces and the audit log. */
 export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly Route[] => [
   ...policyRoutes('sys/policies/acl', (policy) => policy),
-  // The older routes, with other names for the same fields.
+  // `sys/policy` is the older path for policies, with other names for the same fields.
   ...policyRoutes('sys/policy', ({ policy, ...rest }) => ({ ...rest, rules: policy })),
   aliasRoute('policy.list', 'read', 'sys/policy', async (c) => {
     const keys = await policyNames(c);
@@ -57,7 +57,7 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
   ),
   route('read', 'sys/metrics', async (c) => {
     const { contentType, text = '' } = await c.ask('cluster.metrics');
-    // Prometheus sends this even if its configuration doesn't name the format.
+    // Prometheus is recognised by its `Accept` header, because its configuration may not name the format.
     const isPrometheus = /^application\/openmetrics-text|version=0\.0\.4/.test(c.accept);
     if ((c.query.text('format') ?? (isPrometheus ? 'prometheus' : '')) === 'prometheus')
       return { raw: { type: contentType ?? '', body: text } };
@@ -103,7 +103,7 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
   route('delete', 'sys/audit/{name}', async (c) => {
     const name = c.path['name'] ?? '';
     await c.ask('audit.disable', { name }).catch(async (error: unknown) => {
-      // Scripts also clean up what may not exist.
+      // Disabling a missing audit device succeeds, because cleanup scripts rely on that.
       const { sinks } = await c.ask('audit.list');
       const isThere = (sinks ?? []).some((one) => one.name === name);
       if (isThere) throw error;
@@ -117,7 +117,9 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
 
 const ENDLESS = 'a policy counts until somebody changes it';
 const UNCHECKED = 'policies have no versions';
-/** Settings that only OpenBao has. They are refused, because the caller would believe that the policy expires. */
+/**
+ * Policy settings that only OpenBao has. They are refused, because the caller would believe that the policy expires.
+ */
 const FIXED: FixedSettings = {
   expiration: { is: '', why: ENDLESS },
   ttl: { is: '', or: [0], why: ENDLESS },
@@ -136,7 +138,7 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
       const { name, policy } = await c
         .ask('policy.get', { name: c.path['name'] })
         .catch((error: unknown) => {
-          // Scripts that save all policies read this one too, although it has no text.
+          // The root policy is returned as empty, because scripts that back up all policies read it, too.
           if (hasCode(error, 'policy.protected')) return { name: 'root', policy: '' };
           throw error;
         });
@@ -149,7 +151,8 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
         name: c.path['name'],
         policy: plainPolicy(text),
       });
-      // Programs write policies before they mount the engines for them, and treat a body as a failure.
+      // Warnings about missing mounts are dropped, because programs write policies first and treat any body as a
+      // failure.
       const told = (warnings ?? []).filter((warning) => !warning.endsWith(NOTHING_MOUNTED));
       return told.length === 0 ? undefined : { asides: told };
     }),
@@ -160,7 +163,7 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
   ];
 }
 
-/** Some clients send a policy in base 64. That has no braces, and every policy has some. */
+/** Decodes a policy that was sent in base 64, which is recognised by having no braces. */
 function plainPolicy(text: string): string {
   if (!/^[A-Za-z0-9+/=\s]+$/.test(text)) return text;
   const plain = Buffer.from(text, 'base64').toString('utf8');

@@ -6,7 +6,7 @@ import type { Json } from '../fields/json.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 
-/** Tokens can be created, looked up, renewed and revoked. */
+/** Routes that create, look up, renew and revoke tokens. */
 export const tokenRoutes = (read: RequestReader): readonly Route[] => [
   route('write', 'auth/token/create', (c) => create(c, read, {})),
   route('write', 'auth/token/create-orphan', (c) => create(c, read, { asOrphan: true })),
@@ -96,7 +96,7 @@ async function capabilities(c: RouteCall, isOwn: boolean): Promise<Reply> {
   const paths = c.fields.list('paths') ?? c.fields.list('path') ?? [];
   if (paths.length === 0) throw invalidRequest('paths must be supplied');
   const requiredText = c.fields.text('token');
-  // Go's client also sends the caller's own token there.
+  // Go's client sends the caller's own token in the body, too, which then names no other token.
   const token = isOwn && isSameSecret(requiredText ?? '', c.token ?? '') ? undefined : requiredText;
   const isByAccessor = c.fields.text('accessor') !== undefined;
   const answer = await c
@@ -110,8 +110,7 @@ async function capabilities(c: RouteCall, isOwn: boolean): Promise<Reply> {
     String(one.path),
     one.capabilities,
   ]);
-  // Older clients request one path and read this field. A path may be called "capabilities", and then it
-  // takes precedence.
+  // For a single path, older clients read the field `capabilities`. A path of that name takes precedence.
   const only = found.length === 1 ? { capabilities: found[0]?.[1] } : {};
   return { data: { ...only, ...Object.fromEntries(found) }, isDoubled: true };
 }
@@ -131,7 +130,10 @@ function requiredText(c: RouteCall, name: string, otherwise: string): string {
   throw invalidRequest(otherwise);
 }
 
-/** Clients treat 403 as the end of their own token, and log in again. So an unknown token in the request gets 400. */
+/**
+ * Turns the error for an unknown token in a request's body into 400. Clients treat 403 as the end of their own token,
+ * and log in again.
+ */
 function unknown(text: string): (error: unknown) => never {
   return (error) => {
     throw hasCode(error, 'auth.bad-token') ? invalidRequest(text) : error;
@@ -144,7 +146,7 @@ function increment(c: RouteCall) {
   return { incrementMs: c.fields.duration('increment') ?? 0 };
 }
 
-/** @param token as it was sent, because the operation only returns a token when it creates it. */
+/** Formats a token as the `auth` of a response. @param token the token of the request, for responses that lack it. */
 export function auth(answer: HandlerResponseOf<'token.create'>, token = ''): Reply {
   const own = answer.policies ?? [];
   const byIdentity = answer.identityPolicies ?? [];
@@ -168,7 +170,7 @@ export function auth(answer: HandlerResponseOf<'token.create'>, token = ''): Rep
   };
 }
 
-/** In the words that clients know. */
+/** Rewords the warning about a shortened TTL as Vault does, because clients search for that text. */
 export function inOtherWords(warning: string): string {
   const [, wanted, requiredText] =
     /^The TTL was cut from (\S+) s to the most allowed, (\S+) s$/.exec(warning) ?? [];
@@ -234,7 +236,7 @@ function mfaRequirement(answer: HandlerResponseOf<'token.create'>): http.MfaRequ
   };
 }
 
-/** Only present if there are any, as clients expect. */
+/** Returns the field `identity_policies`, which Vault leaves out if there are none. */
 function identityPoliciesOf(
   policies: readonly string[] = [],
 ): Pick<http.Auth, 'identity_policies'> {

@@ -1,7 +1,7 @@
 import { HttpFault } from '../message.ts';
 import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../route.ts';
 
-/** Hashes and random bytes. Their parameters may be in the path. */
+/** Routes for hashes and random bytes. Their parameters may be in the path. */
 export const toolsRoutes: readonly Route[] = [
   ...['sys/tools/hash', 'sys/tools/hash/{algorithm}'].map((template) =>
     route('write', template, async (c) => {
@@ -16,7 +16,8 @@ export const toolsRoutes: readonly Route[] = [
   ...['sys/tools/random', 'sys/tools/random/{source}/{bytes}', 'sys/tools/random/{bytes}'].map(
     (template) => aliasRoute('tools.random', 'write', template, random),
   ),
-  // Decodes the token of a ceremony. This needs no rights, because anybody with both parts could do it by hand.
+  // Decodes a generated root token with its one-time password. This needs no rights, because anybody with both parts
+  // could do it by hand.
   route('write', 'sys/decode-token', async (c) => ({ data: { token: uncovered(c) } })),
 ];
 
@@ -30,11 +31,11 @@ function uncovered({ fields }: RouteCall): string {
   return Buffer.from(covered.map((byte, at) => byte ^ (otp[at] ?? 0))).toString();
 }
 
-/** The requested source is ignored. The bytes come from the system, and an HSM only contributes to new keys. */
+/** Returns random bytes of the operating system, whatever source the client names. */
 async function random(c: RouteCall): Promise<Reply> {
   const inPath = c.path['bytes'];
   if (inPath !== undefined && !/^\d{1,9}$/.test(inPath))
-    // The path has only a source, without a number.
+    // The path names only a source of randomness, so the number of bytes is in the body.
     return await ask(c, c.fields.count('bytes'));
   return await ask(c, inPath === undefined ? c.fields.count('bytes') : Number(inPath));
 }

@@ -7,7 +7,7 @@ import { HttpFault } from '../message.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { readOwn } from './plain-secrets.ts';
 
-/** Wrapped answers can be looked up, unwrapped once, and wrapped again. */
+/** Routes that wrap a response, look it up, unwrap it once, and wrap it again. */
 export const wrappingRoutes: readonly Route[] = [
   route('write', 'sys/wrapping/wrap', async (c) => {
     if (c.wrapMs === undefined)
@@ -20,7 +20,7 @@ export const wrappingRoutes: readonly Route[] = [
   }),
   ...(['read', 'write'] as const).map((verb) =>
     route(verb, 'sys/wrapping/lookup', async (c) => {
-      // The request has no token, neither to look up nor of a caller.
+      // A read without any token is denied, as in Vault.
       if (tokenOf(c) === '' && verb === 'read') throw new HttpFault(403, 'permission denied');
       const shown = await c.ask('wrapping.lookup', { token: tokenOf(c) });
       return {
@@ -35,7 +35,7 @@ export const wrappingRoutes: readonly Route[] = [
   route('write', 'sys/wrapping/unwrap', (c) =>
     unwrapped(c, (body) => ({ bare: new JsonText(body) })),
   ),
-  // Older clients log in with the wrapping token, and read the answer from its own storage.
+  // Older clients unwrap by reading `cubbyhole/response` with the wrapping token as their own.
   route('read', 'cubbyhole/response', async (c) => {
     const isWrapping = await c.ask('wrapping.lookup', { token: tokenOf(c) }).then(
       () => true,
@@ -60,13 +60,13 @@ async function unwrapped(c: RouteCall, shown: (body: string) => Reply): Promise<
   return { approved: { operation, request, form, answer: body } };
 }
 
-/** Clients without another token send the wrapping token as their own. */
+/** Returns the wrapping token: from the body, or else the one with which the client authenticates. */
 function tokenOf(c: RouteCall): string {
   const token = c.fields.text('token') ?? c.token ?? '';
   return tokenInJwt(token) ?? token;
 }
 
-/** The same with a signed token that contains its origin. */
+/** Replaces a wrapping token by a signed JWT that contains it and names this server. */
 export function asJwt(
   info: http.WrapInfo,
   address: string,
@@ -76,7 +76,7 @@ export function asJwt(
   const token = sign({
     jti: info.token,
     iat: madeAt,
-    // The recipient's clock may be behind.
+    // The JWT is valid from five seconds ago, because the recipient's clock may be behind.
     nbf: madeAt - 5,
     exp: madeAt + info.ttl,
     type: 'wrapping',
@@ -87,8 +87,7 @@ export function asJwt(
 }
 
 /**
- * The signature isn't checked, because the token inside is enough to open the answer. A forged text would
- * need that token.
+ * Extracts the wrapping token from a JWT. The signature isn't checked, because a forger would need that token anyway.
  */
 function tokenInJwt(text: string): string | undefined {
   const [, body] = /^eyJ[\w-]+\.([\w-]+)\.[\w-]+$/.exec(text) ?? [];

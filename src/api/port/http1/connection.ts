@@ -11,9 +11,12 @@ import {
 import { type ReaderBounds, type ReadRequest, RequestReader } from './request-reader.ts';
 
 export interface ConnectionTimes {
-  /** Between two requests. Clients that reuse a connection must not find it closing. */
+  /**
+   * How long a connection may be idle between two requests. It is long, so that clients don't reuse one that is
+   * closing.
+   */
   readonly idleMs: number;
-  /** For a whole request to arrive, counted from its first byte. */
+  /** Time limit for a whole request to arrive, counted from its first byte. */
   readonly requestMs: number;
 }
 
@@ -21,11 +24,11 @@ export interface ConnectionTimes {
 export type Answering = (request: HttpRequest, gone: Cancellation) => Promise<HttpAnswer>;
 
 const LINGER_MS = 2_000;
-/** Longer answers are sent without copying them. */
+/** Bodies up to this size are copied into one buffer with the head. Longer ones are sent separately. */
 const COPIED_BYTES_MAX = 16 * 1024;
 const CONTINUE = 'HTTP/1.1 100 Continue\r\n\r\n';
 
-/** Cached for a second, because all answers within it have the same date. */
+/** The `Date` header, cached because it changes only once a second. */
 const latest = { second: Number.NaN, text: '' };
 
 function dateText(nowMs: number): string {
@@ -36,7 +39,7 @@ function dateText(nowMs: number): string {
   return latest.text;
 }
 
-/** Consecutive answers often share one object of headers. */
+/** The latest response headers as text, cached because consecutive responses often share one object. */
 const latestHeaders = { of: {} as NonNullable<HttpAnswer['headers']>, text: '' };
 
 function headersText(headers: NonNullable<HttpAnswer['headers']>): string {
@@ -58,11 +61,11 @@ export class HttpConnection {
   readonly #reader: RequestReader;
   readonly #gone = new CancelSource();
   #timer: Timer | undefined;
-  /** When the timer fires, and until when the client has time. */
+  /** The time at which the connection's timer fires, which may be before the client's deadline. */
   #timerAtMs = Number.POSITIVE_INFINITY;
   #dueAtMs = 0;
   readonly #hold: (bytes: number, pieces: number) => void;
-  /** Set while the route waits for more of an open body. */
+  /** The callback of a route that waits for more of a streamed request body. */
   #onMore: (() => void) | undefined;
   #isAnswering = false;
   #isLast = false;
@@ -73,7 +76,7 @@ export class HttpConnection {
     socket: Duplex,
     parts: {
       readonly answer: Answering;
-      /** The answer to something that isn't HTTP. */
+      /** Returns the response to a request that is not valid HTTP. */
       readonly fault: (fault: HttpFault) => HttpAnswer;
       readonly unfinished: HttpAnswerer['unfinished'];
       readonly readsAsItComes?: HttpAnswerer['readsAsItComes'];
@@ -100,7 +103,7 @@ export class HttpConnection {
       if (!this.#reader.isWithinRequest) this.#limit(this.#times.requestMs);
       this.#reader.push(bytes);
       if (this.#onMore !== undefined) this.#onMore();
-      // Data that arrives before the answer was sent waits in the network, not in our memory.
+      // The socket is paused during a response, so that further requests wait in the network and not in memory.
       else if (this.#isAnswering) socket.pause();
       else this.#next();
     });
@@ -113,22 +116,22 @@ export class HttpConnection {
       this.#onMore?.();
     });
     this.#limit(this.#times.idleMs);
-    // It was paused while its first bytes were read.
+    // The socket was paused while the port read its first bytes to recognise the protocol.
     socket.resume();
   }
 
-  /** Closes after the next answer, which says so. */
+  /** Closes the connection after the next response, which announces that. */
   closeSoon(): void {
     this.#isLast = true;
   }
 
-  /** Closes after the current answer, or at once. */
+  /** Closes the connection after the current response, or at once if there is none. */
   close(): void {
     this.#isLast = true;
     if (!this.#isAnswering) this.#end();
   }
 
-  /** Reads what the client still sends for a moment, because a reset could discard the answer (RFC 9112 9.6). */
+  /** Ends the connection, but keeps reading for a moment, because a reset could discard the answer (RFC 9112 9.6). */
   #end(): void {
     this.#timer?.cancel();
     this.#socket.end();
@@ -136,7 +139,7 @@ export class HttpConnection {
     this.#timer = this.#clock.after(LINGER_MS, () => this.#socket.destroy());
   }
 
-  /** Gives the client this much time from now on. An earlier timer is kept, so few requests need a new one. */
+  /** Sets the client's deadline. A timer that fires earlier is reused, so that few requests need a new one. */
   #limit(ms: number): void {
     this.#dueAtMs = this.#clock.monotonicMs() + ms;
     if (this.#timerAtMs > this.#dueAtMs) this.#wakeAfter(ms);
@@ -147,7 +150,7 @@ export class HttpConnection {
     this.#timerAtMs = this.#dueAtMs;
     this.#timer = this.#clock.after(ms, () => {
       this.#timerAtMs = Number.POSITIVE_INFINITY;
-      // The request is complete, and the next limit starts with the answer.
+      // No deadline applies while a complete request is being answered.
       if (this.#isAnswering) return;
       const leftMs = this.#dueAtMs - this.#clock.monotonicMs();
       if (leftMs > 0) this.#wakeAfter(leftMs);
@@ -178,7 +181,7 @@ export class HttpConnection {
     const body = { isRead: !request.isOpen };
     const asked = request.isOpen ? this.#open(request, body) : request;
     const answer = await this.#answer(asked, this.#gone);
-    // If the body wasn't read to its end, the rest would be taken for the next request.
+    // A connection with an unread body is closed, because the rest would be taken for the next request.
     if (!request.keepsAlive || !body.isRead) this.#isLast = true;
     const isTaken =
       answer.pieces === undefined
@@ -195,7 +198,7 @@ export class HttpConnection {
     this.#next();
   }
 
-  /** The body is read by the route, which has its own time limit. */
+  /** Hands a streamed request body to its route, which has its own time limit. */
   #open(request: ReadRequest, body: { isRead: boolean }): HttpRequest {
     this.#timer?.cancel();
     this.#timerAtMs = Number.POSITIVE_INFINITY;
@@ -203,7 +206,7 @@ export class HttpConnection {
     return { ...request, pieces: this.#pieces(body) };
   }
 
-  /** An open body, read no faster than the route consumes it. */
+  /** Yields a streamed request body, no faster than the route consumes it. */
   async *#pieces(body: { isRead: boolean }): AsyncGenerator<Uint8Array> {
     while (!body.isRead) {
       const { bytes, isLast } = this.#reader.piece();
@@ -213,7 +216,7 @@ export class HttpConnection {
     }
   }
 
-  /** @throws Error when the client has disconnected, or is silent for too long. */
+  /** Waits for more of a request's body. @throws Error if the client has disconnected, or is silent for too long. */
   async #more(): Promise<void> {
     this.#timer = this.#clock.after(this.#times.requestMs, () => this.#socket.destroy());
     await new Promise<void>((resolve) => {
@@ -246,7 +249,7 @@ export class HttpConnection {
       }
       return isOld || socket.write('0\r\n\r\n');
     } catch {
-      // The route has already logged the reason.
+      // A failed body closes the connection without a log line, because the route has already logged the reason.
       socket.destroy();
       return true;
     }
@@ -262,21 +265,21 @@ export class HttpConnection {
     });
   }
 
-  /** The connection ends, because nobody knows where the next request would begin. */
+  /** Answers a malformed request and closes the connection, because the start of the next request is unknown. */
   #refuse(fault: HttpFault): void {
     this.#isLast = true;
     this.#write(this.#fault(fault), false);
     this.#end();
   }
 
-  /** @returns false when it waits for the client to read. */
+  /** Writes a response. @returns false if the socket's buffer is full, until the client has read more. */
   #write({ status, headers = {}, body }: HttpAnswer, isHead: boolean): boolean {
     const isBodiless = BODILESS.has(status);
     const length = isBodiless ? (status === 205 ? 0 : undefined) : (body?.length ?? 0);
     const head = this.#head(status, headers, length);
     if (body === undefined || isHead || isBodiless) return this.#socket.write(head, 'latin1');
     if (body.length <= COPIED_BYTES_MAX) {
-      // Sending one buffer costs less than sending two.
+      // Head and body are joined, because one write costs less than two.
       const whole = Buffer.allocUnsafe(head.length + body.length);
       whole.write(head, 'latin1');
       whole.set(body, head.length);

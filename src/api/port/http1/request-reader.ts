@@ -1,13 +1,13 @@
 import { HttpFault, type HttpRequest, type RequestHead } from '../../http/message.ts';
 
 export interface ReaderBounds {
-  /** Size of the request line and all headers. */
+  /** Maximum size of the request line and all headers. */
   readonly headBytesMax: number;
   readonly headersMax: number;
   readonly bodyBytesMax: number;
 }
 
-/** Size of the line before a chunk, with its extensions. */
+/** Maximum size of the line before a chunk, with its extensions. */
 const CHUNK_LINE_BYTES_MAX = 256;
 
 const CRLF = Buffer.from('\r\n');
@@ -36,7 +36,7 @@ interface ReadFields {
   readonly headers: ReadonlyMap<string, readonly string[]>;
   readonly body: 'chunked' | number;
   readonly keepsAlive: boolean;
-  /** HTTP/1.0 has no chunks. */
+  /** Whether the client speaks HTTP/1.0, which has no chunked bodies. */
   readonly isOld: boolean;
   readonly wantsContinue: boolean;
 }
@@ -45,7 +45,7 @@ interface ReadFields {
 export interface ReadRequest extends HttpRequest {
   readonly keepsAlive: boolean;
   readonly isOld: boolean;
-  /** Its body hasn't arrived yet. `RequestReader.piece` returns it. */
+  /** Whether the request's body is streamed, so that `RequestReader.piece` returns it later. */
   readonly isOpen: boolean;
 }
 
@@ -60,16 +60,16 @@ export class RequestReader {
   readonly #readsAsItComes: (head: RequestHead) => boolean;
   #bytes: Buffer = NO_BYTES;
   #head: Head | undefined;
-  /** Cached, because programs send the same headers with all their requests. */
+  /** The previous request's parsed headers, cached because programs send the same ones each time. */
   #fields: ReadFields | undefined;
   /** The part of the body that has arrived. */
   #kept: Buffer[] = [];
   #keptBytes = 0;
-  /** The next part of a chunked body; a number: bytes that are left of the current chunk. */
+  /** The next expected part of a chunked body. A number is the bytes that are left of the current chunk. */
   #chunk: 'size' | 'trailers' | 'done' | number = 'size';
   /** Bytes that were already searched for the end of the head. */
   #searched = 0;
-  /** Bytes of an open body that were already passed on. */
+  /** The number of bytes of a streamed body that were already passed on. */
   #passed: number | undefined;
 
   /**
@@ -100,10 +100,7 @@ export class RequestReader {
     this.#bytes = this.#bytes.length === 0 ? bytes : Buffer.concat([this.#bytes, bytes]);
   }
 
-  /**
-   * The next request, when it has arrived; with an open body, when its head has.
-   * @throws HttpFault
-   */
+  /** Returns the next request once it is complete, or once its head is if its body is streamed. @throws HttpFault */
   next(): ReadRequest | undefined {
     this.#head ??= this.#readHead();
     if (this.#head === undefined) return undefined;
@@ -116,10 +113,7 @@ export class RequestReader {
     return { method, target, headers, hasSameHeaders: isSame, body, keepsAlive, isOld, isOpen };
   }
 
-  /**
-   * The part of an open request's body that has arrived since the last call.
-   * @throws HttpFault
-   */
+  /** Returns the part of a streamed body that has arrived since the last call. @throws HttpFault */
   piece(): { readonly bytes: Uint8Array; readonly isLast: boolean } {
     const { body } = this.#head?.fields ?? { body: 0 };
     const passed = this.#passed ?? 0;
@@ -140,7 +134,7 @@ export class RequestReader {
     if ((end < 0 ? this.#bytes.length : end) > this.#bounds.headBytesMax)
       throw new HttpFault(431, `the headers have more than ${this.#bounds.headBytesMax} bytes`);
     if (end < 0) {
-      // With other line ends, the client would wait forever, because the end of the head would never be found.
+      // A line that ends without CR is refused, because the head's end would never be found and the client would hang.
       const feed = this.#bytes.indexOf(LINE_FEED, this.#searched);
       if (feed >= 0 && this.#bytes[feed - 1] !== RETURN)
         throw new HttpFault(400, 'a line ends without a carriage return');
@@ -166,7 +160,7 @@ export class RequestReader {
       this.#chunk = 'size';
       return this.#joined();
     }
-    // Joined only once, even if a large body arrives in many pieces.
+    // The pieces of a body are joined only once it is complete, to avoid copying them repeatedly.
     if (this.#bytes.length > 0 && this.#keptBytes < body)
       this.#keep(this.#take(body - this.#keptBytes));
     return this.#keptBytes === body ? this.#joined() : undefined;
@@ -187,7 +181,7 @@ export class RequestReader {
         throw this.#tooLarge();
       this.#chunk = size === 0 ? 'trailers' : size;
     } else if (this.#chunk === 'trailers') {
-      // Trailers never become headers.
+      // The trailers of a chunked body are skipped, so that they can't act as headers.
       const line = this.#line(this.#bounds.headBytesMax);
       if (line === undefined) return false;
       if (line === '') this.#chunk = 'done';
@@ -229,7 +223,7 @@ export class RequestReader {
     return line;
   }
 
-  /** Takes this many bytes, or all that there are. */
+  /** Removes and returns up to `count` bytes of the received data. */
   #take(count: number): Buffer {
     const bytes = this.#bytes;
     if (count >= bytes.length) {
@@ -245,7 +239,10 @@ export class RequestReader {
   }
 }
 
-/** @param former the previous request's headers. The same text doesn't have to be parsed again. */
+/**
+ * Parses the request line and headers.
+ * @param former the previous request's headers. The same text doesn't have to be parsed again.
+ */
 function parseHead(text: string, bounds: ReaderBounds, former: ReadFields | undefined): Head {
   const lineEnd = text.indexOf('\r\n');
   const first = lineEnd < 0 ? text : text.slice(0, lineEnd);
@@ -267,7 +264,7 @@ function parseFields(text: string, isOld: boolean, bounds: ReaderBounds): ReadFi
   for (const line of lines) {
     const [name = ''] = FIELD_NAME.exec(line) ?? [];
     const value = withoutBlanks(line, name.length + 1);
-    // Folded lines, and blanks before the colon, are read differently by different programs.
+    // Folded lines and blanks before a header's colon are refused, because programs disagree on what they mean.
     if (name === '' || CONTROL.test(value))
       throw new HttpFault(400, 'a header is malformed: invalid header value');
     const key = name.toLowerCase();
@@ -290,8 +287,8 @@ function parseFields(text: string, isOld: boolean, bounds: ReaderBounds): ReadFi
 }
 
 /**
- * The text after `from`, without blanks around it. A regular expression would be slower, because it tries
- * every character.
+ * Returns a header's value without blanks around it. A regular expression would be slower, because it tries every
+ * character.
  */
 function withoutBlanks(line: string, from: number): string {
   let [start, end] = [from, line.length];
@@ -304,7 +301,7 @@ function isBlank(character: string | undefined): boolean {
   return character === ' ' || character === '\t';
 }
 
-/** The path, even if a client sends the whole address (RFC 9112 3.2.2). */
+/** Returns the path and query of a request, even if the client sends a whole URL (RFC 9112 3.2.2). */
 function originForm(target: string): string {
   if (target.startsWith('/')) return target;
   const [, path] = /^https?:\/\/[^/?#]+(.*)$/i.exec(target) ?? [];
@@ -313,7 +310,7 @@ function originForm(target: string): string {
   throw new HttpFault(400, 'the request names no path');
 }
 
-/** How the end of the body is found (RFC 9112 6.3). There is always exactly one way. */
+/** Determines how the end of a request's body is found, and refuses ambiguous headers (RFC 9112 6.3). */
 function bodyOf(headers: ReadonlyMap<string, readonly string[]>, isOld: boolean) {
   const codings = headers.get('transfer-encoding');
   const lengths = headers.get('content-length');

@@ -13,11 +13,11 @@ import {
 import { type Payload, plainLines, StrongroomError } from '../../../lib/index.ts';
 import { readTextFile } from '../../input/secret-text.ts';
 
-/** Larger than any answer. */
+/** Maximum output of a command that signs for a participant. Real answers are much shorter. */
 const ANSWER_BYTES_MAX = 64 * 1024;
 
 interface World {
-  /** The folder of the file. Paths in the file are relative to it. */
+  /** The folder of the answers file. Paths in the file are relative to it. */
   readonly cwd: string;
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
@@ -80,7 +80,10 @@ function playerFrom(
   };
 }
 
-/** @returns the standard output of the command. Its standard error is shown to the people present. */
+/**
+ * Runs a participant's signing command.
+ * @returns its standard output. Its standard error is shown to the people present.
+ */
 async function answerOf(
   [program = '', ...args]: readonly string[],
   document: string,
@@ -90,7 +93,7 @@ async function answerOf(
   const running = promisify(execFile)(program, args, { cwd, signal, maxBuffer: ANSWER_BYTES_MAX });
   const { stdin, stderr } = running.child;
   stderr?.on('data', (chunk) => say(String(chunk)));
-  // A command that does not read its input still answers, or fails with its own status.
+  // A broken pipe is ignored, because a command that doesn't read its input still answers or fails with its own status.
   stdin?.on('error', () => {});
   stdin?.end(document);
   try {

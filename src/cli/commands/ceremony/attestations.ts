@@ -49,7 +49,7 @@ export async function takeOut(cli: Cli, file: string): Promise<void> {
   if (out !== '-') cli.printDone(`Written to ${out}`, { file: out, sha256: found.sha256 });
 }
 
-/** Checks the fields, because the author of the transcript may have written anything. */
+/** Returns the attested keys of a transcript. Their fields are checked, because the transcript is untrusted. */
 function attestedKeys(records: readonly CeremonyRecord[]): readonly AttestedKey[] {
   return records.flatMap((record) => {
     if (record.kind !== 'done' || record.action !== 'attest-key') return [];

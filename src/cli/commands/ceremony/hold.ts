@@ -94,7 +94,7 @@ function tableOf({ io, options }: Cli, folder: CeremonyFolder, isRehearsal: bool
   return terminalTable(io, folder.path, isRehearsal);
 }
 
-/** Prints how to continue, whether the ceremony succeeded or not. */
+/** Runs a step of a ceremony, and prints how to continue whether it succeeded or not. */
 async function keeping({ folder, table }: CeremonyParts, hold: () => Promise<unknown>) {
   try {
     await hold();
@@ -104,7 +104,7 @@ async function keeping({ folder, table }: CeremonyParts, hold: () => Promise<unk
   }
 }
 
-/** The ceremony may have ended before anything was written. */
+/** Whether the transcript has any records, because a ceremony may end before it writes one. */
 function hasRecords({ transcript }: CeremonyFolder): boolean {
   return (statSync(transcript, { throwIfNoEntry: false })?.size ?? 0) > 0;
 }
@@ -123,7 +123,7 @@ function printNextSteps(folder: CeremonyFolder, table: Table): void {
   ]);
 }
 
-/** Reads a script from a file, or a shipped one by its kind. */
+/** Reads a script from a file, or a built-in one by its kind. */
 export function scriptFrom(which: string): { readonly text: string; readonly source: string } {
   if (existsSync(which)) return { text: readTextFile(which), source: which };
   const text = shippedScript(which);

@@ -1,6 +1,6 @@
 import type { CommandTable } from '../../command-table.ts';
 
-// Loaded on demand, because only a ceremony needs a node's configuration, HSMs and a client.
+// The code for ceremonies is loaded on demand, because only a ceremony needs a node's configuration, HSMs and a client.
 const load = () => import('./hold.ts');
 const loadPapers = () => import('./papers.ts');
 const loadAttestations = () => import('./attestations.ts');

@@ -44,12 +44,12 @@ export function nodeActions(
       const own = { name: 'drill', kind: 'dev' as const };
       await node.start([own]);
       const token = await node.initialise();
-      // The node reaches the HSM like the real nodes do, and has no key of its own in it.
+      // The temporary node uses the HSM settings of the real nodes, and creates no key of its own there.
       const { seal } = readNodeConfig(configFile);
       await node.start([own, ...seal.slots.filter(({ kind }) => kind === 'pkcs11')]);
       await using restored = await node.connect(token);
       const read = () => createReadStream(file) as AsyncIterable<Buffer>;
-      // A node that has just started has to unseal first.
+      // The restore waits, because a node that has just started has to unseal first.
       await restoreSnapshot(restored, read, io.signal, { foreign: true }, 'seal.sealed');
       return { sha256: digest.digest('hex'), bytes };
     },

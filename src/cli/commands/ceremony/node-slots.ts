@@ -7,7 +7,7 @@ export async function tokensOfConfig(
   io: CliIo,
   file: string,
 ): Promise<Pick<CeremonyEnvironment, 'slots' | 'hsms'>> {
-  // Loaded on demand, because it includes a whole node.
+  // The server's code is loaded on demand, because it is large.
   const { engineHsmOf, slotConfigOf } = await import('../../../server/index.ts');
   const config = readNodeConfig(file);
   const ask = (question: string) => io.askHidden(question);

@@ -9,18 +9,15 @@ import {
 } from '../../../ceremony/index.ts';
 import { hasCode, StrongroomError } from '../../../lib/index.ts';
 
-/** More ceremonies than anybody has in one folder. */
+/** Maximum number of ceremony folders that are searched in one directory. */
 const FOLDERS_MAX = 1_000;
 
-/**
- * Returns `ceremony`, `ceremony-2` and so on. Each ceremony has its own folder, and an unfinished one is continued in
- * its folder.
- */
+/** Returns the folder of an unfinished ceremony, or else the first free one of `ceremony`, `ceremony-2` and so on. */
 export function folderForCeremony(within = ''): CeremonyFolder {
   return firstOf(within, 'ceremony', (records) => !isOver(records));
 }
 
-/** The same for rehearsals. A new rehearsal replaces the previous one of its kind. */
+/** Returns the folder for a rehearsal. A new rehearsal replaces the previous one of its kind. */
 export function folderForRehearsal({ kind }: Pick<Script, 'kind'>, within = ''): CeremonyFolder {
   return firstOf(within, 'rehearsal', (records) => {
     const text = rehearsedScript(records);
@@ -28,13 +25,13 @@ export function folderForRehearsal({ kind }: Pick<Script, 'kind'>, within = ''):
   });
 }
 
-/** Returns the rehearsal of exactly this script, from any of these folders. */
+/** Finds the rehearsal of exactly this script among the numbered folders. */
 export function rehearsalOf(script: string, within = ''): readonly CeremonyRecord[] | undefined {
   const folder = firstOf(within, 'rehearsal', (records) => rehearsedScript(records) === script);
   return existsSync(folder.transcript) ? folder.records() : undefined;
 }
 
-/** Returns the first of these folders that is free, or whose ceremony matches. */
+/** Returns the first numbered folder that is free, or whose ceremony matches. */
 function firstOf(
   within: string,
   name: string,
@@ -50,7 +47,7 @@ function firstOf(
   );
 }
 
-/** An unreadable transcript counts as empty, and its folder is left as it is. */
+/** Reads a folder's transcript. An unreadable one counts as empty, and its folder is left unchanged. */
 function recordsIn(folder: CeremonyFolder): readonly CeremonyRecord[] {
   try {
     return folder.records();
@@ -62,7 +59,7 @@ function recordsIn(folder: CeremonyFolder): readonly CeremonyRecord[] {
 
 function isOver(records: readonly CeremonyRecord[]): boolean {
   const last = records.at(-1);
-  // Nobody had signed yet, so there is nothing to continue.
+  // A ceremony in which nobody has signed yet is not continued.
   if (last !== undefined && !records.some(({ kind }) => kind === 'signed')) return true;
   const isClosed = last?.kind === 'signed' && last.purpose === 'closed';
   return isClosed || endOf(records) !== undefined;
@@ -76,7 +73,7 @@ function kindOf(script: string): Script['kind'] | undefined {
   try {
     return parseScript(script, 'of a rehearsal').kind;
   } catch (error) {
-    // The script was written by another version of this program.
+    // An invalid script is ignored, because another version of this program may have written it.
     if (hasCode(error, 'ceremony.script-invalid')) return undefined;
     throw error;
   }

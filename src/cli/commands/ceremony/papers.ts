@@ -117,7 +117,7 @@ export async function verify(cli: Cli, file: string): Promise<number> {
   return faults.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
 }
 
-/** Names the kind if it is not the expected one, so that nobody takes a rehearsal for a real ceremony. */
+/** Reports a rehearsal where a real ceremony is expected, or the reverse, so that nobody confuses them. */
 function faultsOfUse({ rehearsal }: Verdict, isWanted: boolean): readonly string[] {
   if (rehearsal === isWanted) return [];
   return rehearsal

@@ -4,7 +4,7 @@ import type { Card } from '../../../ceremony/index.ts';
 export const QUESTION_FILE = 'to-sign.txt';
 
 /**
- * The answer that the other machine writes beside it. The name contains the key, because several people may share a
- * folder.
+ * Names the file with a signer's answer, beside the question. The name contains the key, because several people may
+ * share a folder.
  */
 export const answerFile = ({ key }: Pick<Card, 'key'>): string => `signed-${key.slice(0, 8)}.txt`;

@@ -65,7 +65,7 @@ async function slotsFor(
   const named = steps
     .map(({ slot }) => slot)
     .filter((slot) => !['', ofShares].includes(slot) && !slot.startsWith(ENGINE_HSM));
-  // A slot can only be added or removed beside another one.
+  // Whether the rehearsal needs a second seal slot, because one can only be added or removed while another exists.
   const isBeside = kind === 'retire-hsm' || added.length > 0 || named.length === 0;
   const before: Slots = [];
   const others = named.filter((name) => !added.includes(name));

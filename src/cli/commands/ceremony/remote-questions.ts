@@ -15,7 +15,7 @@ export class RemoteQuestions {
   readonly #folder: string;
   /** The USB stick or shared folder that each person named last. */
   readonly #carried = new Map<string, string>();
-  /** The last question, because everybody gets the same one in a round. */
+  /** The code of the latest question, cached because all participants get the same one in a round. */
   #code = '';
 
   constructor(io: CliIo, screen: Screen, folder: string) {
@@ -24,7 +24,7 @@ export class RemoteQuestions {
     this.#folder = folder;
   }
 
-  /** @returns undefined if the person has left. */
+  /** Passes a question to one participant. @returns their answer, or undefined if they have left. */
   async send(errand: Errand, fault: string | undefined): Promise<Uint8Array | undefined> {
     const isSame = errand.lines.join('') === this.#code;
     if (fault === undefined) this.#show(errand, isSame);
@@ -78,7 +78,7 @@ export class RemoteQuestions {
     }
   }
 
-  /** Codes are typed line by line, so that after a typo only one line is typed again. */
+  /** Reads an answer's code line by line, so that after a typo only one line is typed again. */
   async #ask(question: string): Promise<Uint8Array | string> {
     let reader = new CodeReader();
     let whole: Uint8Array | undefined;
@@ -103,7 +103,7 @@ export class RemoteQuestions {
     return typed.trim();
   }
 
-  /** Reads the answer from a file or a folder. A folder without an answer gets the question. */
+  /** Reads the answer from a file or a folder. If the folder has no answer yet, the question is written there. */
   #from(path: string, { who, document }: Errand): Uint8Array | undefined {
     let file = path;
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) {

@@ -50,7 +50,7 @@ export class Screen {
   }
 
   #print(text: string): void {
-    // To standard error, like the questions, so that both appear in order.
+    // The ceremony prints to standard error, like its prompts, so that both appear in order.
     this.#io.err(text);
   }
 

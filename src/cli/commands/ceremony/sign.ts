@@ -45,7 +45,9 @@ export async function sign(cli: Cli, asked: string | undefined): Promise<void> {
   });
 }
 
-/** Writes the answer for the machine of the ceremony, which may use another account. Nothing in it is secret. */
+/**
+ * Writes a signer's answer readable for all, because it is not secret and the ceremony may run under another account.
+ */
 function put(file: string, text: string): void {
   try {
     writeFileSync(homePath(file), text, { flush: true });

@@ -14,14 +14,11 @@ import {
 import type { NodeConfigInput } from '../../../server/config/index.ts';
 import type { ApiClient, CliIo } from '../../io.ts';
 
-/**
- * The share of the temporary cluster itself. People who rehearse get their own shares, because they may not have held a
- * real ceremony yet.
- */
+/** A temporary cluster is initialised with a single key share. Participants of a rehearsal get their own later. */
 const ONE_SHARE = { shares: 1, threshold: 1 };
 const HOST = '127.0.0.1';
 const CALL_MS = 60_000;
-/** 128 plus the number of the signal, as in shells. */
+/** The exit status after SIGHUP: 128 plus the number of the signal, as in shells. */
 const HANG_UP_STATUS = 129;
 
 export type Slots = NodeConfigInput['seal']['slots'];
@@ -55,7 +52,7 @@ export class TemporaryNode implements AsyncDisposable {
     return this.#node.configFile;
   }
 
-  /** Starts the node with these slots. If it runs with others, it is restarted. */
+  /** Starts the node with these seal slots. If it runs with other slots, it is restarted. */
   async start(slots: Slots, hsms?: EngineHsms): Promise<void> {
     await stopNodeProcess(this.#node);
     const config = this.#config ?? (await this.#newConfig());
@@ -101,7 +98,7 @@ export class TemporaryNode implements AsyncDisposable {
   }
 }
 
-/** Opens all ports at the same time, so that no two are the same. */
+/** Finds free ports. All are opened at the same time, so that no two are the same. */
 async function freeAddresses(count: number): Promise<readonly string[]> {
   const ports = await Promise.all(
     Array.from({ length: count }, () => TcpPort.open(`${HOST}:0`, 'a rehearsal', () => {})),

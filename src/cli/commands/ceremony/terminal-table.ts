@@ -23,7 +23,7 @@ import { stopped, unlockByPassphrase } from './typed-passphrase.ts';
  * @param folder the ceremony's folder, from which files are passed to other machines.
  */
 export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): Table {
-  /** By key: the file with the person's identity. */
+  /** The identity file of each participant, by their key. */
   const known = new Map<string, string>();
   /** Keys of people who sign on their own machines. */
   const apart = new Set<string>();
@@ -116,7 +116,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
           screen.line(`This is not the identity of ${person.name}.`);
           known.delete(person.key);
         } catch (error) {
-          // The USB stick was removed or replaced.
+          // A remembered identity file may be gone, such as with its USB stick, so the person is asked again.
           if (!hasCode(error, ...UNUSABLE)) throw error;
           screen.line(`${error.message}.`);
           known.delete(person.key);
@@ -126,10 +126,10 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
   };
 }
 
-/** The person named another file or forgot their passphrase, so they are asked again. */
+/** Errors after which a participant is asked again, such as a wrong file or a forgotten passphrase. */
 const UNUSABLE = ['cli.file-unreadable', 'cli.not-text', 'ceremony.identity-unusable'] as const;
 
-/** A card is short enough to be pasted. */
+/** Reads a participant's identity or card from a file, or from pasted text because a card is short. */
 const whoIs = (typed: string): LockedIdentity | Card =>
   typed.startsWith('{')
     ? parseIdentityOrCard(typed, 'that was typed')

@@ -3,7 +3,7 @@ import { timeText } from '../../output/times.ts';
 import { printItems } from '../../print-items.ts';
 import { nodeId } from '../node-id.ts';
 
-/** Join tokens, and the names that a node's certificate may contain. */
+/** Commands for join tokens, and for the names that a node's certificate may contain. */
 export const admissionCommands: CommandTable = {
   'operator members join-tokens': {
     about: 'list join tokens that are still valid',

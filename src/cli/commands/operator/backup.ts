@@ -17,7 +17,7 @@ async function backup(cli: Cli): Promise<void> {
   const { askedAtMs } = await cli.call('cluster.makeBackup', {});
   for (;;) {
     const { last: made } = await cli.call('cluster.backups', {});
-    // A backup that failed early has no time at which it was taken.
+    // A backup that failed early has only an end time, and no time at which its snapshot was taken.
     if (made !== undefined && (made.takenAtMs || made.endedAtMs) >= askedAtMs) {
       if (made.result !== 'proved')
         throw new StrongroomError('store.snapshot-invalid', `The backup is ${reasonOf(made)}`);

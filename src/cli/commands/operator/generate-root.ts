@@ -57,7 +57,9 @@ async function submitShare(cli: Cli, out: string | undefined): Promise<void> {
   );
 }
 
-/** Leaves the field out if it is 0, because an older leader rejects unknown fields. */
+/**
+ * Returns the root token's lifetime. The field is left out if it is 0, because an older leader rejects unknown fields.
+ */
 function lifeOf({ options }: Cli): { readonly ttlMs?: number } {
   const ttlMs = options.number('ttl') ?? 0;
   return ttlMs === 0 ? {} : { ttlMs };

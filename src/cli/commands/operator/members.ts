@@ -90,7 +90,7 @@ export const membersCommands: CommandTable = {
   'operator members remove': remove,
 };
 
-/** The same commands under Vault's names, `vault operator raft`. */
+/** The commands for members under Vault's names, `vault operator raft`. */
 export const raftCommands: CommandTable = {
   'operator raft': { about: 'members and snapshots, under the names that vault uses' },
   'operator raft list-peers': {
@@ -104,7 +104,9 @@ export const raftCommands: CommandTable = {
   ...snapshotCommands('operator raft'),
 };
 
-/** The first release reports a node as healthy although it is still sealed. */
+/**
+ * Describes a member's state. The seal is checked first, because the first release reports a sealed node as healthy.
+ */
 function stateOf({ healthy, sealState, reason }: messages.ClusterMember): string {
   if (healthy === true && sealState === 'unsealed') return 'ok';
   return reason || (healthy === true ? `seal is ${sealState}` : 'not healthy');
@@ -129,7 +131,7 @@ async function makeJoinToken(cli: Cli): Promise<void> {
     region: options.text('nodeRegion') ?? options.text('region') ?? '',
     ttlMs: options.number('ttl') ?? 0,
     name: options.text('name') ?? '',
-    // A server of the first release rejects unknown fields.
+    // `hosts` is sent only if needed, because a server of the first release rejects unknown fields.
     ...(hosts.length === 0 ? {} : { hosts }),
   });
   const { joinToken, ...rest } = answer;

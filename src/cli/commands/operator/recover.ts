@@ -10,10 +10,10 @@ import { timeText } from '../../output/times.ts';
 import { resolveTarget } from '../../target.ts';
 
 const LOOK_MS = 300;
-/** The remaining voters may need some seconds to agree, and longer in a cluster that was just started. */
+/** Timeout for removing the lost voters. The remaining ones may need long to agree if they have just started. */
 const WRITE_OFF_MS = 110_000;
 
-/** Continues a cluster that has lost its majority permanently. */
+/** The command that recovers a cluster that has lost its majority permanently. */
 export const recoverCommand: CommandTable = {
   'operator recover': {
     about: 'continue after the permanent loss of most voters; run it on a remaining voter',
@@ -82,7 +82,7 @@ async function withOwnNode<T>(
   const own = localNode(String(options.text('config')));
   const controlKey = await own.controlKey();
   const target = resolveTarget(io, options);
-  // The environment names the cluster for all other commands. Here the configuration says which node is meant.
+  // Only `--address` overrides the node's configuration, because the environment may name any node of the cluster.
   const isNamed = options.has('address');
   await using client = await io.connect({
     ...target,

@@ -16,7 +16,7 @@ const sharesFlags = {
   '--out <file>': 'write the shares to a new file (mode 0600) instead',
 };
 
-/** Rotates keys while the vault is running. */
+/** Commands that rotate keys while the vault is running. */
 export const rotateCommands: CommandTable = {
   'operator rotate': { about: 'rotate keys while the vault is running' },
   'operator rotate keyring': {
@@ -79,7 +79,7 @@ export const rotateCommands: CommandTable = {
   },
 };
 
-/** Adds and removes ways to unseal while the vault is running, which is how seals are migrated. */
+/** Commands that add and remove ways to unseal while the vault is running, which is how seals are migrated. */
 export const slotCommands: CommandTable = {
   'operator slot': { about: 'add and remove ways to unseal' },
   'operator slot list': {
@@ -126,7 +126,10 @@ interface Sharing {
   readonly threshold: number;
 }
 
-/** @param print prints a slot that has no shares. */
+/**
+ * Creates the keys of a seal slot, and shows its new key shares once.
+ * @param print prints a slot that has no shares.
+ */
 async function makeSlotKeys<Answer extends { readonly shares: readonly string[] }>(
   cli: Cli,
   make: (sharing: Sharing) => Promise<Answer>,
@@ -191,7 +194,7 @@ async function askHolders(
   }
 }
 
-/** Omits the fields that only the rotation of another key fills. */
+/** Prints the result of a key rotation, without the fields that only other kinds of rotation fill. */
 function printRotated(cli: Cli, answer: Payload): void {
   const filled = Object.entries(answer).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : value !== '' && value !== undefined,

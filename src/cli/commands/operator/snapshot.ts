@@ -19,7 +19,7 @@ import { writeTo } from '../../output/write-file.ts';
 import { restoreSnapshot } from '../../restore-snapshot.ts';
 
 const CHUNK_BYTES = 256 * 1024;
-/** How a snapshot is named on the command line. */
+/** The help text for the argument that names a snapshot. */
 export const SOURCE =
   'a file, "-" for standard input, or a directory or s3://BUCKET/FOLDER (also gs://, az://): the last backup there that was proved';
 
@@ -31,7 +31,7 @@ const toArg = {
     '"-" for standard output; an existing file is replaced only when the new one is complete',
 };
 
-/** Encrypted copies of the whole state. `vault` has these commands below `operator raft`. */
+/** Commands for snapshots, the encrypted copies of the whole state. `vault` has them below `operator raft`. */
 export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTable => ({
   [`${group} snapshot`]: { about: 'save, restore and inspect snapshots' },
   [`${group} snapshot save`]: {

@@ -5,7 +5,7 @@ import type { CommandTable } from '../../command-table.ts';
 import { renderTable, safeForTerminal } from '../../output/table.ts';
 import { lagText } from './members.ts';
 
-/** The smallest number of voters that can lose one. */
+/** The smallest number of voters that survives the loss of one. */
 const SAFE_VOTERS = 3;
 
 export const switchRegionCommand: CommandTable = {
@@ -39,7 +39,7 @@ async function switchTo(cli: Cli, region: string): Promise<void> {
   });
 }
 
-/** @throws StrongroomError `cluster.change-refused` unless all members can take over */
+/** Checks the members of the new region. @throws StrongroomError `cluster.change-refused` unless all can take over. */
 function requireFit(members: readonly messages.ClusterMember[]): void {
   const unfit = members.find((one) => !one.healthy || isSealed(one));
   if (unfit === undefined) return;

@@ -77,7 +77,7 @@ async function run(
   );
 }
 
-/** Scripts wait for the first line of this text. */
+/** Returns the agent's start message. Scripts written for Vault wait for its first line. */
 function greetingOf(name: string): string {
   return `==> Vault ${name} started! Log data will stream in below:
 

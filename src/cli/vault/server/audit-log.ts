@@ -33,7 +33,7 @@ export function auditOf(
   const targets = devices
     .filter(isNamed('stdout'))
     .map(({ name }) => ({ name, kind: 'stdout' as const }));
-  // The server's own log would have the name "file", like most devices. An existing log keeps that name.
+  // The server's own audit log gets another name than "file" if devices may need that name. An existing log keeps it.
   const needsOtherName = isForClients || targets.length > 0;
   const isNew = !existsSync(join(folder, 'audit.log'));
   if (files.length > 0 || !needsOtherName || !isNew) return { files, targets };

@@ -23,11 +23,12 @@ export const serverCommands: VaultCommands = {
       dev: DEVELOPMENT,
       'dev-tls': DEVELOPMENT,
       'dev-kv-v1': DEVELOPMENT,
-      // These flags are always valid, because containers set those of development servers in any case.
+      // The flags of development servers are accepted without -dev, too, because Vault's container image always sets
+      // them.
       '': ['config', 'log-level', 'log-format', 'dev-root-token-id', 'dev-listen-address'],
     },
     async run(c) {
-      // Imported here, so that other commands start without loading a whole node.
+      // The server's code is imported here, so that other commands start without loading a whole node.
       const { runVaultServer } = await import('./run-vault-server.ts');
       return await runVaultServer(c);
     },

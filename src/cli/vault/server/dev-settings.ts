@@ -3,13 +3,13 @@ import { lifeTimesOf } from './life-times.ts';
 import { logLevelOf } from './log-level.ts';
 import type { Settings } from './settings.ts';
 
-/** Settings without an effect on a server that stores nothing. */
+/** Settings without an effect on a development server. */
 const IDLE = ['api_addr', 'cluster_addr', 'ui', 'disable_mlock', 'disable_cache', 'cache_size'];
 
 /** Reads the settings that apply together with `-dev`. Such a server has its own storage and listener. */
 export function devSettingsOf(settings: Settings): {
   readonly config: Pick<NodeConfigInput, 'lifeTimes' | 'log'>;
-  /** One sentence for each. */
+  /** Notes about ignored settings, one sentence for each. */
   readonly notes: readonly string[];
 } {
   const config = {

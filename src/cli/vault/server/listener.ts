@@ -10,7 +10,7 @@ const REQUEST_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface Listener {
   readonly api: NodeConfigInput['api'];
-  /** The address for other nodes. */
+  /** The address on which the node listens for other nodes. */
   readonly peerListen: string;
   readonly isLoopback: boolean;
   /** Whether anybody may start the creation of new shares or a root token. Undefined if the file does not say. */
@@ -63,13 +63,13 @@ export function listenerOf(settings: Settings): Listener {
   };
 }
 
-/** A configuration with proxies refuses other clients by default, as in Vault. */
+/** Reads the settings for `X-Forwarded-For`. A listener with proxies refuses other clients by default, as in Vault. */
 function forwardedForOf(settings: Settings): Pick<Listener['api'], 'forwardedFor'> {
   const proxies = settings.list('x_forwarded_for_authorized_addrs');
   const hopsSkipped = settings.wholeNumber('x_forwarded_for_hop_skips') ?? 0;
   const refuseOthers = settings.flag('x_forwarded_for_reject_not_authorized') ?? true;
   const refuseMissing = settings.flag('x_forwarded_for_reject_not_present') ?? true;
-  // Without proxies, the other settings have no effect, as in Vault.
+  // Without trusted proxies, the other settings of the PROXY protocol have no effect, as in Vault.
   return proxies.length === 0
     ? {}
     : { forwardedFor: { proxies, hopsSkipped, refuseOthers, refuseMissing } };
@@ -88,7 +88,7 @@ function proxyProtocolOf(settings: Settings): Pick<Listener['api'], 'proxyProtoc
   return { proxyProtocol: { proxies, refuseOthers: behavior === 'deny_unauthorized' } };
 }
 
-/** Paths are relative to the folder in which the server is started, as in Vault. */
+/** Reads a listener's TLS files. Their paths are relative to the folder in which the server is started, as in Vault. */
 function certificateOf(settings: Settings) {
   const certificate = settings.text('tls_cert_file');
   const key = settings.text('tls_key_file');
@@ -99,7 +99,7 @@ function certificateOf(settings: Settings) {
   return undefined;
 }
 
-/** The CA is only used if clients must have a certificate, as in Vault. */
+/** Returns the CA for client certificates. As in Vault, it is only used if clients must have one. */
 function clientCaOf(settings: Settings): string | undefined {
   const file = settings.text('tls_client_ca_file');
   if (settings.flag('tls_require_and_verify_client_cert') !== true) return undefined;
@@ -109,7 +109,7 @@ function clientCaOf(settings: Settings): string | undefined {
   );
 }
 
-/** ":8200" means every address of this machine, as in Go. */
+/** Completes a listen address. ":8200" means every address of this machine, as in Go. */
 function whole(address: string): string {
   if (address.includes('{{'))
     throw refused(`the address ${address} is a template: write the address itself`);

@@ -25,7 +25,7 @@ export interface Surroundings {
 }
 
 const NAME = 'vault';
-/** Files by which the data of another vault is recognised. */
+/** File names by which a folder with Vault's or OpenBao's data is recognised. */
 const FOREIGN = ['core', 'logical', 'vault.db', 'raft'];
 const OWN = 'ready.json';
 
@@ -57,7 +57,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
     api: { ...listener.api, advertise: api },
     peer: { listen: listener.peerListen, advertise: peer },
     bootstrap: true,
-    // Users of Vault mount their own engines, and the default mounts would occupy those paths.
+    // The node starts without default mounts, because users of Vault mount their own engines at those paths.
     emptyAtFirst: true,
     standalone: storage.kind !== 'raft',
     lifeTimes: lifeTimesOf(settings),
@@ -89,8 +89,8 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
 }
 
 /**
- * A server that only listens on this machine counts as a try-out, also behind a proxy, because existing configurations
- * rely on it.
+ * The warning for a server behind a proxy. One that only listens on this machine counts as a trial, because existing
+ * configurations rely on that.
  */
 const OPEN_BEHIND_PROXY =
   'Others seem to reach this server through a proxy, but as it only listens on this machine, anybody may start and cancel new key shares and root tokens, as in a local try-out: set disable_unauthed_rekey_endpoints = true in the listener to refuse that, or false to confirm it';
@@ -123,7 +123,7 @@ function storageOf(settings: Settings, { env, passingFolder }: Surroundings) {
   const folder = resolve(path);
   refuseForeign(folder);
   const id = env['VAULT_RAFT_NODE_ID'] || own.text('node_id') || NAME;
-  // Names of nodes allow only some characters, and ids in Vault may have any.
+  // Vault's node id is converted, because it may have characters that our node names don't allow.
   const name = id
     .toLowerCase()
     .replace(/[^a-z0-9._-]/g, '-')

@@ -107,7 +107,7 @@ function passingFolder(): Disposable & { readonly path: () => string } {
   };
 }
 
-/** Scripts wait for the last line of this text. */
+/** Returns the server's start message. Scripts written for Vault wait for its last line. */
 function greeting({ config, storage }: Translated): string {
   const { api, peer, log } = config;
   const scheme = api.insecurePlaintext === true ? 'http' : 'https';

@@ -20,7 +20,7 @@ export class Settings {
     }
   }
 
-  /** The full names of the settings in `unread`. */
+  /** The full names of the settings that were never read. */
   get unread(): readonly string[] {
     return [...this.#values.keys()]
       .filter((name) => !this.#read.has(name))
@@ -62,7 +62,7 @@ export class Settings {
   flag(name: string): boolean | undefined {
     const text = this.#text(name);
     if (text === undefined) return undefined;
-    // The same values as in Go.
+    // Booleans may be written in all the ways that Go accepts.
     if (/^(?:1|t|true)$/i.test(text)) return true;
     if (/^(?:0|f|false)$/i.test(text)) return false;
     throw refused(`${this.nameOf(name)} must be true or false`);
@@ -97,7 +97,7 @@ export class Settings {
     );
   }
 
-  /** `NAME { ... }` */
+  /** Reads a nested block without a label: `NAME { ... }`. */
   inner(name: string): Settings {
     return new Settings(this.#blocks(name), this.nameOf(name));
   }
