@@ -9,11 +9,6 @@ const all = { items: ['*'] };
 const known = 'known-to-many';
 const HOUR_MS = 3_600_000;
 
-interface Login {
-  readonly username: string;
-  readonly password: string;
-}
-
 describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () => {
   let db: Postgres;
   let v: VaultFixture;
@@ -98,10 +93,10 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     await Promise.all(asking);
     expect(rotated).toEqual(Array(8).fill('ok'));
     expect(await isLetIn()).toBe('ok');
-    const given = (await v.call('database.staticLogin', {
+    const given = await v.call('database.staticLogin', {
       mount,
       name: 'busy',
-    })) as unknown as Login;
+    });
     expect(await db.queryAs(given, 'SELECT 1')).toHaveLength(1);
   });
 
@@ -109,10 +104,10 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     await db.query('CREATE ROLE shop LOGIN SUPERUSER');
     const role = { mount, name: 'shop', dbName: 'own', username: 'shop' };
     await v.call('database.putStaticRole', { ...role, rotationPeriodMs: HOUR_MS });
-    const { password } = (await v.call('database.staticLogin', {
+    const { password } = await v.call('database.staticLogin', {
       mount,
       name: 'shop',
-    })) as unknown as Login;
+    });
     await expect(
       v.call('database.putConnection', connection({ username: 'shop', password })),
     ).rejects.toThrow(/"shop".*static role "shop"/);
@@ -125,10 +120,10 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     const statements = { items: ["ALTER ROLE {{name}} PASSWORD '{{password}}'"] };
     await v.call('database.putStaticRole', { ...role, rotationStatements: statements });
     expect(await v.codeOf('database.rotateRole', { mount, name: 'app' })).toBe('request.invalid');
-    const given = (await v.call('database.staticLogin', {
+    const given = await v.call('database.staticLogin', {
       mount,
       name: 'app',
-    })) as unknown as Login;
+    });
     expect(await db.queryAs(given, 'SELECT 1')).toHaveLength(1);
   });
 
@@ -140,7 +135,7 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     const shown = () => v.call('database.staticLogin', { mount, name: 'late' });
     const hoursLeft = async () => {
       v.clock.advance(1000);
-      return Math.ceil(Number((await shown())['ttlMs']) / HOUR_MS);
+      return Math.ceil(Number((await shown()).ttlMs) / HOUR_MS);
     };
     const before = await shown();
     v.vault.start();
@@ -148,9 +143,9 @@ describe.runIf(hasPostgres)('the only password that holds at a PostgreSQL', () =
     const noonMs = Math.ceil(v.clock.nowMs / 86_400_000 + 3) * 86_400_000 + 12 * HOUR_MS;
     v.clock.advance(noonMs - v.clock.nowMs);
     await expect.poll(hoursLeft).toBe(15);
-    expect((await shown())['password']).toBe(before['password']);
+    expect((await shown()).password).toBe(before.password);
     v.clock.advance(15 * HOUR_MS);
     await expect.poll(hoursLeft).toBe(24);
-    expect((await shown())['password']).not.toBe(before['password']);
+    expect((await shown()).password).not.toBe(before.password);
   });
 });

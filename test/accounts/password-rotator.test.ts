@@ -7,11 +7,6 @@ const mount = 'database';
 const all = { items: ['*'] };
 const known = 'known-to-many';
 
-interface Login {
-  readonly username: string;
-  readonly password: string;
-}
-
 describe.runIf(hasMariadb)('a change of a password that MariaDB makes by half', () => {
   let db: Mariadb;
   let v: VaultFixture;
@@ -55,7 +50,7 @@ describe.runIf(hasMariadb)('a change of a password that MariaDB makes by half', 
       dbName: 'own',
       creationStatements: { items: ["CREATE USER '{{name}}' IDENTIFIED BY '{{password}}'"] },
     });
-    const given = (await v.call('database.login', { mount, name: 'reader' })) as unknown as Login;
+    const given = await v.call('database.login', { mount, name: 'reader' });
     expect(await db.queryAs(given, 'SELECT 1')).toHaveLength(1);
   });
 
@@ -67,10 +62,10 @@ describe.runIf(hasMariadb)('a change of a password that MariaDB makes by half', 
     await v.call('database.putStaticRole', { ...role, rotationPeriodMs: 3_600_000 });
     await v.call('database.putStaticRole', { ...role, rotationStatements: byHalf });
     await expect(v.call('database.rotateRole', { mount, name: 'shop' })).rejects.toThrow('1396');
-    const given = (await v.call('database.staticLogin', {
+    const given = await v.call('database.staticLogin', {
       mount,
       name: 'shop',
-    })) as unknown as Login;
+    });
     expect(await db.queryAs(given, 'SELECT 1')).toHaveLength(1);
   });
 });

@@ -38,7 +38,7 @@ async function cutAt(step: number, isDone: boolean): Promise<boolean> {
     const all: string[] = [];
     for (const place of chain) {
       const { works } = serverOf(`${place.mount}/${place.path}`);
-      const { password } = parsed((await v.callOther('kv.get', place))['data']) as {
+      const { password } = parsed((await v.callOther('kv.get', place)).data) as {
         password: string;
       };
       expect([step, isDone, [...works]]).toEqual([

@@ -143,7 +143,7 @@ it.runIf(hasRedis && hasDirectory)(
     const logins = ['database/static-creds/leaky', 'ldap/static-cred/leaky'];
     const open = async () => {
       const { leaks } = await http.vault.call('leak.list', { open: true });
-      const all = leaks as readonly { readonly path: string; readonly version: number }[];
+      const all = leaks;
       // Passwords have no version numbers.
       for (const { version } of all) expect(version).toBe(0);
       return all.map(({ path }) => path).sort();
@@ -303,7 +303,7 @@ describe.runIf(hasRedis && hasDirectory)('rotations of several mounts', () => {
 
   it('wait for nothing that is gone, say so, and follow it again once it is back', async () => {
     const gone = { mount: 'database', name: 'cache' };
-    expect((await http.vault.call('database.deleteStaticRole', gone))['warnings']).toEqual([
+    expect((await http.vault.call('database.deleteStaticRole', gone)).warnings).toEqual([
       expect.stringMatching(/wait for it: ldap\/static-role\/mail; .* change only on request/),
     ]);
     const shown = await stateOf('mail');

@@ -174,10 +174,10 @@ async function rightsIn(answer: string): Promise<Rights | undefined> {
   if (secretId !== undefined) {
     const role = { mount: 'approle', role: 'mine' };
     const shown = await vault.call('approle.lookupSecretId', { ...role, secretId });
-    ends = [shown['secretIdNumUses'], shown['expirationAtMs']];
+    ends = [shown.secretIdNumUses, shown.expirationAtMs];
     const { roleId } = await vault.call('approle.getRoleId', role);
     const login = { mount: 'approle', roleId, secretId };
-    token = String((await vault.call('approle.login', login))['token']);
+    token = (await vault.call('approle.login', login)).token;
   }
   if (token === undefined) return undefined;
   const shown = await vault.call('token.lookup', { token }).catch(() => undefined);
@@ -187,12 +187,12 @@ async function rightsIn(answer: string): Promise<Rights | undefined> {
     shown;
   return {
     // A first login creates a new entity each time.
-    names: [...(policies as string[]), secretId === undefined ? String(entityId) : ''],
+    names: [...policies, secretId === undefined ? String(entityId) : ''],
     flags: [orphan, renewable].map(Boolean),
     // 0 means unlimited.
     bounds: [numUses, expiresAtMs, ...ends].map((one) => Number(one) || Number.POSITIVE_INFINITY),
     periodMs: Number(periodMs),
-    networks: boundCidrs as string[],
+    networks: boundCidrs,
   };
 }
 

@@ -107,7 +107,7 @@ describe('a program that reads', () => {
       displayName: 'nightly job',
       policies: ['root'],
     });
-    expect(await asked('mirror.read', '', String(token))).toBe('token-nightly_job');
+    expect(await asked('mirror.read', '', token)).toBe('token-nightly_job');
   });
 
   it('gains no rights by a name', async () => {

@@ -159,10 +159,9 @@ describe('an answer that a policy wants to be wrapped', () => {
     expect(holders).toContainEqual(expect.objectContaining({ kind: 'token' }));
     const refusal = await v.call('kv.get', place, { token }).catch((error: unknown) => error);
     if (!hasCode(refusal, 'auth.permission-denied')) throw refusal;
-    const { details } = refusal as { readonly details: Readonly<Record<string, unknown>> };
-    const why = await v.call('why.get', { id: details['refusal'] });
+    const why = await v.call('why.get', { id: String(refusal.details['refusal']) });
     expect(why).toMatchObject({ because: 'wrapping', change: '' });
-    expect(why['explanation']).toContain('wrapped for 60 s at least and 3600 s at most');
+    expect(why.explanation).toContain('wrapped for 60 s at least and 3600 s at most');
   });
 });
 

@@ -317,9 +317,9 @@ describe.skipIf(!softHsmInstalled)('founding a cluster', () => {
     const renamed = held.map((one) => ({ ...one, ceremony: '00'.repeat(16) }));
     await expect(ask(rechained(renamed))).rejects.toMatchObject(refused('proves nothing'));
     // The creation time of the current shares is public.
-    expect(Number(before['sharesMadeAtMs'])).toBeGreaterThan(Date.parse(real[0]?.at ?? ''));
+    expect(Number(before.sharesMadeAtMs)).toBeGreaterThan(Date.parse(real[0]?.at ?? ''));
     const { shareSet } = await cluster.ground.call('seal.status', {});
-    expect(shareSet).toBe(before['shareSet']);
+    expect(shareSet).toBe(before.shareSet);
   });
 
   it('does not begin without a rehearsal of the same script, unless all sign why', async () => {

@@ -9,10 +9,6 @@ import { run } from './fake-io.ts';
 
 const mount = 'database';
 const ACCOUNT = { mount, name: 'app' };
-interface Login {
-  readonly username: string;
-  readonly password: string;
-}
 
 describe.skipIf(!hasPostgres)('on a bad day', () => {
   let db: Postgres;
@@ -79,7 +75,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     return run(line.split(' '), answers, stdin === undefined ? {} : { stdin });
   };
   const read = async (consumer: string) =>
-    (await v.call('database.staticLogin', ACCOUNT, { consumer })) as unknown as Login;
+    await v.call('database.staticLogin', ACCOUNT, { consumer });
   const codeOf = (work: Promise<unknown>) =>
     work.then(
       () => 'ok',
@@ -127,7 +123,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
   });
 
   it('the name of a login is enough to end it, whether it is for a while or for good', async () => {
-    const given = (await v.call('database.login', { mount, name: 'reader' })) as unknown as Login;
+    const given = await v.call('database.login', { mount, name: 'reader' });
     expect(await codeOf(db.queryAs(given, 'SELECT 1'))).toBe('ok');
     const { out } = await strongroom(`leaked ${given.username}`);
     expect(out).toMatch(/^Revoked the login after/);
@@ -146,11 +142,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     const make = [`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`];
     const role = { mount, name: 'r', dbName: 'main', creationStatements: { items: make } };
     await v.call('database.putRole', role, inside);
-    const given = (await v.call(
-      'database.login',
-      { mount, name: 'r' },
-      inside,
-    )) as unknown as Login;
+    const given = await v.call('database.login', { mount, name: 'r' }, inside);
     expect((await strongroom(`leaked ${given.username}`)).out).toMatch(/^Revoked the login/);
     expect(await codeOf(db.queryAs(given, 'SELECT 1'))).toBe('28P01');
     await db.query("CREATE ROLE inner_app LOGIN PASSWORD 'first'");
@@ -158,21 +150,19 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     await v.call('database.putStaticRole', { mount, name: 'inner', ...account }, inside);
     const before = await v.call('database.staticLogin', { mount, name: 'inner' }, inside);
     expect((await strongroom('leaked inner_app --wait 0s')).err).toMatch(/^Changed the password/);
-    expect(await codeOf(db.queryAs(before as unknown as Login, 'SELECT 1'))).toBe('28P01');
+    expect(await codeOf(db.queryAs(before, 'SELECT 1'))).toBe('28P01');
   });
 
   it('a role, a lease and a token are taken back too', async () => {
     const login = () => v.call('database.login', { mount, name: 'reader' });
     const [first, second] = [await login(), await login()];
-    expect((await strongroom(`leaked ${String(first['leaseId'])}`)).out).toMatch(
-      /^Revoked the lease/,
-    );
-    expect(await codeOf(db.queryAs(second as unknown as Login, 'SELECT 1'))).toBe('ok');
+    expect((await strongroom(`leaked ${first.leaseId}`)).out).toMatch(/^Revoked the lease/);
+    expect(await codeOf(db.queryAs(second, 'SELECT 1'))).toBe('ok');
     expect((await strongroom('leaked database/roles/reader')).out).toMatch(/^Revoked all/);
-    expect(await codeOf(db.queryAs(second as unknown as Login, 'SELECT 1'))).toBe('28P01');
+    expect(await codeOf(db.queryAs(second, 'SELECT 1'))).toBe('28P01');
     const { token } = await v.call('token.create', {});
-    expect((await strongroom('leaked -', `${String(token)}\n`)).out).toMatch(/^Revoked the token/);
-    expect(await v.codeOf('token.lookupSelf', {}, { token: String(token) })).not.toBe('ok');
+    expect((await strongroom('leaked -', `${token}\n`)).out).toMatch(/^Revoked the token/);
+    expect(await v.codeOf('token.lookupSelf', {}, { token: token })).not.toBe('ok');
   });
 
   it('a secret that nothing here changes is given its new value in the same command', async () => {
@@ -198,12 +188,8 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     const user = { mount: 'userpass', user: 'anna', password: 'right' };
     await v.call('userpass.putUser', { ...user, tokenPolicies: { items: ['staff'] } });
     const { token } = await v.call('userpass.login', user, { token: undefined });
-    const by = { token: String(token) };
-    const login = (await v.call(
-      'database.login',
-      { mount, name: 'reader' },
-      by,
-    )) as unknown as Login;
+    const by = { token: token };
+    const login = await v.call('database.login', { mount, name: 'reader' }, by);
     const shown = await strongroom('leaver anna');
     expect(shown.out).toMatch(/leases +1\n/);
     expect(shown.out).toContain('Nothing was changed: add --yes');
@@ -234,10 +220,10 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
       dbName: 'main',
       rotationPeriodMs: 86_400_000,
     });
-    const before = (await v.call('database.staticLogin', turns)) as unknown as Login;
+    const before = await v.call('database.staticLogin', turns);
     await strongroom('leaked database/static-creds/turns --wait 0s');
     expect(await codeOf(db.queryAs(before, 'SELECT 1'))).toBe('28P01');
-    const after = (await v.call('database.staticLogin', turns)) as unknown as Login;
+    const after = await v.call('database.staticLogin', turns);
     expect(await codeOf(db.queryAs(after, 'SELECT 1'))).toBe('ok');
   });
 

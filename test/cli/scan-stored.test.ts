@@ -60,7 +60,7 @@ it('a baseline never hides a secret that is in use', async () => {
 });
 
 it('answers what it finds: revokes tokens, and says what a person has to do', async () => {
-  const token = String((await v.call('token.create', { displayName: 'ci' }))['token']);
+  const token = (await v.call('token.create', { displayName: 'ci' })).token;
   const secret = randomText();
   await put('manual', { password: secret });
   const log = `STRONGROOM_TOKEN=${token}\n${secret}\n`;
@@ -107,7 +107,7 @@ it('whoever has only the value of a secret changes it by that', async () => {
 
 it('names whose a leaked token was, and keeps that it leaked', async () => {
   const made = await v.call('token.create', { displayName: 'deploy' });
-  const { token, accessor } = made as { readonly token: string; readonly accessor: string };
+  const { token, accessor } = made;
   const { out } = await strongroom(['leaked', '-'], token);
   expect(out).toMatch(/It was the token of token-deploy, made/);
   expect(out).toContain(`audit search --who ${accessor}`);
@@ -153,7 +153,7 @@ it('changes a secret without versions by hand, and knows then that it was replac
   expect(out).toMatch(/it keeps no versions.*strongroom leaked plain\/db password=-/);
   expect((await strongroom(['leaked', 'plain/db', 'password=new'])).out).toMatch(/^Changed/);
   const after = await v.call('kv1.get', { mount: 'plain', path: 'db' });
-  expect(JSON.parse(Buffer.from(after['data'] as Uint8Array).toString())).toEqual({
+  expect(JSON.parse(Buffer.from(after.data).toString())).toEqual({
     user: 'app',
     password: 'new',
   });
@@ -161,7 +161,7 @@ it('changes a secret without versions by hand, and knows then that it was replac
 });
 
 it('never says that something is over when it only does not know it', async () => {
-  const { token } = (await v.call('token.create', {})) as { readonly token: string };
+  const { token } = await v.call('token.create', {});
   expect((await strongroom(['leaked', token])).out).toMatch(/^Revoked the token/);
   expect((await strongroom(['leaked', '-'], token)).out).toMatch(/^The token had ended/);
   const unknown = await strongroom(['leaked', '-'], 'a password of something else');

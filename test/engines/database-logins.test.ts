@@ -8,12 +8,7 @@ const mount = 'database';
 let db: Postgres;
 let v: VaultFixture;
 
-interface Login {
-  readonly username: string;
-  readonly leaseId: string;
-}
-const login = async (name = 'reader') =>
-  (await v.call('database.login', { mount, name })) as unknown as Login;
+const login = async (name = 'reader') => await v.call('database.login', { mount, name });
 const made = async () =>
   (await db.query("SELECT rolname FROM pg_roles WHERE starts_with(rolname, 'v-')")).map((one) =>
     String(one['rolname']),
@@ -53,11 +48,7 @@ async function seconds(isSo: () => Promise<boolean>): Promise<void> {
     .toBe(true);
 }
 
-interface Stuck {
-  readonly leases: readonly { readonly leaseId: string }[];
-  readonly servers: readonly { readonly why: string; readonly leases: number }[];
-}
-const stuck = async () => (await v.call('lease.listStuck')) as unknown as Stuck;
+const stuck = async () => await v.call('lease.listStuck');
 
 describe.runIf(hasPostgres)('logins whose database is gone', () => {
   beforeAll(async () => {
@@ -121,10 +112,7 @@ describe.runIf(hasPostgres)('logins whose database is gone', () => {
 
 describe.runIf(hasPostgres)('a sweep', () => {
   const sweep = async (remove = false) =>
-    (await v.call('database.sweep', { mount, name: 'app', remove })) as unknown as {
-      readonly servers: readonly object[];
-      readonly warnings?: readonly string[];
-    };
+    await v.call('database.sweep', { mount, name: 'app', remove });
 
   beforeAll(async () => {
     db = await startPostgres();

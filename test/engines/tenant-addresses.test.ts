@@ -71,7 +71,7 @@ async function tenantOf(
   const policy =
     'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
   await v.call('policy.put', { name: 'all', policy }, tenant);
-  return String((await v.call('token.create', { policies: ['all'] }, tenant))['token']);
+  return (await v.call('token.create', { policies: ['all'] }, tenant)).token;
 }
 
 type Ask = (operation: string, request: Payload, more?: object) => Promise<unknown>;
@@ -273,11 +273,9 @@ describe('an administrator of a tenant', () => {
         { ...tenant, token: undefined },
       );
     await v.call('namespace.enableAuth', { path: 'people', type: 'ldap' }, tenant);
-    expect((await configure(token))['warnings']).toEqual([
-      expect.stringContaining('may not connect'),
-    ]);
+    expect((await configure(token)).warnings).toEqual([expect.stringContaining('may not connect')]);
     expect(await enter()).toBe('ldap.unavailable');
-    expect((await configure(v.rootToken))['warnings']).toEqual([]);
+    expect((await configure(v.rootToken)).warnings).toEqual([]);
     expect(await enter()).toBe('auth.wrong-credentials');
   });
 });

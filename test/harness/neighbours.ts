@@ -70,7 +70,7 @@ export class Neighbours implements AsyncDisposable {
   async #make(owner: Owner): Promise<ReadonlySet<string>> {
     const given = this.#given[owner];
     const { accessor } = await this.vault.call('namespace.getAuth', { path: 'userpass' });
-    given.set('accessor', String(accessor));
+    given.set('accessor', accessor);
     for (const [name, place] of this.#outside.places) given.set(name, place);
     const requester = await this.tokenOf(
       `asker-${owner}`,
@@ -94,7 +94,7 @@ export class Neighbours implements AsyncDisposable {
     const name = `of-${person}`;
     await this.vault.call('policy.put', { name, policy });
     const asked = { role: 'people', entityAlias: person, policies: [name], noDefaultPolicy: true };
-    return String((await this.vault.call('token.create', asked))['token']);
+    return (await this.vault.call('token.create', asked)).token;
   }
 
   /**

@@ -70,8 +70,8 @@ export class SignedAgents implements AsyncDisposable {
     const { id } = await this.vault.call('identity.putEntity', asked);
     const alias = { profileName: 'idp', externalId: `${name}@idp`, canonicalId: id };
     await this.vault.call('identity.putEntityAlias', alias);
-    this.ids[name] = String(id);
-    return String(id);
+    this.ids[name] = id;
+    return id;
   }
 
   async register(name: string, more: Payload = {}): Promise<void> {

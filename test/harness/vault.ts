@@ -18,7 +18,6 @@ import { handedOut, type KvOptions, kvEngine } from '../../src/engines/index.ts'
 import { Deliveries, type Inventory } from '../../src/features/index.ts';
 import {
   type Networks,
-  type Payload,
   SeededRandom,
   StrongroomError,
   systemClock,
@@ -54,6 +53,7 @@ import {
   type VaultOptions,
   type VaultRequest,
 } from '../../src/vault/index.ts';
+import type { RequestOf, ResponseOf } from '../../src/wire/index.ts';
 import { SteppedClock } from './stepped-clock.ts';
 
 export { SteppedClock };
@@ -67,6 +67,13 @@ export interface TellingRecord {
   readonly type: AuditRecord['type'];
   readonly fields: ShownFields;
 }
+
+/** The arguments of a call. Operations of a test's own plug-in take and return any fields. */
+type Call<Name extends string> = [
+  operation: Name,
+  payload?: RequestOf<Name>,
+  options?: Partial<VaultRequest>,
+];
 
 export interface VaultFixture extends AsyncDisposable {
   readonly vault: RunningVault;
@@ -113,12 +120,16 @@ export interface VaultFixture extends AsyncDisposable {
     /** How often the key for such mounts was requested before it existed. */
     sealWrapsPrepared: number;
   };
-  /** @throws StrongroomError */
-  call(operation: string, payload?: Payload, options?: Partial<VaultRequest>): Promise<Answer>;
+  /**
+   * Runs an operation as root. The response is the handler's own, so a field with its default value may be missing.
+   * `call<string>` accepts any payload, for tests of invalid requests.
+   * @throws StrongroomError
+   */
+  call<Name extends string>(...call: Call<Name>): Promise<ResponseOf<Name>>;
   /** The code of the failure, or "ok". */
-  codeOf(operation: string, payload?: Payload, options?: Partial<VaultRequest>): Promise<string>;
+  codeOf<Name extends string>(...call: Call<Name>): Promise<string>;
   /** A token with only this policy. */
-  tokenWith(policy: string, request?: Payload): Promise<string>;
+  tokenWith(policy: string, request?: RequestOf<'token.create'>): Promise<string>;
   readonly barrier: () => Barrier | undefined;
   /** Creates a new epoch, encrypts all stored data again, and deletes the older keys. */
   rotateKeyring(): Promise<void>;
@@ -302,20 +313,20 @@ export async function startVault(
   const { rootToken } = await vault.bootstrap();
   const caller =
     (at: () => RunningVault): VaultFixture['call'] =>
-    async (operation, payload = {}, asked = {}) => {
+    async <Name extends string>(...[operation, payload, overrides]: Call<Name>) => {
       const answer = await at().handle({
         operation,
         namespace: '',
         token: rootToken,
-        payload,
+        payload: payload ?? {},
         requestId: undefined,
         consistency: undefined,
         correlationId: 'test',
         remoteAddress: '192.0.2.1',
         signal: new AbortController().signal,
-        ...asked,
+        ...overrides,
       });
-      return answer.payload as Answer;
+      return answer.payload as ResponseOf<Name>;
     };
   const call = caller(() => vault);
   return {
@@ -337,9 +348,9 @@ export async function startVault(
     set,
     barrier: () => backend.barrier(),
     call,
-    async codeOf(operation, payload, asked) {
+    async codeOf(operation, payload, overrides) {
       try {
-        await call(operation, payload, asked);
+        await call(operation, payload, overrides);
         return 'ok';
       } catch (error) {
         if (error instanceof StrongroomError) return error.code;
@@ -350,7 +361,7 @@ export async function startVault(
       const name = `p${++policies}`;
       await call('policy.put', { name, policy });
       const answer = await call('token.create', { policies: [name], ...request });
-      return String(answer['token']);
+      return answer.token;
     },
     async rotateKeyring() {
       const old = keyring.epoch;

@@ -17,7 +17,7 @@ const asked = async (side: 'there' | 'here', line: string, body?: unknown) => {
 const put = (path: string, data: object, mount = 'secret') =>
   two.there.vault.call('kv.put', { mount, path, data: json(data) });
 const valueHere = async (path: string, version = 0) =>
-  parsed((await two.here.vault.call('kv.get', { mount: 'secret', path, version }))['data']);
+  parsed((await two.here.vault.call('kv.get', { mount: 'secret', path, version })).data);
 const tally = ({ tallies }: ImportOutcome, what: string) => {
   const found = tallies.find((one) => one.what === what);
   if (found === undefined) throw new Error(`Nothing is told of ${what}`);

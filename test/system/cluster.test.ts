@@ -14,7 +14,7 @@ describe('a cluster of three voters and a replica', () => {
       path: 'team/db',
       data: secret('before'),
     });
-    const revision = Number(put['revision']);
+    const revision = Number(put.revision);
 
     const replica = await cluster.client({ addresses: [cluster.node(4).ready.apiAddress] });
     const onReplica = await replica.call(
@@ -25,7 +25,7 @@ describe('a cluster of three voters and a replica', () => {
     expect(text(onReplica)).toBe('{"value":"before"}');
 
     const status = await client.call('cluster.status', {});
-    const leader = Number(status['leader']);
+    const leader = Number(status.leader);
     await cluster.node(leader).stop('SIGKILL');
     await client.call('kv.put', { mount: 'secret', path: 'team/db', data: secret('after') });
     expect(text(await client.call('kv.get', { mount: 'secret', path: 'team/db' }))).toBe(
@@ -44,12 +44,12 @@ describe('a cluster of three voters and a replica', () => {
   test('SIGTERM hands leadership over and ends with exit code 0', async () => {
     await using cluster = await TestCluster.start({ voters: 3 });
     const client = await cluster.client();
-    const before = Number((await client.call('cluster.status', {}))['leader']);
+    const before = Number((await client.call('cluster.status', {})).leader);
     expect(await cluster.node(before).stop('SIGTERM')).toBe(0);
     const others = await cluster.client({
       addresses: cluster.nodes.filter((node) => node.running).map((node) => node.ready.apiAddress),
     });
-    const after = Number((await others.call('cluster.status', {}))['leader']);
+    const after = Number((await others.call('cluster.status', {})).leader);
     expect(after).not.toBe(before);
     expect(after).toBeGreaterThan(0);
   });

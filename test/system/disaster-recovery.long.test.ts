@@ -43,7 +43,7 @@ describe('a cluster whose machines are gone', () => {
       shares: shares.map(String),
       rootToken: cluster.rootToken,
       clusterId: cluster.node(1).ready.clusterId,
-      revision: Number(put['revision']),
+      revision: Number(put.revision),
       snapshot: Buffer.concat(saved),
     });
   });

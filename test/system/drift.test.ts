@@ -6,10 +6,6 @@ import { TestCluster } from '../harness/cluster.ts';
 const place = { mount: 'secret', path: 'app/db' };
 const bytes = (value: unknown) => new TextEncoder().encode(JSON.stringify({ value }));
 
-interface Shown {
-  readonly holdings: readonly { readonly consumer: string; readonly lagging: boolean }[];
-}
-
 it('a read replica hears of a change at once, and what it hands out is known to the cluster', async () => {
   await using cluster = await TestCluster.start({ voters: 1, replicas: ['west'] });
   const root = await cluster.client();
@@ -24,8 +20,7 @@ it('a read replica hears of a change at once, and what it hands out is known to 
   const first = await root.call('kv.put', { ...place, data: bytes('old') });
   const seen = { kind: 'at-least', revision: Number(first.revision) } as const;
   await billing.call('kv.get', place, { ...here, consistency: seen });
-  const holdings = async () =>
-    ((await root.call('drift.get', { path: 'secret/app/db' })) as Shown).holdings;
+  const holdings = async () => (await root.call('drift.get', { path: 'secret/app/db' })).holdings;
   await expect.poll(holdings).toMatchObject([{ consumer: 'billing', lagging: false }]);
   const stop = new AbortController();
   const changes = billing.watch({ mount: 'secret', path: 'app' }, { ...here, signal: stop.signal });

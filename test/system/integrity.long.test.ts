@@ -41,7 +41,7 @@ describe('a node whose state is not what it should be', () => {
       const got = await client.call(
         'kv.get',
         { mount: 'secret', path: `item/${i}` },
-        { address, consistency: { kind: 'at-least', revision: Number(put['revision']) } },
+        { address, consistency: { kind: 'at-least', revision: Number(put.revision) } },
       );
       expect(String(valueOf(got))).toMatch(new RegExp(`^${i} `));
     }

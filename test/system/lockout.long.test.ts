@@ -30,7 +30,7 @@ test('a name that was guessed at on two nodes at once had its tries once, and is
   expect(heard.length).toBeLessThanOrEqual(5);
   expect(new Set(heard)).toEqual(new Set(['wrong']));
 
-  const leader = Number((await admin.call('cluster.status', {}))['leader']);
+  const leader = Number((await admin.call('cluster.status', {})).leader);
   await cluster.node(leader).stop('SIGKILL');
   const left = await cluster.client({
     addresses: cluster.nodes.filter((node) => node.running).map((node) => node.ready.apiAddress),

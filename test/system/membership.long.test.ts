@@ -26,7 +26,7 @@ describe('who may take part', () => {
   let client: StrongroomClient;
   const tokenFor = async (kind: 'voter' | 'replica', ttlMs: number) => {
     const answer = await client.call('cluster.createJoinToken', { kind, region: 'local', ttlMs });
-    return String(answer['joinToken']);
+    return String(answer.joinToken);
   };
   beforeAll(async () => {
     cluster = await TestCluster.start({ voters: 3 });
@@ -56,7 +56,7 @@ describe('who may take part', () => {
 
   test('a join token of another region or kind than the configuration says lets no node in, and stays good', async () => {
     const asked = { kind: 'replica', region: 'west', ttlMs: 600_000 };
-    const token = String((await client.call('cluster.createJoinToken', asked))['joinToken']);
+    const token = String((await client.call('cluster.createJoinToken', asked)).joinToken);
     await expect(cluster.join({ token, kind: 'replica', region: 'east' })).rejects.toThrow(
       /cluster\.join-refused.*for the region \W+west.*says \W+east/,
     );
@@ -193,7 +193,7 @@ describe('who may take part', () => {
     await eventually(() => Promise.resolve(!removed.running), 'the removed voter ends');
     await expect(removed.start()).rejects.toThrow(/cluster\.removed/);
     const status = await client.call('cluster.status', {});
-    const members = status['members'] as readonly { readonly node: number }[];
+    const members = status.members;
     expect(members.map((member) => member.node)).toEqual([1, 2]);
     await client.call('kv.put', { ...place, data });
   });

@@ -41,16 +41,16 @@ describe('what operators do to a running cluster', () => {
     expect(revision).toBeGreaterThan(0);
     expect(valueOf(await client.call('kv.get', place))).toBe('kept');
     await expect(client.call('kv.get', late)).rejects.toMatchObject({ code: 'kv.not-found' });
-    await expect(
-      client.call('token.lookupSelf', {}, { token: String(token['token']) }),
-    ).rejects.toMatchObject({ code: 'auth.permission-denied' });
+    await expect(client.call('token.lookupSelf', {}, { token: token.token })).rejects.toMatchObject(
+      { code: 'auth.permission-denied' },
+    );
     // The replica follows the leader, and every node accepts writes again.
     for (const node of cluster.nodes) {
       const address = node.ready.apiAddress;
       const put = await client.call('kv.put', { ...place, data: bytes(node.name) }, { address });
       const got = await client.call('kv.get', place, {
         address,
-        consistency: { kind: 'at-least', revision: Number(put['revision']) },
+        consistency: { kind: 'at-least', revision: Number(put.revision) },
       });
       expect(valueOf(got)).toBe(node.name);
     }
@@ -76,7 +76,7 @@ describe('what operators do to a running cluster', () => {
   test('a restored snapshot brings no token back that was revoked since, unless that is asked for', async () => {
     const made = async (more: Record<string, unknown> = {}) => {
       const answer = await client.call('token.create', { policies: ['default'], ...more });
-      return String(answer['token']);
+      return answer.token;
     };
     const alive = (token: string) =>
       client.call('token.lookupSelf', {}, { token }).then(
@@ -89,9 +89,8 @@ describe('what operators do to a running cluster', () => {
     const stays = await made();
     const revoked = await made();
     const parent = await made({ policies: ['root'] });
-    const child = String(
-      (await client.call('token.create', { policies: ['default'] }, { token: parent }))['token'],
-    );
+    const child = (await client.call('token.create', { policies: ['default'] }, { token: parent }))
+      .token;
     const limited = await made({ numUses: 5 });
     const saved: Uint8Array[] = [];
     for await (const chunk of client.saveSnapshot()) saved.push(chunk);
@@ -152,7 +151,7 @@ describe('what operators do to a running cluster', () => {
       const address = node.ready.apiAddress;
       await eventually(async () => {
         const status = await client.call('seal.status', {}, { address });
-        return Number(status['keyringEpoch']) === Number(before['keyringEpoch']) + 3;
+        return Number(status.keyringEpoch) === Number(before.keyringEpoch) + 3;
       }, `${node.name} seals under the newest epoch`);
       for (const [path, count] of written) {
         const got = await client.call('kv.get', { mount: 'secret', path }, { address });
@@ -169,7 +168,7 @@ describe('what operators do to a running cluster', () => {
         cluster.nodes.map(async (node) => {
           const address = node.ready.apiAddress;
           const status = await client.call('seal.status', {}, { address });
-          return `${String(status['state'])} ${String(status['manuallySealed'])}`;
+          return `${String(status.state)} ${String(status.manuallySealed)}`;
         }),
       );
     const allSealed = async () => (await states()).every((state) => state === 'sealed true');

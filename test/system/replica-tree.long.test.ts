@@ -25,7 +25,7 @@ describe('the replicas of one region', () => {
   /** Writes a value, and reads it from `node` without help from other nodes. */
   const reaches = async (node: NodeProcess, value: string) => {
     const put = await client.call('kv.put', { ...place, data: bytes(value) });
-    const revision = Number(put['revision']);
+    const revision = Number(put.revision);
     const got = await client.call('kv.get', place, {
       address: node.ready.apiAddress,
       consistency: { kind: 'at-least', revision },

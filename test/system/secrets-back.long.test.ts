@@ -130,7 +130,7 @@ describe('secrets taken back from a snapshot', () => {
     const tokenWith = async (name: string, policy: string) => {
       await client.call('policy.put', { name, policy });
       const { token } = await client.call('token.create', { policies: [name], ttlMs: 600_000 });
-      return String(token);
+      return token;
     };
     const rule = (path: string, ...capabilities: string[]) =>
       `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }\n`;

@@ -1,5 +1,4 @@
 import { expect, it, onTestFinished } from 'vitest';
-import type { Payload } from '../../src/lib/index.ts';
 import { json, startVault } from '../harness/vault.ts';
 
 const SECOND_MS = 1_000;
@@ -18,8 +17,7 @@ it('a leader survives a restore of several minutes, and goes on with its backgro
   };
   const put = (password: string) =>
     v.call('kv.put', { mount: 'secret', path: 'db', data: json({ password }) });
-  const openLeaks = async () =>
-    ((await v.call('leak.list', { open: true }))['leaks'] as readonly Payload[]).length;
+  const openLeaks = async () => (await v.call('leak.list', { open: true })).leaks.length;
 
   await put('leaked');
   await v.call('leak.report', { path: 'secret/db' });

@@ -144,7 +144,7 @@ describe('a read that a policy has others approve', () => {
       );
     const first = await open(1);
     await expect(open(2)).rejects.toThrow('not valid');
-    expect(await open(1)).toMatchObject({ body: first['body'], form: first['form'] });
+    expect(await open(1)).toMatchObject({ body: first.body, form: first.form });
   });
 
   it('waits no longer than the operators of the cluster allow', async () => {
@@ -200,7 +200,7 @@ describe('an approval', () => {
       const wanted = { operation, request: JSON.stringify(request) };
       const by = { token: login.json.auth.client_token as string };
       const { accessor } = await http.vault.call('approval.ask', wanted, by);
-      return (await step('bob', 'request', String(accessor))).json.data.request_data;
+      return (await step('bob', 'request', accessor)).json.data.request_data;
     };
     const copy = { mount: 'secret', path: 'orders/1', to: 'secret/public/1' };
     expect(await detailsOf('kv.copy', copy)).toEqual(copy);
@@ -234,7 +234,7 @@ describe('an approval', () => {
       const { accessor, token } = await http.vault.call('approval.ask', wanted, {
         token: tokens['ana'],
       });
-      for (const who of ['bob', 'cleo']) await step(who, 'authorize', String(accessor));
+      for (const who of ['bob', 'cleo']) await step(who, 'authorize', accessor);
       const before = http.vault.audit.length;
       const opened = await as(http.vault.rootToken, 'POST /v1/sys/wrapping/unwrap', { token });
       // In the form of gRPC, because the form belongs to another request than the approved one.
@@ -291,7 +291,7 @@ it('stays open until somebody else has looked at it', async () => {
     // Details may be as long as a secret, and a list has many of them.
     const { requests } = await http.vault.call('approval.list', {});
     expect(requests).toContainEqual(expect.objectContaining({ accessor, details: '' }));
-    return (await http.vault.call('approval.get', { accessor }))['state'];
+    return (await http.vault.call('approval.get', { accessor })).state;
   };
   expect(await states()).toBe('to-review');
   const note = { note: 'Ticket closed' };

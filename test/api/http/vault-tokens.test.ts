@@ -86,11 +86,9 @@ describe('what opens a wrapped answer', () => {
       http.vault.call(operation, { token }, { requestId, token: undefined });
     const { token } = await http.vault.call('wrapping.wrap', { body: 'pin', ttlMs: 60_000 });
     http.vault.set.loseNextResult = true;
-    await expect(open('wrapping.rewrap', String(token), ids[0])).rejects.toThrow(
-      'Leadership changed',
-    );
-    const anew = await open('wrapping.rewrap', String(token), ids[0]);
-    await expect(open('wrapping.rewrap', String(token), ids[1])).rejects.toThrow('not valid');
+    await expect(open('wrapping.rewrap', token, ids[0])).rejects.toThrow('Leadership changed');
+    const anew = await open('wrapping.rewrap', token, ids[0]);
+    await expect(open('wrapping.rewrap', token, ids[1])).rejects.toThrow('not valid');
     http.vault.set.loseNextResult = true;
     await expect(open('wrapping.unwrap', String(anew['token']), ids[0])).rejects.toThrow(
       'Leadership changed',
@@ -144,15 +142,15 @@ describe('what opens a wrapped answer', () => {
 
   it('is listed page by page together with tokens, and none is left out', async () => {
     await wrap();
-    const all = (await http.vault.call('token.listAccessors', {}))['accessors'] as string[];
+    const all = (await http.vault.call('token.listAccessors', {})).accessors;
     const found: string[] = [];
     for (let more = true; more; ) {
       const page = await http.vault.call('token.listAccessors', {
         limit: 1,
         after: found.at(-1) ?? '',
       });
-      found.push(...(page['accessors'] as string[]));
-      more = page['more'] as boolean;
+      found.push(...page.accessors);
+      more = page.more;
     }
     expect(found).toEqual(all);
   });

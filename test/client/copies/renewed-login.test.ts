@@ -1,12 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import {
-  KeptLogin,
-  type Login,
-  type RequestOf,
-  type ResponseOf,
-} from '../../../src/client/index.ts';
+import { KeptLogin, type Login, type RequestOf } from '../../../src/client/index.ts';
 import { databaseEngine } from '../../../src/engines/index.ts';
-import { type Payload, SeededRandom, StrongroomError } from '../../../src/lib/index.ts';
+import { SeededRandom, StrongroomError } from '../../../src/lib/index.ts';
 import { hasRedis, type Redis, startRedis } from '../../harness/servers/redis.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -55,7 +50,7 @@ function keep(path: string, onLeft = () => {}): KeptLogin {
       if (isAway) throw new StrongroomError('client.unreachable', 'Nobody answers');
       running++;
       try {
-        return (await v.call(operation, payload as Payload)) as ResponseOf<Name>;
+        return await v.call(operation, payload);
       } finally {
         running--;
       }

@@ -182,9 +182,7 @@ describe('copies that are passed on', () => {
         await secrets.get('app/db', { consumer });
     }
     await vault.deliveries.keep(vault.deliveries.take(10), new AbortController().signal);
-    const { holdings } = (await owner.call('drift.get', { path: 'secret/app/db' })) as {
-      readonly holdings: readonly { readonly consumer: string; readonly version: number }[];
-    };
+    const { holdings } = await owner.call('drift.get', { path: 'secret/app/db' });
     expect(holdings.map(({ consumer, version }) => `${consumer} ${version}`).sort()).toEqual([
       'agent 1',
       'billing 1',

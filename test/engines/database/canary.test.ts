@@ -24,7 +24,7 @@ interface Login {
 }
 const read = async (name: string, consumer: string) => {
   const shown = await v.call('database.staticLogin', { mount, name }, { consumer });
-  return shown as unknown as Login & { readonly lastRotationAtMs: number };
+  return shown;
 };
 const works = {
   cache: (login: Login) =>
@@ -40,7 +40,7 @@ const works = {
 };
 const rotate = (name: string, more = {}) => v.call('database.rotateRole', { mount, name, ...more });
 const phase = async (name: string) =>
-  (await v.call('database.getStaticRole', { mount, name }))['phase'];
+  (await v.call('database.getStaticRole', { mount, name })).phase;
 
 /**
  * Advances the clock until the condition holds.

@@ -30,8 +30,7 @@ interface Login {
   readonly password: string;
   readonly leaseId: string;
 }
-const login = async (name = 'reader') =>
-  (await v.call('database.login', { mount, name })) as unknown as Login;
+const login = async (name = 'reader') => await v.call('database.login', { mount, name });
 const codeOf = (work: Promise<unknown>) =>
   work.then(
     () => 'ok',
@@ -275,11 +274,11 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
     await expect(
       v.call('lease.revokePrefix', { prefix: `${mount}/creds/kept`, inBackground: false }),
     ).rejects.toThrow(why);
-    expect((await v.call('lease.listStuck'))['leases']).toEqual([
+    expect((await v.call('lease.listStuck')).leases).toEqual([
       { leaseId, why: expect.stringContaining(why) },
     ]);
     await v.call('lease.revokeForce', { prefix: `${mount}/creds/kept` });
-    expect((await v.call('lease.listStuck'))['leases']).toEqual([]);
+    expect((await v.call('lease.listStuck')).leases).toEqual([]);
   });
 
   it('take the name of nobody, and remove nobody else, where a long one leaves no room for chance', async () => {
@@ -489,11 +488,7 @@ describe.runIf(hasPostgres)('logins of PostgreSQL', () => {
 });
 
 describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
-  const statics = async (name: string) =>
-    (await v.call('database.staticLogin', { mount, name })) as unknown as Login & {
-      ttlMs: number;
-      lastRotationAtMs: number;
-    };
+  const statics = async (name: string) => await v.call('database.staticLogin', { mount, name });
   const role = (name: string, username: string) => ({
     mount,
     name,
@@ -557,10 +552,10 @@ describe.runIf(hasPostgres)('a static role of PostgreSQL', () => {
       'The leader is gone',
     );
     expect(await codeOf(db.queryAs(before, 'SELECT 1'))).toBe('28P01');
-    const after = (await v.callOther('database.staticLogin', {
+    const after = await v.callOther('database.staticLogin', {
       mount,
       name: 'late',
-    })) as unknown as Login;
+    });
     expect(await codeOf(db.queryAs(after, 'SELECT 1'))).toBe('ok');
   });
 

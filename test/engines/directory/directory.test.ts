@@ -163,10 +163,10 @@ changetype: delete`,
       http.vault.call('directory.deleteRole', { mount: 'ldap', name });
     for (const name of ['used', 'unused']) await http.ask(`POST /v1/ldap/role/${name}`, role());
     const { lease_id, data } = await make('used');
-    expect((await remove('used'))['warnings']).toEqual([
+    expect((await remove('used')).warnings).toEqual([
       expect.stringContaining('revoke all below ldap/creds/used'),
     ]);
-    expect((await remove('unused'))['warnings'] ?? []).toEqual([]);
+    expect((await remove('unused')).warnings ?? []).toEqual([]);
     expect(await letsIn(data.distinguished_names[0], data.password)).toBe(true);
     await http.ask('POST /v1/sys/leases/revoke', { lease_id });
   });
@@ -283,7 +283,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     const changedAtMs = vault.clock.wallMs();
     const path = 'ldap/static-cred/listed';
     const rowsFor = async (asked: object, token = vault.rootToken) =>
-      (await vault.call('inventory.list', { below: 'ldap/', ...asked }, { token }))['secrets'];
+      (await vault.call('inventory.list', { below: 'ldap/', ...asked }, { token })).secrets;
     const changed = async () => Date.parse((await login('listed')).last_vault_rotation);
     await after(3_600_000, async () => (await changed()) > changedAtMs);
     const rotatedAtMs = await changed();
@@ -314,7 +314,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
     expect((await put('canary', { username: 'canary', ...few })).status).toBe(204);
     const asked = { mount: 'ldap', name: 'canary' };
     const read = async (consumer: string) =>
-      String((await http.vault.call('directory.staticLogin', asked, { consumer }))['password']);
+      (await http.vault.call('directory.staticLogin', asked, { consumer })).password;
     const works = (password: string) => letsIn(dnOf('canary'), password);
     const rotate = (method = 'POST') => http.ask(`${method} /v1/ldap/rotate-role/canary`);
     const first = await read('shop');
@@ -352,7 +352,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
       mount: 'ldap',
       name: 'late',
     });
-    expect(await letsIn(dnOf('late'), String(password))).toBe(true);
+    expect(await letsIn(dnOf('late'), password)).toBe(true);
   });
 
   it('leaves a password as it is where that was asked for, also after a restart', async () => {
@@ -362,7 +362,7 @@ describe.runIf(hasDirectory)('a static role of a directory', () => {
       mount: 'ldap',
       name: 'kept',
     });
-    expect(shown['password']).toBe('its own');
+    expect(shown.password).toBe('its own');
     expect(await letsIn(dnOf('kept'), 'its own')).toBe(true);
   });
 

@@ -58,7 +58,7 @@ it.runIf(hasDirectory)(
       const answers = await Promise.allSettled(
         servers.map(async ({ url }) => {
           await using client = new Client({ url });
-          await client.bind(dn, String(password));
+          await client.bind(dn, password);
         }),
       );
       expect(answers.map(({ status }) => status)).toContain('fulfilled');

@@ -13,8 +13,8 @@ afterAll(() => v[Symbol.asyncDispose]());
 const at = (path: string, mount = 'secret') => ({ mount, path });
 const put = (path: string, data: Payload) => v.call('kv.put', { ...at(path), data: json(data) });
 const data = async (path: string, mount = 'secret', version = 0) =>
-  parsed((await v.call('kv.get', { ...at(path, mount), version }))['data']);
-const names = async (path: string) => (await v.call('kv.list', at(path)))['names'];
+  parsed((await v.call('kv.get', { ...at(path, mount), version })).data);
+const names = async (path: string) => (await v.call('kv.list', at(path))).names;
 
 describe('moving and copying inside the vault', () => {
   it('takes all versions and metadata along, to another mount too', async () => {
@@ -108,10 +108,10 @@ describe('moving and copying inside the vault', () => {
     ];
     for (const path of paths) await put(path, { path });
     let carried = 0;
-    let after: unknown = '';
-    for (let more: unknown = true; more === true; ) {
+    let after = '';
+    for (let more = true; more; ) {
       const step = await v.call('kv.move', { ...at('t/'), to: 'secret/u/', after });
-      carried += Number(step['carried']);
+      carried += Number(step.carried);
       ({ more, after } = step);
     }
     expect(carried).toBe(paths.length);
@@ -181,7 +181,7 @@ describe('whoever may not read a secret', () => {
 
 describe('between mounts with and without versions', () => {
   const old = (path: string) => at(path, 'old');
-  const plain = async (path: string) => parsed((await v.call('kv1.get', old(path)))['data']);
+  const plain = async (path: string) => parsed((await v.call('kv1.get', old(path))).data);
   beforeAll(() => v.call('namespace.mount', { path: 'old', type: 'kv1' }));
 
   it('a folder goes to where versions are kept, and each secret begins with its first', async () => {
@@ -191,7 +191,7 @@ describe('between mounts with and without versions', () => {
     expect(moved).toMatchObject({ carried: 2, passedOver: [] });
     expect(await data('from-old/web/a')).toEqual({ pin: 2 });
     expect(await v.call('kv.getMetadata', at('from-old/db'))).toMatchObject({ currentVersion: 1 });
-    expect((await v.call('kv1.list', old('')))['names']).toEqual([]);
+    expect((await v.call('kv1.list', old(''))).names).toEqual([]);
     expect(await v.codeOf('kv1.copy', { ...old('team/db'), to: 'secret/z1' })).toBe('kv.not-found');
   });
 

@@ -163,7 +163,7 @@ describe('a secret that is imported', () => {
           for (const n of [next, next + 1])
             await v.call('kv.put', { ...at(name), data: json({ n }) });
           const { versions } = await v.call('kv.getMetadata', at(name));
-          for (const one of versions as readonly Version[])
+          for (const one of versions)
             expect(await read(name, one.version)).toEqual({ n: one.version });
         }
       }),
@@ -174,8 +174,7 @@ describe('a secret that is imported', () => {
 
 it('a secret without versions is imported by the same rules', async () => {
   const plain = (more: Payload) => v.codeOf('kv1.import', { mount: 'plain', path: 'a', ...more });
-  const value = async () =>
-    parsed((await v.call('kv1.get', { mount: 'plain', path: 'a' }))['data']);
+  const value = async () => parsed((await v.call('kv1.get', { mount: 'plain', path: 'a' })).data);
   expect(await plain({ data: json({ a: 1 }) })).toBe('ok');
   expect(await plain({ data: json({ a: 2 }) })).toBe('ok');
   await v.call('kv1.put', { mount: 'plain', path: 'a', data: json({ here: 1 }) });

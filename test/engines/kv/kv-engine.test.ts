@@ -77,7 +77,7 @@ describe('versions', () => {
             values[current - number - 1] = undefined;
           }
         }
-        const oldest = Number((await metadata())['oldestVersion']);
+        const oldest = Number((await metadata()).oldestVersion);
         for (let version = oldest; version <= values.length; version++) {
           const value = values[version - 1];
           expect(await read(version)).toEqual(value === undefined ? undefined : { value });
@@ -93,7 +93,7 @@ describe('versions', () => {
     const data = Buffer.from('{ "b" : 1.0,\n "a": "\\u00e9", "a": 2 }');
     await v.call('kv.put', { ...at(), data });
     const got = await v.call('kv.get', at());
-    expect(Buffer.from(got['data'] as Uint8Array).equals(data)).toBe(true);
+    expect(Buffer.from(got.data as Uint8Array).equals(data)).toBe(true);
   });
 });
 
@@ -126,7 +126,7 @@ it('keeps as many versions as an option of its mount says, until its configurati
   const stored = async () => {
     for (const value of [1, 2, 3, 4]) await put({ value });
     const { versions } = await v.call('kv.getMetadata', at());
-    return (versions as readonly unknown[]).length;
+    return versions.length;
   };
   expect(await keep('2')).toBe('ok');
   expect(await v.call('kv.getConfig', { mount: 'secret' })).toMatchObject({ maxVersions: 2 });
@@ -143,7 +143,7 @@ describe('deleting', () => {
     await put({ a: 1 });
     await v.call('kv.delete', at());
     const gone = await v.call('kv.get', at());
-    expect(gone['data']).toBeUndefined();
+    expect(gone.data).toBeUndefined();
     expect(versionOf(gone)).toMatchObject({ version: 1, deletedAtMs: v.clock.nowMs });
     await v.call('kv.undelete', { ...at(), versions: [1, 99] });
     expect(await read()).toEqual({ a: 1 });
@@ -164,7 +164,7 @@ describe('deleting', () => {
     await v.call('kv.destroy', { ...at(), versions: [1] });
     await v.call('kv.undelete', { ...at(), versions: [1] });
     const gone = await v.call('kv.get', at());
-    expect(gone['data']).toBeUndefined();
+    expect(gone.data).toBeUndefined();
     expect(versionOf(gone)).toMatchObject({ destroyed: true });
   });
 
@@ -198,7 +198,7 @@ describe('deleting', () => {
 
   it('says how long copies may be used: the secret first, then the mount, and nothing where nobody set it', async () => {
     await put({ a: 1 });
-    const shown = async () => (await v.call('kv.get', at()))['offlineTtlMs'];
+    const shown = async () => (await v.call('kv.get', at())).offlineTtlMs;
     expect(await shown()).toBeUndefined();
     await v.call('kv.putConfig', { mount: 'secret', offlineTtlMs: 5000 });
     expect(await shown()).toBe(5000);
@@ -236,7 +236,7 @@ describe('deleting', () => {
     await put({ child: 1 }, {}, 's/v1');
     await v.call('kv.deleteMetadata', at());
     expect(await v.codeOf('kv.get', at())).toBe('kv.not-found');
-    expect(parsed((await v.call('kv.get', at('s/v1')))['data'])).toEqual({ child: 1 });
+    expect(parsed((await v.call('kv.get', at('s/v1'))).data)).toEqual({ child: 1 });
     expect(versionOf(await put({ value: 3 }))).toMatchObject({ version: 1 });
     expect(await v.codeOf('kv.get', { ...at(), version: 2 })).toBe('kv.version-not-found');
   });
@@ -361,7 +361,7 @@ describe('metadata', () => {
       customMetadata: { owner: 'ada' },
     });
     expect(await v.codeOf('kv.get', at())).toBe('kv.not-found');
-    expect((await put({}))['customMetadata']).toEqual({ owner: 'ada' });
+    expect((await put({})).customMetadata).toEqual({ owner: 'ada' });
   });
 
   it('of its owner is replaced by put and merged by patch', async () => {
@@ -369,11 +369,11 @@ describe('metadata', () => {
     await v.call('kv.putMetadata', { ...at(), customMetadata: { entries } });
     const patch = { customMetadata: { entries: { c: '3' }, remove: ['a'] } };
     await v.call('kv.patchMetadata', { ...at(), ...patch });
-    expect((await metadata())['customMetadata']).toEqual({ b: '2', c: '3' });
+    expect((await metadata()).customMetadata).toEqual({ b: '2', c: '3' });
     await v.call('kv.putMetadata', { ...at(), maxVersions: 3 });
     expect(await metadata()).toMatchObject({ customMetadata: { b: '2', c: '3' }, maxVersions: 3 });
     await v.call('kv.putMetadata', { ...at(), customMetadata: { entries: {} } });
-    expect((await metadata())['customMetadata']).toEqual({});
+    expect((await metadata()).customMetadata).toEqual({});
     expect(await v.codeOf('kv.patchMetadata', at('none'))).toBe('kv.not-found');
   });
 
@@ -381,9 +381,9 @@ describe('metadata', () => {
     await v.call('kv.putMetadata', { ...at(), customMetadata: { entries: { a: '1', b: '2' } } });
     const remove = { ...at(), customMetadata: { remove: ['a'] } };
     expect(await v.codeOf('kv.putMetadata', remove)).toBe('request.invalid');
-    expect((await metadata())['customMetadata']).toEqual({ a: '1', b: '2' });
+    expect((await metadata()).customMetadata).toEqual({ a: '1', b: '2' });
     expect(await v.codeOf('kv.patchMetadata', remove)).toBe('ok');
-    expect((await metadata())['customMetadata']).toEqual({ b: '2' });
+    expect((await metadata()).customMetadata).toEqual({ b: '2' });
   });
 
   it('is bounded in entries, keys and values', async () => {
@@ -407,7 +407,7 @@ describe('listing', () => {
     expect(await list({ limit: 3, after: 'b/' })).toMatchObject({ names: ['z'], more: false });
     for (const path of ['b', 'b/']) {
       const inside = await v.call('kv.list', { mount: 'secret', path });
-      expect(inside['names']).toEqual(['c/', 'e']);
+      expect(inside.names).toEqual(['c/', 'e']);
     }
   });
 
@@ -418,8 +418,8 @@ describe('listing', () => {
     for (let more = true; more; ) {
       const page = { mount: 'secret', path: 'long', limit: 1, after: names.at(-1) ?? '' };
       const answer = await v.call('kv.list', page);
-      names.push(...(answer['names'] as string[]));
-      more = answer['more'] === true;
+      names.push(...answer.names);
+      more = answer.more === true;
     }
     expect(names).toEqual(['a', `${long}/`, 'z']);
   });
@@ -428,16 +428,16 @@ describe('listing', () => {
     const names = ['\ufeff', '\ufeffa', 'a', 'u\u0308', 'ü'];
     for (const name of names) await put({ name }, {}, `odd/${name}`);
     const answer = await v.call('kv.list', { mount: 'secret', path: 'odd' });
-    expect(answer['names']).toEqual([...names].sort());
+    expect(answer.names).toEqual([...names].sort());
     for (const name of names) {
-      expect(parsed((await v.call('kv.get', at(`odd/${name}`)))['data'])).toEqual({ name });
+      expect(parsed((await v.call('kv.get', at(`odd/${name}`))).data)).toEqual({ name });
     }
   });
 
   it('leaves out what was removed', async () => {
     await put({}, {}, 'a/x');
     await v.call('kv.deleteMetadata', at('a/x'));
-    expect((await v.call('kv.list', { mount: 'secret', path: '' }))['names']).toEqual([]);
+    expect((await v.call('kv.list', { mount: 'secret', path: '' })).names).toEqual([]);
   });
 });
 
@@ -515,7 +515,7 @@ describe('rights', () => {
   it('follow a policy the moment that it changes', async () => {
     await put({});
     await v.call('policy.put', { name: 'p', policy: 'path "secret/data/s" { policy = "read" }' });
-    const token = String((await v.call('token.create', { policies: ['P'] }))['token']);
+    const token = (await v.call('token.create', { policies: ['P'] })).token;
     expect(await code('kv.get', token)).toBe('ok');
     await v.call('policy.put', { name: 'P', policy: 'path "secret/data/s" { policy = "deny" }' });
     expect(await code('kv.get', token)).toBe('auth.permission-denied');
@@ -541,7 +541,7 @@ describe('versions that are not there', () => {
 describe('the metadata of a secret', () => {
   it('tells what the mount adds to its own settings', async () => {
     await put({ value: 1 });
-    const inForce = async () => (await metadata())['inForce'];
+    const inForce = async () => (await metadata()).inForce;
     expect(await inForce()).toMatchObject({ maxVersions: 10, casRequired: false });
     await v.call('kv.putConfig', { mount: 'secret', casRequired: true, deleteVersionAfterMs: 5 });
     await v.call('kv.putMetadata', { ...at(), maxVersions: 12, deleteVersionAfterMs: 9 });

@@ -145,7 +145,7 @@ describe('a rotation', () => {
       pin: expect.stringMatching(/^\d{6}$/),
       password: 'first',
     });
-    const next = new Date(Number((await state())['nextRotationAtMs']));
+    const next = new Date(Number((await state()).nextRotationAtMs));
     expect([next.getUTCDay(), next.getUTCHours()]).toEqual([1, 3]);
     const wrong: [object, string][] = [
       [{ rotationPeriodMs: 1000, rotationSchedule: '' }, '5 seconds or more'],
@@ -259,10 +259,10 @@ describe('a hook over HTTP', () => {
 
   it('does not begin after its window', async () => {
     await put({ hookUrl: origin, rotationSchedule: '0 3 * * *', rotationWindowMs: HOUR_MS });
-    const due = Number((await state())['nextRotationAtMs']);
+    const due = Number((await state()).nextRotationAtMs);
     v.clock.advance(due - v.clock.nowMs + 5 * HOUR_MS);
     v.vault.start();
-    await until(async () => Number((await state())['nextRotationAtMs']) > due);
+    await until(async () => Number((await state()).nextRotationAtMs) > due);
     expect(asked).toEqual([]);
   });
 
@@ -274,8 +274,8 @@ describe('a hook over HTTP', () => {
     expect(await whyNot(put({}))).toContain('password policy');
     v.clock.advance(HOUR_MS);
     v.vault.start();
-    await until(async () => (await state())['phase'] === 'failed');
-    expect((await state())['why']).toContain('password policy');
+    await until(async () => (await state()).phase === 'failed');
+    expect((await state()).why).toContain('password policy');
   });
 
   it('may say no when it is to retire what it has retired before', async () => {
@@ -416,7 +416,7 @@ describe('rotations that come after others', () => {
     reply = ({ secret }) => ({ status: secret === 'secret/server' ? 422 : 200 });
     v.vault.start();
     await v.call('kv.runRotation', { mount: 'secret', path: 'ca' });
-    await until(async () => (await stateOf('server'))['phase'] === 'failed');
+    await until(async () => (await stateOf('server')).phase === 'failed');
     expect(await stateOf('client')).toMatchObject({
       phase: 'waiting',
       waitsFor: 'server',
@@ -425,7 +425,7 @@ describe('rotations that come after others', () => {
     const early = v.call('kv.runRotation', { mount: 'secret', path: 'client' });
     expect(await whyNot(early)).toContain('another one comes before it, and is not done: ');
     reply = () => ({});
-    await until(async () => (await stateOf('client'))['lastRotationAtMs'] !== 0);
+    await until(async () => (await stateOf('client')).lastRotationAtMs !== 0);
     const done = asked.filter(({ action }) => action === 'test').map(({ secret }) => secret);
     expect(done.slice(-2)).toEqual(['secret/server', 'secret/client']);
     for (const path of order) expect(await stateOf(path)).toMatchObject({ phase: 'resting' });
@@ -457,7 +457,7 @@ describe('rotations that come after others', () => {
     });
     v.vault.start();
     await v.call('kv.runRotation', { mount: 'secret', path: 'ca' });
-    await until(async () => (await stateOf('client'))['lastRotationAtMs'] !== 0);
+    await until(async () => (await stateOf('client')).lastRotationAtMs !== 0);
   });
 
   it('never come after themselves', async () => {

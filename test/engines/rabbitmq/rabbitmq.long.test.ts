@@ -18,13 +18,7 @@ const connection = (more: object = {}) => ({
   ...more,
 });
 
-interface Login {
-  readonly username: string;
-  readonly password: string;
-  readonly leaseId: string;
-}
-const login = async (name = 'orders') =>
-  (await v.call('rabbitmq.login', { mount, name })) as unknown as Login;
+const login = async (name = 'orders') => await v.call('rabbitmq.login', { mount, name });
 const pathOf = (username: string) => `/api/users/${encodeURIComponent(username)}`;
 const statusOf = async (username: string) => (await broker.ask('GET', pathOf(username))).status;
 const users = async () => (await broker.ask('GET', '/api/users')).json as readonly object[];
@@ -148,7 +142,7 @@ describe.runIf(hasRabbitmq)('with a RabbitMQ', () => {
     expect(warnings).toEqual([expect.stringContaining('does not hold any more')]);
     const unknown = { password: '', rotationPeriodMs: 86_400_000 };
     const answer = await v.call('rabbitmq.putConnection', connection(unknown));
-    expect(answer['warnings'] ?? []).toEqual([]);
+    expect(answer.warnings ?? []).toEqual([]);
     expect(await v.call('rabbitmq.getConnection', { mount })).toMatchObject({
       username: broker.username,
       connectionUri: broker.uri,

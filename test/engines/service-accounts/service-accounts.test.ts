@@ -94,7 +94,7 @@ it('leaves no lease behind that nobody could end, where no cluster answers', asy
   await configure(cluster.host);
   const { leaseId } = await makeToken();
   const { keys } = await v.call('lease.list', { prefix: `${mount}/creds/app` });
-  expect(keys).toEqual([String(leaseId).split('/').at(-1)]);
+  expect(keys).toEqual([leaseId.split('/').at(-1)]);
   await v.call('lease.revoke', { leaseId });
 });
 

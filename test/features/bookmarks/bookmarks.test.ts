@@ -9,7 +9,7 @@ it('keeps what somebody has opened or marked over logins, and shows it to nobody
     await v.call('userpass.putUser', { mount: 'people', user, password: 'ink' });
   const as = async (user: string) => {
     const login = await v.call('userpass.login', { mount: 'people', user, password: 'ink' });
-    return { token: String(login['token']) };
+    return { token: login.token };
   };
   const ana = await as('ana');
   for (let at = 0; at < 20; at++) await v.call('bookmark.put', { path: `secret/${at}` }, ana);
@@ -17,14 +17,10 @@ it('keeps what somebody has opened or marked over logins, and shows it to nobody
   await v.call('bookmark.put', { path: 'secret/db', favourite: true }, ana);
   const { recent, favourites } = await v.call('bookmark.list', {}, await as('ana'));
   expect(recent).toHaveLength(12);
-  expect((recent as readonly string[]).slice(0, 3)).toEqual([
-    'secret/18',
-    'secret/19',
-    'secret/17',
-  ]);
+  expect(recent.slice(0, 3)).toEqual(['secret/18', 'secret/19', 'secret/17']);
   expect(favourites).toEqual(['secret/db']);
   await v.call('bookmark.put', { path: 'secret/db', favourite: false }, ana);
-  expect((await v.call('bookmark.list', {}, ana))['favourites'] ?? []).toEqual([]);
+  expect((await v.call('bookmark.list', {}, ana)).favourites ?? []).toEqual([]);
   for (const other of [{}, await as('ben')])
-    expect((await v.call('bookmark.list', {}, other))['recent'] ?? []).toEqual([]);
+    expect((await v.call('bookmark.list', {}, other)).recent ?? []).toEqual([]);
 });

@@ -34,13 +34,13 @@ it('the inventory names the users of a secret, which is not unread, and of which
   await v.inventory.lookAhead(signal);
   v.clock.advance(100 * 86_400_000);
   const listed = async (token = v.rootToken) =>
-    (await v.call('inventory.list', {}, { token }))['secrets'];
+    (await v.call('inventory.list', {}, { token })).secrets;
   expect(await listed()).toMatchObject([{ problems: ['unowned', 'old', 'unread'] }]);
 
   const policy = 'path "secret/data/github" { capabilities = ["use"] }';
   await v.call('policy.put', { name: 'agent', policy });
   const tokenOf = async (displayName: string, name: string) => ({
-    token: String((await v.call('token.create', { displayName, policies: [name] }))['token']),
+    token: (await v.call('token.create', { displayName, policies: [name] })).token,
   });
   await v.call('broker.use', request, await tokenOf('helper', 'agent'));
   await v.codeOf('broker.use', request, await tokenOf('refused', 'default'));
@@ -81,7 +81,7 @@ it.each([
   expect(await v.codeOf('broker.use', { ...request, service: 'no' }, { token })).toBe(
     'auth.permission-denied',
   );
-  expect((await v.call('broker.listUsable', {}, { token }))['services'] ?? []).toEqual([]);
+  expect((await v.call('broker.listUsable', {}, { token })).services ?? []).toEqual([]);
 });
 
 it('a credential is used only at the hosts of its service, and as its rules allow', async () => {
@@ -119,7 +119,7 @@ it('a well-known service keeps its way to log in, with another variable or serve
     hosts: ['git.example.com'],
     credentials: [{ variable: 'GH_TOKEN' }],
   });
-  expect((await v.call('broker.getService', { name: 'github' }))['credentials']).toMatchObject([
+  expect((await v.call('broker.getService', { name: 'github' })).credentials).toMatchObject([
     { variable: 'GH_TOKEN', hosts: expect.arrayContaining(['git.example.com/api/']) },
     { insertion: 'basic', secret: 'secret/github#token' },
   ]);
@@ -182,7 +182,7 @@ it('a request that a rule has others approve is sent once they have, and only on
     const account = { mount: 'people', user, password: 'ink' };
     await v.call('userpass.putUser', { ...account, tokenPolicies: { items: ['agent'] } });
     const { token, entityId } = await v.call('userpass.login', account);
-    people.set(user, { token: String(token), entityId: String(entityId) });
+    people.set(user, { token: token, entityId: String(entityId) });
   }
   const [ana, ben] = [people.get('ana'), people.get('ben')];
   await v.call('identity.putGroupByName', {
@@ -198,11 +198,11 @@ it('a request that a rule has others approve is sent once they have, and only on
 
   const asking = { operation: 'broker.use', request: JSON.stringify(deletion), reason: 'cleanup' };
   const { token, accessor } = await v.call('approval.ask', asking, ana);
-  const seen = await v.call('approval.get', { accessor: String(accessor) }, ben);
-  expect(JSON.parse(String(seen['details']))).toEqual(deletion);
-  const open = () => v.call('wrapping.unwrap', { token: String(token) });
+  const seen = await v.call('approval.get', { accessor: accessor }, ben);
+  expect(JSON.parse(String(seen.details))).toEqual(deletion);
+  const open = () => v.call('wrapping.unwrap', { token: token });
   await expect(open()).rejects.toThrow('needs further approval');
-  await v.call('approval.approve', { accessor: String(accessor) }, ben);
+  await v.call('approval.approve', { accessor: accessor }, ben);
   expect(JSON.stringify(await open())).toContain('useId');
   await expect(open()).rejects.toThrow('not valid');
 });

@@ -84,8 +84,7 @@ describe('the copies of a secret', () => {
 
   it('show in the drift of the secret which version they have', async () => {
     await associate();
-    const drift = async () =>
-      (await v.http.vault.call('drift.get', { path: 'secret/app' }))['copies'];
+    const drift = async () => (await v.http.vault.call('drift.get', { path: 'secret/app' })).copies;
     const copy = { destination: DESTINATION, syncStatus: 'SYNCED', lagging: false };
     expect(await drift()).toEqual([{ ...copy, version: 1 }]);
     gitlab.fault = () => ({ status: 500 });

@@ -19,14 +19,9 @@ async function tell() {
   await v.deliveries.keep(v.deliveries.take(1000), new AbortController().signal);
 }
 
-interface Shown {
-  readonly version: number;
-  readonly holdings: readonly { readonly consumer: string; readonly version: number }[];
-}
-
 async function drift(path = 'secret/app/db') {
   await tell();
-  return (await v.call('drift.get', { path })) as unknown as Shown;
+  return await v.call('drift.get', { path });
 }
 
 const LAGGING = { lagging: true };
@@ -139,7 +134,7 @@ describe('what somebody has passed on', () => {
   it('counts as given to each program that he names', async () => {
     await put('app/db', 2);
     const given = { path: 'secret/app/db', version: 1, consumers: ['billing', 'shop'] };
-    expect((await report([given]))['passedOver']).toEqual([]);
+    expect((await report([given])).passedOver).toEqual([]);
     await report([{ ...given, version: 2, consumers: ['shop'] }]);
     const { holdings } = await drift();
     expect(holdings).toHaveLength(2);
@@ -167,7 +162,7 @@ describe('what somebody has passed on', () => {
       version: 1,
       consumers: ['billing'],
     }));
-    expect((await report(given, { token }))['passedOver']).toEqual(paths);
+    expect((await report(given, { token })).passedOver).toEqual(paths);
     expect((await drift('secret/other')).holdings).toEqual([]);
     expect((await drift()).holdings).toMatchObject([{ consumer: 'billing' }]);
     expect(await v.codeOf('drift.report', { deliveries: given }, { token: 'srt.none' })).toBe(

@@ -31,8 +31,8 @@ async function holders(): Promise<readonly Holder[]> {
   const found: Holder[] = [];
   for (let after = ''; ; ) {
     const page = await v.call('why.breadth', { unusedDays: 30, after });
-    found.push(...(page['holders'] as readonly Holder[]));
-    after = (page['next'] ?? '') as string;
+    found.push(...page.holders);
+    after = (page.next ?? '') as string;
     if (after === '') return found;
   }
 }
@@ -75,9 +75,7 @@ it('tells what everybody can reach, whatever gives it to them', async () => {
 it('tells of many who have the same policies without repeating what these allow', async () => {
   for (let at = 0; at < 30; at++) await v.call('token.create', { policies: ['reader'] });
   const { holders: brief } = await v.call('why.breadth', { brief: true });
-  const paths = (brief as readonly Holder[]).flatMap(({ grants }) =>
-    grants.map(({ path }) => path),
-  );
+  const paths = brief.flatMap(({ grants }) => grants.map(({ path }) => path));
   expect(paths.filter((path) => path === 'secret/data/app/*')).toHaveLength(1);
   expect(paths.filter((path) => path === 'cubbyhole/*')).toHaveLength(1);
 
@@ -90,7 +88,7 @@ it('tells which grants nobody has used, once it can know', async () => {
     path "secret/metadata/app/*" { capabilities = ["list"] }`;
   await v.call('policy.put', { name: 'worker', policy: rules });
   const made = await v.call('token.create', { policies: ['worker'], ttlMs: 300 * DAY_MS });
-  const token = String(made['token']);
+  const token = made.token;
   await gather();
   expect(await unusedOf('worker')).toEqual({
     'secret/data/app/*': [],

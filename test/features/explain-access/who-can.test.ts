@@ -20,11 +20,11 @@ async function holders(path: string, capability = 'read'): Promise<string[]> {
   const found: string[] = [];
   let after = '';
   do {
-    const { holders = [], next = '' } = (await v.call('why.whoCan', {
+    const { holders = [], next = '' } = await v.call('why.whoCan', {
       path,
       capability,
       after,
-    })) as { readonly holders?: readonly { kind: string; name: string }[]; readonly next?: string };
+    });
     found.push(...holders.map(({ kind, name }) => `${kind} ${name}`));
     after = next;
   } while (after !== '');
@@ -70,7 +70,7 @@ it('asks everybody, however many there are, and forgets who has ended', async ()
   );
   const before = await holders('secret/data/app/web');
   expect(before.filter((one) => one === 'token token')).toHaveLength(1_100);
-  await v.call('token.revoke', { token: made[0]?.['token'] });
+  await v.call('token.revoke', { token: made[0]?.token });
   expect(await holders('secret/data/app/web')).toHaveLength(before.length - 1);
 });
 

@@ -47,15 +47,15 @@ describe('a refusal for want of a policy', () => {
       allowedByNow: false,
       change: 'path "secret/data/team/db" {\n  capabilities = ["read", "update"]\n}\n',
     });
-    expect(why['explanation']).toContain(
-      `The rule for "secret/data/team/*" in "${String(why['rulePolicies'])}" decides`,
+    expect(why.explanation).toContain(
+      `The rule for "secret/data/team/*" in "${String(why.rulePolicies)}" decides`,
     );
     expect(JSON.stringify(why)).not.toContain('canary');
-    const [policy = ''] = why['changePolicies'] as readonly string[];
+    const [policy = ''] = why.changePolicies;
     const { policy: text } = await v.call('policy.get', { name: policy });
     await v.call('policy.put', {
       name: policy,
-      policy: `${String(text)}\n${String(why['change'])}`,
+      policy: `${String(text)}\n${String(why.change)}`,
     });
     await v.call('kv.put', { ...db, data: json({ a: 1 }) }, { token });
     expect(await v.call('why.get', { id })).toMatchObject({ allowedByNow: true });
@@ -75,8 +75,8 @@ describe('a refusal for want of a policy', () => {
       path "secret/data/other/${template}" { capabilities = ["read"] }`);
     const why = await v.call('why.get', { id: await refusalOf('kv.get', db, token) });
     expect(why).toMatchObject({ because: 'no-rule' });
-    expect(why['explanation']).toContain(`says nothing: ${template} has no value for this token.`);
-    expect(why['explanation']).not.toContain('secret/data/other');
+    expect(why.explanation).toContain(`says nothing: ${template} has no value for this token.`);
+    expect(why.explanation).not.toContain('secret/data/other');
   });
 
   it('is explained to nobody without the right, nor in a namespace below', async () => {
@@ -95,12 +95,12 @@ describe('a refusal for want of a policy', () => {
         control_group = { factor "ops" { identity { group_names = ["ops"] approvals = 1 } } } }`);
     const wrapped = await v.call('why.get', { id: await refusalOf('kv.get', db, token) });
     expect(wrapped).toMatchObject({ because: 'wrapping', change: '' });
-    expect(wrapped['remedy']).toContain('Ask for the answer wrapped for 60 s at least');
+    expect(wrapped.remedy).toContain('Ask for the answer wrapped for 60 s at least');
     const web = { mount: 'secret', path: 'team/web' };
     const error = await v.call('kv.get', web, { token }).catch((thrown: unknown) => thrown);
-    const id = hasCode(error, 'auth.approval-needed') ? error.details['refusal'] : undefined;
+    const id = hasCode(error, 'auth.approval-needed') ? String(error.details['refusal']) : '';
     const approved = await v.call('why.get', { id });
-    expect(approved['remedy']).toContain('strongroom approval ask secret/data/team/web "');
+    expect(approved.remedy).toContain('strongroom approval ask secret/data/team/web "');
   });
 });
 
@@ -112,14 +112,14 @@ describe('a refusal for what is wrong with the token', () => {
       .call('kv.get', db, { token, ...about })
       .catch((thrown: unknown) => thrown);
     if (!hasCode(error, 'auth.permission-denied')) throw new Error(`Not refused: ${String(error)}`);
-    return { error, why: await v.call('why.get', { id: error.details['refusal'] }) };
+    return { error, why: await v.call('why.get', { id: String(error.details['refusal']) }) };
   }
 
   /** Advances the clock until the record of an expired token is deleted. */
   async function recordGone(accessor: unknown): Promise<void> {
     v.vault.start();
     const left = async () =>
-      ((await v.call('token.listAccessors'))['accessors'] as readonly unknown[]).includes(accessor);
+      (await v.call('token.listAccessors')).accessors.includes(String(accessor));
     for (let pass = 0; pass < 5_000 && (await left()); pass++) {
       v.clock.advance(1_000);
       await new Promise((resolve) => setImmediate(resolve));
@@ -157,24 +157,24 @@ describe('a refusal for what is wrong with the token', () => {
     v.clock.nowMs += 60_001;
     const ended = (await whyNot(shortLived)).why;
     expect(ended).toMatchObject({ because: 'token-ended', change: '' });
-    expect(ended['explanation']).toMatch(/ended at \d{4}-\d\d-\d\dT/);
+    expect(ended.explanation).toMatch(/ended at \d{4}-\d\d-\d\dT/);
 
     await v.call('namespace.enableAuth', { path: 'people', type: 'userpass' });
     const ana = { mount: 'people', user: 'ana', password: 'a good one' };
     await v.call('userpass.putUser', ana);
     const login = await v.call('userpass.login', ana, { token: '' });
-    await v.call('identity.putEntity', { id: login['entityId'], disabled: true });
-    const disabled = (await whyNot(String(login['token']))).why;
+    await v.call('identity.putEntity', { id: login.entityId, disabled: true });
+    const disabled = (await whyNot(login.token)).why;
     expect(disabled).toMatchObject({ because: 'token-entity-disabled' });
-    expect(disabled['remedy']).toContain('--enable');
+    expect(disabled.remedy).toContain('--enable');
   });
 
   it('tells of the namespace and of the address that a token is bound to', async () => {
     await v.call('namespace.create', { path: 'shop' });
     const made = await v.call('token.create', { policies: ['default'] }, { namespace: 'shop' });
-    const { why } = await whyNot(String(made['token']));
+    const { why } = await whyNot(made.token);
     expect(why).toMatchObject({ because: 'token-of-another-namespace' });
-    expect(why['explanation']).toContain('"shop"');
+    expect(why.explanation).toContain('"shop"');
   });
 
   it('is there for a request without any token, and none pushes out what others were refused', async () => {

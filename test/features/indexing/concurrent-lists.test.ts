@@ -5,7 +5,7 @@ it('a list has a new secret, even if another request is just indexing it', async
   await using vault = await startVault();
   const pathsBelow = async (below: string) => {
     const { secrets } = await vault.call('inventory.list', { below, order: 'path' });
-    return (secrets as readonly { readonly path: string }[]).map(({ path }) => path);
+    return secrets.map(({ path }) => path);
   };
   for (let turns = 0; turns < 6; turns++) {
     // The first secret of a mount takes longest, because its engine is looked up.

@@ -11,16 +11,6 @@ import { json, startVault, type VaultFixture } from '../../harness/vault.ts';
 const DAY_MS = 86_400_000;
 const signal = new AbortController().signal;
 
-interface Row {
-  readonly path: string;
-  readonly owner: string;
-  readonly lastReader: string;
-  readonly lastReadAtMs: number;
-  readonly endsAtMs: number;
-  readonly problems: readonly string[];
-  readonly hidden: boolean;
-}
-
 let v: VaultFixture;
 let startedAtMs = 0;
 beforeAll(async () => {
@@ -60,7 +50,7 @@ async function read(path: string, options: Partial<VaultRequest> = {}) {
 
 async function listed(asked: Payload = {}, options: Partial<VaultRequest> = {}) {
   const answer = await v.call('inventory.list', asked, options);
-  return (answer['secrets'] ?? []) as readonly Row[];
+  return answer.secrets ?? [];
 }
 const paths = async (asked: Payload = {}, options: Partial<VaultRequest> = {}) =>
   (await listed(asked, options)).map(({ path }) => path);
@@ -76,7 +66,7 @@ it('tells of one secret when its path is given, beside what lies below it', asyn
     order: 'path',
     limit: 1,
   });
-  expect(first['next']).toBe('');
+  expect(first.next).toBe('');
   const blind = await v.tokenWith('path "secret/metadata/other/*" { capabilities = ["list"] }');
   expect(await paths({ below: 'secret/team/old' }, { token: blind })).toEqual([]);
 });
@@ -99,15 +89,15 @@ it('tells old, unowned and unread secrets first, and who read the others last', 
 
 it('says since when readers are known, and blames no secret for the time before', async () => {
   const answer = await v.call('inventory.list', {});
-  expect(answer['readsKnownSinceMs']).toBe(startedAtMs);
+  expect(answer.readsKnownSinceMs).toBe(startedAtMs);
   await using fresh = await startVault();
   await fresh.call('kv.put', { mount: 'secret', path: 'db', data: json({}) });
   fresh.clock.advance(100 * DAY_MS);
   const unread = { unreadForMs: 50 * DAY_MS };
-  expect((await fresh.call('inventory.list', unread))['secrets'] ?? []).toEqual([]);
+  expect((await fresh.call('inventory.list', unread)).secrets ?? []).toEqual([]);
   await lookAhead(fresh);
   fresh.clock.advance(51 * DAY_MS);
-  expect((await fresh.call('inventory.list', unread))['secrets']).toHaveLength(1);
+  expect((await fresh.call('inventory.list', unread)).secrets).toHaveLength(1);
 });
 
 it('filters by owner, age, readers and folder', async () => {
@@ -134,8 +124,8 @@ it('gives the same secrets in pages as at once, in every order, also where someb
       const paged: string[] = [];
       for (let after = ''; ; ) {
         const page = await v.call('inventory.list', { order, after, limit: 1 }, options);
-        paged.push(...(page['secrets'] as readonly Row[]).map(({ path }) => path));
-        after = (page['next'] ?? '') as string;
+        paged.push(...page.secrets.map(({ path }) => path));
+        after = (page.next ?? '') as string;
         if (after === '') break;
       }
       expect(paged).toEqual(all);
@@ -166,10 +156,7 @@ it('tells nobody more than he may list, read and see the drift of', async () => 
 
 it('answers from another node, after a restart and in other engines', async () => {
   const other = await v.callOther('inventory.list', { unreadForMs: 90 * DAY_MS });
-  expect((other['secrets'] as readonly Row[]).map(({ path }) => path)).toEqual([
-    'secret/other/old',
-    'secret/team/old',
-  ]);
+  expect(other.secrets.map(({ path }) => path)).toEqual(['secret/other/old', 'secret/team/old']);
   await v.call('namespace.mount', { path: 'plain', type: 'kv1' });
   await v.call('kv1.put', { mount: 'plain', path: 'db', data: json({}) });
   expect(await listed({ below: 'plain' })).toMatchObject([{ path: 'plain/db' }]);
@@ -186,8 +173,8 @@ it('shows a folder as people see it: its own secrets and folders, in pages, whoe
   const paged: string[] = [];
   for (let after = ''; ; ) {
     const page = await v.call('inventory.list', { ...folder, after, limit: 1 });
-    paged.push(...(page['secrets'] as readonly Row[]).map(({ path }) => path));
-    after = (page['next'] ?? '') as string;
+    paged.push(...page.secrets.map(({ path }) => path));
+    after = (page.next ?? '') as string;
     if (after === '') break;
   }
   expect(paged).toEqual(all);
@@ -249,15 +236,15 @@ it('warns of what lives long, ends soon and is renewed by nobody, and once for e
   expect(endings).toMatchObject([
     { kind: 'secret-id', path: 'auth/apps/role/ci/secret-id', within: '14d', namespace: '' },
   ]);
-  expect(JSON.stringify(endings)).not.toContain(made['secretId']);
+  expect(JSON.stringify(endings)).not.toContain(made.secretId);
   const { inventory } = v.other.features;
   expect(await inventory.untold('ops', endings)).toHaveLength(1);
   await inventory.noteTold('ops', endings, endings, signal);
   expect(await v.inventory.untold('ops', endings)).toEqual([]);
   const shown = await v.callOther('inventory.listEnding');
-  expect(shown['endings']).toMatchObject([{ kind: 'secret-id' }]);
+  expect(shown.endings).toMatchObject([{ kind: 'secret-id' }]);
   const token = await v.tokenWith('path "secret/*" { capabilities = ["read", "list"] }');
-  expect((await v.call('inventory.listEnding', {}, { token }))['endings'] ?? []).toEqual([]);
+  expect((await v.call('inventory.listEnding', {}, { token })).endings ?? []).toEqual([]);
   v.clock.advance(10.5 * DAY_MS);
   const last = await lookAhead();
   expect(await inventory.untold('ops', last.endings)).toMatchObject([{ within: '2d' }]);

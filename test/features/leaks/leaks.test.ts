@@ -21,11 +21,11 @@ const put = (path: string, data: Payload, options = {}) =>
 
 /** The vault's answer for a text, requested like a scanner does. */
 async function recognised(text: string, token = v.rootToken, options = {}) {
-  const { key } = (await v.call('leak.getKey', {}, { token, ...options })) as { key: Uint8Array };
+  const { key } = await v.call('leak.getKey', {}, { token, ...options });
   const digests = [...candidatesIn(text)].map((one) => digestOf(key, one));
   const asked = { digests: Buffer.concat(digests) };
   const answer = await v.call('leak.recognise', asked, { token, ...options });
-  return answer['found'] as readonly Payload[];
+  return answer.found;
 }
 
 const IN_TEXTS: readonly ((secret: string) => string)[] = [
@@ -147,9 +147,7 @@ it('what leaks again after it was replaced is another leak, and is told by who f
   const secret = randomText();
   await v.call('kv1.put', { mount: 'again', path: 'db', data: json({ secret }) });
   const found = async () =>
-    ((await v.call('leak.list', {}))['leaks'] as readonly Payload[]).filter(
-      ({ path }) => path === 'again/db',
-    );
+    (await v.call('leak.list', {})).leaks.filter(({ path }) => path === 'again/db');
   await recognised(secret);
   const firstMs = v.clock.wallMs();
   v.clock.advance(60_000);
@@ -226,9 +224,7 @@ it('keeps how long a leak lasted, until the secret has another version', async (
   v.vault.start();
   await recognised(secret);
   const leaks = async (open: boolean) =>
-    ((await v.call('leak.list', { open }))['leaks'] as readonly Payload[]).filter(
-      ({ path }) => path === 'secret/leaky',
-    );
+    (await v.call('leak.list', { open })).leaks.filter(({ path }) => path === 'secret/leaky');
   expect(await leaks(true)).toMatchObject([{ version: 1, source: 'scan', endedAtMs: 0 }]);
   const foundAtMs = v.clock.wallMs();
   // Another version with the same password doesn't count as a replacement.
@@ -239,7 +235,7 @@ it('keeps how long a leak lasted, until the secret has another version', async (
   await expect
     .poll(async () => {
       v.clock.advance(10_000);
-      const all = (await v.call('leak.list', { open: true }))['leaks'] as readonly Payload[];
+      const all = (await v.call('leak.list', { open: true })).leaks;
       return all.some(({ path }) => path === 'secret/ended');
     })
     .toBe(false);
@@ -261,9 +257,7 @@ it('a leak is over once nobody can use the value any more, whoever has changed i
   const write = (mount: string, path: string, data: Payload) =>
     v.call(mount === 'flat' ? 'kv1.put' : 'kv.put', { mount, path, data: json(data) });
   const open = async (path: string) =>
-    ((await v.call('leak.list', { open: true }))['leaks'] as readonly Payload[]).find(
-      (one) => one['path'] === path,
-    );
+    (await v.call('leak.list', { open: true })).leaks.find((one) => one['path'] === path);
   /** Resolves when the leader has checked all leaks again. */
   const looked = async () => {
     const path = `looked/${randomText()}`;

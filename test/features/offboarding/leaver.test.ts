@@ -38,14 +38,14 @@ afterEach(async () => {
 async function login(user: string): Promise<string> {
   const request = { mount: 'userpass', user, password: 'right' };
   const { token } = await v.call('userpass.login', request, { token: undefined });
-  return String(token);
+  return token;
 }
 
 /** Creates everything that a user collects on a working day. */
 async function work(user: string) {
   const token = await login(user);
   const child = await v.call('token.create', { policies: ['staff'] }, { token });
-  for (const by of [token, String(child['token'])])
+  for (const by of [token, child.token])
     await v.call('accounts.give', { mount: 'accounts', role: user }, { token: by });
   const { secretId } = await v.call(
     'approle.createSecretId',
@@ -53,7 +53,7 @@ async function work(user: string) {
     { token },
   );
   const { roleId } = await v.call('approle.getRoleId', { mount: 'approle', role: 'job' });
-  return { token, child: String(child['token']), program: { mount: 'approle', roleId, secretId } };
+  return { token, child: child.token, program: { mount: 'approle', roleId, secretId } };
 }
 
 it('shows what would end with a person, and changes nothing', async () => {
@@ -86,7 +86,7 @@ it('ends all that a person holds, and nothing of others', async () => {
 it('ends the tokens of programs that logged in with a secret id of this person', async () => {
   const [anna, ben] = [await work('anna'), await work('ben')];
   const loginAs = async ({ program }: typeof anna) =>
-    String((await v.call('approle.login', program, { token: undefined }))['token']);
+    (await v.call('approle.login', program, { token: undefined })).token;
   const [ofAnna, ofBen] = [await loginAs(anna), await loginAs(ben)];
   expect(await v.call('leaver.end', { name: 'anna' })).toMatchObject({ tokens: 3 });
   expect(await v.codeOf('token.lookupSelf', {}, { token: ofAnna })).toBe('auth.permission-denied');
@@ -122,7 +122,7 @@ it('finds the lease of a login by the name that a server knows it by', async () 
   const [first = ''] = await folder.names();
   const { leases } = await v.call('leak.findLogin', { username: first });
   expect(leases).toEqual([expect.stringMatching(/^accounts\/creds\/anna\//)]);
-  await v.call('lease.revoke', { leaseId: (leases as string[])[0] ?? '' });
+  await v.call('lease.revoke', { leaseId: leases[0] ?? '' });
   expect(await folder.names()).not.toContain(first);
   expect(await v.call('leak.findLogin', { username: first })).toMatchObject({ leases: [] });
 });
@@ -139,7 +139,7 @@ it('asks who is meant by a name that one person has, and another logs in by', as
   const { entityId } = await v.call('leaver.get', { name: 'anna' });
   const { id } = await v.call('identity.putEntity', { name: 'anna' });
   const why = await v.call('leaver.end', { name: 'anna' }).catch(String);
-  expect(why).toContain(`give the id of one: ${String(id)} (anna), ${String(entityId)} (entity_`);
+  expect(why).toContain(`give the id of one: ${id} (anna), ${String(entityId)} (entity_`);
   expect(await v.call('leaver.get', { name: String(entityId) })).toMatchObject({ entityId });
 });
 

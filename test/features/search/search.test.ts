@@ -51,7 +51,7 @@ it('counts, sorts and pages only what the caller may list', async () => {
   const token = await v.tokenWith('path "secret/metadata/many/f77" { capabilities = ["list"] }');
   const answer = await v.call('search.find', { text: 'needle', limit: 1 }, { token });
   expect(answer).toMatchObject({ found: [{ path: 'secret/many/f77/needle' }] });
-  expect(answer['more'] ?? false).toBe(false);
+  expect(answer.more ?? false).toBe(false);
   const pages: string[] = [];
   for (let after = ''; ; after = pages.at(-1) ?? '') {
     const page = await found('needle', { after, limit: 300 });
@@ -82,7 +82,7 @@ it('stays within its namespace', async () => {
   );
   expect(await found('tenants')).toEqual([]);
   const inside = await v.call('search.find', { text: 'tenants' }, { namespace: 'tenant' });
-  expect(inside['found']).toMatchObject([{ path: 'secret/tenants-own' }]);
+  expect(inside.found).toMatchObject([{ path: 'secret/tenants-own' }]);
 });
 
 it('keeps nothing of a node that is sealed, and begins anew', async () => {

@@ -42,7 +42,7 @@ beforeAll(async () => {
     policy: 'path "secret/*" { capabilities = ["read"] }',
   });
   const ana = { policies: ['reader'], displayName: 'ana' };
-  const token = String((await v.call('token.create', ana))['token']);
+  const token = (await v.call('token.create', ana)).token;
   await v.call('kv.put', { ...secret, data: json({ password: 'x' }) });
   v.audit.splice(0);
   await v.call('kv.get', secret, { token });
@@ -101,7 +101,7 @@ test('reads, changes and refusals can be searched alone', async () => {
   });
   const found = async (only: string) => {
     const { records } = await vault.call('audit.search', { only });
-    return (records as readonly { readonly operation: string }[]).map((one) => one.operation);
+    return records.map((one) => one.operation);
   };
   expect(await found('reads')).toEqual(['kv.getMetadata', 'kv.get']);
   expect(await found('changes')).toEqual([]);
@@ -127,7 +127,7 @@ test('a person is found by all that she logs in by, with logins that failed, and
   // Somebody may type a password instead of their name, so it is hashed until it is known to be a name.
   expect(JSON.stringify(v.audit).toLowerCase()).not.toContain('eva');
   const { token, entityId } = await login('right');
-  const refused = await v.call('kv.get', secret, { token: String(token) }).catch((e: unknown) => e);
+  const refused = await v.call('kv.get', secret, { token: token }).catch((e: unknown) => e);
 
   const file = folder.path('logins.log');
   const sink = await openFileSink(sinkOptions(file));
@@ -179,7 +179,7 @@ test('a person is found by the name that she logs in by, with all that she did, 
     const person = { mount: path, user, password: 'right' };
     await call('userpass.putUser', { ...person, tokenPolicies: { items: ['all'] } }, known);
     const login = await call('userpass.login', person, { ...known, token: undefined });
-    tokens.push(String(login['token']));
+    tokens.push(login.token);
   }
   const [ana, guest, bob, shop] = tokens;
   vault.audit.splice(0);
@@ -194,7 +194,7 @@ test('a person is found by the name that she logs in by, with all that she did, 
   await call('emergency.approve', { ...role, id }, { token: bob });
   const used = { mount: 'emergency', id, key };
   const rights = await call('emergency.login', used, { token: undefined });
-  await call('kv.getConfig', { mount: 'secret' }, { token: String(rights['token']) });
+  await call('kv.getConfig', { mount: 'secret' }, { token: rights.token });
   const sink = await openFileSink(sinkOptions(file));
   for (const { type, fields } of vault.audit)
     await sink.append({ type, members: [JSON.stringify(fields).slice(1, -1)] });
@@ -202,7 +202,7 @@ test('a person is found by the name that she logs in by, with all that she did, 
 
   const by = async (who: string) => {
     const { records } = await call('audit.search', { who });
-    return (records as readonly { readonly operation: string }[]).map((one) => one.operation);
+    return records.map((one) => one.operation);
   };
   const inEmergency = ['kv.getConfig', 'emergency.login', 'emergency.ask'];
   const before = ['kv.get', 'token.lookupSelf', 'kv.get', 'kv.get'];
@@ -212,7 +212,7 @@ test('a person is found by the name that she logs in by, with all that she did, 
   // The result has each user's own name, whatever their tokens are called.
   const names = async (who: string) => {
     const { records } = await call('audit.search', { who });
-    return new Set((records as readonly { readonly name: string }[]).map(({ name }) => name));
+    return new Set(records.map(({ name }) => name));
   };
   const emergencyOfAna = 'emergency-db-ana';
   expect(await names('ana')).toEqual(new Set([emergencyOfAna, '', 'ana']));
@@ -222,7 +222,7 @@ test('a person is found by the name that she logs in by, with all that she did, 
   // The same path in two namespaces means two secrets.
   const at = async (path: string) => {
     const { records } = await call('audit.search', { path });
-    return (records as readonly { readonly namespace: string }[]).map((one) => one.namespace);
+    return records.map((one) => one.namespace);
   };
   expect(await at('secret/db')).toEqual(['', '', '']);
   expect(await at('shop/secret/db')).toEqual(['shop']);

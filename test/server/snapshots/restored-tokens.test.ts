@@ -94,9 +94,7 @@ async function restore(
 }
 
 const made = async (payload: object = {}, token = fixture.rootToken) =>
-  String(
-    (await fixture.call('token.create', { policies: ['root'], ...payload }, { token }))['token'],
-  );
+  (await fixture.call('token.create', { policies: ['root'], ...payload }, { token })).token;
 const revoke = (token: string) => fixture.call('token.revokeSelf', {}, { token });
 const isAlive = async (token: string) =>
   (await fixture.codeOf('token.lookupSelf', {}, { token })) === 'ok';
@@ -110,7 +108,7 @@ describe('a snapshot that is restored', () => {
       { policies: ['default'] },
       { namespace: 'tenant' },
     );
-    const tenant = String(inTenant['token']);
+    const tenant = inTenant.token;
     const stays = await made();
     const parent = await made();
     const child = await made({}, parent);
@@ -136,7 +134,7 @@ describe('a snapshot that is restored', () => {
     const role = 'web';
     const secretId = async (payload: object = {}) => {
       const made = await fixture.call('approle.createSecretId', { mount, role, ...payload });
-      return String(made['secretId']);
+      return made.secretId;
     };
     const entersBy = async (secret: string) => {
       const { roleId } = await fixture.call('approle.getRoleId', { mount, role });
@@ -144,7 +142,7 @@ describe('a snapshot that is restored', () => {
     };
     const wrapped = async () => {
       const asked = { body: '{"data":{}}', ttlMs: 60_000, path: 'secret/data/db' };
-      return String((await fixture.call('wrapping.wrap', asked))['token']);
+      return (await fixture.call('wrapping.wrap', asked)).token;
     };
     const opens = (token: string) => fixture.codeOf('wrapping.unwrap', { token });
     beforeEach(async () => {
@@ -225,15 +223,15 @@ describe('a snapshot that is restored', () => {
       ),
     );
     for (const name of ['anna', 'ben']) await fixture.call('identity.putEntity', { name });
-    await fixture.call('pki.revoke', { mount: 'pki', serial: before?.['serial'] });
+    await fixture.call('pki.revoke', { mount: 'pki', serial: before?.serial });
     fixture.clock.advance(1000);
     const file = await saved();
     fixture.clock.advance(1000);
-    await fixture.call('pki.revoke', { mount: 'pki', serial: revoked?.['serial'] });
+    await fixture.call('pki.revoke', { mount: 'pki', serial: revoked?.serial });
     await fixture.call('leaver.end', { name: 'anna' });
     const warnings: string[] = [];
     await restore(file, { onWarning: (warning: string) => warnings.push(warning) });
-    const serial = String(revoked?.['serial']).replaceAll(':', '');
+    const serial = String(revoked?.serial).replaceAll(':', '');
     expect(warnings.map((one) => one.replace(/^.*: /, ''))).toEqual([
       `certificate ${serial}`,
       'entity anna, disabled',
@@ -250,10 +248,9 @@ describe('a snapshot that is restored', () => {
       cidrList: '10.0.0.0/8',
     });
     const password = async () =>
-      (await fixture.call('ssh.createPassword', { mount: 'ssh', role: 'otp', ip: '10.0.0.1' }))[
-        'key'
-      ];
-    const verify = (otp: unknown) => fixture.codeOf('ssh.verifyPassword', { mount: 'ssh', otp });
+      (await fixture.call('ssh.createPassword', { mount: 'ssh', role: 'otp', ip: '10.0.0.1' })).key;
+    const verify = (otp: unknown) =>
+      fixture.codeOf('ssh.verifyPassword', { mount: 'ssh', otp: String(otp) });
     const [used, unused] = [await password(), await password()];
     const file = await saved();
     expect(await verify(used)).toBe('ok');
@@ -298,7 +295,7 @@ describe('a snapshot that is restored', () => {
     await fixture.call('namespace.create', { path: 'tenant' });
     const inTenant = { namespace: 'tenant' };
     const asked = { policies: ['default'] };
-    const stays = String((await fixture.call('token.create', asked, inTenant))['token']);
+    const stays = (await fixture.call('token.create', asked, inTenant)).token;
     const revoked = await made();
     const file = await saved();
     await revoke(revoked);

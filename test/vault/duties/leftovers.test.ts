@@ -38,7 +38,7 @@ async function secondsUntil(v: VaultFixture, isSo: () => boolean | Promise<boole
 async function makeTokens(v: VaultFixture, count: number, ttlMs = MINUTE) {
   const tokens: string[] = [];
   for (let at = 0; at < count; at++)
-    tokens.push(String((await v.call('token.create', { ttlMs, noParent: true }))['token']));
+    tokens.push((await v.call('token.create', { ttlMs, noParent: true })).token);
   return tokens;
 }
 

@@ -43,7 +43,7 @@ async function login(user: string) {
   const asked = { mount: 'people', user, password };
   await v.call('userpass.putUser', { ...asked, tokenPolicies: { items: ['worker'] } });
   const answer = await v.call('userpass.login', asked, { token: undefined });
-  return { token: String(answer['token']), entityId: String(answer['entityId']) };
+  return { token: answer.token, entityId: String(answer.entityId) };
 }
 const register = (more: object = {}) =>
   v.call('registry.register', { displayName: name, entityId, ...more });
@@ -62,14 +62,14 @@ describe('a ceiling', () => {
   it('gives nothing: the own policies must allow the request, too', async () => {
     await within('reports', 'may-make-tokens');
     const { token: weak } = await v.call('token.create', { policies: ['default'] }, { token });
-    expect(await read('reports/may', String(weak))).toBe(DENIED);
+    expect(await read('reports/may', weak)).toBe(DENIED);
   });
 
   it('limits child tokens and orphans, and the agent gets no token of somebody else', async () => {
     await within('reports', 'may-make-tokens');
     for (const more of [{}, { noParent: true }, { type: 'batch' }]) {
       const asked = { policies: ['worker'], ...more };
-      const child = String((await v.call('token.create', asked, { token }))['token']);
+      const child = (await v.call('token.create', asked, { token })).token;
       expect([await read('reports/may', child), await read('payroll/may', child)]).toEqual([
         'ok',
         DENIED,
@@ -96,7 +96,7 @@ describe('a ceiling', () => {
     await within('reports', 'may-make-tokens');
     const { token: own } = await login(name);
     const { token: batch } = await v.call('token.create', { type: 'batch' }, { token: own });
-    const all = [token, own, String(batch)];
+    const all = [token, own, batch];
     for (const one of all) expect(await read('reports/may', one)).toBe('ok');
     await v.call('registry.deleteAgent', { displayName: name });
     await register();
@@ -113,19 +113,17 @@ describe('a ceiling', () => {
   it('shows in capabilities, in listings, in searches and in the rules of the token', async () => {
     await within('reports', 'may-look');
     const at = { token };
-    const { paths } = (await v.call(
+    const { paths } = await v.call(
       'token.capabilities',
       { paths: ['secret/data/reports/may', 'secret/data/payroll/may'] },
       at,
-    )) as { readonly paths?: unknown };
+    );
     expect(JSON.stringify(paths)).toMatch(/reports\/may.*read.*payroll\/may.*deny/);
-    expect((await v.call('search.browse', { path: 'secret/' }, at))['names']).toEqual(['reports/']);
+    expect((await v.call('search.browse', { path: 'secret/' }, at)).names).toEqual(['reports/']);
     const found = await v.call('search.find', { text: 'may' }, at);
     expect(JSON.stringify(found)).toContain('reports/may');
     expect(JSON.stringify(found)).not.toContain('payroll');
-    const { rules } = (await v.call('namespace.ownRules', {}, at)) as {
-      readonly rules: readonly { readonly path: string; readonly capabilities: string[] }[];
-    };
+    const { rules } = await v.call('namespace.ownRules', {}, at);
     expect(rules.find(({ path }) => path === 'secret/data/reports/*')?.capabilities).toEqual([
       'read',
     ]);
@@ -135,7 +133,7 @@ describe('a ceiling', () => {
   it('is respected by who-can', async () => {
     await v.call('identity.putEntity', { id: entityId, policies: { items: ['worker'] } });
     const holders = async (path: string) =>
-      JSON.stringify((await v.call('why.whoCan', { path, capability: 'read' }))['holders']);
+      JSON.stringify((await v.call('why.whoCan', { path, capability: 'read' })).holders);
     expect(await holders('secret/data/payroll/may')).toContain(entityId);
     await within('reports');
     expect(await holders('secret/data/payroll/may')).not.toContain(entityId);
@@ -149,8 +147,8 @@ describe('a ceiling', () => {
       .catch((thrown: unknown) => thrown);
     if (!hasCode(error, DENIED)) throw new Error('Not refused');
     const why = await v.call('why.get', { id: String(error.details['refusal']) });
-    expect(why['explanation']).toContain('The ceiling of the agent');
-    expect(why['changePolicies']).toEqual(['reports']);
+    expect(why.explanation).toContain('The ceiling of the agent');
+    expect(why.changePolicies).toEqual(['reports']);
   });
 
   it('refuses to watch what the agent may not read', async () => {
@@ -200,9 +198,7 @@ describe('a registration', () => {
       ceilingPolicies: ['reports', 'default', 'default-ceiling'],
     });
     expect(await v.codeOf('registry.getAgent', { displayName: name })).toBe('registry.not-found');
-    const { items } = (await v.call('registry.listAgentNames')) as {
-      readonly items: readonly { readonly displayName: string }[];
-    };
+    const { items } = await v.call('registry.listAgentNames');
     expect(items.map(({ displayName }) => displayName)).toContain(`${name}/new`);
   });
 
@@ -250,9 +246,7 @@ it('the policy default-ceiling exists without being written, and can be replaced
   const { policy } = await v.call('policy.get', { name: 'default-ceiling' });
   expect(policy).toContain('agent-registry/registration/entity-id/{{identity.entity.id}}');
   await v.call('policy.put', { name: 'default-ceiling', policy: rule('a', 'read') });
-  expect((await v.call('policy.get', { name: 'default-ceiling' }))['policy']).toBe(
-    rule('a', 'read'),
-  );
+  expect((await v.call('policy.get', { name: 'default-ceiling' })).policy).toBe(rule('a', 'read'));
   await v.call('policy.delete', { name: 'default-ceiling' });
-  expect((await v.call('policy.get', { name: 'default-ceiling' }))['policy']).toBe(policy);
+  expect((await v.call('policy.get', { name: 'default-ceiling' })).policy).toBe(policy);
 });

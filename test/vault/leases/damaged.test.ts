@@ -46,7 +46,7 @@ async function give(token = v.rootToken): Promise<string> {
 }
 
 const left = async () => (await folder.names()).length;
-const stuck = async () => (await v.callOther('lease.listStuck'))['leases'];
+const stuck = async () => (await v.callOther('lease.listStuck')).leases;
 
 async function turns(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -170,7 +170,7 @@ it('a lease that the next leader can read is taken back by it', async () => {
   mend();
   v.other.start();
   await until(async () => (await left()) === 0);
-  await until(async () => ((await stuck()) as readonly object[]).length === 0);
+  await until(async () => (await stuck()).length === 0);
 });
 
 it('a token that cannot be read ends with what hangs on it: with its parent, by prefix, at its time', async () => {
@@ -183,7 +183,7 @@ it('a token that cannot be read ends with what hangs on it: with its parent, by 
     const parent = await v.tokenWith(MAY_ASK, { ttlMs: 2 * HOUR });
     const before = await stored(systemKind.token);
     const made = await v.call('token.create', { ttlMs: HOUR }, { token: parent });
-    const token = String(made['token']);
+    const token = made.token;
     await give(token);
     await damageNewest(before);
     expect(await v.codeOf('token.lookupSelf', {}, { token })).not.toBe('ok');

@@ -51,7 +51,7 @@ it('2,000 logins that end while their database is away for an hour keep nobody f
   };
   const waiting = async () => {
     const { servers } = await v.call('lease.listStuck');
-    return (servers as readonly { readonly leases: number }[])[0]?.leases ?? 0;
+    return servers[0]?.leases ?? 0;
   };
   while (v.clock.nowMs < beganMs + HOUR_MS) await pass(1_000);
   while ((await waiting()) < LEASES) await pass(1_000);

@@ -80,7 +80,7 @@ describe('a lease', () => {
     const mine = await v.tokenWith(
       `${MAY_ASK} path "auth/token/create" { capabilities = ["update"] }`,
     );
-    const child = String((await v.call('token.create', {}, { token: mine }))['token']);
+    const child = (await v.call('token.create', {}, { token: mine })).token;
     const { leaseId } = await give(child);
     const other = await give();
     v.vault.start();
@@ -95,7 +95,7 @@ describe('a lease', () => {
       `${MAY_ASK} path "auth/token/create" { capabilities = ["update"] }`,
     );
     const made = await v.call('token.create', { type: 'batch', ttlMs: HOUR / 2 }, { token: mine });
-    const { leaseId, leaseTtlMs } = await give(String(made['token']));
+    const { leaseId, leaseTtlMs } = await give(made.token);
     expect(leaseTtlMs).toBe(HOUR / 2);
     v.clock.advance(HOUR / 4);
     expect(await v.call('lease.renew', { leaseId })).toMatchObject({ leaseTtlMs: HOUR / 4 });
@@ -143,7 +143,7 @@ describe('leases below a path', () => {
   it('end together, by whole parts of the path', async () => {
     for (let count = 0; count < 3; count++) await give();
     const revoke = async (prefix: string) =>
-      ((await v.call('lease.revokePrefix', { prefix }))['warnings'] ?? []) as readonly string[];
+      ((await v.call('lease.revokePrefix', { prefix })).warnings ?? []) as readonly string[];
     expect(await revoke('accounts/cre')).toEqual([expect.stringContaining('Nothing was revoked')]);
     expect(await left()).toBe(3);
     expect(await revoke('accounts/creds')).toEqual([]);
@@ -152,7 +152,7 @@ describe('leases below a path', () => {
 
   it('are listed part by part, with tokens among them', async () => {
     const { leaseId } = await give();
-    const keys = async (prefix: string) => (await v.call('lease.list', { prefix }))['keys'];
+    const keys = async (prefix: string) => (await v.call('lease.list', { prefix })).keys;
     expect(await keys('')).toEqual(['accounts/', 'auth/']);
     expect(await keys('accounts')).toEqual(['creds/']);
     expect(await keys('accounts/creds/app/')).toEqual([leaseId.split('/').at(-1)]);
@@ -246,7 +246,7 @@ describe('what cannot be taken back', () => {
     const { leaseId } = await give();
     expect(await v.codeOf('lease.revoke', { leaseId })).toBe('lease.not-ended');
     v.vault.start();
-    const stuck = async () => (await v.call('lease.listStuck'))['leases'] as readonly object[];
+    const stuck = async () => (await v.call('lease.listStuck')).leases;
     await until(async () => (await stuck()).length === 1, 60_000);
     expect(await stuck()).toEqual([{ leaseId, why: 'The disk is gone' }]);
     expect(await v.call('lease.count', { stuck: true })).toMatchObject({ leases: 1 });

@@ -54,7 +54,7 @@ async function until(isSo: () => boolean | Promise<boolean>, stepMs = 1000): Pro
 
 const stuck = () => v.call('lease.listStuck');
 const waiting = async () => {
-  const [server] = (await stuck())['servers'] as readonly { readonly leases: number }[];
+  const [server] = (await stuck()).servers;
   return server?.leases ?? 0;
 };
 
@@ -66,7 +66,7 @@ it('leases of a server that is gone cost one write each, and hold up no others',
   v.clock.advance(HOUR);
   await until(async () => (await left('there')) === 0);
   await until(async () => (await waiting()) === 300);
-  const [server] = (await stuck())['servers'] as readonly object[];
+  const [server] = (await stuck()).servers;
   expect(server).toMatchObject({ mount: 'accounts', why: 'No answer from gone', leases: 300 });
   expect(await v.call('lease.count', { stuck: true })).toMatchObject({ leases: 300 });
   await until(() => overdue === 300);
@@ -88,7 +88,7 @@ it('leases of a server that is gone cost one write each, and hold up no others',
 
 it('a server that hangs holds up neither renewals nor revocations at others', async () => {
   const leaseOf = async (role: string) =>
-    (await v.call('accounts.give', { mount: 'accounts', role }))['leaseId'];
+    String((await v.call('accounts.give', { mount: 'accounts', role }))['leaseId']);
   const [first, second, other] = [await leaseOf('slow'), await leaseOf('slow'), await leaseOf('a')];
   const hanging = deferred<void>();
   folder.slow.set('slow', hanging.promise);
@@ -137,15 +137,16 @@ it('another leader goes on waiting for the same servers', async () => {
 });
 
 it('one that waits is taken back at once when somebody asks and its server is back', async () => {
-  const { leaseId } = await v.call('accounts.give', { mount: 'accounts', role: 'gone' });
+  const account = await v.call('accounts.give', { mount: 'accounts', role: 'gone' });
+  const leaseId = String(account['leaseId']);
   folder.away.add('gone');
   expect(await v.codeOf('lease.revoke', { leaseId })).toBe('lease.not-ended');
-  expect((await stuck())['leases']).toEqual([{ leaseId, why: 'No answer from gone', waits: true }]);
+  expect((await stuck()).leases).toEqual([{ leaseId, why: 'No answer from gone', waits: true }]);
   expect(await v.call('lease.lookup', { leaseId })).toMatchObject({ why: 'No answer from gone' });
   folder.away.clear();
   expect(await v.codeOf('lease.revoke', { leaseId })).toBe('ok');
   expect(await left('gone')).toBe(0);
-  expect((await stuck())['leases']).toEqual([]);
+  expect((await stuck()).leases).toEqual([]);
 });
 
 it('one that waits is forgotten by force', async () => {
@@ -164,7 +165,7 @@ it('an engine is removed while its server is gone, and what it gave is still tak
   const { warnings } = await v.call('namespace.unmount', { path: 'accounts' });
   expect(warnings).toEqual([expect.stringContaining('could not be taken back yet')]);
   expect([await left('there'), await left('gone')]).toEqual([0, 30]);
-  expect((await stuck())['leases']).toHaveLength(30);
+  expect((await stuck()).leases).toHaveLength(30);
   // The path can be used for another mount, which has its own leases.
   await v.call('namespace.mount', { path: 'accounts', type: 'accounts' });
   await give('there', 1);
@@ -172,7 +173,7 @@ it('an engine is removed while its server is gone, and what it gave is still tak
   await until(async () => (await waiting()) === 30);
   folder.away.clear();
   await until(async () => (await left('gone')) === 0);
-  await until(async () => ((await stuck())['leases'] as readonly object[]).length === 0);
+  await until(async () => (await stuck()).leases.length === 0);
   expect(await v.call('lease.count')).toMatchObject({ leases: 1 });
   // No leases of the previous mount are due any more.
   await until(async () => (await v.store.expired(v.clock.nowMs, 10)).length === 0);
@@ -183,7 +184,7 @@ it('what an engine that was removed has left is forgotten on request', async () 
   folder.away.add('gone');
   await v.call('namespace.unmount', { path: 'accounts' });
   await v.call('lease.revokeForce', { prefix: 'accounts' });
-  expect((await stuck())['leases']).toEqual([]);
+  expect((await stuck()).leases).toEqual([]);
 });
 
 it('a namespace is deleted while a server is gone: the one above takes back what it gave', async () => {
@@ -192,20 +193,20 @@ it('a namespace is deleted while a server is gone: the one above takes back what
   await v.call('namespace.mount', { path: 'accounts', type: 'accounts' }, there);
   const policy = 'path "accounts/creds/*" { capabilities = ["read"] }';
   await v.call('policy.put', { name: 'asker', policy }, there);
-  const token = String((await v.call('token.create', { policies: ['asker'] }, there))['token']);
+  const token = (await v.call('token.create', { policies: ['asker'] }, there)).token;
   await give('gone', 150, there);
   await give('gone', 2, { ...there, token });
   folder.away.add('gone');
   const { warnings } = await v.call('namespace.delete', { path: 'team' });
   expect(warnings).toHaveLength(1);
   expect(await v.codeOf('namespace.get', { path: 'team' })).toBe('namespace.not-found');
-  const [first, ...more] = (await stuck())['leases'] as readonly { readonly leaseId: string }[];
+  const [first, ...more] = (await stuck()).leases;
   expect(first?.leaseId).toMatch(/^team\/accounts\/creds\/gone\//);
   expect(more).toHaveLength(151);
   folder.away.clear();
   v.vault.start();
   await until(async () => (await left('gone')) === 0);
-  await until(async () => ((await stuck())['leases'] as readonly object[]).length === 0);
+  await until(async () => (await stuck()).leases.length === 0);
 });
 
 it('a namespace that has others inside is left alone, with all that was given there', async () => {

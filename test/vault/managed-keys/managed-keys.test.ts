@@ -11,7 +11,7 @@ test('no request reaches an HSM that the configuration of the node does not name
   const asked = { name: 'k', library: '/tmp/any.so', keyLabel: 'k' };
   expect(await node.codeOf('hsm.putKey', asked)).toBe('request.invalid');
   expect(await node.codeOf('hsm.getKey', { name: 'k' })).toBe('hsm.key-not-found');
-  expect((await node.call('hsm.listKeys'))['keys']).toEqual([]);
+  expect((await node.call('hsm.listKeys')).keys).toEqual([]);
 });
 
 describe.skipIf(!softHsmInstalled)('a managed key', () => {
@@ -45,7 +45,7 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
       curve: 'P256',
     });
     expect(JSON.stringify([shown, node.audit])).not.toContain(PIN);
-    expect((await node.call('hsm.listKeys'))['keys']).toContain('root');
+    expect((await node.call('hsm.listKeys')).keys).toContain('root');
   });
 
   /** Signs with the key in an engine's mount, and verifies the signature with the returned public key. */
@@ -90,11 +90,11 @@ describe.skipIf(!softHsmInstalled)('a managed key', () => {
     const before = await node.call('hsm.getKey', { name: 'kept' });
     await node.call('hsm.putKey', made('kept', { anyMount: true }));
     const after = await node.call('hsm.getKey', { name: 'kept' });
-    expect(after).toMatchObject({ id: before['id'], anyMount: true });
+    expect(after).toMatchObject({ id: before.id, anyMount: true });
     const other = made('kept', { keyLabel: 'another', anyMount: true });
     expect(await node.codeOf('hsm.putKey', other)).toBe('hsm.key-mismatch');
     await node.call('hsm.putKey', { ...other, allowReplaceKey: true });
-    expect((await node.call('hsm.getKey', { name: 'kept' }))['id']).not.toBe(before['id']);
+    expect((await node.call('hsm.getKey', { name: 'kept' })).id).not.toBe(before.id);
   });
 
   it('goes on signing for what uses it when its name goes over to another key', async () => {

@@ -70,7 +70,7 @@ describe('a seal-wrapped mount', () => {
   it('holds up no search without an HSM: its secrets are found by name, not by what describes them', async () => {
     const find = async (text: string) => {
       const { found } = await http.vault.call('search.find', { text });
-      return (found as readonly { readonly path: string }[]).map(({ path }) => path);
+      return found.map(({ path }) => path);
     };
     for (const mount of ['hsm', 'secret']) {
       await http.ask(`POST /v1/${mount}/metadata/found`, { custom_metadata: { owner: 'ann' } });

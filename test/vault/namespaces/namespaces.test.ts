@@ -37,7 +37,7 @@ describe('a namespace', () => {
     await v.call('policy.put', { name: 'all', policy: ALL }, { namespace: 'a' });
     expect(await v.codeOf('policy.get', { name: 'all' })).toBe('policy.not-found');
     const asked = { policies: ['all'], noParent: true };
-    const token = String((await v.call('token.create', asked, { namespace: 'a' }))['token']);
+    const token = (await v.call('token.create', asked, { namespace: 'a' })).token;
     expect(await putIn('a', token)).toBe('ok');
     expect(await putIn('', token)).toBe('auth.permission-denied');
   });
@@ -54,7 +54,7 @@ describe('a namespace', () => {
       await v.call('policy.put', { name: 'same', policy }, { namespace: name });
       const asked = { policies: ['same'], noParent: true };
       const made = await v.call('token.create', asked, { namespace: name });
-      tokens.set(name, String(made['token']));
+      tokens.set(name, made.token);
     }
     for (let turn = 0; turn < 2; turn++) {
       const put = (at: string, path: string) =>
@@ -73,7 +73,7 @@ describe('a namespace', () => {
     await mountIn('a');
     const asked = { policies: ['same'], noParent: true };
     const later = await v.call('token.create', asked, { namespace: 'a' });
-    expect(await putIn('a', String(later['token']))).toBe('auth.permission-denied');
+    expect(await putIn('a', later.token)).toBe('auth.permission-denied');
   });
 
   it('is seen by tokens of those above it through policies that name its path', async () => {
@@ -91,7 +91,7 @@ describe('a namespace', () => {
     }
     await v.call('policy.put', { name: 'all', policy: ALL }, { namespace: 'a' });
     const asked = { policies: ['all'], noParent: true };
-    const token = String((await v.call('token.create', asked, { namespace: 'a' }))['token']);
+    const token = (await v.call('token.create', asked, { namespace: 'a' })).token;
     expect(await putIn('ab', token)).toBe('auth.permission-denied');
     expect(await v.codeOf('token.lookup', { token }, { namespace: 'ab' })).toBe('auth.bad-token');
   });
@@ -175,9 +175,9 @@ describe('a namespace', () => {
     const found: string[] = [];
     for (let after = ''; ; ) {
       const page = await v.call('namespace.list', { limit: 1, after });
-      const [one] = page['namespaces'] as { path: string }[];
+      const [one] = page.namespaces;
       if (one !== undefined) found.push(one.path);
-      if (page['more'] !== true) break;
+      if (page.more !== true) break;
       after = one?.path ?? '';
     }
     expect(found).toEqual(['a', 'a-b', 'c']);
@@ -203,7 +203,7 @@ describe('deleting a namespace', () => {
 
   it('destroys its key and every record of it', async () => {
     const { id } = await v.call('namespace.get', { path: 'a' });
-    const uuid = Buffer.from(String(id), 'hex');
+    const uuid = Buffer.from(id, 'hex');
     const stored = async () => {
       using view = v.store.view();
       const start = Buffer.concat([Uint8Array.of(0x10), uuid]);
@@ -220,7 +220,7 @@ describe('deleting a namespace', () => {
 
   it('ends its tokens', async () => {
     const asked = { policies: ['default'], noParent: true };
-    const token = String((await v.call('token.create', asked, { namespace: 'a' }))['token']);
+    const token = (await v.call('token.create', asked, { namespace: 'a' })).token;
     await v.call('namespace.delete', { path: 'a' });
     await make('a');
     expect(await v.codeOf('token.lookupSelf', {}, { namespace: 'a', token })).toBe(
@@ -270,7 +270,7 @@ describe('two who finish one deletion', () => {
     };
     await v.call('namespace.delete', { path: 'a' });
     const { id } = await v.call('namespace.get', { path: 'a' });
-    expect(id).not.toBe(first['id']);
+    expect(id).not.toBe(first.id);
   });
 });
 
@@ -295,7 +295,7 @@ describe('policies', () => {
     const policy = '# mine\npath "a" { policy = "read" }   \n';
     await v.call('policy.put', { name: 'Mine', policy });
     expect(await v.call('policy.get', { name: 'mINE' })).toMatchObject({ name: 'mine', policy });
-    expect((await v.call('policy.list'))['names']).toEqual(['default', 'mine', 'root']);
+    expect((await v.call('policy.list')).names).toEqual(['default', 'mine', 'root']);
     const page = await v.call('policy.list', { limit: 1, after: 'mine' });
     expect(page).toMatchObject({ names: ['root'], more: false });
     expect(await v.codeOf('policy.put', { name: 'root', policy })).toBe('policy.protected');

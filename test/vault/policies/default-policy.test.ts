@@ -6,7 +6,7 @@ it('a namespace of an earlier version lets its tokens do what is common today', 
   await v.call('namespace.create', { path: 'old' });
   await v.call('namespace.create', { path: 'own' });
   const read = async (namespace: string) =>
-    String((await v.call('policy.get', { name: 'default' }, { namespace }))['policy']);
+    String((await v.call('policy.get', { name: 'default' }, { namespace })).policy);
   const today = await read('');
   const earlier = today.slice(0, today.indexOf('path "sys/wrapping/wrap"'));
   const changed = `${earlier}# With a rule of ours.\n`;

@@ -60,7 +60,7 @@ describe('a login', () => {
   it('that is refused can be looked up by operators, with the path that was tried', async () => {
     const wrong = v.call('riddle.login', { ...known, answer: 'a stone' }, stranger);
     const { details } = await wrong.catch((error: StrongroomError) => error);
-    const { refusal: id } = details as StrongroomError['details'];
+    const id = String((details as StrongroomError['details'])['refusal']);
     expect(JSON.stringify(await v.call('why.get', { id }))).toContain('"auth/gate/login');
   });
 
@@ -156,7 +156,7 @@ describe('the audit log', () => {
     const far = await v.call('approle.getRoleId', { mount, role: 'far' });
     const ofFar = await v.call('approle.createSecretId', { mount, role: 'far' });
     const secretId = async (more: object) =>
-      (await v.call('approle.createSecretId', { mount, role: 'web', ...more }))['secretId'];
+      (await v.call('approle.createSecretId', { mount, role: 'web', ...more })).secretId;
     const [short, elsewhere, used] = [
       await secretId({ ttlMs: 1000 }),
       await secretId({ cidrList: ['198.51.100.0/24'] }),
@@ -171,7 +171,7 @@ describe('the audit log', () => {
       [{ roleId, secretId: used }, 'The role has no such secret id', 'web'],
       [{ roleId: 'x', secretId: used }, 'No role has this role id', undefined],
       [
-        { roleId: far['roleId'], secretId: ofFar['secretId'] },
+        { roleId: far.roleId, secretId: ofFar.secretId },
         'The address is not in token_bound_cidrs',
         'far',
       ],
@@ -187,7 +187,7 @@ describe('the audit log', () => {
         check: expect.stringContaining(check),
         ...(role === undefined ? {} : { role }),
       });
-      const why = await v.call('why.get', { id: refusal });
+      const why = await v.call('why.get', { id: String(refusal) });
       expect(why).toMatchObject({ because: 'login', explanation: expect.stringContaining(check) });
     }
     expect(shown.size).toBe(1);
@@ -201,7 +201,7 @@ describe('an auth method', () => {
       name: 'reader',
       policy: 'path "auth/token/create" { capabilities = ["update"] }',
     });
-    const child = String((await v.call('token.create', {}, { token }))['token']);
+    const child = (await v.call('token.create', {}, { token })).token;
     await v.call('namespace.disableAuth', { path: 'gate' });
     for (const one of [token, child])
       expect(await v.codeOf('token.lookupSelf', {}, { token: one })).toBe('auth.permission-denied');

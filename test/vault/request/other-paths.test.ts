@@ -95,10 +95,10 @@ it('the explanation of a refusal names the rule that decided, and a change that 
   const { refusal } = (error as { readonly details: { readonly refusal: string } }).details;
   const why = await vault.call('why.get', { id: refusal });
   expect(why).toMatchObject({ because: 'deny', rule: 'pki/issue/web', allowedByNow: false });
-  const [name = ''] = why['changePolicies'] as readonly string[];
+  const [name = ''] = why.changePolicies;
   await vault.call('policy.put', {
     name,
-    policy: `path "pki/*" { ${may} }\n${String(why['change'])}`,
+    policy: `path "pki/*" { ${may} }\n${String(why.change)}`,
   });
   expect(await vault.call('why.get', { id: refusal })).toMatchObject({ allowedByNow: true });
   expect(await vault.codeOf('pki.issue', issue('web', 'test'), { token })).toBe('ok');
@@ -108,7 +108,7 @@ it('those who can do something are found by all paths of it', async () => {
   const path = 'pki/issuer/test/issue/web';
   const holders = async () => {
     const answer = await vault.call('why.whoCan', { path, capability: 'update' });
-    return (answer['holders'] as readonly { readonly name: string }[]).map(({ name }) => name);
+    return answer.holders.map(({ name }) => name);
   };
   await vault.call('policy.put', { name: 'open', policy: `path "pki/*" { ${may} }` });
   const closed = `path "pki/*" { ${may} }\npath "pki/issue/web" { ${deny} }`;

@@ -16,10 +16,10 @@ afterEach(() => v[Symbol.asyncDispose]());
 describe('a request', () => {
   it('of a root token writes and reads a secret, with the revision that it made', async () => {
     const put = await v.call('kv.put', { ...at('team/db'), ...secretOf({ password: 'x' }) });
-    expect(put['revision']).toBe(v.store.revision);
+    expect(put.revision).toBe(v.store.revision);
     const got = await v.call('kv.get', at('team/db'));
-    expect(parsed(got['data'])).toEqual({ password: 'x' });
-    expect(got['revision']).toBe(put['revision']);
+    expect(parsed(got.data)).toEqual({ password: 'x' });
+    expect(got.revision).toBe(put.revision);
   });
 
   it('costs one proposal with two puts', async () => {
@@ -236,7 +236,7 @@ describe('bad input', () => {
     const patch = Buffer.from('{"__proto__": {"b": 2}}');
     await v.call('kv.patch', { ...at('p'), data: patch });
     const got = await v.call('kv.get', at('p'));
-    expect(Buffer.from(got['data'] as Uint8Array).toString()).toBe(
+    expect(Buffer.from(got.data as Uint8Array).toString()).toBe(
       '{"__proto__":{"a":1,"b":2},"constructor":2}',
     );
   });
@@ -254,7 +254,7 @@ describe('a retry with the same request id', () => {
     const first = await v.call('kv.put', put(1, 0), { requestId });
     const again = await v.call('kv.put', put(1, 0), { requestId });
     expect(again).toEqual(first);
-    expect((await v.call('kv.getMetadata', at('r')))['currentVersion']).toBe(1);
+    expect((await v.call('kv.getMetadata', at('r'))).currentVersion).toBe(1);
   });
 
   it('finds what was made when the first answer was lost', async () => {
@@ -262,7 +262,7 @@ describe('a retry with the same request id', () => {
     v.set.loseNextResult = true;
     expect(await v.codeOf('kv.put', put(1, 0), { requestId })).toBe('raft.outcome-unknown');
     const again = await v.call('kv.put', put(1, 0), { requestId });
-    expect(again['version']).toMatchObject({ version: 1 });
+    expect(again.version).toMatchObject({ version: 1 });
   });
 
   it('that comes when the first may be forgotten is refused, and not made again', async () => {
@@ -272,7 +272,7 @@ describe('a retry with the same request id', () => {
     expect(await v.codeOf('kv.get', at('r'))).toBe('kv.not-found');
     await v.call('kv.put', put(1), { requestId, requestAgeMs: 40_000 });
     // A known request is answered, however late it is repeated.
-    expect((await v.call('kv.put', put(1), late))['version']).toMatchObject({ version: 1 });
+    expect((await v.call('kv.put', put(1), late)).version).toMatchObject({ version: 1 });
   });
 
   it('that overtakes the first waits for it', async () => {
@@ -289,14 +289,14 @@ describe('a retry with the same request id', () => {
     const before = v.proposals.length;
     const first = await v.call('token.create', {}, { requestId });
     const again = await v.call('token.create', {}, { requestId });
-    expect(again['token']).toBe(first['token']);
+    expect(again.token).toBe(first.token);
     const proposed = v.proposals.slice(before);
     const bytes = Buffer.concat(
       proposed.flatMap((tx) => [tx.receipt ?? new Uint8Array(), ...tx.writes.map(valueOf)]),
     );
     expect(bytes.length).toBeGreaterThan(100);
-    expect(bytes.includes(String(first['token']))).toBe(false);
-    expect(bytes.includes(String(first['accessor']))).toBe(false);
+    expect(bytes.includes(first.token)).toBe(false);
+    expect(bytes.includes(first.accessor)).toBe(false);
   });
 
   it('of a namespace gets the same namespace', async () => {
@@ -344,20 +344,20 @@ describe('a retry with the same request id', () => {
     const policies = Array.from({ length: 64 }, (_, i) => `${'p'.repeat(124)}${i}`);
     const id = { requestId: randomBytes(16) };
     const first = await v.call('token.create', { policies }, id);
-    expect(first['warnings']).toHaveLength(64);
+    expect(first.warnings).toHaveLength(64);
     const again = await v.call('token.create', { policies }, id);
-    expect(again['token']).toBe(first['token']);
-    expect(again['policies']).toEqual(first['policies']);
+    expect(again.token).toBe(first.token);
+    expect(again.policies).toEqual(first.policies);
   });
 
   it('is another request when it asks for something else, or another asks', async () => {
     const requestId = randomBytes(16);
     await v.call('kv.put', put(1), { requestId });
     const other = await v.call('kv.put', put(2), { requestId });
-    expect(other['version']).toMatchObject({ version: 2 });
+    expect(other.version).toMatchObject({ version: 2 });
     const token = await v.tokenWith('path "secret/*" { capabilities = ["create", "update"] }');
     const theirs = await v.call('kv.put', put(1), { requestId, token });
-    expect(theirs['version']).toMatchObject({ version: 3 });
+    expect(theirs.version).toMatchObject({ version: 3 });
   });
 });
 
@@ -367,7 +367,7 @@ describe('writes that meet', () => {
       v.call('kv.put', { ...at('hot'), ...secretOf({ value }) }),
     );
     const versions = (await Promise.all(puts)).map(
-      (answer) => (answer['version'] as { version: number }).version,
+      (answer) => (answer.version as { version: number }).version,
     );
     expect(versions.sort((a, b) => a - b)).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));
   });
@@ -387,9 +387,9 @@ describe('writes that meet', () => {
       await v.callOther('kv.put', { ...at('x'), ...secretOf({ from: 'other' }) });
     };
     const made = await v.call('kv.put', { ...at('x'), ...secretOf({ from: 'this' }) });
-    expect(made['version']).toMatchObject({ version: 2 });
+    expect(made.version).toMatchObject({ version: 2 });
     const first = await v.call('kv.get', { ...at('x'), version: 1 });
-    expect(parsed(first['data'])).toEqual({ from: 'other' });
+    expect(parsed(first.data)).toEqual({ from: 'other' });
   });
 
   it('with a token of so many uses take one each, and one transaction', async () => {
@@ -503,7 +503,7 @@ describe('the audit log', () => {
     await v.codeOf('kv.get', at('a'), { token });
     await v.call('token.revoke', { token });
     await v.codeOf('kv.get', at('a'), { token });
-    const hash = String((await v.call('audit.hash', { value: token }))['hash']);
+    const hash = String((await v.call('audit.hash', { value: token })).hash);
     const uses = v.audit.filter(({ fields }) => {
       const auth = fields['auth'] as { readonly token?: unknown } | undefined;
       return [auth?.token, fields['token']].includes(hash);
@@ -728,7 +728,7 @@ describe('what concerns the whole cluster', () => {
       { namespace },
     );
     const { token } = await v.call('token.create', { policies: ['all'] }, { namespace });
-    const asked = { namespace, token: String(token) };
+    const asked = { namespace, token: token };
     expect(await v.codeOf('seal.seal', {}, asked)).toBe('request.invalid');
     expect(await v.codeOf('seal.seal', {}, { token: asked.token })).toBe('auth.permission-denied');
     const stream = (where: string) =>

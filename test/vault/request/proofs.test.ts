@@ -89,7 +89,7 @@ describe('who is asked outside before a login', () => {
 
 describe('a renewal', () => {
   it('repeats the checks of the login: for whom nobody vouches any more, the token ends', async () => {
-    const { token } = await login('ana');
+    const token = String((await login('ana'))['token']);
     expect(await renew(token)).toBe('ok');
     ask = () => Promise.resolve(false);
     expect(await renew(token)).toBe('token.not-renewable');

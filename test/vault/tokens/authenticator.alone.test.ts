@@ -21,7 +21,7 @@ async function isHashed(token: string): Promise<boolean> {
 }
 
 it('a live token is known after its first request, until the vault is told to forget', async () => {
-  const token = String((await v.call('token.create'))['token']);
+  const token = (await v.call('token.create')).token;
   expect(await isHashed(token)).toBe(true);
   expect(await isHashed(token)).toBe(false);
   v.vault.forget();
@@ -29,7 +29,7 @@ it('a live token is known after its first request, until the vault is told to fo
 });
 
 it('a token that is not honoured takes no place among the known ones', async () => {
-  const token = String((await v.call('token.create'))['token']);
+  const token = (await v.call('token.create')).token;
   await v.call('token.revokeSelf', {}, { token });
   // The first refusal removes it from the cache.
   await v.codeOf('token.lookupSelf', {}, { token });

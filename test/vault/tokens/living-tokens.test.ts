@@ -8,10 +8,10 @@ it('lists tell of no token that has ended, though its record waits to be removed
   await using v = await startVault();
   const made = async (request: object, token = v.rootToken) => {
     const answer = await v.call('token.create', { policies: ['default'], ...request }, { token });
-    return { token: String(answer['token']), accessor: String(answer['accessor']) };
+    return { token: answer.token, accessor: answer.accessor };
   };
-  const first = (await v.call('token.lookupSelf'))['accessor'];
-  const living = [String(first)];
+  const first = (await v.call('token.lookupSelf')).accessor;
+  const living = [first];
   const parent = await made({ ttlMs: MINUTE, policies: ['root'] });
   await made({ ttlMs: 60 * MINUTE }, parent.token);
   const revoked = await made({});
@@ -22,12 +22,12 @@ it('lists tell of no token that has ended, though its record waits to be removed
   await v.call('token.revoke', { token: revoked.token });
   v.clock.advance(2 * MINUTE);
 
-  const pages: string[][] = [];
+  const pages: (readonly string[])[] = [];
   for (let more = true; more; ) {
     const after = pages.at(-1)?.at(-1) ?? '';
     const page = await v.call('token.listAccessors', { after, limit: 2 });
-    pages.push(page['accessors'] as string[]);
-    more = page['more'] === true;
+    pages.push(page.accessors);
+    more = page.more === true;
   }
   expect(pages.flat()).toEqual([...living].sort());
   expect(pages.slice(0, -1).every(({ length }) => length === 2)).toBe(true);

@@ -14,7 +14,7 @@ it('a person is called by his own name wherever others read it, and his token as
   const person = { mount: 'userpass', user: 'ana', password: 'ink' };
   await call('userpass.putUser', { ...person, tokenPolicies: { items: ['all'] } });
   const { token, entityId } = await call('userpass.login', person, { token: undefined });
-  const ana = { token: String(token) };
+  const ana = { token: token };
   const names = async () => {
     const { id } = await call('emergency.ask', { ...role, reason: 'Down' }, ana);
     const { asked } = await call('emergency.get', { mount: 'emergency', id });

@@ -38,7 +38,7 @@ describe('a signed token, like others,', () => {
     await agents.register('leaving', { ceilingPolicies: { items: ['person'] } });
     await v.call('accounts.give', db, { token: await agents.signFor('ann', 'leaving') });
     for (const name of ['ann', 'leaving'])
-      expect([name, (await v.call('leaver.get', { name }))['leases']]).toEqual([name, 1]);
+      expect([name, (await v.call('leaver.get', { name })).leases]).toEqual([name, 1]);
   });
 
   it('counts for quotas under its entity once it was verified', async () => {
@@ -71,14 +71,14 @@ describe('a signed token, like others,', () => {
       id: agents.ids['ann'],
       policies: { items: ['person', 'hr'] },
     });
-    const memberEntityIds = { items: [agents.ids['ann']] };
+    const memberEntityIds = { items: [agents.ids['ann'] ?? ''] };
     await v.call('identity.putGroup', { name: 'hr', memberEntityIds });
     const token = await agents.sign('asker');
     expect(await agents.read('payroll/may', token)).toBe('auth.approval-needed');
     const request = JSON.stringify({ mount: 'secret', path: 'payroll/may' });
     const ask = () => v.call('approval.ask', { operation: 'kv.get', request }, { token });
     const waiting = await ask();
-    const approve = { accessor: waiting['accessor'] };
+    const approve = { accessor: waiting.accessor };
     await agents.register('approving', {
       entityId: await agents.know('approving'),
       ceilingPolicies: { items: ['hr'] },
@@ -89,16 +89,16 @@ describe('a signed token, like others,', () => {
     );
     await agents.register('ann', { optionalAuthorizationDetails: true });
     await v.call('approval.approve', approve, { token: await agents.sign('ann') });
-    const opened = await v.call('wrapping.unwrap', { token: waiting['token'] });
-    expect(opened['body']).toContain('"data"');
+    const opened = await v.call('wrapping.unwrap', { token: waiting.token });
+    expect(opened.body).toContain('"data"');
     const late = await ask();
     await v.call(
       'approval.approve',
-      { accessor: late['accessor'] },
+      { accessor: late.accessor },
       { token: await agents.sign('ann') },
     );
     await v.call('registry.deleteAgent', { displayName: 'asker' });
-    await expect(v.call('wrapping.unwrap', { token: late['token'] })).rejects.toThrow('has ended');
+    await expect(v.call('wrapping.unwrap', { token: late.token })).rejects.toThrow('has ended');
   });
 });
 

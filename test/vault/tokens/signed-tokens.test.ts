@@ -21,7 +21,7 @@ async function reasonFor(token: string): Promise<string> {
   if (!hasCode(error, DENIED)) throw new Error(`Not refused: ${String(error)}`);
   expect(error.message).not.toContain(token);
   const why = await v.call('why.get', { id: String(error.details['refusal']) });
-  return String(why['explanation']);
+  return String(why.explanation);
 }
 
 describe('a signed token of a registered agent', () => {
@@ -247,7 +247,7 @@ describe('a signed token that was used before ends at once', () => {
     await v.call('identity.putEntity', { id, disabled: false });
     expect(await isOpen(token)).toBe(true);
     const { aliases } = await v.call('identity.getEntity', { id });
-    const [alias] = aliases as readonly { readonly id: string }[];
+    const [alias] = aliases;
     await v.call('identity.deleteEntityAlias', { id: alias?.id });
     expect(await isOpen(token)).toBe(false);
   });

@@ -13,13 +13,7 @@ beforeAll(async () => {
 afterAll(() => v[Symbol.asyncDispose]());
 
 const make = async (request: object, token = v.rootToken) =>
-  (await v.call('token.create', { policies: ['reader'], ...request }, { token })) as unknown as {
-    readonly token: string;
-    readonly accessor: string;
-    readonly type: string;
-    readonly policies: readonly string[];
-    readonly renewable: boolean;
-  };
+  await v.call('token.create', { policies: ['reader'], ...request }, { token });
 const lookup = (token: string) => v.call('token.lookupSelf', {}, { token });
 const isAlive = async (token: string) =>
   (await v.codeOf('token.lookupSelf', {}, { token })) === 'ok';
@@ -35,13 +29,13 @@ it('a token in the form that clients of Vault know is taken by every node', asyn
   const made = await own.call('token.create', { policies: ['default'] });
   const inside = await own.call('token.create', { policies: ['default'] }, { namespace: 'team' });
   expect(own.rootToken).toMatch(/^hvs\.[A-Za-z0-9]{24}$/);
-  expect(made['token']).toMatch(/^hvs\.[A-Za-z0-9]{24}$/);
-  expect(inside['token']).toMatch(/^hvs\.[A-Za-z0-9]{24}\.[\w-]{22}$/);
+  expect(made.token).toMatch(/^hvs\.[A-Za-z0-9]{24}$/);
+  expect(inside.token).toMatch(/^hvs\.[A-Za-z0-9]{24}\.[\w-]{22}$/);
   for (const [namespace, { token }] of Object.entries({ '': made, team: inside }))
-    expect(
-      await own.callOther('token.lookupSelf', {}, { token: String(token), namespace }),
-    ).toMatchObject({ policies: ['default'] });
-  const foreign = String((await own.callOther('token.create', { policies: ['default'] }))['token']);
+    expect(await own.callOther('token.lookupSelf', {}, { token: token, namespace })).toMatchObject({
+      policies: ['default'],
+    });
+  const foreign = (await own.callOther('token.create', { policies: ['default'] })).token;
   expect(foreign).toMatch(/^srt\./);
   expect(await own.codeOf('token.lookupSelf', {}, { token: foreign })).toBe('ok');
 });
@@ -179,7 +173,7 @@ describe('a token role', () => {
       renewable: false,
     });
     expect((await make({ role: 'some' })).type).toBe('batch');
-    expect((await v.call('token.listRoles'))['keys']).toContain('some');
+    expect((await v.call('token.listRoles')).keys).toContain('some');
     await v.call('token.deleteRole', { role: 'some' });
     expect(await v.codeOf('token.getRole', { role: 'some' })).toBe('token.role-not-found');
     expect(await v.codeOf('token.create', { role: 'some' })).toBe('token.role-not-found');
@@ -193,7 +187,7 @@ it('a token is renewed by what its role says now', async () => {
   await says({});
   const { token } = await make({ role });
   const { token: own } = await make({ role, periodMs: HOUR / 2 });
-  const renew = async (one = token) => (await v.call('token.renew', { token: one }))['ttlMs'];
+  const renew = async (one = token) => (await v.call('token.renew', { token: one })).ttlMs;
   expect([await renew(), await renew(own)]).toEqual([HOUR, HOUR / 2]);
   await says({ tokenPeriodMs: 2 * HOUR });
   expect([await renew(), await renew(own)]).toEqual([2 * HOUR, HOUR / 2]);
@@ -217,7 +211,7 @@ it('a token of an earlier release keeps its period, though its role has none', a
   await forgetInTokens(v, 'askedPeriodMs');
   const renewed = async () => {
     await v.call('token.renew', { token });
-    return (await v.call('token.lookup', { token }))['periodMs'];
+    return (await v.call('token.lookup', { token })).periodMs;
   };
   expect([await renewed(), await renewed()]).toEqual([HOUR, HOUR]);
   await v.call('token.putRole', { role, tokenPeriodMs: HOUR / 2 });

@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => v[Symbol.asyncDispose]());
 
 const child = async (token: string, request: Record<string, unknown> = {}) =>
-  String((await v.call('token.create', request, { token }))['token']);
+  (await v.call('token.create', request, { token })).token;
 const isAlive = async (token: string) =>
   (await v.codeOf('token.lookupSelf', {}, { token })) === 'ok';
 const MAKER = 'path "auth/token/create" { capabilities = ["update"] }';
@@ -50,8 +50,8 @@ describe('a token', () => {
 
   it('lives no longer than 768 hours unless it is periodic, and is told so', async () => {
     const answer = await v.call('token.create', { policies: ['default'], ttlMs: 1000 * HOUR });
-    expect(answer['ttlMs']).toBe(768 * HOUR);
-    expect(answer['warnings']).toHaveLength(1);
+    expect(answer.ttlMs).toBe(768 * HOUR);
+    expect(answer.warnings).toHaveLength(1);
   });
 
   it('has no period or maximum that ends where no date can show it', async () => {
@@ -86,7 +86,7 @@ describe('a token', () => {
     let timer = setImmediate(count);
     const answer = await v.call('token.capabilities', { paths }, { token });
     clearImmediate(timer);
-    expect(answer['paths']).toEqual(paths.map((path) => ({ path, capabilities: ['read'] })));
+    expect(answer.paths).toEqual(paths.map((path) => ({ path, capabilities: ['read'] })));
     expect(turns).toBeGreaterThan(32);
   });
 
@@ -109,7 +109,7 @@ describe('a token', () => {
       ttlMs: 30 * 60_000,
       explicitMaxTtlMs: 5 * 60_000,
     });
-    expect(answer['ttlMs']).toBe(300_000);
+    expect(answer.ttlMs).toBe(300_000);
   });
 
   it('that has only so many uses is spent after them, also by requests that are denied', async () => {
@@ -148,7 +148,7 @@ describe('a token', () => {
 
   it('is found by its accessor, which is no token', async () => {
     const made = await v.call('token.create', { policies: ['default'], displayName: 'ci' });
-    const accessor = String(made['accessor']);
+    const accessor = made.accessor;
     const found = await v.call('token.lookup', { accessor });
     expect(found).toMatchObject({ displayName: 'token-ci', policies: ['default'], token: '' });
     expect(await isAlive(accessor)).toBe(false);
@@ -177,8 +177,8 @@ describe('a token', () => {
 describe('policies of a new token', () => {
   it('are its parent’s unless told, and a subset of them without sudo', async () => {
     const token = await v.tokenWith(MAKER);
-    const own = (await v.call('token.lookupSelf', {}, { token }))['policies'];
-    expect((await v.call('token.create', {}, { token }))['policies']).toEqual(own);
+    const own = (await v.call('token.lookupSelf', {}, { token })).policies;
+    expect((await v.call('token.create', {}, { token })).policies).toEqual(own);
     const code = await v.codeOf('token.create', { policies: ['other'] }, { token });
     expect(code).toBe('request.invalid');
   });
@@ -205,19 +205,16 @@ describe('policies of a new token', () => {
 
   it('hold default unless it is told not to', async () => {
     const without = { policies: ['p'], noDefaultPolicy: true };
-    expect((await v.call('token.create', without))['policies']).toEqual(['p']);
-    expect((await v.call('token.create', { policies: ['p'] }))['policies']).toEqual([
-      'default',
-      'p',
-    ]);
+    expect((await v.call('token.create', without)).policies).toEqual(['p']);
+    expect((await v.call('token.create', { policies: ['p'] })).policies).toEqual(['default', 'p']);
     const parent = await v.tokenWith(MAKER);
     const inherited = await v.call('token.create', { noDefaultPolicy: true }, { token: parent });
-    expect(inherited['policies']).not.toContain('default');
+    expect(inherited.policies).not.toContain('default');
   });
 
   it('hold default only as the parent does, without sudo', async () => {
     const token = await v.tokenWith(MAKER, { noDefaultPolicy: true });
-    expect((await v.call('token.create', {}, { token }))['policies']).not.toContain('default');
+    expect((await v.call('token.create', {}, { token })).policies).not.toContain('default');
     const named = { policies: ['default'] };
     expect(await v.codeOf('token.create', named, { token })).toBe('request.invalid');
   });
@@ -228,14 +225,14 @@ describe('policies of a new token', () => {
       'path "team/auth/token/create" { capabilities = ["update", "sudo"] }',
     );
     const made = await v.call('token.create', {}, { token, namespace: 'team' });
-    expect(made['policies']).toEqual(['default']);
+    expect(made.policies).toEqual(['default']);
   });
 
   it('that do not exist are told', async () => {
     await v.call('policy.put', { name: 'there', policy: 'path "a" { capabilities = ["read"] }' });
     const { warnings } = await v.call('token.create', { policies: ['there', 'not-there'] });
     expect(warnings).toEqual(['Policy "not-there" does not exist']);
-    expect((await v.call('token.create'))['warnings']).toEqual([]);
+    expect((await v.call('token.create')).warnings).toEqual([]);
   });
 });
 
@@ -260,10 +257,10 @@ describe('renewal', () => {
     });
     v.clock.advance(HOUR / 2);
     const renewed = await v.call('token.renewSelf', {}, { token });
-    expect(renewed['ttlMs']).toBe(HOUR);
+    expect(renewed.ttlMs).toBe(HOUR);
     v.clock.advance(HOUR - 1);
     const last = await v.call('token.renewSelf', { incrementMs: 10 * HOUR }, { token });
-    expect(last['ttlMs']).toBe(HOUR / 2 + 1);
+    expect(last.ttlMs).toBe(HOUR / 2 + 1);
     v.clock.advance(HOUR / 2 + 1);
     expect(await isAlive(token)).toBe(false);
   });
@@ -273,7 +270,7 @@ describe('renewal', () => {
     for (let round = 0; round < 1000; round++) {
       v.clock.advance(HOUR - 1);
       const renewed = await v.call('token.renewSelf', { incrementMs: 9 * HOUR }, { token });
-      expect(renewed['ttlMs']).toBe(HOUR);
+      expect(renewed.ttlMs).toBe(HOUR);
     }
   });
 
@@ -325,7 +322,7 @@ describe('a tree of tokens', () => {
     expect(await isAlive(leaf)).toBe(true);
     await reapTo((await accessorsLeft()) - 1);
     expect(await isAlive(branch)).toBe(true);
-    expect((await v.call('token.lookup', { token: branch }))['orphan']).toBe(true);
+    expect((await v.call('token.lookup', { token: branch })).orphan).toBe(true);
     await v.call('token.revoke', { token: branch });
     expect(await isAlive(leaf)).toBe(false);
   });
@@ -397,13 +394,13 @@ describe('capabilities', () => {
       { path: paths[0], capabilities: ['list', 'read'] },
       { path: paths[1], capabilities: ['deny'] },
     ];
-    expect(own['paths']).toEqual(expected);
-    expect((await v.call('token.capabilities', { paths, token }))['paths']).toEqual(expected);
+    expect(own.paths).toEqual(expected);
+    expect((await v.call('token.capabilities', { paths, token })).paths).toEqual(expected);
     // A policy may also write the path like this.
     const slashed = await v.call('token.capabilities', { paths: ['/secret/data/a'] }, { token });
-    expect(slashed['paths']).toEqual([{ path: '/secret/data/a', capabilities: ['list', 'read'] }]);
+    expect(slashed.paths).toEqual([{ path: '/secret/data/a', capabilities: ['list', 'read'] }]);
     const root = await v.call('token.capabilities', { paths: ['x'] });
-    expect(root['paths']).toEqual([{ path: 'x', capabilities: ['root'] }]);
+    expect(root.paths).toEqual([{ path: 'x', capabilities: ['root'] }]);
     const others = await v.codeOf('token.capabilities', { paths, token: v.rootToken }, { token });
     expect(others).toBe('auth.permission-denied');
   });
@@ -416,13 +413,13 @@ describe('the time that a token is told', () => {
   it('is that of the first of its ancestors to end, and says so to who asked for more', async () => {
     const trunk = await v.tokenWith(MAKER, { ttlMs: 12_000 });
     const made = await v.call('token.create', { ttlMs: HOUR }, { token: trunk });
-    expect(made['ttlMs']).toBe(12_000);
+    expect(made.ttlMs).toBe(12_000);
     expect(warningsOf(made)).toContain('with its parent, in 12 s');
-    const token = String(made['token']);
+    const token = made.token;
     const { createdAtMs, ...looked } = await v.call('token.lookupSelf', {}, { token });
     expect(looked).toMatchObject({ ttlMs: 12_000, expiresAtMs: Number(createdAtMs) + 12_000 });
     const renewed = await v.call('token.renewSelf', { incrementMs: HOUR }, { token });
-    expect([renewed['ttlMs'], warningsOf(renewed)]).toEqual([
+    expect([renewed.ttlMs, warningsOf(renewed)]).toEqual([
       12_000,
       expect.stringContaining('with its parent'),
     ]);
@@ -479,13 +476,13 @@ describe.each([
       entityAlias: 'ana',
       policies: ['maker'],
     });
-    const by = { ...where, token: String(ana['token']) };
+    const by = { ...where, token: ana.token };
     const made = await v.call('token.create', { ...request, policies: ['default'] }, by);
-    const use = () => v.codeOf('token.lookupSelf', {}, { ...where, token: String(made['token']) });
+    const use = () => v.codeOf('token.lookupSelf', {}, { ...where, token: made.token });
     expect(await use()).toBe('ok');
-    await v.call('identity.putEntity', { id: ana['entityId'], disabled: true });
+    await v.call('identity.putEntity', { id: ana.entityId, disabled: true });
     expect(await use()).toBe('auth.permission-denied');
-    await v.call('identity.putEntity', { id: ana['entityId'], disabled: false });
+    await v.call('identity.putEntity', { id: ana.entityId, disabled: false });
     expect(await use()).toBe('ok');
   });
 });

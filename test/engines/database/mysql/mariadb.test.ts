@@ -27,13 +27,7 @@ const role = (name: string, statements: readonly string[] = [creation], more: ob
   ...more,
 });
 
-interface Login {
-  readonly username: string;
-  readonly password: string;
-  readonly leaseId: string;
-}
-const login = async (name = 'reader') =>
-  (await v.call('database.login', { mount, name })) as unknown as Login;
+const login = async (name = 'reader') => await v.call('database.login', { mount, name });
 /** The server's error number. */
 const numberOf = (work: Promise<unknown>) =>
   work.then(
@@ -232,10 +226,10 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     await db.query("CREATE USER app IDENTIFIED BY 'first'");
     const asked = { mount, dbName: 'shop', rotationPeriodMs: 3_600_000 };
     await v.call('database.putStaticRole', { ...asked, name: 'app', username: 'app' });
-    const first = (await v.call('database.staticLogin', {
+    const first = await v.call('database.staticLogin', {
       mount,
       name: 'app',
-    })) as unknown as Login;
+    });
     expect(await numberOf(db.queryAs(first, 'SELECT 1'))).toBe(0);
     expect(await numberOf(db.queryAs({ ...first, password: 'first' }, 'SELECT 1'))).toBe(1045);
     // For connections from here, the server now expects the password of the other account, which the vault
@@ -245,9 +239,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     const { password } = await v.call('database.staticLogin', { mount, name: 'app' });
     expect(password).not.toBe(first.password);
     await db.query("DROP USER app@'127.0.0.1'");
-    expect(
-      await numberOf(db.queryAs({ username: 'app', password: String(password) }, 'SELECT 1')),
-    ).toBe(0);
+    expect(await numberOf(db.queryAs({ username: 'app', password: password }, 'SELECT 1'))).toBe(0);
     await expect(
       v.call('database.putStaticRole', { ...asked, name: 'none', username: 'nobody' }),
     ).rejects.toMatchObject({ details: { code: '1396' } });
@@ -270,7 +262,7 @@ describe.runIf(hasMariadb)('with a MariaDB', () => {
     expect(found?.['plugin']).toBe(/ed25519/.exec(method)?.[0] ?? 'mysql_native_password');
     if (after !== '') await db.query(`ALTER USER '${username}' ${after}`);
     const given = await v.call('database.staticLogin', { mount, name: username });
-    expect(await numberOf(db.queryAs(given as unknown as Login, 'SELECT 1'))).toBe(0);
+    expect(await numberOf(db.queryAs(given, 'SELECT 1'))).toBe(0);
   });
 
   it('the vault itself can log in with ed25519', async () => {

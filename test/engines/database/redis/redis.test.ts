@@ -34,10 +34,8 @@ interface Login {
   readonly password: string;
   readonly leaseId: string;
 }
-const login = async (name = 'reader') =>
-  (await v.call('database.login', { mount, name })) as unknown as Login;
-const staticLogin = async (name: string) =>
-  (await v.call('database.staticLogin', { mount, name })) as unknown as Login;
+const login = async (name = 'reader') => await v.call('database.login', { mount, name });
+const staticLogin = async (name: string) => await v.call('database.staticLogin', { mount, name });
 /** The first word of Redis's error, or "ok". */
 const answerOf = (work: Promise<unknown>) =>
   work.then(
@@ -212,11 +210,11 @@ describe.runIf(hasRedis)('with two servers of Redis', () => {
     const host = `127.0.0.1:${server.port}`;
     const put = await v.call('database.putConnection', connection({ name: 'fixed', host }));
     const lost = [expect.stringContaining(`A restart of ${host} loses all logins`)];
-    expect(put['warnings']).toEqual(lost);
+    expect(put.warnings).toEqual(lost);
     await server.send('ACL', 'SETUSER', 'fixed', 'on', '>first');
     const asked = { mount, name: 'fixed', dbName: 'fixed', username: 'fixed' };
     const role = await v.call('database.putStaticRole', { ...asked, rotationPeriodMs: 3_600_000 });
-    expect(role['warnings']).toEqual(lost);
+    expect(role.warnings).toEqual(lost);
     chmodSync(dirname(file ?? ''), 0o755);
   });
 

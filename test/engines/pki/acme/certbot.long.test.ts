@@ -110,7 +110,7 @@ describe.skipIf(!hasCertbot)('certbot', () => {
         mount: 'pki',
         serial: one.serialNumber,
       });
-      return Number(shown['revokedAtMs']) > 0;
+      return Number(shown.revokedAtMs) > 0;
     };
     expect([await state(first), await state(second)]).toEqual([false, true]);
 

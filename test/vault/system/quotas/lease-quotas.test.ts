@@ -37,7 +37,7 @@ it('leases of a mount are refused past its quota, until one ends, and no others 
   expect(await give('db')).toBe('cluster.too-many-leases');
   expect(await give('other')).toBe('ok');
   expect(await v.codeOf('token.create', { policies: ['default'] })).toBe('ok');
-  await v.call('lease.revoke', { leaseId: first['leaseId'] });
+  await v.call('lease.revoke', { leaseId: String(first['leaseId']) });
   expect(await give('db')).toBe('ok');
   expect(await give('db')).toBe('cluster.too-many-leases');
 });
@@ -125,7 +125,7 @@ it('logins are counted by their role, and not for the auth method a second time'
   expect(await login('web')).toBe('cluster.too-many-leases');
   const others = [await login('batch'), await login('batch'), await login('batch')];
   expect(others.map((one) => one === 'cluster.too-many-leases')).toEqual([false, false, true]);
-  await v.call('token.revoke', { accessor });
+  await v.call('token.revoke', { accessor: String(accessor) });
   v.vault.start();
   let again = await login('web');
   for (; again === 'cluster.too-many-leases'; again = await login('web')) {
@@ -151,7 +151,7 @@ it('logins are counted by their role, and not for the auth method a second time'
 });
 
 it('a vault begins with a quota for all, which can be changed', async () => {
-  expect((await v.call('cluster.listLeaseQuotas'))['names']).toContain('default');
+  expect((await v.call('cluster.listLeaseQuotas')).names).toContain('default');
   await put('default', '', 1);
   expect(await give('other')).toBe('cluster.too-many-leases');
   await drop('default');

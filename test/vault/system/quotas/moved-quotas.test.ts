@@ -8,7 +8,7 @@ it('quotas of a mount, and of paths in it, follow it to where it is moved; other
   for (const [name, path] of Object.entries(paths))
     await v.call('cluster.putRateQuota', { name, path, rate: '1000' });
   await v.call('namespace.remount', { from: 'db', to: 'databases/main' });
-  const pathOf = async (name: string) => (await v.call('cluster.getRateQuota', { name }))['path'];
+  const pathOf = async (name: string) => (await v.call('cluster.getRateQuota', { name })).path;
   expect(await pathOf('whole')).toBe('databases/main/');
   expect(await pathOf('part')).toBe('databases/main/data/app*');
   expect(await pathOf('other')).toBe('secret/');
