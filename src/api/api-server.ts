@@ -95,8 +95,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     (proxies ?? onForwarded) === undefined
       ? {}
       : { addresses: new ClientAddresses(proxies ?? {}, onForwarded) };
-  const shown = { bounds, clock, random, log, metrics };
-  const runner = new CallRunner({ vault, certificates, ...addresses, ...shown });
+  const common = { bounds, clock, random, log, metrics };
+  const runner = new CallRunner({ vault, certificates, ...addresses, ...common });
   const scopes = new Set<CallScope>();
   const pipelines = new Set<Pipeline>();
   const services = [...new Set([...anyMethods.values()].map(({ path }) => serviceOf(path)))];

@@ -19,7 +19,7 @@ export interface ConnectionBounds {
 /** Why a connection was closed: the port is full, its address has too many, or it sent nothing in time. */
 type Refusal = 'port' | 'address' | 'silent';
 
-interface Guest {
+interface Connection {
   readonly socket: Socket;
   /** The client's address and port, which identify the connection. */
   readonly name: string;
@@ -32,7 +32,7 @@ interface Address {
   readonly name: string;
   connections: number;
   /** Connections that have not sent a greeting yet, oldest first. */
-  readonly silent: Set<Guest>;
+  readonly silent: Set<Connection>;
 }
 
 /**
@@ -47,12 +47,12 @@ export class ConnectionGate {
   readonly #log: Logger;
   readonly #open: Gauge;
   readonly #refused: Counter;
-  readonly #guests = new Map<string, Guest>();
+  readonly #connections = new Map<string, Connection>();
   readonly #addresses = new Map<string, Address>();
   /** Connections that have sent nothing yet, oldest first. */
-  readonly #silent = new Set<Guest>();
-  #untold = 0;
-  #toldAtMs = Number.NEGATIVE_INFINITY;
+  readonly #silent = new Set<Connection>();
+  #unlogged = 0;
+  #loggedAtMs = Number.NEGATIVE_INFINITY;
 
   /** @param port the port's name in metrics and the log. */
   constructor(
@@ -89,12 +89,12 @@ export class ConnectionGate {
 
   /** The number of open connections. */
   get size(): number {
-    return this.#guests.size;
+    return this.#connections.size;
   }
 
   /** How full the port is, if it is nearly full; otherwise "". */
   get crowd(): string {
-    const [open, max] = [this.#guests.size, this.#bounds.connectionsMax];
+    const [open, max] = [this.#connections.size, this.#bounds.connectionsMax];
     return open > max * CROWDED ? `its ${this.#port} port has ${open} of ${max} connections` : '';
   }
 
@@ -110,81 +110,81 @@ export class ConnectionGate {
     const known = this.#addresses.get(group);
     const { connectionsMax, addressConnectionsMax, greetingMsMax } = this.#bounds;
     if (known !== undefined && known.connections >= addressConnectionsMax) {
-      if (!this.#makeRoom(known.silent, 'address')) return this.#refuse(socket, 'address');
-    } else if (this.#guests.size >= connectionsMax) {
-      if (!this.#makeRoom(this.#silent, 'port')) return this.#refuse(socket, 'port');
+      if (!this.#evictSilent(known.silent, 'address')) return this.#refuse(socket, 'address');
+    } else if (this.#connections.size >= connectionsMax) {
+      if (!this.#evictSilent(this.#silent, 'port')) return this.#refuse(socket, 'port');
     }
     const name = `${remoteAddress}:${remotePort}`;
     // A client may use a port again before its former connection is noticed to be closed.
-    const former = this.#guests.get(name);
-    if (former !== undefined) this.#leave(former);
+    const previous = this.#connections.get(name);
+    if (previous !== undefined) this.#leave(previous);
     const address = this.#addresses.get(group) ?? {
       name: group,
       connections: 0,
       silent: new Set(),
     };
-    const guest: Guest = {
+    const connection: Connection = {
       socket,
       name,
       address,
-      silence: this.#clock.after(greetingMsMax, () => this.#cutOff(guest, 'silent')),
+      silence: this.#clock.after(greetingMsMax, () => this.#cutOff(connection, 'silent')),
     };
     address.connections++;
-    address.silent.add(guest);
+    address.silent.add(connection);
     this.#addresses.set(group, address);
-    this.#silent.add(guest);
-    this.#guests.set(guest.name, guest);
-    this.#open.set(this.#guests.size, { port: this.#port });
-    socket.once('close', () => this.#leave(guest));
+    this.#silent.add(connection);
+    this.#connections.set(connection.name, connection);
+    this.#open.set(this.#connections.size, { port: this.#port });
+    socket.once('close', () => this.#leave(connection));
     return true;
   }
 
   /** Called when the client at this address has sent its greeting. */
   greeted({ remoteAddress, remotePort }: Pick<Socket, 'remoteAddress' | 'remotePort'>): void {
-    const guest = this.#guests.get(`${remoteAddress}:${remotePort}`);
-    if (guest !== undefined) this.#heard(guest);
+    const connection = this.#connections.get(`${remoteAddress}:${remotePort}`);
+    if (connection !== undefined) this.#markActive(connection);
   }
 
-  #heard(guest: Guest): void {
-    guest.silence.cancel();
-    guest.address.silent.delete(guest);
-    this.#silent.delete(guest);
+  #markActive(connection: Connection): void {
+    connection.silence.cancel();
+    connection.address.silent.delete(connection);
+    this.#silent.delete(connection);
   }
 
-  #makeRoom(silent: ReadonlySet<Guest>, because: 'address' | 'port'): boolean {
+  #evictSilent(silent: ReadonlySet<Connection>, because: 'address' | 'port'): boolean {
     const [oldest] = silent;
     if (oldest === undefined) return false;
     this.#cutOff(oldest, because);
     return true;
   }
 
-  #cutOff(guest: Guest, because: Refusal): void {
-    this.#leave(guest);
-    this.#refuse(guest.socket, because);
+  #cutOff(connection: Connection, because: Refusal): void {
+    this.#leave(connection);
+    this.#refuse(connection.socket, because);
   }
 
   /** Frees a connection's slot at once, though the system takes a moment to close the socket. */
-  #leave(guest: Guest): void {
-    if (this.#guests.get(guest.name) !== guest) return;
-    this.#heard(guest);
-    this.#guests.delete(guest.name);
-    if (--guest.address.connections === 0) this.#addresses.delete(guest.address.name);
-    this.#open.set(this.#guests.size, { port: this.#port });
+  #leave(connection: Connection): void {
+    if (this.#connections.get(connection.name) !== connection) return;
+    this.#markActive(connection);
+    this.#connections.delete(connection.name);
+    if (--connection.address.connections === 0) this.#addresses.delete(connection.address.name);
+    this.#open.set(this.#connections.size, { port: this.#port });
   }
 
   #refuse(socket: Socket, because: Refusal): false {
     const from = socket.remoteAddress;
     socket.destroy();
     this.#refused.add(1, { port: this.#port, because });
-    this.#untold++;
+    this.#unlogged++;
     const nowMs = this.#clock.monotonicMs();
-    if (nowMs - this.#toldAtMs < LOG_MS) return false;
+    if (nowMs - this.#loggedAtMs < LOG_MS) return false;
     this.#log.warn(
-      { port: this.#port, because, from, closed: this.#untold, ...this.#bounds },
+      { port: this.#port, because, from, closed: this.#unlogged, ...this.#bounds },
       'Closed connections: see "Limits" in configuration.md',
     );
-    this.#toldAtMs = nowMs;
-    this.#untold = 0;
+    this.#loggedAtMs = nowMs;
+    this.#unlogged = 0;
     return false;
   }
 }

@@ -20,7 +20,7 @@ export interface KnownHeads {
 
 /** The audit heads that the nodes report, and how they differ. */
 export interface ComparedHeads extends KnownHeads {
-  readonly nodesAsked: number;
+  readonly nodesCompared: number;
   readonly differences: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export interface ComparedHeads extends KnownHeads {
  * added or removed one on a machine.
  * @param of the node whose heads are returned. Default: the heads of all members.
  */
-export async function askForHeads(cli: Cli, of?: number): Promise<ComparedHeads> {
+export async function fetchHeads(cli: Cli, of?: number): Promise<ComparedHeads> {
   const { clusterId, members } = await cli.call('cluster.status', {}, { members: [{}] });
   const nodes = of === undefined ? members.map(({ node }) => node) : [of];
   for (let round = 1; ; round++) {
@@ -52,7 +52,7 @@ export async function askForHeads(cli: Cli, of?: number): Promise<ComparedHeads>
     if (answers.size === 0) throw new StrongroomError('client.unreachable', silent.join('; '));
     if (differences.length > 0 && round < ROUNDS_MAX) continue;
     for (const one of silent) cli.io.err(`Warning: ${one}\n`);
-    return { ...all, nodesAsked: answers.size, differences };
+    return { ...all, nodesCompared: answers.size, differences };
   }
 }
 
@@ -113,7 +113,7 @@ function differencesOf(all: KnownHeads, answers: ReadonlyMap<string, KnownHeads>
 /** Formats the audit heads for storage outside the cluster, where nobody in the cluster can change them. */
 export function headsAsText({ clusterId, heads, keys }: KnownHeads): string {
   const base64 = (bytes: Uint8Array) => Buffer.from(bytes).toString('base64');
-  const shown = {
+  const document = {
     clusterId,
     heads: heads.map(({ clusterId: _cluster, signature, publicKey, ...head }) => ({
       ...head,
@@ -122,7 +122,7 @@ export function headsAsText({ clusterId, heads, keys }: KnownHeads): string {
     })),
     keys: [...keys].map(([node, publicKey]) => ({ node, publicKey: base64(publicKey) })),
   };
-  return `${JSON.stringify(shown, undefined, 1)}\n`;
+  return `${JSON.stringify(document, undefined, 1)}\n`;
 }
 
 /** @throws StrongroomError `cli.file-unreadable`, `cli.usage` */

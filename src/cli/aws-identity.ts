@@ -17,14 +17,14 @@ export async function awsIdentity(
   if (!Object.keys(typed).every((name) => AWS_FIELDS.some((one) => one === name)))
     throw new StrongroomError(
       'cli.usage',
-      `Cannot take that: this method wants ${AWS_FIELDS.join('=..., ')}=..., and takes credentials from the environment`,
+      `Invalid login fields: this method takes ${AWS_FIELDS.join('=..., ')}=..., and takes credentials from the environment`,
     );
   const { role = '', region, header_value: headerValue, credential_source: named } = typed;
   const source = CREDENTIAL_SOURCES.find((one) => one === named);
   if (named !== undefined && source === undefined)
     throw new StrongroomError(
       'cli.usage',
-      `Cannot take that: credential_source is one of ${CREDENTIAL_SOURCES.join(', ')}`,
+      `Invalid login fields: credential_source is one of ${CREDENTIAL_SOURCES.join(', ')}`,
     );
   const credentials = await awsCredentials(env, source);
   return { role, ...signedIdentity(credentials, { region, headerValue, nowMs: Date.now() }) };

@@ -18,7 +18,7 @@ export async function loginWithBrowser(
   io: CliIo,
   path: string,
   fields: Readonly<Record<string, string>>,
-  ask: (asked: PathRequest) => Promise<http.Envelope>,
+  send: (request: PathRequest) => Promise<http.Envelope>,
 ): Promise<http.Envelope> {
   const server = createServer();
   const port = Number(fields['port'] ?? PORT);
@@ -42,12 +42,12 @@ export async function loginWithBrowser(
     };
     const at = `auth/${path}/oidc`;
     const body = stringifyExactly(begun);
-    const { data } = await ask({ method: 'PUT', path: `${at}/auth_url`, body });
+    const { data } = await send({ method: 'PUT', path: `${at}/auth_url`, body });
     const url = new URL(String(data?.['auth_url']));
     io.err(`Open this address in a browser, and log in there:\n\n    ${url.href}\n\n`);
     const back = await comeBack(server, url.searchParams.get('state') ?? '', io.signal);
     const query = { ...back, client_nonce: clientNonce };
-    return await ask({ method: 'GET', path: `${at}/callback`, query });
+    return await send({ method: 'GET', path: `${at}/callback`, query });
   } finally {
     server.closeAllConnections();
     server.close();

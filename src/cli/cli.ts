@@ -91,7 +91,7 @@ export class Cli {
       ...(assumed === undefined ? {} : { assumed }),
       ...(this.#namespace === undefined ? {} : { namespace: this.#namespace }),
     };
-    return callEitherKv((name, asked) => client.call(name, asked, options), operation, request);
+    return callEitherKv((name, payload) => client.call(name, payload, options), operation, request);
   }
 
   /** Runs an operation that creates keys, with a longer timeout unless the user has set one. */
@@ -100,10 +100,10 @@ export class Cli {
     request: RequestOf<Name>,
   ): Promise<ResponseOf<Name>> {
     const { io, options } = this;
-    const isTold = options.has('timeout') || (io.env['STRONGROOM_TIMEOUT'] ?? '') !== '';
+    const hasTimeout = options.has('timeout') || (io.env['STRONGROOM_TIMEOUT'] ?? '') !== '';
     const client = await this.client();
-    const patience = isTold ? {} : { timeoutMs: KEYS_MS };
-    return client.call(operation, request, { signal: io.signal, ...patience });
+    const timeout = hasTimeout ? {} : { timeoutMs: KEYS_MS };
+    return client.call(operation, request, { signal: io.signal, ...timeout });
   }
 
   print(view: View): void {

@@ -31,7 +31,7 @@ export async function cloudIdentity(
   if (!Object.keys(typed).every((name) => known.includes(name)) || typed['role'] === undefined)
     throw new StrongroomError(
       'cli.usage',
-      `Cannot take that: this method wants ${known.join('=..., ')}=..., and at least the role`,
+      `Invalid login fields: this method takes ${known.join('=..., ')}=..., and at least the role`,
     );
   const options = { nowMs: Date.now(), environment: io.env };
   const { role } = typed;
@@ -59,5 +59,8 @@ function oneOf<const Value extends string>(
 ): Value | undefined {
   const value = known.find((one) => one === typed[name]);
   if (typed[name] === undefined || value !== undefined) return value;
-  throw new StrongroomError('cli.usage', `Cannot take that: ${name} is one of ${known.join(', ')}`);
+  throw new StrongroomError(
+    'cli.usage',
+    `Invalid login fields: ${name} is one of ${known.join(', ')}`,
+  );
 }

@@ -47,9 +47,9 @@ const order = Object.values(groups).flat();
 
 /** Sorts commands in the order of the help. */
 export function inHelpOrder(table: CommandTable): CommandTable {
-  const place = (typed: string) => order.indexOf(typed.split(' ')[0] ?? '');
+  const rank = (typed: string) => order.indexOf(typed.split(' ')[0] ?? '');
   return Object.fromEntries(
-    Object.entries(table).sort(([one], [other]) => place(one) - place(other)),
+    Object.entries(table).sort(([one], [other]) => rank(one) - rank(other)),
   );
 }
 

@@ -15,12 +15,12 @@ import { wrapFlag } from './wrap-flag.ts';
  */
 export type CommandTable = Readonly<Record<string, Row | Command>>;
 
-export type Row = Typed | Question | Errand;
+export type Row = Usage | AnyOperationRow | ProcedureRow;
 /** A row for any one operation, whose name determines the types of the row's functions. */
-type Question = { [Name in UnaryName]: QuestionFor<Name> }[UnaryName];
+type AnyOperationRow = { [Name in UnaryName]: OperationRow<Name> }[UnaryName];
 
 /** How a command is typed. A row with only these fields is a group, and precedes its commands. */
-interface Typed {
+interface Usage {
   /** The description in the help. */
   readonly about: string;
   /** Arguments as the help writes them (`<path>`, `[data...]`), each with its description. */
@@ -36,7 +36,7 @@ interface Typed {
 }
 
 /** A command that makes one request and prints the response. */
-interface QuestionFor<Name extends string> extends Typed {
+interface OperationRow<Name extends string> extends Usage {
   readonly operation: Name;
   /** Builds the operation's request. By default, each argument becomes the field of its name. */
   readonly request?: (cli: Cli, ...args: string[]) => RequestOf<Name> | Promise<RequestOf<Name>>;
@@ -53,7 +53,7 @@ interface QuestionFor<Name extends string> extends Typed {
 }
 
 /** A command with several requests, or with work on this machine. */
-interface Errand extends Typed {
+interface ProcedureRow extends Usage {
   readonly run: Handler;
 }
 
@@ -95,7 +95,9 @@ function commandOf(name: string, row: Row, act: Act): Command {
   }
   if ('run' in row) command.action(act(row.run));
   if ('operation' in row)
-    command.action(act((cli, ...args) => ask(row as unknown as QuestionFor<string>, cli, args)));
+    command.action(
+      act((cli, ...args) => runOperation(row as unknown as OperationRow<string>, cli, args)),
+    );
   if ('refusal' in row) command.option('--yes', "confirm; this can't be undone");
   return command;
 }
@@ -112,7 +114,11 @@ function optionOf(typed: string, flag: Flag): Option {
   return option.makeOptionMandatory(flag.isRequired === true);
 }
 
-async function ask(row: QuestionFor<string>, cli: Cli, args: readonly string[]): Promise<void> {
+async function runOperation(
+  row: OperationRow<string>,
+  cli: Cli,
+  args: readonly string[],
+): Promise<void> {
   if (row.refusal !== undefined && !cli.options.flag('yes')) {
     throw new StrongroomError('cli.usage', row.refusal(...args));
   }
@@ -138,7 +144,7 @@ async function ask(row: QuestionFor<string>, cli: Cli, args: readonly string[]):
   }
 }
 
-function byName({ args = {} }: Typed, given: readonly string[]): Payload {
+function byName({ args = {} }: Usage, values: readonly string[]): Payload {
   const names = Object.keys(args).map((arg) => arg.replace(/[<>]/g, ''));
-  return Object.fromEntries(names.map((name, at) => [name, given[at]]));
+  return Object.fromEntries(names.map((name, at) => [name, values[at]]));
 }

@@ -5,7 +5,7 @@ import type { PathRequest, Target } from './io.ts';
 
 /** The hint for the most common mistake in paths: leaving out "data/" or "metadata/" for a KV secret. */
 const VERSIONED =
-  'secrets lie at MOUNT/data/PATH and are listed at MOUNT/metadata/; "strongroom kv" knows that by itself';
+  'secrets are at MOUNT/data/PATH and are listed at MOUNT/metadata/; "strongroom kv" adds these parts for you';
 
 /**
  * Sends a request to the first node that answers. It is not repeated once a node may have received it.
@@ -15,15 +15,15 @@ const VERSIONED =
  */
 export async function requestPath(
   target: Target,
-  asked: PathRequest,
+  request: PathRequest,
   signal: AbortSignal,
 ): Promise<string> {
   let failure: StrongroomError | undefined;
   for (const address of target.addresses) {
     try {
-      return await requestFrom(address, target, asked, signal);
+      return await requestFrom(address, target, request, signal);
     } catch (error) {
-      if (!(error instanceof StrongroomError) || !mayAskAnother(error, asked)) throw error;
+      if (!(error instanceof StrongroomError) || !mayTryAnother(error, request)) throw error;
       failure = error;
     }
   }
@@ -31,7 +31,7 @@ export async function requestPath(
 }
 
 /** Whether a failed request may go to another node. A write may only if it certainly did nothing. */
-function mayAskAnother(error: StrongroomError, { method }: PathRequest): boolean {
+function mayTryAnother(error: StrongroomError, { method }: PathRequest): boolean {
   const isRead = method === 'GET' || method === 'LIST';
   if (isRead) return error.traits.retry === 'other-node';
   return hasCode(error, 'client.unreachable', 'seal.sealed', 'node.stopping', 'raft.no-leader');
@@ -67,8 +67,10 @@ async function requestFrom(
 }
 
 /** Returns the warning header of a response without a body, as the JSON that other warnings come in. */
-function warningIn({ 'x-strongroom-warning': shown }: IncomingHttpHeaders): string {
-  return typeof shown === 'string' ? JSON.stringify({ warnings: [decodeURIComponent(shown)] }) : '';
+function warningIn({ 'x-strongroom-warning': warning }: IncomingHttpHeaders): string {
+  return typeof warning === 'string'
+    ? JSON.stringify({ warnings: [decodeURIComponent(warning)] })
+    : '';
 }
 
 function refusal(

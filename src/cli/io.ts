@@ -87,7 +87,7 @@ export interface CliIo {
   ask(question: string, more?: (line: string) => string | undefined): Promise<string | undefined>;
   connect(target: Target): Promise<ApiClient>;
   /** Sends a request of the HTTP API. @returns the body of the response. @throws StrongroomError */
-  request(target: Target, asked: PathRequest): Promise<string>;
+  request(target: Target, request: PathRequest): Promise<string>;
   /** Fires at Ctrl-C or SIGTERM. */
   readonly signal: AbortSignal;
   nowMs(): number;

@@ -34,7 +34,12 @@ export async function callEitherKv<Name extends string>(
     return await call(operation, request);
   } catch (refusal) {
     // Both KV engines use the same field names, except that the one without versions lacks some.
-    return (await askAgain(call, operation, request as Payload, refusal)) as ResponseOf<Name>;
+    return (await retryWithoutVersions(
+      call,
+      operation,
+      request as Payload,
+      refusal,
+    )) as ResponseOf<Name>;
   }
 }
 
@@ -42,7 +47,7 @@ export async function callEitherKv<Name extends string>(
  * Repeats a refused KV operation on the engine without versions.
  * @throws StrongroomError `refusal` if the mount is another.
  */
-async function askAgain(
+async function retryWithoutVersions(
   call: CallOperation,
   operation: string,
   payload: Payload,
@@ -62,8 +67,8 @@ async function askAgain(
   });
   if (found.type !== 'kv1') throw refusal;
   if (ALSO.has(doing) && cas === undefined && !version) {
-    const { version: _, ...asked } = payload;
-    return await call<string>(`kv1.${doing}`, asked);
+    const { version: _, ...request } = payload;
+    return await call<string>(`kv1.${doing}`, request);
   }
   throw invalidRequest(
     `Cannot do this at "${found.path}": its secrets keep neither versions nor metadata (KV version 1)`,

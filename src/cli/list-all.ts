@@ -39,8 +39,8 @@ export async function listAll<Name extends string>(
   let after = cli.options.text('after') ?? '';
   for (;;) {
     const page = Math.min(PAGE, (limit ?? Number.POSITIVE_INFINITY) - items.length);
-    const asked = { ...(request as Payload), after, limit: page };
-    const answer = await cli.call<string>(operation, asked);
+    const pageRequest = { ...(request as Payload), after, limit: page };
+    const answer = await cli.call<string>(operation, pageRequest);
     const found = answer[String(field)] as typeof items;
     items.push(...found);
     const isDone = answer['more'] !== true || found.length === 0;

@@ -27,7 +27,7 @@ export async function listRequests<Request extends Listed>(
     isMore = more && found.length > 0;
   }
   const isClosed = (one: Request) => Number(!OPEN.includes(one.state));
-  const askedAt = (one: Request) => one.asked?.atMs ?? 0;
-  requests.sort((a, b) => isClosed(a) - isClosed(b) || askedAt(b) - askedAt(a));
+  const requestedAt = (one: Request) => one.asked?.atMs ?? 0;
+  requests.sort((a, b) => isClosed(a) - isClosed(b) || requestedAt(b) - requestedAt(a));
   return { requests };
 }

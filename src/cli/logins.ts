@@ -64,35 +64,35 @@ export async function loginWith(
   { method, path, given }: Login,
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
   const wanted = table[method];
-  const ask = async (asked: PathRequest) =>
-    parseExactly(await io.request(target, asked)) as http.Envelope;
-  let shown: http.Envelope;
+  const send = async (request: PathRequest) =>
+    parseExactly(await io.request(target, request)) as http.Envelope;
+  let response: http.Envelope;
   if (wanted === undefined) {
     const body = stringifyExactly(await readKeyValues(given, io));
-    const login = ask({ method: 'PUT', path: `auth/${path}/login`, body });
-    shown = await login.catch((error: unknown) => {
+    const login = send({ method: 'PUT', path: `auth/${path}/login`, body });
+    response = await login.catch((error: unknown) => {
       throw orMistyped(error, method);
     });
   } else if (method === 'oidc') {
     const { loginWithBrowser } = await import('./browser-login.ts');
-    shown = await loginWithBrowser(io, path, fieldsOf(wanted, given), ask);
+    response = await loginWithBrowser(io, path, fieldsOf(wanted, given), send);
   } else {
-    shown = await loginByTable(io, path, { wanted, given, method }, ask);
+    response = await loginByTable(io, path, { wanted, given, method }, send);
   }
-  const letIn = await withSecondFactor(io, shown, (body) =>
-    ask({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
+  const letIn = await withSecondFactor(io, response, (body) =>
+    send({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
   );
-  if (letIn === undefined) throw noCode(shown);
+  if (letIn === undefined) throw noCode(response);
   const { client_token: token, ...answer } = letIn.auth ?? {};
   if (typeof token === 'string' && token !== '') return { token, answer };
-  throw new StrongroomError('node.internal', 'The cluster gave no token');
+  throw new StrongroomError('node.internal', 'The cluster returned no token');
 }
 
 async function loginByTable(
   io: CliIo,
   path: string,
   { wanted, given, method }: { readonly wanted: Wanted } & Pick<Login, 'given' | 'method'>,
-  ask: (asked: PathRequest) => Promise<http.Envelope>,
+  send: (request: PathRequest) => Promise<http.Envelope>,
 ): Promise<http.Envelope> {
   const { audience, ...typed } = fieldsOf(wanted, given);
   const fields = await cloudIdentity(io, method, typed);
@@ -109,7 +109,7 @@ async function loginByTable(
   const name = inPath === undefined ? '' : `/${fields[inPath] ?? ''}`;
   if (name === '/') throw new StrongroomError('cli.usage', `Say who you are: ${inPath}=NAME`);
   const at = `auth/${path}/login${name}`;
-  return await ask({ method: 'PUT', path: at, body: stringifyExactly(body) });
+  return await send({ method: 'PUT', path: at, body: stringifyExactly(body) });
 }
 
 /** Returns the signed identity of the current CI job, if the service issues one. */
@@ -131,8 +131,8 @@ function orMistyped(error: unknown, method: string): unknown {
   );
 }
 
-function noCode(shown: http.Envelope): StrongroomError {
-  const { id = '', factors = [] } = waitingLogin(shown) ?? {};
+function noCode(response: http.Envelope): StrongroomError {
+  const { id = '', factors = [] } = waitingLogin(response) ?? {};
   const codes = factors.map(([first]) => `${first?.id}=CODE`).join();
   return new StrongroomError(
     'cli.usage',
@@ -151,7 +151,7 @@ function fieldsOf(
     if (names.includes(name)) return [name, value];
     throw new StrongroomError(
       'cli.usage',
-      `Cannot take that: this method wants ${names.map((field) => `${field}=...`).join(' ')}`,
+      `Invalid login fields: this method takes ${names.map((field) => `${field}=...`).join(' ')}`,
     );
   });
   return Object.fromEntries(entries);

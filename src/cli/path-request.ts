@@ -19,7 +19,7 @@ export async function sendPathRequest<Data = Payload>(
   request: PathRequest,
 ): Promise<http.Envelope<Data> | undefined> {
   const path = trimSlashes(request.path).replace(/^v1\//, '');
-  if (path === '') throw new StrongroomError('cli.usage', 'Cannot ask for an empty path');
+  if (path === '') throw new StrongroomError('cli.usage', 'Cannot request an empty path');
   const wrapTtlMs = options.number('wrapTtl');
   const wrapping = wrapTtlMs === undefined ? {} : { wrapTtlMs };
   const text = await io.request(resolveTarget(io, options), { ...wrapping, ...request, path });

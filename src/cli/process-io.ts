@@ -36,9 +36,9 @@ export function processIo(signal: AbortSignal): CliIo {
     askHiddenText: (question) => terminal.askHiddenText(question),
     ask: (question, more) => terminal.ask(question, more),
     connect: connectTo,
-    async request(target, asked) {
+    async request(target, request) {
       const { requestPath } = await import('./http-request.ts');
-      return await requestPath(target, asked, signal);
+      return await requestPath(target, request, signal);
     },
     signal,
     nowMs: () => Date.now(),
@@ -47,9 +47,9 @@ export function processIo(signal: AbortSignal): CliIo {
 
 /** Returns the user's home folder. If HOME is empty, as in some CI jobs, the system's list of users is read. */
 function homeFolder(): string | undefined {
-  for (const shown of [homedir, () => userInfo().homedir]) {
+  for (const source of [homedir, () => userInfo().homedir]) {
     try {
-      const folder = shown();
+      const folder = source();
       if (isAbsolute(folder)) return folder;
     } catch {
       // The user has no entry in the system's list of users, as in some containers.
@@ -100,10 +100,10 @@ async function connectTo(target: Target): Promise<ApiClient> {
 
 /** Prints once what a slow command waits for, to standard error. */
 function waitNotice(deadlineMs: number) {
-  let isSaid = false;
+  let isPrinted = false;
   return (because: StrongroomError, elapsedMs: number) => {
-    if (isSaid || elapsedMs < QUIET_MS) return;
-    isSaid = true;
+    if (isPrinted || elapsedMs < QUIET_MS) return;
+    isPrinted = true;
     const seconds = Math.round(deadlineMs / 1_000);
     process.stderr.write(`Still trying, for ${seconds} s at most: ${because.message}\n`);
   };

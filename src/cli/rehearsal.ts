@@ -14,15 +14,15 @@ export async function rehearse(
   io: CliIo,
   run: (io: CliIo) => Promise<unknown>,
 ): Promise<readonly RehearsedRequest[]> {
-  const asked: RehearsedRequest[] = [];
+  const requests: RehearsedRequest[] = [];
   const end = (operation: string, payload: Payload): never => {
-    asked.push({ operation, payload });
+    requests.push({ operation, payload });
     throw new Rehearsed();
   };
   const { anyMethods, withDefaults } = await import('../wire/index.ts');
   const call = async (operation: string, payload: Payload, { assumed }: CallOptions = {}) => {
     if (assumed === undefined) return end(operation, payload);
-    asked.push({ operation, payload });
+    requests.push({ operation, payload });
     const method = anyMethods.get(operation);
     return method === undefined ? assumed : withDefaults(method.response, assumed);
   };
@@ -56,5 +56,5 @@ export async function rehearse(
   } catch (error) {
     if (!(error instanceof Rehearsed)) throw error;
   }
-  return asked;
+  return requests;
 }

@@ -42,7 +42,7 @@ export async function runAgentCommand(
     return all.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
   }
   const log = agentLog(config.log, (line) => io.err(line));
-  // Without a handler, SIGHUP would end the process. Log files need no handler, because each line opens them again.
+  // SIGHUP needs a handler, or it would end the agent. Log files need no reopening, because each line opens them again.
   const onHangUp = () => log.info({}, 'Nothing is reloaded at SIGHUP: start the agent again');
   process.on('SIGHUP', onHangUp);
   io.out(greeting);

@@ -50,13 +50,13 @@ export async function findAudits(
   for (const member of members) {
     const node = member.name;
     try {
-      const records = await askMember(cli, member.apiAddress, request, limit);
+      const records = await searchMember(cli, member.apiAddress, request, limit);
       found.push(...records.map((record) => ({ node, ...record })));
     } catch (error) {
       const isSilent = error instanceof StrongroomError && error.traits.retry !== 'never';
       if (cli.io.signal.aborted || !isSilent) throw error;
       silent++;
-      cli.io.err(`Warning: node ${node} was not asked: ${error.message}\n`);
+      cli.io.err(`Warning: node ${node} was not searched: ${error.message}\n`);
     }
   }
   if (silent > 0 && silent === members.length) {
@@ -65,7 +65,7 @@ export async function findAudits(
   return found.sort((a, b) => b.timeMs - a.timeMs).slice(0, limit || undefined);
 }
 
-async function askMember(
+async function searchMember(
   cli: Cli,
   address: string,
   request: RequestOf<'audit.search'>,

@@ -2,22 +2,22 @@ import type { Payload } from '../lib/index.ts';
 import type { http } from '../wire/index.ts';
 import type { CliIo } from './io.ts';
 
-/** Attempts to type a second factor's code, so that a typo doesn't require the password again. */
+/** The number of tries for a second factor's code, so that a typo doesn't require the password again. */
 const TRIES_MAX = 3;
 
 /**
  * Completes a login that requires a second factor, with a code from the terminal.
- * @param shown the response to the login: a token, or the required factors.
+ * @param response the response to the login: a token, or the required factors.
  * @param validate sends a request to `sys/mfa/validate`.
- * @returns the final response, which is `shown` if no factor is required. Undefined without a terminal.
+ * @returns the final response, which is `response` if no factor is required. Undefined without a terminal.
  */
 export async function withSecondFactor(
   io: Pick<CliIo, 'askHidden' | 'err' | 'signal'>,
-  shown: http.Envelope,
+  response: http.Envelope,
   validate: (body: Payload) => Promise<http.Envelope>,
 ): Promise<http.Envelope | undefined> {
-  const waiting = waitingLogin(shown);
-  if (waiting === undefined) return shown;
+  const waiting = waitingLogin(response);
+  if (waiting === undefined) return response;
   for (let tries = 1; ; tries++) {
     const codes = await typedCodes(io, waiting.factors);
     if (codes === undefined) return undefined;
@@ -32,9 +32,9 @@ export async function withSecondFactor(
 
 /** Returns the required factors of a login with a correct password. Undefined if none are required. */
 export function waitingLogin(
-  shown: http.Envelope,
+  response: http.Envelope,
 ): { readonly id: string; readonly factors: readonly (readonly http.MfaMethod[])[] } | undefined {
-  const requirement = shown.auth?.mfa_requirement;
+  const requirement = response.auth?.mfa_requirement;
   if (requirement == null) return undefined;
   const { mfa_request_id: id, mfa_constraints: factors } = requirement;
   return { id, factors: Object.values(factors).map(({ any }) => any) };

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { StrongroomError } from '../lib/index.ts';
-import { type Needed, withCarriedRights } from './carried-rights.ts';
+import { type Needed, withImpliedRights } from './implied-rights.ts';
 import { atItsMount } from './input/mounts.ts';
 import type { CliIo } from './io.ts';
 import { Options } from './options.ts';
@@ -80,12 +80,12 @@ export async function showPolicy(
   // `--show-policy` changes nothing, so destructive commands need no `--yes`.
   command.setOptionValue('yes', true);
   const rehearsed = await rehearse(io, run);
-  const asked = await placed(io, command, rehearsed.flatMap(withCarriedRights));
+  const requests = await withMounts(io, command, rehearsed.flatMap(withImpliedRights));
   const policyRuleFor = await policyRules();
   // Before `seal.init` there are no tokens that could have a policy.
-  const isFirst = asked.some(({ operation }) => operation === 'seal.init');
+  const isFirst = requests.some(({ operation }) => operation === 'seal.init');
   const rules = new Map<string, Set<string>>();
-  for (const { operation, payload, only } of asked) {
+  for (const { operation, payload, only } of requests) {
     const rule = policyRuleFor(operation, payload) ?? (isFirst ? undefined : shownMore[operation]);
     if (rule === undefined) continue;
     // The final "/" of a list's rule is dropped after "*", which already covers all folders.
@@ -120,10 +120,10 @@ export async function policyWarningsOf(mounts: ReadonlyMap<string, string>) {
  * Splits the paths of requests into mount and path, like a node does. The cluster's list of mounts is read only if a
  * path can be split in several ways. If it cannot be read, a warning names the assumed mount.
  */
-async function placed(
+async function withMounts(
   io: CliIo,
   command: Command,
-  asked: readonly Needed[],
+  requests: readonly Needed[],
 ): Promise<readonly Needed[]> {
   const { namespace, ...target } = resolveTarget(io, new Options(command.optsWithGlobals()));
   if (namespace !== '') {
@@ -131,7 +131,7 @@ async function placed(
       `This is for a policy of the namespace ${namespace}; one of the root namespace has "${namespace}/" before each path\n`,
     );
   }
-  if (!asked.some(isAmbiguous)) return asked;
+  if (!requests.some(isAmbiguous)) return requests;
   let mounts: readonly string[];
   try {
     const deadlineMs = Math.min(target.deadlineMs, MOUNTS_MS);
@@ -140,13 +140,13 @@ async function placed(
     mounts = found.mounts.map(({ path }) => path);
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
-    const [first] = asked.filter(isAmbiguous);
+    const [first] = requests.filter(isAmbiguous);
     io.err(
       `Taken for the mount: ${safeForTerminal(String(first?.payload['mount']))}. What is mounted cannot be read (${error.code}); name another one with --mount\n`,
     );
-    return asked;
+    return requests;
   }
-  return asked.map((one) => {
+  return requests.map((one) => {
     if (!isAmbiguous(one)) return one;
     const payload = atItsMount(one.payload, mounts);
     if (payload !== undefined) return { ...one, payload };

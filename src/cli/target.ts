@@ -37,7 +37,7 @@ export function resolveTarget(io: CliIo, options: Options): Target {
   if (!insecure && parsed.some((one) => one.scheme === 'http')) {
     throw new StrongroomError(
       'cli.usage',
-      `Cannot use ${written}: it is without TLS, which must be asked for with --insecure-plaintext`,
+      `Cannot use ${written}: an address without TLS needs --insecure-plaintext`,
     );
   }
   return {

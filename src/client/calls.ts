@@ -108,7 +108,7 @@ export class Calls {
     }
     const encoded = encodeMessage(method.request, request);
     requireWholeNumbers(method.request, request, encoded);
-    const ask = () =>
+    const send = () =>
       this.#retrying({
         call: { ...this.#wireCall(operation, encoded, options), wrapTtlMs },
         repeat: method.repeat,
@@ -118,12 +118,12 @@ export class Calls {
         tried: new Set(),
         hopeless: new Set(),
       });
-    const bytes = await ask().catch((error: unknown) => {
+    const bytes = await send().catch((error: unknown) => {
       // The caller named no revision, and the newest one that this client has seen is gone, because the cluster was
       // restored from a snapshot. Without a lower revision every read would be refused until the client restarts.
       if (level !== 'eventual' || !hasCode(error, 'replication.unknown-revision')) throw error;
       this.#seen = Math.min(this.#seen, Number(error.details['revision'] ?? 0));
-      return ask();
+      return send();
     });
     if (wrapTtlMs > 0)
       return {
@@ -217,7 +217,7 @@ export class Calls {
     const attemptsMax = options.attemptsMax ?? clientBounds.attemptsMax;
     let last: StrongroomError | undefined;
     /** The last failure other than a timeout, which is reported if the call runs out of time. */
-    let shown: StrongroomError | undefined;
+    let lastFailure: StrongroomError | undefined;
     /** The last failure that a node reported itself, and the number of that attempt. */
     let answered: { readonly error: StrongroomError; readonly at: number } | undefined;
     const sinceMs = clock.monotonicMs();
@@ -236,24 +236,24 @@ export class Calls {
       if (options.signal?.aborted === true) throw abortFailure(options.signal);
       const leftMs = attempts.deadlineMs - clock.monotonicMs();
       if (leftMs <= (last !== undefined && last === answered?.error ? leastMs : 0)) break;
-      const askedMs = clock.monotonicMs();
-      if (askedMs > knownUntilMs) throw tooLateToRepeat(call.operation, last);
+      const startedMs = clock.monotonicMs();
+      if (startedMs > knownUntilMs) throw tooLateToRepeat(call.operation, last);
       const node = this.#nextNode(attempts);
       try {
-        const ageMs = sentFirstMs === undefined ? 0 : Math.ceil(askedMs - sentFirstMs);
-        const response = await this.#askOnce(node, attempts, leftMs, ageMs);
+        const ageMs = sentFirstMs === undefined ? 0 : Math.ceil(startedMs - sentFirstMs);
+        const response = await this.#attempt(node, attempts, leftMs, ageMs);
         this.nodes.worked(node);
         if (!attempts.isStaleFine) this.#seekLeader();
         return response;
       } catch (error) {
         if (!(error instanceof StrongroomError) || !mayRetry(error, attempts)) throw error;
         if (mayBeMade(error) && attempts.repeat !== 'always') {
-          sentFirstMs ??= askedMs;
+          sentFirstMs ??= startedMs;
           knownUntilMs = sentFirstMs + clientBounds.repeatMs;
         }
         const isLate = error.code === 'request.deadline-exceeded';
-        last = isLate ? lateFailure(call.operation, shown) : error;
-        if (!isLate) shown = error;
+        last = isLate ? lateFailure(call.operation, lastFailure) : error;
+        if (!isLate) lastFailure = error;
         if (!isLate && error.code !== 'client.unreachable') answered = { error, at: count };
         const nodes = this.nodes.inOrder(attempts.isStaleFine).length;
         // A node that has just reported a problem of the cluster explains more than one that is down.
@@ -262,7 +262,7 @@ export class Calls {
         }
         if (count + 1 === attemptsMax) break;
         if (this.#isHopeless(node, error, attempts)) throw error;
-        this.settings.onWaiting(shown ?? error, clock.monotonicMs() - sinceMs);
+        this.settings.onWaiting(lastFailure ?? error, clock.monotonicMs() - sinceMs);
         if (!(await this.#beforeNext(node, error, attempts, count))) break;
       }
     }
@@ -294,7 +294,7 @@ export class Calls {
     return next;
   }
 
-  async #askOnce(
+  async #attempt(
     node: Node,
     attempts: Attempts,
     leftMs: number,
@@ -339,8 +339,8 @@ export class Calls {
     // recover.
     const hasOthers = this.nodes.inOrder(isStaleFine).some((one) => !tried.has(one.target));
     if (isNodeAtFault(error) && hasOthers && options.address === undefined) return true;
-    const askedMs = Number(error.details['retryAfterMs'] ?? 0);
-    const waitMs = askedMs + spreadBackoffMs(clientBounds.backoff, count + 1, random);
+    const retryAfterMs = Number(error.details['retryAfterMs'] ?? 0);
+    const waitMs = retryAfterMs + spreadBackoffMs(clientBounds.backoff, count + 1, random);
     if (clock.monotonicMs() + waitMs >= deadlineMs) return false;
     await sleep(clock, waitMs, options.signal);
     if (options.signal?.aborted === true) throw abortFailure(options.signal);

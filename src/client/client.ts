@@ -105,7 +105,7 @@ class Cli implements StrongroomClient {
       options.addresses,
       settingsFrom(options, () => this.#login?.token ?? token),
     );
-    const call: Calls['call'] = (...asked) => this.#caller.call(...asked);
+    const call: Calls['call'] = (...args) => this.#caller.call(...args);
     this.#login = login && new OwnLogin(login, { call, clock, random });
   }
 

@@ -10,7 +10,7 @@ export class Nodes {
   readonly #settings: ClientSettings;
   readonly #nodes = new Map<string, Node>();
   /** The configured nodes. They are never removed, because the client finds the others through them. */
-  readonly #given: ReadonlySet<string>;
+  readonly #configured: ReadonlySet<string>;
   /**
    * Whether members may be contacted in plain text. Only if all configured addresses are, because a node's response
    * must not turn TLS off.
@@ -23,7 +23,7 @@ export class Nodes {
   /** @throws StrongroomError `request.invalid` */
   constructor(addresses: readonly string[], settings: ClientSettings) {
     this.#settings = settings;
-    this.#given = new Set(addresses.map((address) => this.at(address).target));
+    this.#configured = new Set(addresses.map((address) => this.at(address).target));
     this.#learnsPlaintext = addresses.every((address) => isPlaintext(address, settings));
   }
 
@@ -94,7 +94,7 @@ export class Nodes {
     if (leader !== undefined && this.#mayLearn(leader.apiAddress)) this.#prefer(leader.apiAddress);
     for (const [target, node] of this.#nodes) {
       // A node with running calls is not removed yet, because it may be a member under another name.
-      if (current.has(target) || this.#given.has(target) || node.isBusy) continue;
+      if (current.has(target) || this.#configured.has(target) || node.isBusy) continue;
       node.close();
       this.#nodes.delete(target);
     }

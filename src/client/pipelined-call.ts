@@ -108,7 +108,7 @@ export class PipelinedCall {
   /** Whether the node has accepted the stream. */
   #isTaken = false;
   /** How many frames were received. */
-  #heard = 0;
+  #framesReceived = 0;
   #silence: Timer | undefined;
   /** Whether the node accepts the field for a request's age. An older version would end the stream because of it. */
   #takesAge: boolean;
@@ -268,7 +268,7 @@ export class PipelinedCall {
   }
 
   #onAnswers(bytes: Buffer): void {
-    this.#heard++;
+    this.#framesReceived++;
     let answers: ReturnType<PipelineProtocol['decode']>;
     try {
       answers = this.#protocol.decode(bytes);
@@ -308,10 +308,10 @@ export class PipelinedCall {
   #expectSign(): void {
     const { onSilent } = this.#options;
     if (onSilent === undefined || this.#silence !== undefined || this.#ended) return;
-    const heard = this.#heard;
+    const framesReceived = this.#framesReceived;
     const look = () => {
       this.#silence = undefined;
-      if (this.#ended || this.#heard !== heard) return;
+      if (this.#ended || this.#framesReceived !== framesReceived) return;
       this.#end(this.#lost(true));
       this.#stream.cancel();
       onSilent();
@@ -348,10 +348,10 @@ export class PipelinedCall {
       [true, sent],
       [false, unsent],
     ] as const) {
-      const shown = this.#errorForCaller(failure, wasSent);
+      const error = this.#errorForCaller(failure, wasSent);
       for (const pending of calls) {
         settle(pending);
-        pending.reject(shown);
+        pending.reject(error);
       }
     }
     this.#options.onEnd?.(failure);

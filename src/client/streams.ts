@@ -65,14 +65,14 @@ export async function* watch(
   const begun = new Set<string>();
   let failures = 0;
   let isInterrupted = false;
-  let hasHeard = false;
+  let hasReceived = false;
   const isOver = () => options.signal?.aborted === true;
   while (!isOver()) {
     try {
       for await (const batch of watchOnce(caller, { ...request, afterRevision }, options)) {
         if (isInterrupted) options.onResumed?.();
         isInterrupted = false;
-        hasHeard = true;
+        hasReceived = true;
         failures = 0;
         const events = batch.events.filter((event) => !begun.has(nameOf(event)));
         if (batch.revision > afterRevision) begun.clear();
@@ -85,7 +85,7 @@ export async function* watch(
       if (isOver()) return;
       caller.closing.throwIfAborted();
       if (!(error instanceof StrongroomError) || error.traits.retry === 'never') throw error;
-      if (!hasHeard && clock.monotonicMs() >= untilMs) throw error;
+      if (!hasReceived && clock.monotonicMs() >= untilMs) throw error;
       if (!isInterrupted) options.onInterrupted?.(error);
       isInterrupted = true;
     }
@@ -103,10 +103,10 @@ async function* watchOnce(
   request: WatchRequest,
   options: CallOptions,
 ): AsyncGenerator<WatchBatch> {
-  const { path, request: asked, response } = methods['watch.watch'];
+  const { path, request: requestType, response } = methods['watch.watch'];
   const { node, channel } = await reachableNode(caller, options, true);
-  const message = encodeMessage(asked, request);
-  requireWholeNumbers(asked, request, message);
+  const message = encodeMessage(requestType, request);
+  requireWholeNumbers(requestType, request, message);
   try {
     for await (const bytes of serverStream(channel, path, message, caller, options))
       yield decodeMessage(response, bytes);
@@ -165,11 +165,11 @@ export async function restoreSnapshot(
   const { call, answer, answered } = openUpload(channel, path, metadataOf(caller, options));
   const stopListening = cancelWith(caller, options, call);
   try {
-    let asked: RestoreOptions = options;
+    let restore: RestoreOptions = options;
     for await (const data of chunks) {
       if (answered.aborted) break;
-      const { foreign = false, shares = [], reviveTokens = false } = asked;
-      asked = {};
+      const { foreign = false, shares = [], reviveTokens = false } = restore;
+      restore = {};
       const chunk = { data, foreign, shares: [...shares], reviveTokens };
       if (!call.write(asBuffer(encodeMessage(request, chunk))))
         await once(call, 'drain', { signal: answered }).catch(() => {});

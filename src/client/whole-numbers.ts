@@ -15,10 +15,10 @@ export function requireWholeNumbers<Shape>(
   request: unknown,
   encoded: Uint8Array,
 ): void {
-  const given = [...numbersIn(request)];
-  const unfit = given.find((number) => !Number.isSafeInteger(number) || number < 0);
+  const original = [...numbersIn(request)];
+  const unfit = original.find((number) => !Number.isSafeInteger(number) || number < 0);
   if (unfit !== undefined) throw refused(unfit);
-  const large = given.filter((number) => number > UINT32_MAX);
+  const large = original.filter((number) => number > UINT32_MAX);
   if (large.length === 0) return;
   const stored = new Set(numbersIn(decodeMessage(type, encoded)));
   const lost = large.find((number) => !stored.has(number));

@@ -54,7 +54,7 @@ export class Findings {
     return tally;
   }
 
-  tell(remark: Remark): void {
+  remark(remark: Remark): void {
     if (remark.isFault === true) this.#faults++;
     if (this.remarks.length < REMARKS_MAX) this.remarks.push(remark);
     else this.untold++;

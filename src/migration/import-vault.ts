@@ -94,7 +94,7 @@ export async function importVault(options: ImportOptions): Promise<ImportOutcome
   const run = { options, findings, notes, digests: new Digests(), proofs, clock };
   await importNamespace(run, source, '');
   const { tallies, untold, faults } = findings;
-  // Remarks that are only advice are left out here, because the plan has already printed them.
+  // A verification reports only faults, because the plan has already printed the advice.
   const remarks = findings.remarks.filter(
     ({ isFault }) => isFault === true || options.step !== 'verify',
   );
@@ -154,9 +154,9 @@ async function importNamespace(run: Run, top: SourceVault, below: string): Promi
   let next = await sets.next();
   for (; next.done !== true; next = await sets.next()) await work(next.value);
   for (const { at, isVersioned } of next.value) {
-    const place = { mount: at, isVersioned };
-    if (step === 'verify') proofs.push(await verifySecrets(move, place, digests));
-    else await copySecrets(move, place);
+    const engine = { mount: at, isVersioned };
+    if (step === 'verify') proofs.push(await verifySecrets(move, engine, digests));
+    else await copySecrets(move, engine);
   }
   const inside: string[] = [];
   for await (const { name } of move.source.namesIfAny('sys/namespaces'))
@@ -164,7 +164,7 @@ async function importNamespace(run: Run, top: SourceVault, below: string): Promi
   if (inside.length === 0) return;
   await work({
     name: 'sys/namespaces/*',
-    things: () => inside.map((name) => namespaceItem(move, name)),
+    items: () => inside.map((name) => namespaceItem(move, name)),
   });
   for (const name of inside) await importNamespace(run, top, joined(below, name));
 }
@@ -174,8 +174,8 @@ function namespaceItem(
   name: string,
 ): SettingsItem {
   const path = `sys/namespaces/${name}`;
-  const shaped = (shown: Payload | undefined) =>
-    shown && { custom_metadata: shown['custom_metadata'] };
+  const shaped = (data: Payload | undefined) =>
+    data && { custom_metadata: data['custom_metadata'] };
   return {
     path,
     there: async () => shaped(await source.read(path)),

@@ -23,6 +23,6 @@ export interface Move {
 }
 
 /** Returns the path with its namespace, for people. */
-export function placeOf({ source }: Move, path: string): string {
+export function fullPath({ source }: Move, path: string): string {
   return source.namespace === '' ? path : `${source.namespace}/${path}`;
 }

@@ -51,8 +51,8 @@ export class SourceVault {
   }
 
   /** Sends a GET request. @returns the response, even if it is a refusal. */
-  async ask(path: string, query: Query = {}): Promise<VaultAnswer> {
-    const answer = await this.#ask(path, query, this.namespace);
+  async get(path: string, query: Query = {}): Promise<VaultAnswer> {
+    const answer = await this.#send(path, query, this.namespace);
     // An expired token ends the import here. Otherwise all remaining requests would be refused one by one.
     if (answer.status === 403) await this.requireToken();
     return answer;
@@ -60,19 +60,19 @@ export class SourceVault {
 
   /** @throws StrongroomError `auth.bad-token` */
   async requireToken(): Promise<void> {
-    const { status } = await this.#ask('auth/token/lookup-self', {}, this.#home);
+    const { status } = await this.#send('auth/token/lookup-self', {}, this.#home);
     if (status === 200) return;
     throw new StrongroomError(
       'auth.bad-token',
-      'The token for the old vault is unknown there, or has ended: make a new one, and run this again to go on',
+      'The token for the old vault is unknown there, or has ended: make a new one, and run this again to continue',
     );
   }
 
   async clusterId(): Promise<string | undefined> {
-    return bodyOf<http.SealStatus>(await this.#ask('sys/seal-status', {}, '')).cluster_id;
+    return bodyOf<http.SealStatus>(await this.#send('sys/seal-status', {}, '')).cluster_id;
   }
 
-  async #ask(path: string, query: Query, namespace: string): Promise<VaultAnswer> {
+  async #send(path: string, query: Query, namespace: string): Promise<VaultAnswer> {
     const { window, limit } = this.#pace;
     await limit.turn(this.#signal);
     return await window.run(async () => {
@@ -83,7 +83,7 @@ export class SourceVault {
 
   /** Reads the data at a path. @returns undefined if there is none. @throws StrongroomError the server's refusal. */
   async read<Data = Payload>(path: string, query?: Query): Promise<Data | undefined> {
-    const answer = await this.ask(path, query);
+    const answer = await this.get(path, query);
     if (answer.status === 404) return undefined;
     return dataOf(requireAnswer(answer, `Cannot read ${path}`));
   }
@@ -111,7 +111,7 @@ export class SourceVault {
     for (;;) {
       // The list is requested with a query parameter, because some proxies do not support the method LIST.
       const page = { list: 'true', limit: String(limit), ...(after === '' ? {} : { after }) };
-      const answer = await this.ask(path, page);
+      const answer = await this.get(path, page);
       if (answer.status === 404) {
         if (isEmptyList(answer)) return;
         throw new StrongroomError('request.unknown-operation', `Cannot list ${path}: ${NO_LIST}`);

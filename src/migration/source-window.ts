@@ -34,13 +34,13 @@ export class SourceWindow {
     return this.#size;
   }
 
-  async run<T>(ask: () => Promise<T>): Promise<T> {
+  async run<T>(send: () => Promise<T>): Promise<T> {
     if (this.#open >= this.#size) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#open++;
     const isAlone = this.#open === 1;
     const beganMs = this.#clock.monotonicMs();
     try {
-      return await ask();
+      return await send();
     } finally {
       this.note(this.#clock.monotonicMs() - beganMs, isAlone);
       this.#open--;

@@ -16,22 +16,22 @@ export class TargetVault {
   }
 
   async clusterId(): Promise<string | undefined> {
-    return bodyOf<http.SealStatus>(await this.#ask('GET', 'sys/seal-status')).cluster_id;
+    return bodyOf<http.SealStatus>(await this.#send('GET', 'sys/seal-status')).cluster_id;
   }
 
   /** Reads the data at a path. @returns undefined if there is none. */
   async read<Data = Payload>(path: string): Promise<Data | undefined> {
-    const answer = await this.#ask('GET', path);
+    const answer = await this.#send('GET', path);
     if (answer.status === 404) return undefined;
     return dataOf(requireAnswer(answer, `Cannot read ${path} here`));
   }
 
   async write(path: string, body: Payload): Promise<Payload> {
-    const answer = requireAnswer(await this.#ask('POST', path, body), `Cannot write ${path}`);
+    const answer = requireAnswer(await this.#send('POST', path, body), `Cannot write ${path}`);
     return dataOf(answer) ?? {};
   }
 
-  #ask(method: 'GET' | 'POST', path: string, body?: Payload) {
+  #send(method: 'GET' | 'POST', path: string, body?: Payload) {
     return this.#http.ask({
       method,
       path,

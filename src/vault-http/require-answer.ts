@@ -13,9 +13,9 @@ export function requireAnswer(answer: VaultAnswer, what: string): VaultAnswer {
   const { status, headers, body, bytes } = answer;
   if (status < 400) return answer;
   const { errors } = (body ?? {}) as { readonly errors?: unknown };
-  const shown = Array.isArray(errors) ? errors.map((one) => inOneLine(String(one))) : [];
+  const messages = Array.isArray(errors) ? errors.map((one) => inOneLine(String(one))) : [];
   const why =
-    shown.join('; ') || lineIn(bytes) || (status === 404 ? 'nothing is there' : 'no reason');
+    messages.join('; ') || lineIn(bytes) || (status === 404 ? 'nothing is there' : 'no reason');
   const code = headers['x-strongroom-error'];
   throw reportedError({
     code: typeof code === 'string' ? code : status < 500 ? 'request.invalid' : 'node.internal',

@@ -70,7 +70,7 @@ export interface VaultQuestion {
 export interface VaultAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  /** The unchanged body. */
+  /** The response's body, exactly as it was received. */
   readonly bytes: Buffer;
   /** The parsed JSON body, see `parseExactly`. Undefined if the body is missing or not JSON. */
   readonly body: unknown;
@@ -84,7 +84,7 @@ const PAUSE: Backoff = { minMs: 1_000, maxMs: 15_000 };
 /** Connects to servers with Vault's HTTP API: our own nodes, or other programs. */
 export class VaultHttp implements Disposable {
   readonly #options: VaultHttpOptions;
-  readonly #places: readonly URL[];
+  readonly #servers: readonly URL[];
   readonly #plain: PlainAgent;
   readonly #secure: SecureAgent;
   readonly #clock: Clock;
@@ -93,8 +93,8 @@ export class VaultHttp implements Disposable {
   /** @throws StrongroomError `request.invalid` for an invalid address. */
   constructor(options: VaultHttpOptions) {
     this.#options = options;
-    this.#places = options.addresses.map(placeOf);
-    if (this.#places.length === 0) throw invalidRequest('Name at least one address');
+    this.#servers = options.addresses.map(parseAddress);
+    if (this.#servers.length === 0) throw invalidRequest('Name at least one address');
     const sockets = { keepAlive: true, maxSockets: options.socketsMax ?? SOCKETS_MAX };
     const { ca, certificate, privateKey, serverName } = options;
     this.#plain = new PlainAgent(sockets);
@@ -116,19 +116,19 @@ export class VaultHttp implements Disposable {
    * @throws StrongroomError `client.unreachable` if the request certainly did nothing, or else
    * `request.deadline-exceeded`
    */
-  async ask(question: VaultQuestion): Promise<VaultAnswer> {
-    const retriesMax = question.retriesMax ?? this.#options.retriesMax ?? 0;
+  async ask(request: VaultQuestion): Promise<VaultAnswer> {
+    const retriesMax = request.retriesMax ?? this.#options.retriesMax ?? 0;
     for (let failures = 1; ; failures++) {
       const isLast = failures > retriesMax;
       try {
-        const answer = await this.#askAny(question);
+        const answer = await this.#sendToAny(request);
         if (isLast || !isPassing(answer.status)) return answer;
       } catch (error) {
-        question.signal?.throwIfAborted();
-        if (isLast || !mayAskAgain(question, error)) throw error;
+        request.signal?.throwIfAborted();
+        if (isLast || !mayRetry(request, error)) throw error;
       }
-      await sleep(this.#clock, spreadBackoffMs(PAUSE, failures, this.#random), question.signal);
-      question.signal?.throwIfAborted();
+      await sleep(this.#clock, spreadBackoffMs(PAUSE, failures, this.#random), request.signal);
+      request.signal?.throwIfAborted();
     }
   }
 
@@ -138,35 +138,35 @@ export class VaultHttp implements Disposable {
     this.#secure.destroy();
   }
 
-  async #askAny(question: VaultQuestion): Promise<VaultAnswer> {
+  async #sendToAny(request: VaultQuestion): Promise<VaultAnswer> {
     let failure: unknown;
-    for (const place of this.#places) {
+    for (const server of this.#servers) {
       try {
-        return await this.#askAt(place, question);
+        return await this.#sendTo(server, request);
       } catch (error) {
-        question.signal?.throwIfAborted();
-        if (!mayAskAgain(question, error)) throw error;
+        request.signal?.throwIfAborted();
+        if (!mayRetry(request, error)) throw error;
         failure = error;
       }
     }
     throw failure;
   }
 
-  #askAt(place: URL, question: VaultQuestion): Promise<VaultAnswer> {
-    const { method, answerBytesMax = ANSWER_BYTES_MAX } = question;
-    const isSocket = place.protocol === 'unix:';
-    const isSecure = place.protocol === 'https:';
-    const url = urlOf(isSocket ? new URL('http://localhost') : place, question);
-    const body = bodyOf(question.body);
-    const { signal } = question;
-    const timeoutMs = question.timeoutMs ?? this.#options.timeoutMs ?? TIMEOUT_MS;
+  #sendTo(server: URL, request: VaultQuestion): Promise<VaultAnswer> {
+    const { method, answerBytesMax = ANSWER_BYTES_MAX } = request;
+    const isSocket = server.protocol === 'unix:';
+    const isSecure = server.protocol === 'https:';
+    const url = urlOf(isSocket ? new URL('http://localhost') : server, request);
+    const body = bodyOf(request.body);
+    const { signal } = request;
+    const timeoutMs = request.timeoutMs ?? this.#options.timeoutMs ?? TIMEOUT_MS;
     const options: RequestOptions = {
       method,
       agent: isSecure ? this.#secure : this.#plain,
-      headers: { ...this.#headersOf(question, body), ...question.headers },
-      ...(isSocket ? { socketPath: decodeURIComponent(place.pathname) } : {}),
+      headers: { ...this.#headersOf(request, body), ...request.headers },
+      ...(isSocket ? { socketPath: decodeURIComponent(server.pathname) } : {}),
     };
-    const name = isSocket ? place.href : place.host;
+    const name = isSocket ? server.href : server.host;
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       let isSent = false;
@@ -193,13 +193,13 @@ export class VaultHttp implements Disposable {
         else socket.once(isSecure ? 'secureConnect' : 'connect', connected);
       });
       sent.on('error', (error) =>
-        reject(isSent ? lost(name, error, place.protocol === 'http:') : unreachable(name, error)),
+        reject(isSent ? lost(name, error, server.protocol === 'http:') : unreachable(name, error)),
       );
       // The timeout doesn't use `AbortSignal.any`, because a combined signal costs more than the request and stays in
       // memory as long as its sources.
-      const giveUp = (why: string) => sent.destroy(new Error(why));
-      const timer = setTimeout(() => giveUp(`no answer within ${timeoutMs} ms`), timeoutMs);
-      const cancel = () => giveUp('nobody waits for it any more');
+      const abort = (why: string) => sent.destroy(new Error(why));
+      const timer = setTimeout(() => abort(`no answer within ${timeoutMs} ms`), timeoutMs);
+      const cancel = () => abort('nobody waits for it any more');
       if (signal !== undefined) {
         // The signal's limit of listeners is lifted, because a whole program with many parallel requests may share it.
         setMaxListeners(0, signal);
@@ -213,11 +213,11 @@ export class VaultHttp implements Disposable {
     });
   }
 
-  #headersOf(question: VaultQuestion, body: Uint8Array | undefined): OutgoingHttpHeaders {
-    const token = question.token ?? this.#options.token ?? '';
-    const namespace = question.namespace ?? this.#options.namespace ?? '';
-    const consumer = question.consumer ?? this.#options.consumer ?? '';
-    const type = question.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  #headersOf(request: VaultQuestion, body: Uint8Array | undefined): OutgoingHttpHeaders {
+    const token = request.token ?? this.#options.token ?? '';
+    const namespace = request.namespace ?? this.#options.namespace ?? '';
+    const consumer = request.consumer ?? this.#options.consumer ?? '';
+    const type = request.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     return {
       'x-vault-request': 'true',
       ...(token === '' ? {} : { 'x-vault-token': token }),
@@ -229,7 +229,7 @@ export class VaultHttp implements Disposable {
   }
 }
 
-function placeOf(address: string): URL {
+function parseAddress(address: string): URL {
   const isKnown = /^(?:https?|unix):\/\//i.test(address) && URL.canParse(address);
   if (isKnown) return new URL(address);
   throw invalidRequest(
@@ -237,8 +237,8 @@ function placeOf(address: string): URL {
   );
 }
 
-function urlOf(place: URL, { path, query = {} }: VaultQuestion): URL {
-  const url = new URL(place);
+function urlOf(server: URL, { path, query = {} }: VaultQuestion): URL {
+  const url = new URL(server);
   url.pathname += `${url.pathname.endsWith('/') ? '' : '/'}v1/${path.split('/').map(encodeURIComponent).join('/')}`;
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
   return url;
@@ -264,23 +264,23 @@ function isPassing(status: number): boolean {
 }
 
 /** Whether a failed request may be repeated. A read always may, and a write only if it certainly did nothing. */
-function mayAskAgain({ method }: VaultQuestion, error: unknown): boolean {
+function mayRetry({ method }: VaultQuestion, error: unknown): boolean {
   if (hasCode(error, 'client.unreachable')) return true;
   const isRead = method === 'GET' || method === 'LIST' || method === 'SCAN' || method === 'HEAD';
   return isRead && hasCode(error, 'request.deadline-exceeded');
 }
 
-function unreachable(place: string, cause: Error): StrongroomError {
+function unreachable(server: string, cause: Error): StrongroomError {
   const code = 'code' in cause ? String(cause.code) : '';
   const why = connectFailureIn(`${code} ${cause.message}`)?.why ?? cause.message.trim();
-  return new StrongroomError('client.unreachable', `Cannot reach ${place}: ${why}`, { cause });
+  return new StrongroomError('client.unreachable', `Cannot reach ${server}: ${why}`, { cause });
 }
 
 /** The error for a request that may have been carried out. Only the caller can decide whether to retry. */
-function lost(place: string, cause: Error, isPlaintext = false): StrongroomError {
+function lost(server: string, cause: Error, isPlaintext = false): StrongroomError {
   return new StrongroomError(
     'request.deadline-exceeded',
-    `${place} did not answer, and may have done what was asked: ${whyLost(cause, isPlaintext)}`,
+    `${server} did not answer, and may have carried out the request: ${whyLost(cause, isPlaintext)}`,
     { cause },
   );
 }

@@ -90,7 +90,7 @@ class CountingReader extends StrictReader {
   }
 }
 
-/** The same bytes as a `Buffer`, which gRPC and protobufjs need on Node. */
+/** Wraps bytes in a `Buffer` without copying them, because gRPC and protobufjs need one on Node. */
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes)
     ? bytes

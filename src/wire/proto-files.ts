@@ -13,7 +13,7 @@ export interface ProtoFile {
   readonly symbols: readonly string[];
 }
 
-/** The declarations that a message of google/protobuf/descriptor.proto may contain, by field number. */
+/** The nested declarations of a message of descriptor.proto, such as a service's methods, by their field number. */
 type Declarations = ReadonlyMap<number, Declarations>;
 
 const enumOrMethod: Declarations = new Map();

@@ -95,7 +95,7 @@ async function placesByRequest(): Promise<readonly (readonly Place[])[]> {
     () => 0,
   );
   const found = new Map<unknown, Place[]>();
-  for (const route of routes.filter(({ isStray }) => isStray !== true)) {
+  for (const route of routes.filter(({ isHint }) => isHint !== true)) {
     const { operation: face } = await sketch(route, operations);
     const operation = operations.get(face?.name ?? '');
     if (operation?.access !== 'token' || operation.capability === 'none') continue;
@@ -183,7 +183,7 @@ describe.each(RESTRICTIONS)('a %s at one path of a request', (kind, rule, step) 
           if (kind !== 'deny' || !isDecided || BODY_DECIDES.test(called.path)) continue;
           const paths = [called.path];
           const answer = await both.vault.call('token.capabilities', { token, paths });
-          const [{ capabilities }] = answer['paths'] as [{ capabilities: readonly string[] }];
+          const capabilities = answer.paths[0]?.capabilities ?? [];
           const { capability: needed } = called.operation;
           if (capabilities.includes(needed === 'create-or-update' ? 'update' : needed))
             open.push(`${restricted.path} in the capabilities of ${called.path}`);

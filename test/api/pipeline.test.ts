@@ -320,7 +320,7 @@ test('reads that come together begin only as far as there is room for their answ
 });
 
 test('an idle pipeline of a stranger ends, one with a token that is honoured stays', async () => {
-  await using api = await ApiFixture.start({ strangerIdleMsMax: 100 });
+  await using api = await ApiFixture.start({ anonymousIdleMsMax: 100 });
   const known = new RawPipeline(api);
   const stranger = new RawPipeline(api, { 'x-strongroom-token': 'made up' });
   known.send({ calls: [{ ...putCall(1), token: 'known-1' }] });

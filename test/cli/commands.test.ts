@@ -711,7 +711,7 @@ describe('what hands know from vault', () => {
     expect(enabled.out).toBe('Enabled approle at ci/\n');
     const unsure = await run(['auth', 'disable', 'ci/'], answers);
     expect([unsure.status, unsure.calls]).toEqual([1, []]);
-    expect(unsure.err).toContain('every token that it gave ends');
+    expect(unsure.err).toContain('every token that it issued is revoked');
     const disabled = await run(['auth', 'disable', 'ci/', '--yes'], answers);
     expect(disabled.calls).toEqual([['namespace.disableAuth', { path: 'ci' }]]);
     const gone = new StrongroomError('mount.not-found', 'Nothing is mounted there');

@@ -5,7 +5,7 @@ const env = { STRONGROOM_TOKEN: 'here', VAULT_ADDR: 'http://127.0.0.1:1', VAULT_
 
 it.each([
   [['--plan', '--verify'], env, /one of --plan and --verify/],
-  [['--rate', '0'], env, /count from 1/],
+  [['--rate', '0'], env, /at least 1/],
   [[], {}, /VAULT_ADDR/],
   [['--from', 'old.example', '--plan'], env, /https:\/\/HOST:PORT/],
   [['--from-token', 'hvs.typed-here'], env, /as an argument/],

@@ -80,7 +80,7 @@ it('takes a typed answer line by line, and one line again after a slip', async (
   ];
   const { attendee } = await table().seat(role, 1);
   expect(await attendee.sign(matter)).toMatchObject({ key: bob.locked.key, elsewhere: true });
-  expect(shown).toContain('Line 2 has a slip');
+  expect(shown).toContain('Line 2 has a typo');
   expect(existsSync(join(folder, QUESTION_FILE))).toBe(false);
 });
 

@@ -169,7 +169,7 @@ describe('a configuration that was written for Vault', () => {
       `${INMEM}listener "tcp" { tls_disable = true x_forwarded_for_client_cert_header = "a" }`,
       /no proxy is believed about certificates/,
     ],
-    [`${LISTENER}${INMEM}user_lockout "all" { lockout_threshold = 3 }`, /said for each mount/],
+    [`${LISTENER}${INMEM}user_lockout "all" { lockout_threshold = 3 }`, /set for each mount/],
     [`${INMEM}listener "tcp" { tls_cert_file = "a" }`, /one of them is missing/],
     [`${INMEM}listener "tcp" { tls_disable = "maybe" }`, /tls_disable of listener "tcp" must be/],
     [`${LISTENER}`, /needs one "storage"/],

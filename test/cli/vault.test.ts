@@ -164,16 +164,16 @@ describe('scripts that call vault', () => {
     ['kv put secret/app x', 'Failed to parse K=V data'],
     ['status now', 'Too many arguments (expected 0, got 1)'],
     ['token lookup -accessor', 'Not enough arguments (expected 1, got 0)'],
-    ['token revoke -mode=all x', 'Cannot take "all" for -mode: write orphan, path'],
+    ['token revoke -mode=all x', 'Cannot use "all" for -mode: write orphan, path'],
     ['token revoke -self -mode=orphan', 'Cannot use -self with -mode'],
     ['token revoke -accessor -mode=path x', 'Cannot use -accessor with -mode'],
     ['token revoke -self x', 'Too many arguments (expected 0, got 1)'],
     ['lease revoke -force x', 'requires also specifying -prefix'],
     ['token create -policies=default', 'has no flag -policies'],
     ['kv put -ca=0 secret/app a=b', 'has no flag -ca. Did you mean -cas?'],
-    ['kv put -cas=none secret/app a=b', 'Cannot take "none" for -cas: write a whole number'],
+    ['kv put -cas=none secret/app a=b', 'Cannot use "none" for -cas: write a whole number'],
     ['kv get -field', 'The flag -field needs a value'],
-    ['operator generate-root -otp=x y', 'The flag -otp says nothing without -init or -decode'],
+    ['operator generate-root -otp=x y', 'The flag -otp has no effect without -init or -decode'],
   ])('hear of "%s" before a server is asked', async (line, shown) => {
     const { status, err } = await vault(line, { VAULT_ADDR: 'http://127.0.0.1:1' });
     expect([status, err]).toEqual([1, expect.stringContaining(shown)]);

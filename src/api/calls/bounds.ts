@@ -1,8 +1,8 @@
 /** All limits of the API. A request that exceeds one is refused and changes nothing. */
 export interface ApiBounds {
-  /** Size of one gRPC message, in either direction. */
+  /** Maximum size of one gRPC message, in either direction. */
   readonly messageBytesMax: number;
-  /** Size of all incomplete messages together. */
+  /** Maximum size of all incomplete request messages together. */
   readonly unfinishedBytesMax: number;
   /** Time limit of calls that set none, and the longest that a call may set. */
   readonly callMsDefault: number;
@@ -24,8 +24,8 @@ export interface ApiBounds {
   /** One address's share of the node's calls in flight, rate, open streams and unread answers. */
   readonly addressSharePercent: number;
   /** Idle time after which an open stream without a valid token ends. */
-  readonly strangerIdleMsMax: number;
-  /** Size of answers that wait for their callers to read them. */
+  readonly anonymousIdleMsMax: number;
+  /** Maximum size of the responses that wait for their callers to read them. */
   readonly unreadBytesMax: number;
   readonly connectionUnreadBytesMax: number;
   readonly pipelineInFlightMax: number;
@@ -54,7 +54,7 @@ export const defaultApiBounds: ApiBounds = {
   http2StreamsMax: 65_536,
   connectionStreamsMax: 2048,
   addressSharePercent: 75,
-  strangerIdleMsMax: 60_000,
+  anonymousIdleMsMax: 60_000,
   unreadBytesMax: 512 * 1024 * 1024,
   connectionUnreadBytesMax: 256 * 1024 * 1024,
   pipelineInFlightMax: 1024,

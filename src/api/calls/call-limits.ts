@@ -231,7 +231,7 @@ function overloaded(who: string, max: number, what = 'calls in flight'): Strongr
 function unread(who: string, max: number): StrongroomError {
   return new StrongroomError(
     'request.overloaded',
-    `${who} has answers of ${max} bytes that nobody reads, which is as much as it keeps; read them, then retry`,
+    `${who} has answers of ${max} bytes that are unread, which is the limit; read them, then retry`,
     { details: { max } },
   );
 }

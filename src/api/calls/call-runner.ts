@@ -123,7 +123,7 @@ export class CallRunner {
   }
 
   /** Runs a request that is already decoded. @throws StrongroomError and nothing else. */
-  async ask<Name extends string>(
+  async invoke<Name extends string>(
     operation: Name & KnownName<Name>,
     payload: RequestOf<Name>,
     caller: CallHeaders,
@@ -148,10 +148,10 @@ export class CallRunner {
     const payload = wrappable(answer, { path, ttlMs: caller.wrapMs ?? 0 });
     // After a login, the only token is the one in the answer.
     const token = caller.token ?? tokenIn(answer);
-    const asked = { ...caller, token, requestId: undefined };
-    const request = this.#requestOf(asked, 'wrapping.wrap', payload, scope.signal);
-    const shown = await scope.until(vault.handle(request));
-    return encodeMessage(methods['wrapping.wrap'].response, shown.payload);
+    const wrapping = { ...caller, token, requestId: undefined };
+    const request = this.#requestOf(wrapping, 'wrapping.wrap', payload, scope.signal);
+    const response = await scope.until(vault.handle(request));
+    return encodeMessage(methods['wrapping.wrap'].response, response.payload);
   }
 
   /** Applies the limits and passes the call to the vault. */
@@ -193,7 +193,7 @@ export class CallRunner {
       const auditedHeaders = this.auditedHeaders(headers);
       return auditedHeaders === undefined ? caller : { ...caller, auditedHeaders };
     } catch (error) {
-      this.tellRefused(operation, { ...NOBODY, remoteAddress: peer }, error);
+      this.recordRefusal(operation, { ...NOBODY, remoteAddress: peer }, error);
       throw error;
     }
   }
@@ -211,13 +211,13 @@ export class CallRunner {
     try {
       return decodeRequest(method, bytes);
     } catch (error) {
-      this.tellRefused(method.operation, caller, error);
+      this.recordRefusal(method.operation, caller, error);
       throw error;
     }
   }
 
   /** Records a refused request. Nobody waits for that, because the request is refused anyway. */
-  tellRefused(operation: string, caller: AuditedCaller, error: unknown): void {
+  recordRefusal(operation: string, caller: AuditedCaller, error: unknown): void {
     if (!(error instanceof StrongroomError)) return;
     const { vault, log } = this.parts;
     const { token, namespace, correlationId, remoteAddress } = caller;

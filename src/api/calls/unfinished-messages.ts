@@ -21,8 +21,9 @@ export class UnfinishedMessages {
   }
 
   /**
-   * @returns a function that records the size of an incomplete message, and the number of its pieces. A
-   * stream that exceeds the limit is closed, which gRPC clients report as RESOURCE_EXHAUSTED.
+   * Counts the incomplete messages of an HTTP/2 stream.
+   * @returns a function that records the size of an incomplete message, and the number of its pieces. A stream that
+   * exceeds the limit is closed, which gRPC clients report as RESOURCE_EXHAUSTED.
    */
   of(stream: ServerHttp2Stream): (bytes: number, pieces: number) => void {
     const hold = this.from(() => stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM));

@@ -7,17 +7,17 @@ import { messageJson } from '../../vault/index.ts';
  */
 export function wrappable(
   answer: Payload,
-  asked: { readonly path: string; readonly ttlMs: number },
+  request: { readonly path: string; readonly ttlMs: number },
 ): Payload {
-  return { ...asked, body: JSON.stringify({ data: messageJson(answer) }) };
+  return { ...request, body: JSON.stringify({ data: messageJson(answer) }) };
 }
 
 /**
  * Prepares the request of a client that wraps its own data. The recipient trusts the path of a wrapped answer, so
  * clients can't choose it for data of their own.
  */
-export function fromOutside(operation: string, asked: Payload): Payload {
-  return operation === 'wrapping.wrap' ? { ...asked, path: 'sys/wrapping/wrap' } : asked;
+export function fromOutside(operation: string, request: Payload): Payload {
+  return operation === 'wrapping.wrap' ? { ...request, path: 'sys/wrapping/wrap' } : request;
 }
 
 /** The token in the answer to a login, or to the creation of a token. */

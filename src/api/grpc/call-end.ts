@@ -23,13 +23,13 @@ export function refuseWith(stream: ServerHttp2Stream, trailers: OutgoingHttpHead
   // A response that has begun can't get an error status any more, so its stream is reset.
   if (stream.headersSent) return stream.close(constants.NGHTTP2_CANCEL);
   stream.respond({ ...ANSWER_HEADERS, ...trailers }, { endStream: true });
-  hearNoMore(stream);
+  closeInput(stream);
 }
 
 /**
  * Closes a stream whose answer is complete. Otherwise the caller could send forever, and the data would stay
  * in memory (RFC 9113 8.1).
  */
-export function hearNoMore(stream: ServerHttp2Stream): void {
+export function closeInput(stream: ServerHttp2Stream): void {
   if (!stream.readableEnded && !isOver(stream)) stream.close(constants.NGHTTP2_NO_ERROR);
 }

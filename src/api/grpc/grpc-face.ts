@@ -51,8 +51,8 @@ export class GrpcFace {
     if (Number.isNaN(timeoutMs)) {
       refuseWith(stream, statusTrailers(status.INTERNAL, 'The grpc-timeout cannot be read'));
     } else if (!isKnownEncoding(encoding)) {
-      const shown = 'This node reads messages as grpc-accept-encoding says';
-      refuseWith(stream, statusTrailers(status.UNIMPLEMENTED, shown));
+      const message = 'This node reads messages as grpc-accept-encoding says';
+      refuseWith(stream, statusTrailers(status.UNIMPLEMENTED, message));
     } else this.#begin(path, stream, headers, peer, timeoutMs);
   }
 

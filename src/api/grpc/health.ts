@@ -9,7 +9,7 @@ import type { StreamingCall } from './streaming-call.ts';
 /** Whether this node can serve requests now. */
 export interface HealthSource {
   healthy(): boolean;
-  /** @returns a function that removes the listener. */
+  /** Calls a listener when the node's health changes. @returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
 }
 

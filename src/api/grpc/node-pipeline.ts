@@ -57,25 +57,25 @@ const bounds = {
  */
 export function openNodePipeline(
   call: StreamingCall,
-  asking: RequestingNode,
+  requester: RequestingNode,
   parts: { readonly clock: Clock; readonly log: Logger },
 ): void {
-  call.begin({ ...ACCEPTS, ...BEHALF_ACCEPTS, [CHALLENGE_HEADER]: asking.challenge });
-  new Pipeline(new NodeCalls(asking, parts), call, () => {});
+  call.begin({ ...ACCEPTS, ...BEHALF_ACCEPTS, [CHALLENGE_HEADER]: requester.challenge });
+  new Pipeline(new NodeCalls(requester, parts), call, () => {});
 }
 
 /** Runs a call that another node has sent. @returns the encoded response. */
 export async function answerNode(
-  asking: RequestingNode,
+  requester: RequestingNode,
   call: messages.PipelineCall,
   signal: Cancellation,
 ): Promise<Uint8Array> {
   const { operation, behalf } = call;
-  if (behalf === undefined) return asking.answer(call, signal);
+  if (behalf === undefined) return requester.answer(call, signal);
   const request = { ...requestOnBehalf(call, behalf), signal };
-  const answer = asking.knowsClients(call)
-    ? await asking.vault.handle(request)
-    : await answerUnseen(asking, request);
+  const answer = requester.knowsClients(call)
+    ? await requester.vault.handle(request)
+    : await answerUnseen(requester, request);
   return encodeAnswer(operation, answer);
 }
 
@@ -85,9 +85,9 @@ export async function answerNode(
  */
 async function answerUnseen(
   { node, vault }: Pick<RequestingNode, 'node' | 'vault'>,
-  asked: VaultRequest,
+  vaultRequest: VaultRequest,
 ) {
-  const { wrapMs, clientCertificates: _, ...request } = asked;
+  const { wrapMs, clientCertificates: _, ...request } = vaultRequest;
   const remoteAddress = shownAddress(node, request.remoteAddress);
   try {
     return await vault.handle({ ...request, remoteAddress });
@@ -110,23 +110,23 @@ class NodeCalls implements PipelineCalls {
   readonly isKnown = true;
   /** A node's unread responses need no limit, because the number of its running calls has one. */
   readonly limits = { hold: () => () => {} };
-  readonly #asking: RequestingNode;
+  readonly #requester: RequestingNode;
   readonly #log: Logger;
 
-  constructor(asking: RequestingNode, { clock, log }: Parameters<typeof openNodePipeline>[2]) {
+  constructor(requester: RequestingNode, { clock, log }: Parameters<typeof openNodePipeline>[2]) {
     this.clock = clock;
-    this.#asking = asking;
+    this.#requester = requester;
     this.#log = log;
   }
 
   /** Decodes a frame and ignores unknown fields, because a newer node may send more. */
   decode(frame: Buffer): messages.PipelineFrame {
-    this.#asking.requireMember();
+    this.#requester.requireMember();
     return decodeMessage(open.request, frame);
   }
 
   setDefaults(): never {
-    throw invalid('A node says with each call on whose behalf it is');
+    throw invalid('A forwarded call must name its client');
   }
 
   isRead(): boolean {
@@ -134,7 +134,7 @@ class NodeCalls implements PipelineCalls {
   }
 
   run(one: messages.PipelineCall, scope: CallScope): Promise<Uint8Array> {
-    return scope.until(answerNode(this.#asking, one, scope.signal));
+    return scope.until(answerNode(this.#requester, one, scope.signal));
   }
 
   failureOf(error: unknown): StrongroomError {

@@ -35,7 +35,7 @@ export function callOnBehalf(request: RequestOnBehalf): NodeCall {
   return {
     operation,
     request: encodeMessage(unaryMethod(operation).request, request.payload),
-    // Without a token, send "": undefined would select the stream's default token.
+    // A request without a token is forwarded with "", because undefined would select the stream's default token.
     token: request.token ?? '',
     namespace: request.namespace,
     consistency: consistency === undefined ? undefined : consistencyMessage(consistency),

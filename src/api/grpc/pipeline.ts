@@ -35,7 +35,7 @@ export interface PipelineCalls {
     | 'pipelineUnreadBytes'
     | 'pipelineFrameItemsMax'
     | 'pipelineAnswerBytes'
-    | 'strangerIdleMsMax'
+    | 'anonymousIdleMsMax'
   >;
   /** Set when the node stops. The stream ends once all calls that have arrived are answered. */
   readonly stopping: boolean;
@@ -104,7 +104,7 @@ export class Pipeline {
   #endWhenIdleAndUnauthenticated(): void {
     const { clock, bounds } = this.#calls;
     this.#wasUsed = false;
-    this.#idle = clock.after(bounds.strangerIdleMsMax, () => {
+    this.#idle = clock.after(bounds.anonymousIdleMsMax, () => {
       const isInUse = this.#wasUsed || this.#inFlight.size > 0;
       if (isInUse || this.#calls.isKnown) return this.#endWhenIdleAndUnauthenticated();
       this.#close();

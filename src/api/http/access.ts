@@ -24,10 +24,10 @@ export async function requireAccess(call: HttpCall): Promise<void> {
   } catch (error) {
     if (!hasCode(error, 'auth.permission-denied') || error.details['because'] !== 'no-rule')
       throw error;
-    const { caller, place, content, runner } = call.parts;
+    const { caller, location, content, runner } = call.parts;
     const { verb } = content;
     const capability = CAPABILITIES[verb === 'help' || verb === 'options' ? 'read' : verb];
-    const refused = { ...caller, operation: 'http', place: { path: place.path, capability } };
+    const refused = { ...caller, operation: 'http', location: { path: location.path, capability } };
     throw await runner.parts.vault.refused(refused, error);
   }
 }
@@ -40,7 +40,10 @@ export async function requireReadable(call: HttpCall): Promise<void> {
   if (vault.knows(token)) return;
   if (call.isOpen) requireShort(request.body);
   // Checking the capabilities of a token would use it up if its uses are limited.
-  else if (token === '' || !(await vault.learnsOf(token, call.signal, call.parts.place.namespace)))
+  else if (
+    token === '' ||
+    !(await vault.learnsOf(token, call.signal, call.parts.location.namespace))
+  )
     await requireAccess(call);
 }
 
@@ -60,9 +63,9 @@ export async function refuseFolder(call: HttpCall): Promise<never> {
 
 /** @throws StrongroomError `auth.permission-denied` if the caller has no capability at the path. */
 async function requireCapability(call: HttpCall): Promise<void> {
-  const { runner, caller, place } = call.parts;
-  const asked = { paths: [place.path] };
-  const { paths } = await runner.ask('token.capabilities', asked, caller, call.scope);
+  const { runner, caller, location } = call.parts;
+  const request = { paths: [location.path] };
+  const { paths } = await runner.invoke('token.capabilities', request, caller, call.scope);
   if (paths?.[0]?.capabilities?.includes('deny') === true)
     throw new StrongroomError('auth.permission-denied', 'Nothing may be done at this path', {
       details: { because: 'no-rule' },

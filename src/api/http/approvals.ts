@@ -26,7 +26,7 @@ interface Form {
  * Stores a request in the vault until others approve it. As in Vault, the client gets a token that opens the
  * answer later, and an accessor for the approvers.
  */
-export async function askForApproval(
+export async function requestApproval(
   call: HttpCall,
   { operation, payload }: OperationCall,
 ): Promise<Reply> {
@@ -38,13 +38,13 @@ export async function askForApproval(
     body: utf8Text(request.body),
     namespace: caller.namespace,
   };
-  const shown = await call.ask('approval.ask', {
+  const pending = await call.invoke('approval.ask', {
     operation,
     request: JSON.stringify(messageJson(payload)),
     reason: reasonOf(request),
     form: JSON.stringify(form),
   });
-  return { wrapInfo: wrapInfoOf(shown) };
+  return { wrapInfo: wrapInfoOf(pending) };
 }
 
 /**
@@ -52,9 +52,9 @@ export async function askForApproval(
  * UTF-8.
  */
 function reasonOf(request: HttpRequest): string {
-  const given = onlyHeader(request, 'x-strongroom-reason') ?? '';
-  const bytes = Buffer.from(given, 'latin1');
-  const text = isUtf8(bytes) && !/[^\0-\xff]/.test(given) ? bytes.toString() : given;
+  const header = onlyHeader(request, 'x-strongroom-reason') ?? '';
+  const bytes = Buffer.from(header, 'latin1');
+  const text = isUtf8(bytes) && !/[^\0-\xff]/.test(header) ? bytes.toString() : header;
   try {
     return decodeURIComponent(text);
   } catch {
@@ -72,16 +72,18 @@ export async function approvedReply(
   { vault, routes }: { readonly vault: Vault; readonly routes: Routes },
 ): Promise<{ readonly reply: Reply | undefined; readonly verb: Verb }> {
   const operation = vault.operations.get(ran.operation);
-  let isTold = false;
-  const ask = (name: string, payload: Payload = {}): Promise<Payload> => {
+  let isUsed = false;
+  const invoke = (name: string, payload: Payload = {}): Promise<Payload> => {
     const isSame =
       operation?.name === name && requestText(operation.request, payload) === ran.request;
-    if (!isSame || isTold) return Promise.reject(notApproved(name));
-    isTold = true;
+    if (!isSame || isUsed) return Promise.reject(notApproved(name));
+    isUsed = true;
     const { data } = JSON.parse(ran.answer) as { readonly data: unknown };
-    const shown = messageOfJson(operation.response, data);
+    const response = messageOfJson(operation.response, data);
     // An approved list has no further pages, because only the stored response may be returned.
-    return Promise.resolve(shown['more'] === undefined ? shown : { ...shown, more: false });
+    return Promise.resolve(
+      response['more'] === undefined ? response : { ...response, more: false },
+    );
   };
   try {
     const requested = requestedRoute(ran.form, vault, routes);
@@ -94,11 +96,11 @@ export async function approvedReply(
       token: undefined,
       accept: '',
       wrapMs: undefined,
-      ask: ask as RouteCall['ask'],
+      invoke: invoke as RouteCall['invoke'],
     });
-    if (requested !== undefined && isTold) return { reply, verb: requested.route.verb };
+    if (requested !== undefined && isUsed) return { reply, verb: requested.route.verb };
   } catch (error) {
-    if (isTold) throw error;
+    if (isUsed) throw error;
   }
   // The stored HTTP request doesn't match the approved operation, so the response has the same form as over gRPC.
   return { reply: { bare: new JsonText(ran.answer) }, verb: 'read' };
@@ -122,8 +124,8 @@ function requestedRoute(text: string, vault: Vault, routes: Routes) {
   const content = new RequestContent({ ...form, headers, body }, target.query);
   const { verb } = content;
   if (verb === 'help' || verb === 'options' || !target.isOfApi) return undefined;
-  const place = vault.placeOf(form.namespace, target.path);
-  const found = routes.find(verb, place.path, place.mounted);
+  const location = vault.placeOf(form.namespace, target.path);
+  const found = routes.find(verb, location.path, location.mounted);
   if (found === undefined || 'respond' in found.route) return undefined;
   return { method: form.method, route: found.route, path: found.path, content };
 }

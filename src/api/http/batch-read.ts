@@ -1,7 +1,7 @@
 import { LinkedCancel, StrongroomError, utf8Bytes, utf8Text } from '../../lib/index.ts';
 import type { http } from '../../wire/index.ts';
 import { requireAccess } from './access.ts';
-import { shownReply } from './envelope.ts';
+import { envelopeAnswer } from './envelope.ts';
 import { encodeJson, JsonText } from './fields/json.ts';
 import type { DirectRoute, HttpCall } from './http-call.ts';
 import { type HttpAnswer, type HttpAnswerer, HttpFault, type HttpRequest } from './message.ts';
@@ -158,7 +158,7 @@ class Batch {
       ([path, answer]) => `${JSON.stringify(path)}:${itemOf(answer)}`,
     );
     const data = new JsonText(`{"answers":{${members.join()}}}`);
-    return shownReply({ data, auth }, 'write', this.#call.parts.requestId);
+    return envelopeAnswer({ data, auth }, 'write', this.#call.parts.requestId);
   }
 
   async #send(request: HttpRequest): Promise<HttpAnswer> {
@@ -206,8 +206,8 @@ function envelopeOf(answer: HttpAnswer): http.Envelope {
 function itemOf(answer: HttpAnswer): string {
   const { status, headers = {}, body } = answer;
   const text = utf8Text(body ?? new Uint8Array());
-  const shown = isJson(answer) ? text : encodeJson(text === '' ? null : text);
+  const json = isJson(answer) ? text : encodeJson(text === '' ? null : text);
   const code = headers['x-strongroom-error'] ?? '';
   const error = code === '' ? '' : `"code":${JSON.stringify(code)},`;
-  return `{"status":${status},${error}"body":${shown}}`;
+  return `{"status":${status},${error}"body":${json}}`;
 }

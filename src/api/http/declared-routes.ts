@@ -14,7 +14,7 @@ import {
   route,
   type Verb,
 } from './route.ts';
-import { auth, inOtherWords } from './vault-api/tokens.ts';
+import { auth, inVaultsWords } from './vault-api/tokens.ts';
 
 const verbs: Readonly<Record<string, Verb | undefined>> = {
   read: 'read',
@@ -112,17 +112,17 @@ function lister({ name, request, response, http }: OperationFace): Answerer {
       data: { keys: (await all(c, name, pageOf(c, payload), field)) as readonly string[] },
     });
   }
-  const tell = answerFormatter(item.message);
+  const format = answerFormatter(item.message);
   const keyOf = (one: unknown) => String((one as Payload)[keyedBy]);
   return async (c, payload) => {
     const found = await allItems(c, name, pageOf(c, payload), field, keyOf);
     const items = found as readonly Payload[];
-    if (keyedBy === '') return { data: { keys: items.map(tell) } };
+    if (keyedBy === '') return { data: { keys: items.map(format) } };
     const info = items.map((one): [string, JsonObject] => {
-      const told = tell(one);
-      const shown = told[shownName(keyedBy)];
-      const key = typeof shown === 'string' ? shown : keyOf(one);
-      return [isOneFolder ? nameInFolder(key) : key, told];
+      const formatted = format(one);
+      const keyValue = formatted[shownName(keyedBy)];
+      const key = typeof keyValue === 'string' ? keyValue : keyOf(one);
+      return [isOneFolder ? nameInFolder(key) : key, formatted];
     });
     return { data: { keys: info.map(([key]) => key), key_info: Object.fromEntries(info) } };
   };
@@ -144,7 +144,7 @@ function answerer(operation: OperationFace): Answerer {
   return async (c, payload) => {
     refuseOthers(c.fields);
     try {
-      const answer = await c.ask(name, payload);
+      const answer = await c.invoke(name, payload);
       const reply = replyOf(answer, c);
       const status = http?.statusOf?.(answer, payload);
       return status === undefined ? reply : { ...reply, status };
@@ -171,25 +171,25 @@ function replier({ response, http }: OperationFace): (answer: Payload) => Reply 
   const around = isLeased ? AROUND_LEASED : AROUND;
   const isEmpty = Object.keys(response).every((field) => around.has(field));
   const { tells = isEmpty ? 'nothing' : 'data' } = http ?? {};
-  const tell = answerFormatter(response, around);
+  const format = answerFormatter(response, around);
   const older = olderNames(response);
   const fixed = shownSettings(http?.fixed ?? {});
   const own = Object.entries(response).filter(([field]) => !around.has(field));
   const areLeftOut = own.every(([, { httpUnset }]) => httpUnset === 'left-out');
   return (answer) => {
-    const warnings = ((answer['warnings'] ?? []) as readonly string[]).map(inOtherWords);
+    const warnings = ((answer['warnings'] ?? []) as readonly string[]).map(inVaultsWords);
     const warned = warnings.length === 0 ? undefined : { warnings };
     // Warnings go into a header where Vault returns no body, because clients expect the status 204.
-    const alone = http?.warnsInBody === true ? warned : warned && { asides: warnings };
+    const alone = http?.warnsInBody === true ? warned : warned && { headerWarnings: warnings };
     const lease = isLeased ? leaseIn(answer) : undefined;
     if (tells === 'begun') return { ...TIDIED, ...warned };
     if (tells === 'if-new' && answer['isNew'] !== true) return alone;
     if (tells === 'nothing') return lease === undefined ? alone : { ...lease, ...warned };
     if (!Object.keys(answer).some((field) => !around.has(field))) return alone;
-    const told = tell(answer);
+    const formatted = format(answer);
     // A response from another process has default values in its unset fields, so it may turn out empty only here.
-    if (Object.keys(told).length === 0 && areLeftOut) return alone;
-    const data = { ...told, ...older(told), ...fixed };
+    if (Object.keys(formatted).length === 0 && areLeftOut) return alone;
+    const data = { ...formatted, ...older(formatted), ...fixed };
     if (tells === 'bare') return { bare: data };
     return { data, isDoubled: tells === 'twice', ...lease, ...warned };
   };

@@ -7,7 +7,7 @@ import type { CallRunner } from '../calls/call-runner.ts';
 import type { CallScope } from '../calls/call-scope.ts';
 import { consoleFolder } from '../console-folder.ts';
 import { refuseFolder, requireAccess, requireReadable } from './access.ts';
-import { approvedReply, askForApproval } from './approvals.ts';
+import { approvedReply, requestApproval } from './approvals.ts';
 import { Base64Paths } from './base64-paths.ts';
 import { batchReadRoute } from './batch-read.ts';
 import { consoleRoutes, TO_CONSOLE } from './console/console.ts';
@@ -15,7 +15,7 @@ import { consoleCaller } from './console/session-cookie.ts';
 import { NO_PAGE, type OfPage, ofPage } from './cors.ts';
 import { estRoutes } from './devices/est.ts';
 import { scepRoutes } from './devices/scep.ts';
-import { answerOf, isWrappable, shownReply, withState, wrappedAnswer } from './envelope.ts';
+import { answerOf, envelopeAnswer, isWrappable, withState, wrappedAnswer } from './envelope.ts';
 import { noPath, noRoute, type Refusal, refusalOf, unsupported } from './failure.ts';
 import { warningHeaders, withWarnings } from './fields/warnings.ts';
 import { callerOf, namespaceHeader, stateHeader } from './headers.ts';
@@ -140,28 +140,28 @@ export class HttpDispatcher implements HttpAnswerer {
     const { runner, facts, streams } = this.#parts;
     runner.refuseWhenStopping();
     const sent = this.#base64Paths.plain(request.target, (path) => this.#mountedAt(request, path));
-    const location = withoutEmptySegments(sent);
-    if (location !== undefined) return { status: 307, headers: { location } };
+    const cleaned = withoutEmptySegments(sent);
+    if (cleaned !== undefined) return { status: 307, headers: { location: cleaned } };
     const target = readTarget(sent);
     const content = new RequestContent(request, target.query);
     if (content.verb === 'options') return { status: 204, headers: { allow: METHODS } };
     const named = callerOf(request, peer, requestId, runner.parts);
     const sender = consoleCaller(request, target.path, named);
-    const { place, found } = await this.#whereIs(target, content, sender, gone);
+    const { location, found } = await this.#whereIs(target, content, sender, gone);
     if (found === undefined && !target.isOfApi) return this.#greeting(request);
-    if (place.namespace !== '' && isOfCluster(place.path))
+    if (location.namespace !== '' && isOfCluster(location.path))
       throw new HttpFault(400, 'operation unavailable in namespaces');
     const direct = found !== undefined && 'respond' in found.route ? found.route : undefined;
-    const redirect = redirectOf({ request, content, place }, direct?.isOfLeader === true, facts);
+    const redirect = redirectOf({ request, content, location }, direct?.isOfLeader === true, facts);
     if (redirect !== undefined) return redirect;
     const call = new HttpCall({
       request,
       requestId,
       content,
       isFolder: target.isFolder,
-      place,
+      location,
       route: found?.route,
-      caller: inNamespace(sender, place.namespace),
+      caller: inNamespace(sender, location.namespace),
       runner,
       streams: direct?.isStream === true ? streams : undefined,
       gone,
@@ -169,7 +169,7 @@ export class HttpDispatcher implements HttpAnswerer {
     try {
       const refusal = await this.#refusalOf(call, found);
       if (refusal !== undefined || found === undefined)
-        return answerOf(refusal ?? noRoute(place.path));
+        return answerOf(refusal ?? noRoute(location.path));
       call.path = found.path;
       if ('respond' in found.route) return call.sending(await found.route.respond(call));
       return await this.#respond(call, await run(call, found.route));
@@ -184,12 +184,12 @@ export class HttpDispatcher implements HttpAnswerer {
   /** The mount at exactly this path. */
   #mountedAt(request: HttpRequest, path: string): Mounted | undefined {
     const [namespace = ''] = request.headers.get('x-vault-namespace') ?? [];
-    const place = this.#parts.runner.parts.vault.placeOf(namespace, path);
-    return place.mounted?.mount === place.path ? place.mounted : undefined;
+    const location = this.#parts.runner.parts.vault.placeOf(namespace, path);
+    return location.mounted?.mount === location.path ? location.mounted : undefined;
   }
 
   /** The namespace and mount of the path, as far as this node knows. */
-  #placeOf({ namespace }: CallHeaders, { path, isOfApi }: Target): HttpCallParts['place'] {
+  #locate({ namespace }: CallHeaders, { path, isOfApi }: Target): HttpCallParts['location'] {
     return isOfApi
       ? this.#parts.runner.parts.vault.placeOf(namespace, path)
       : { namespace, path, mounted: undefined };
@@ -198,10 +198,10 @@ export class HttpDispatcher implements HttpAnswerer {
   /** Finds the route of a request. If there is none, this process first catches up, because the mount may be new. */
   async #whereIs(target: Target, content: RequestContent, sender: CallHeaders, gone: Cancellation) {
     const look = () => {
-      const place = this.#placeOf(sender, target);
+      const location = this.#locate(sender, target);
       return {
-        place,
-        found: this.#find(content, place) ?? this.#findLogin(content, place, sender),
+        location,
+        found: this.#find(content, location) ?? this.#findLogin(content, location, sender),
       };
     };
     const first = look();
@@ -212,7 +212,7 @@ export class HttpDispatcher implements HttpAnswerer {
     return look();
   }
 
-  #find({ verb }: RequestContent, { path, mounted }: HttpCallParts['place']) {
+  #find({ verb }: RequestContent, { path, mounted }: HttpCallParts['location']) {
     if (verb === 'options') return undefined;
     if (verb !== 'help') return this.#routes.find(verb, path, mounted);
     const help = route('read', path, (c) => this.#catalogue.help(path, mounted, c));
@@ -225,7 +225,7 @@ export class HttpDispatcher implements HttpAnswerer {
    */
   #findLogin(
     { verb }: RequestContent,
-    { path, mounted }: HttpCallParts['place'],
+    { path, mounted }: HttpCallParts['location'],
     caller: CallHeaders,
   ) {
     const isLogin = mounted !== undefined && path.startsWith('auth/') && isOpen(path);
@@ -239,8 +239,8 @@ export class HttpDispatcher implements HttpAnswerer {
     call: HttpCall,
     found: FoundRoute<AnyRoute> | undefined,
   ): Promise<Refusal | undefined> {
-    const { request, content, place, isFolder, runner } = call.parts;
-    const { path, mounted } = place;
+    const { request, content, location, isFolder, runner } = call.parts;
+    const { path, mounted } = location;
     const { verb, hasBody } = content;
     // Any valid token may read the help of a path.
     if (verb === 'help' && !runner.parts.vault.knows(call.token ?? '')) await requireAccess(call);
@@ -253,7 +253,7 @@ export class HttpDispatcher implements HttpAnswerer {
       return this.#missing(path, mounted);
     }
     if (hasBody && request.body.length > 0) await requireReadable(call);
-    if ('isStray' in route && route.isStray === true && mounted === undefined) {
+    if ('isHint' in route && route.isHint === true && mounted === undefined) {
       await requireAccess(call);
       return noRoute(path);
     }
@@ -265,25 +265,25 @@ export class HttpDispatcher implements HttpAnswerer {
   }
 
   /** Puts a route's reply into the form of all answers of the API. */
-  async #respond(call: HttpCall, given: Reply | undefined): Promise<HttpAnswer> {
-    const { request, requestId, content, place } = call.parts;
-    const reply = given?.asides === undefined ? given : undefined;
+  async #respond(call: HttpCall, routeReply: Reply | undefined): Promise<HttpAnswer> {
+    const { request, requestId, content, location } = call.parts;
+    const reply = routeReply?.headerWarnings === undefined ? routeReply : undefined;
     let answer: HttpAnswer;
     if (reply?.approved !== undefined) {
       const { vault } = this.#parts.runner.parts;
       const approved = await approvedReply(reply.approved, { vault, routes: this.#routes });
-      answer = shownReply(approved.reply, approved.verb, requestId);
+      answer = envelopeAnswer(approved.reply, approved.verb, requestId);
     } else {
-      const shown = reply && withWarnings(reply, content.fields, call.path);
+      const warned = reply && withWarnings(reply, content.fields, call.path);
       // As in Vault, responses of paths that need no token have no `mount_type`.
-      const mountType = call.isOpen ? '' : mountTypeAt(place.path, place.mounted);
-      answer = shownReply(shown, content.verb, requestId, mountType);
-      if (shown !== undefined && call.wrapMs !== undefined)
-        answer = await this.#wrapped(call, call.wrapMs, shown, answer);
+      const mountType = call.isOpen ? '' : mountTypeAt(location.path, location.mounted);
+      answer = envelopeAnswer(warned, content.verb, requestId, mountType);
+      if (warned !== undefined && call.wrapMs !== undefined)
+        answer = await this.#wrapped(call, call.wrapMs, warned, answer);
     }
     const added = namespaceHeader(request);
     if (reply === undefined)
-      Object.assign(added, warningHeaders(content.fields, call.path, given?.asides));
+      Object.assign(added, warningHeaders(content.fields, call.path, routeReply?.headerWarnings));
     return withState(answer, call.revision > 0 ? this.#stateAt(call.revision) : '', added);
   }
 
@@ -296,14 +296,14 @@ export class HttpDispatcher implements HttpAnswerer {
     if (reply.raw !== undefined)
       throw new HttpFault(400, 'an answer that is no JSON cannot be wrapped');
     if (!isWrappable(reply, plain)) return plain;
-    const { caller, place } = call.parts;
+    const { caller, location } = call.parts;
     // After a login, the only token is the one in the answer.
     const owner = { ...caller, token: caller.token ?? reply.auth?.client_token };
     return await wrappedAnswer(
       reply,
       plain,
-      { ttlMs, path: place.path },
-      (payload) => call.ask('wrapping.wrap', payload, owner),
+      { ttlMs, path: location.path },
+      (payload) => call.invoke('wrapping.wrap', payload, owner),
       (info) => this.#formed(info, call),
     );
   }
@@ -314,7 +314,7 @@ export class HttpDispatcher implements HttpAnswerer {
    */
   #formed(info: http.WrapInfo, { parts }: HttpCall): http.WrapInfo {
     const isSigned = onlyHeader(parts.request, 'x-vault-wrap-format')?.toLowerCase() === 'jwt';
-    if (!isSigned || parts.place.path === 'sys/wrapping/wrap') return info;
+    if (!isSigned || parts.location.path === 'sys/wrapping/wrap') return info;
     const { facts, runner } = this.#parts;
     const { vault } = runner.parts;
     return asJwt(info, facts().leaderAddress ?? '', (claims) => vault.signWrapped(claims));
@@ -339,8 +339,8 @@ export class HttpDispatcher implements HttpAnswerer {
   }
 
   /** Explains what this server is to people who open its root URL in a browser. */
-  #greeting({ target, headers: given }: HttpRequest): HttpAnswer {
-    const isBrowser = given.get('accept')?.some((one) => one.includes('text/html')) === true;
+  #greeting({ target, headers: sent }: HttpRequest): HttpAnswer {
+    const isBrowser = sent.get('accept')?.some((one) => one.includes('text/html')) === true;
     if (target === '/' && isBrowser) return TO_CONSOLE;
     const isGrpc = this.#parts.isGrpcMethod(target);
     const sentence = isGrpc
@@ -360,21 +360,23 @@ export class HttpDispatcher implements HttpAnswerer {
     // Malformed requests are recorded in the audit log, as with gRPC.
     const token = headers.get('x-vault-token')?.[0];
     const caller = { token, namespace: '', correlationId: requestId, remoteAddress: peer };
-    runner.tellRefused('http', caller, invalidRequest(error.message));
+    runner.recordRefusal('http', caller, invalidRequest(error.message));
     return answerOf(refusalOf(error, ''));
   }
 }
 
 /** Whether there is a route, and the mount that it is for. */
 function isKnown({
-  place,
+  location,
   found,
 }: {
-  readonly place: HttpCallParts['place'];
+  readonly location: HttpCallParts['location'];
   readonly found: FoundRoute<AnyRoute> | undefined;
 }): boolean {
   if (found === undefined) return false;
-  return place.mounted !== undefined || !('isStray' in found.route && found.route.isStray === true);
+  return (
+    location.mounted !== undefined || !('isHint' in found.route && found.route.isHint === true)
+  );
 }
 
 /** Runs a route, and checks the caller's access before any failure is reported. @throws StrongroomError, HttpFault */
@@ -382,9 +384,9 @@ async function run(call: HttpCall, found: Route): Promise<Reply | undefined> {
   try {
     return await found.handle(call);
   } catch (error) {
-    if (call.unapproved !== undefined) return await askForApproval(call, call.unapproved);
+    if (call.unapproved !== undefined) return await requestApproval(call, call.unapproved);
     // A caller without access gets "permission denied", and not the reason why the request failed.
-    if (!call.isJudged && !call.isOpen) await requireAccess(call);
+    if (!call.isAccessChecked && !call.isOpen) await requireAccess(call);
     throw error;
   }
 }

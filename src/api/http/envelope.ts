@@ -14,12 +14,12 @@ const NOTHING: Refusal = { status: 404, body: { errors: [] } };
 /** Returns an HTTP response with a JSON body that has no envelope. */
 export function answerOf({ status, body, code, headers }: Refusal): HttpAnswer {
   const named = code === undefined ? COMMON : { ...COMMON, 'x-strongroom-error': code };
-  const shown = headers === undefined ? named : { ...named, ...headers };
-  return { status, headers: shown, body: jsonBody(body) };
+  const allHeaders = headers === undefined ? named : { ...named, ...headers };
+  return { status, headers: allHeaders, body: jsonBody(body) };
 }
 
 /** Puts a route's reply into Vault's envelope. @param mountType Vault's name of the engine, if the path has one. */
-export function shownReply(
+export function envelopeAnswer(
   reply: Reply | undefined,
   verb: RequestContent['verb'],
   requestId: string,
@@ -39,22 +39,22 @@ export function shownReply(
   const { leaseId = '', isRenewable = false, leaseSeconds = 0, isDoubled, status = 200 } = reply;
   // An empty list is reported as 404, as in Vault, where empty folders don't exist.
   if ((verb === 'list' || verb === 'scan') && isEmptyList(data)) return answerOf(NOTHING);
-  const shown = encodeJson(data);
-  const members = isDoubled === true ? shown.slice(1, -1) : '';
+  const dataJson = encodeJson(data);
+  const members = isDoubled === true ? dataJson.slice(1, -1) : '';
   const doubled = members === '' ? '' : `${members},`;
   // The envelope is built as text, because that is faster than encoding an object for every response.
-  const body = `{${doubled}"request_id":"${requestId}","lease_id":${encodeJson(leaseId)},"renewable":${isRenewable},"lease_duration":${leaseSeconds},"data":${shown},"wrap_info":${encodeJson(wrapInfo)},"warnings":${encodeJson(warnings.length === 0 ? null : warnings)},"auth":${encodeJson(auth)},"mount_type":"${status === 200 ? mountType : ''}"}`;
+  const body = `{${doubled}"request_id":"${requestId}","lease_id":${encodeJson(leaseId)},"renewable":${isRenewable},"lease_duration":${leaseSeconds},"data":${dataJson},"wrap_info":${encodeJson(wrapInfo)},"warnings":${encodeJson(warnings.length === 0 ? null : warnings)},"auth":${encodeJson(auth)},"mount_type":"${status === 200 ? mountType : ''}"}`;
   return answerOf({ status, body: new JsonText(body) });
 }
 
 function rawAnswer({ status = 200, type, body, headers }: RawAnswer): HttpAnswer {
-  const shown = {
+  const allHeaders = {
     'cache-control': COMMON['cache-control'],
     ...(type === undefined ? {} : { 'content-type': type }),
     ...headers,
   };
-  if (body === undefined) return { status, headers: shown };
-  return { status, headers: shown, body: typeof body === 'string' ? utf8Bytes(body) : body };
+  if (body === undefined) return { status, headers: allHeaders };
+  return { status, headers: allHeaders, body: typeof body === 'string' ? utf8Bytes(body) : body };
 }
 
 /** The latest response headers. Most responses between two writes share them, so their text can be cached. */
@@ -88,21 +88,21 @@ export function isWrappable(reply: Reply, { status }: HttpAnswer): boolean {
 
 /**
  * Replaces a response by a wrapping token.
- * @param keep stores the answer in the vault.
+ * @param store stores the answer in the vault.
  * @param formed puts the wrapping token into the form that the client wants.
  */
 export async function wrappedAnswer(
   reply: Reply,
   plain: HttpAnswer,
-  asked: { readonly ttlMs: number; readonly path: string },
-  keep: (payload: RequestOf<'wrapping.wrap'>) => Promise<HandlerResponseOf<'wrapping.wrap'>>,
+  request: { readonly ttlMs: number; readonly path: string },
+  store: (payload: RequestOf<'wrapping.wrap'>) => Promise<HandlerResponseOf<'wrapping.wrap'>>,
   formed: (info: http.WrapInfo) => http.WrapInfo,
 ): Promise<HttpAnswer> {
-  const shown = await keep({ ...asked, body: utf8Text(plain.body ?? new Uint8Array()) });
+  const wrapped = await store({ ...request, body: utf8Text(plain.body ?? new Uint8Array()) });
   // The accessor of a wrapped secret id is returned, so that its creator can still revoke it.
   const { secret_id_accessor: ofSecret } = (reply.data ?? {}) as { secret_id_accessor?: string };
   const accessor = reply.auth?.accessor ?? ofSecret;
-  return shownReply({ wrapInfo: formed(wrapInfoOf(shown, accessor)) }, 'read', '');
+  return envelopeAnswer({ wrapInfo: formed(wrapInfoOf(wrapped, accessor)) }, 'read', '');
 }
 
 function isEmptyList(data: Json): boolean {

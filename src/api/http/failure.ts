@@ -26,7 +26,10 @@ const statuses: Partial<Record<ErrorCode, number>> = {
 };
 
 /** The error codes whose message is sent with a 404. Other 404 responses have none. */
-const shown: ReadonlySet<string> = new Set(['mount.not-found', 'policy.password-not-found']);
+const codesWithMessage: ReadonlySet<string> = new Set([
+  'mount.not-found',
+  'policy.password-not-found',
+]);
 
 export interface Refusal {
   readonly status: number;
@@ -91,7 +94,7 @@ function describeRefusal(failure: StrongroomError, path: string, method: string)
   // Terraform only recognises by this status that a secret id was deleted with its role.
   if (details['because'] === 'role-absent' && ACCESSOR.test(path))
     return { status: 500, body: { errors: [`1 error occurred:\n\t* ${message}\n\n`] } };
-  if (traits.http === 404 && code.endsWith('not-found') && !shown.has(code))
+  if (traits.http === 404 && code.endsWith('not-found') && !codesWithMessage.has(code))
     return { status: 404, body: { errors: needsWords(code, path, method) ? [message] : [] } };
   if (code === 'mount.not-found') return noRoute(path);
   if (code === 'mount.in-use') {
@@ -127,9 +130,9 @@ const PREFLIGHT = /^sys\/internal\/ui\/mounts\/(.+?)\/?$/s;
 function textOf(failure: StrongroomError, path: string): string {
   if (isTokenInvalid(failure)) return 'permission denied';
   const { code, message } = failure;
-  const asked = code === 'auth.permission-denied' ? PREFLIGHT.exec(path)?.[1] : undefined;
-  if (asked === undefined) return texts[code] ?? withShownNames(message);
-  return `preflight capability check returned 403, please ensure client's policies grant access to path "${asked}/"`;
+  const preflight = code === 'auth.permission-denied' ? PREFLIGHT.exec(path)?.[1] : undefined;
+  if (preflight === undefined) return texts[code] ?? withShownNames(message);
+  return `preflight capability check returned 403, please ensure client's policies grant access to path "${preflight}/"`;
 }
 
 /** The message that Vault's clients expect for a failed login. `strongroom why` shows the real reason. */

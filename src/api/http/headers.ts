@@ -61,8 +61,8 @@ function knownCaller(
   parts: CallerParts,
 ): CallHeaders {
   const { headers, hasSameHeaders } = request;
-  const former = hasSameHeaders === true ? known.get(headers) : undefined;
-  if (former !== undefined) return withCorrelationId(former, requestId);
+  const cached = hasSameHeaders === true ? known.get(headers) : undefined;
+  if (cached !== undefined) return withCorrelationId(cached, requestId);
   const caller = readCaller(request, peer, requestId, parts);
   if (hasSameHeaders === true && !CHANGING.some((name) => headers.has(name)))
     known.set(headers, caller);
@@ -155,9 +155,9 @@ function wrapMsOf(request: HttpRequest): number | undefined {
 export function codesSentWith({
   headers,
 }: HttpRequest): Readonly<Record<string, string>> | undefined {
-  const given = headers.get('x-vault-mfa');
-  if (given === undefined) return undefined;
-  const factors = given.flatMap((one) => one.split(',')).map((one) => one.trim());
+  const values = headers.get('x-vault-mfa');
+  if (values === undefined) return undefined;
+  const factors = values.flatMap((one) => one.split(',')).map((one) => one.trim());
   return Object.fromEntries(
     factors.map((one) => {
       const [method = '', ...code] = one.split(':');
@@ -196,11 +196,11 @@ export function namespaceHeader({ headers }: HttpRequest): Record<string, string
 
 /** The revision that an answer must have seen. @throws HttpFault */
 export function wantedRevision(states: readonly string[], vault: Marking): number | undefined {
-  const given = states.flatMap((one) => one.split(',')).map((one) => one.trim());
-  if (given.length === 0) return undefined;
-  if (given.length > STATES_MAX)
+  const values = states.flatMap((one) => one.split(',')).map((one) => one.trim());
+  if (values.length === 0) return undefined;
+  if (values.length > STATES_MAX)
     throw new HttpFault(400, 'there are too many X-Vault-Index headers');
-  const revisions = given.map((one) => {
+  const revisions = values.map((one) => {
     const text = Buffer.from(one, 'base64').toString();
     const [, state = '', local, mark] = /^(v1:[^:]*:(\d{1,15}):\d{1,15}):([^:]*)$/.exec(text) ?? [];
     if (local === undefined) throw new HttpFault(400, 'X-Vault-Index is malformed');

@@ -33,7 +33,7 @@ export interface HttpCallParts {
   readonly content: RequestContent;
   readonly isFolder: boolean;
   /** The namespace and mount of the request's path, as far as this node knows. */
-  readonly place: ReturnType<Vault['placeOf']>;
+  readonly location: ReturnType<Vault['placeOf']>;
   readonly route: Pick<Route, 'isOpen' | 'aliasOf'> | undefined;
   readonly caller: CallHeaders;
   readonly runner: CallRunner;
@@ -50,12 +50,12 @@ export class HttpCall implements RouteCall {
   /** The revision at which the answer was made. */
   revision = 0;
   /** Whether the vault has checked the caller's permissions. */
-  isJudged = false;
+  isAccessChecked = false;
   /** An operation that needs the approval of others before it can run. */
   unapproved: OperationCall | undefined;
   readonly scope: CallScope;
   readonly #closeStream: (() => void) | undefined;
-  #asked = 0;
+  #operationCount = 0;
   #isSending = false;
 
   /** @throws StrongroomError if the call is a stream and too many are open. */
@@ -87,7 +87,7 @@ export class HttpCall implements RouteCall {
 
   /** Whether the route needs no token. */
   get isOpen(): boolean {
-    return this.parts.route?.isOpen === true || isOpen(this.parts.place.path);
+    return this.parts.route?.isOpen === true || isOpen(this.parts.location.path);
   }
 
   get token(): string | undefined {
@@ -110,32 +110,32 @@ export class HttpCall implements RouteCall {
     return this.scope.signal;
   }
 
-  ask<Name extends string>(
+  invoke<Name extends string>(
     operation: Name & KnownName<Name>,
     payload?: RequestOf<Name>,
     by?: CallHeaders,
   ): Promise<HandlerResponseOf<Name>>;
-  async ask(operation: string, payload: Payload = {}, by = this.parts.caller): Promise<Payload> {
-    const { runner, request, route, place } = this.parts;
-    const caller = route?.aliasOf === operation ? { ...by, askedPath: place.path } : by;
-    this.#asked++;
+  async invoke(operation: string, payload: Payload = {}, by = this.parts.caller): Promise<Payload> {
+    const { runner, request, route, location } = this.parts;
+    const caller = route?.aliasOf === operation ? { ...by, askedPath: location.path } : by;
+    this.#operationCount++;
     try {
-      let answer = await runner.ask(operation, payload, caller, this.scope);
+      let answer = await runner.invoke(operation, payload, caller, this.scope);
       const requestId = answer['mfaRequestId'];
       if (typeof requestId === 'string' && requestId !== '') {
         const codes = codesSentWith(request);
         if (codes !== undefined)
-          answer = await runner.ask('mfa.validate', { requestId, codes }, by, this.scope);
+          answer = await runner.invoke('mfa.validate', { requestId, codes }, by, this.scope);
       }
       if (typeof answer['revision'] === 'number') this.revision = answer['revision'];
-      this.isJudged = true;
+      this.isAccessChecked = true;
       return answer;
     } catch (error) {
       // Only a route's first operation can wait for approval, because earlier operations must not run twice.
-      if (this.#asked === 1 && hasCode(error, 'auth.approval-needed'))
+      if (this.#operationCount === 1 && hasCode(error, 'auth.approval-needed'))
         this.unapproved = { operation, payload };
       // An error for a malformed request doesn't prove that the caller has access, because it precedes the token check.
-      this.isJudged ||=
+      this.isAccessChecked ||=
         !hasCode(error, 'request.invalid') || runner.parts.vault.knows(this.token ?? '');
       throw error;
     }

@@ -15,7 +15,7 @@ export interface HttpRequest {
   readonly hasSameHeaders?: boolean;
   /** The whole body, unless it is read while it arrives. */
   readonly body: Uint8Array;
-  /** The body of a request for which `readsAsItComes` is true. It may be larger than the memory. */
+  /** The body of a request that is streamed to its route, such as a snapshot. It may be larger than the memory. */
   readonly pieces?: AsyncIterable<Uint8Array>;
 }
 

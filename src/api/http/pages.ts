@@ -3,7 +3,7 @@ import type { HandlerResponseOf, KnownName, RequestOf } from '../../wire/index.t
 import type { Fields } from './fields/fields.ts';
 import type { RouteCall } from './route.ts';
 
-type Caller = Pick<RouteCall, 'ask'>;
+type Caller = Pick<RouteCall, 'invoke'>;
 type ListIn<Name extends string> = string & keyof HandlerResponseOf<Name>;
 type ItemIn<Name extends string, Field extends ListIn<Name>> =
   Exclude<HandlerResponseOf<Name>[Field], undefined> extends readonly (infer Item)[]
@@ -52,7 +52,7 @@ export async function allItems<Item>(
     const last = found.at(-1);
     const after = last === undefined ? {} : { after: cursorOf(last) };
     const limit = wanted === Infinity ? {} : { limit: wanted - found.length };
-    const page = await c.ask(operation, { ...request, ...after, ...limit });
+    const page = await c.invoke(operation, { ...request, ...after, ...limit });
     found.push(...((page[field] ?? []) as readonly Item[]));
     more = page['more'] === true && found.length < wanted;
   }

@@ -11,12 +11,12 @@ import type { NodeFacts } from './vault-api/seal.ts';
  * @returns undefined when the request is answered here.
  */
 export function redirectOf(
-  { request, content, place }: Pick<HttpCallParts, 'request' | 'content' | 'place'>,
+  { request, content, location }: Pick<HttpCallParts, 'request' | 'content' | 'location'>,
   isOfLeader: boolean,
   facts: () => NodeFacts,
 ): HttpAnswer | undefined {
   const isForwarded = (onlyHeader(request, 'x-vault-no-request-forwarding') ?? '') === '';
-  if (!isOfLeader && (isForwarded || isOfNode(place.path))) return undefined;
+  if (!isOfLeader && (isForwarded || isOfNode(location.path))) return undefined;
   const { isLeader, isReplica, leaderAddress } = facts();
   const { verb } = content;
   const isRead = verb === 'read' || verb === 'list' || verb === 'scan';

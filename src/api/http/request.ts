@@ -152,8 +152,8 @@ export class RequestContent {
 
 /** Returns a request's media type without parameters such as "; charset=utf-8". */
 function typeOf(request: HttpRequest): string | undefined {
-  const given = onlyHeader(request, 'content-type') ?? '';
-  return given === JSON_TYPE ? given : given.split(';')[0]?.trim().toLowerCase();
+  const header = onlyHeader(request, 'content-type') ?? '';
+  return header === JSON_TYPE ? header : header.split(';')[0]?.trim().toLowerCase();
 }
 
 function verbOf(method: string, query: Fields): RequestContent['verb'] {
@@ -162,7 +162,7 @@ function verbOf(method: string, query: Fields): RequestContent['verb'] {
   const [isList, isScan] = [query.flag('list') === true, query.flag('scan') === true];
   if ((query.text('help') ?? '') !== '') return 'help';
   if (verb !== 'read' || (!isList && !isScan)) return verb;
-  if (isList && isScan) throw new HttpFault(400, 'list and scan cannot both be asked for');
+  if (isList && isScan) throw new HttpFault(400, 'list and scan cannot be combined');
   return isList ? 'list' : 'scan';
 }
 

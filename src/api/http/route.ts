@@ -26,7 +26,7 @@ export interface RouteCall {
   /** How long the answer should stay wrapped. */
   readonly wrapMs: number | undefined;
   /** Runs an operation with the caller's rights. @throws StrongroomError */
-  ask<Name extends string>(
+  invoke<Name extends string>(
     operation: Name & KnownName<Name>,
     payload?: RequestOf<Name>,
   ): Promise<HandlerResponseOf<Name>>;
@@ -62,7 +62,7 @@ export interface Reply {
   readonly wrapInfo?: http.WrapInfo;
   readonly warnings?: readonly string[];
   /** Warnings for an answer that has no body in Vault's API. They are sent in a header. */
-  readonly asides?: readonly string[];
+  readonly headerWarnings?: readonly string[];
   readonly leaseId?: string;
   readonly isRenewable?: boolean;
   /** The `lease_duration` of the response, after which a client should read the data again. */
@@ -84,7 +84,7 @@ export interface Route {
   /** The operation that this path is another name for. Rules for the path count for it, too. */
   readonly aliasOf?: string;
   /** Whether the route only returns a hint to the right path. Such routes aren't documented. */
-  readonly isStray?: boolean;
+  readonly isHint?: boolean;
   /** Answers a request. @returns undefined for a response without a body. */
   handle(call: RouteCall): Promise<Reply | undefined>;
 }

@@ -32,17 +32,17 @@ export async function answerStream(
           gone,
         );
   if (stream.destroyed) return;
-  const { status, headers: shown, body: text } = answer;
+  const { status, headers: responseHeaders, body: text } = answer;
   if (answer.pieces !== undefined) {
-    stream.respond({ ':status': status, ...shown });
+    stream.respond({ ':status': status, ...responseHeaders });
     // If the body fails, the stream ends with an error, so that the client doesn't treat it as complete.
     pipeline(Readable.from(answer.pieces, { objectMode: false }), stream, () => {});
     return;
   }
-  const isTold = text !== undefined && !BODILESS.has(status);
-  const length = isTold ? { 'content-length': text.length } : {};
-  const hasBody = isTold && text.length > 0 && method !== 'HEAD';
-  stream.respond({ ':status': status, ...shown, ...length }, { endStream: !hasBody });
+  const sendsBody = text !== undefined && !BODILESS.has(status);
+  const length = sendsBody ? { 'content-length': text.length } : {};
+  const hasBody = sendsBody && text.length > 0 && method !== 'HEAD';
+  stream.respond({ ':status': status, ...responseHeaders, ...length }, { endStream: !hasBody });
   if (hasBody) stream.end(text);
 }
 

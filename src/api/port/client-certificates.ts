@@ -13,7 +13,7 @@ export class ClientCertificates {
   /** Recent chains by their leaf certificate, because a resumed TLS session presents only the leaf (RFC 8446 2.2). */
   readonly #remembered = new Map<string, readonly Uint8Array[]>();
 
-  keep(socket: TLSSocket): void {
+  store(socket: TLSSocket): void {
     const chain = this.#whole(chainOf(socket));
     if (chain.length === 0) return;
     const connection = `${socket.remoteAddress}:${socket.remotePort}`;

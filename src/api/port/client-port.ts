@@ -51,7 +51,7 @@ export interface ClientPortOptions {
   /** Called when a client has sent its first bytes. */
   readonly onGreeting?: (from: Connection) => void;
   /** Stores the certificates that clients present. */
-  readonly certificates?: Pick<ClientCertificates, 'keep'>;
+  readonly certificates?: Pick<ClientCertificates, 'store'>;
   readonly clock: Clock;
   readonly connectionStreamsMax: number;
   readonly requestMsMax: number;
@@ -99,7 +99,7 @@ export class ClientPort {
     }
     const { clientCa } = options;
     // Without `clientCa`, a client certificate is optional, and only the auth method `cert` checks it.
-    const asking = { requestCert: true, rejectUnauthorized: clientCa !== undefined };
+    const clientAuth = { requestCert: true, rejectUnauthorized: clientCa !== undefined };
     const speaking: SecureContextOptions = {
       ...(options.speaksTls12 === true ? TLS_12 : {}),
       ...(clientCa === undefined ? {} : { ca: clientCa }),
@@ -108,7 +108,7 @@ export class ClientPort {
       {
         ...identity.context,
         ...speaking,
-        ...asking,
+        ...clientAuth,
         ALPNProtocols: [HTTP2, HTTP1],
         SNICallback: (name, answer) => answer(null, identity.contextFor(name)),
       },
@@ -179,7 +179,7 @@ export class ClientPort {
   #takeSecure(socket: TLSSocket): void {
     // Nothing else handles errors between the handshake and the protocol.
     socket.on('error', () => {});
-    this.#certificates?.keep(socket);
+    this.#certificates?.store(socket);
     (socket.alpnProtocol === HTTP2 ? this.#http2 : this.#http1).take(socket);
   }
 }

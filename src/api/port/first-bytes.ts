@@ -9,11 +9,11 @@ const PREFACE = 'PRI';
  * Recognises HTTP/2 on a plain-text connection by its first bytes, and puts them back. The callback never
  * runs for a silent connection.
  */
-export function whenSpoken(socket: Socket, tell: (isHttp2: boolean) => void): void {
-  hear(socket, (heard) => {
-    const start = heard.toString('latin1', 0, PREFACE.length);
+export function whenSpoken(socket: Socket, onProtocol: (isHttp2: boolean) => void): void {
+  peek(socket, (received) => {
+    const start = received.toString('latin1', 0, PREFACE.length);
     if (start.length < PREFACE.length && PREFACE.startsWith(start)) return undefined;
-    return { taken: 0, go: () => tell(start === PREFACE) };
+    return { taken: 0, go: () => onProtocol(start === PREFACE) };
   });
 }
 
@@ -24,8 +24,8 @@ export function whenRelayed(socket: Socket, addresses: ClientAddresses, begin: (
     socket.destroy();
     return;
   }
-  hear(socket, (heard) => {
-    const header = readProxyHeader(heard);
+  peek(socket, (received) => {
+    const header = readProxyHeader(received);
     if (header.kind === 'unfinished') return undefined;
     if (header.kind === 'none') return { taken: 0, go: begin };
     if (header.kind !== 'read') return { taken: 0, go: () => socket.destroy() };
@@ -39,19 +39,19 @@ export function whenRelayed(socket: Socket, addresses: ClientAddresses, begin: (
  * Reads the first bytes of a connection, and puts back those that `judge` doesn't use.
  * @param judge returns undefined if it needs more bytes.
  */
-function hear(
+function peek(
   socket: Socket,
-  judge: (heard: Buffer) => { readonly taken: number; readonly go: () => void } | undefined,
+  judge: (received: Buffer) => { readonly taken: number; readonly go: () => void } | undefined,
 ): void {
-  let heard = Buffer.alloc(0);
+  let received = Buffer.alloc(0);
   const listen = () => {
     const bytes = socket.read() as Buffer | null;
     if (bytes === null) return;
-    heard = Buffer.concat([heard, bytes]);
-    const judged = judge(heard);
+    received = Buffer.concat([received, bytes]);
+    const judged = judge(received);
     if (judged === undefined) return;
     socket.off('readable', listen);
-    if (heard.length > judged.taken) socket.unshift(heard.subarray(judged.taken));
+    if (received.length > judged.taken) socket.unshift(received.subarray(judged.taken));
     judged.go();
   };
   socket.on('readable', listen);

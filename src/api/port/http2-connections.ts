@@ -95,13 +95,14 @@ export class Http2Connections {
     const { remoteAddress, remotePort } = session.socket;
     const peer = `${remoteAddress}:${remotePort}`;
     this.#sessions.add(session);
-    // This sets the window of the whole connection. That of each stream is in the settings (RFC 9113 5.2).
+    // The flow-control window of the whole connection is set here, and that of each stream in the settings (RFC 9113
+    // 5.2).
     session.setLocalWindowSize(RECEIVE_WINDOW_BYTES);
     session.once('remoteSettings', () => onGreeting({ remoteAddress, remotePort }));
     session.on('stream', (stream, headers) => onStream(stream, headers, peer));
-    const stopAsking = askWhetherAlive(session, clock, keepAlive);
+    const stopPinging = pingWhenIdle(session, clock, keepAlive);
     session.once('close', () => {
-      stopAsking();
+      stopPinging();
       this.#sessions.delete(session);
       if (this.#sessions.size === 0) this.#onEmpty();
     });
@@ -113,27 +114,27 @@ export class Http2Connections {
  * Closes a connection whose other end has silently disappeared. Active connections aren't checked.
  * @returns a function that stops the checks.
  */
-function askWhetherAlive(
+function pingWhenIdle(
   session: ServerHttp2Session,
   clock: Clock,
   { everyMs, answerMs }: KeepAlive,
 ): () => void {
   let timer: Timer;
-  let heardBytes = 0;
+  let receivedBytes = 0;
   const wait = () => {
-    heardBytes = session.destroyed ? 0 : session.socket.bytesRead;
-    timer = clock.after(everyMs, ask);
+    receivedBytes = session.destroyed ? 0 : session.socket.bytesRead;
+    timer = clock.after(everyMs, ping);
   };
-  const ask = () => {
+  const ping = () => {
     if (session.destroyed) return;
-    if (session.socket.bytesRead !== heardBytes) return wait();
+    if (session.socket.bytesRead !== receivedBytes) return wait();
     timer = clock.after(answerMs, () => session.destroy());
-    const isAsked = session.ping((error) => {
+    const isSent = session.ping((error) => {
       timer.cancel();
       if (error === null) wait();
       else session.destroy();
     });
-    if (!isAsked) session.destroy();
+    if (!isSent) session.destroy();
   };
   wait();
   return () => timer.cancel();

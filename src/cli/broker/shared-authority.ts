@@ -11,17 +11,17 @@ export async function sharedAuthority(
   path: string,
 ): Promise<BrokerAuthority> {
   const at = path.indexOf('/');
-  const place = { mount: path.slice(0, at), path: path.slice(at + 1) };
-  const stored = await readAuthority(session, place);
+  const secret = { mount: path.slice(0, at), path: path.slice(at + 1) };
+  const stored = await readAuthority(session, secret);
   if (stored !== undefined) return stored;
   const { caCert, caKey } = await newAuthority(new SystemRandom());
   const data = utf8Bytes(JSON.stringify({ certificate: caCert, key: caKey }));
   try {
-    await session.call('kv.put', { ...place, data, cas: 0 });
+    await session.call('kv.put', { ...secret, data, cas: 0 });
     return { caCert, caKey };
   } catch (error) {
     // Another broker has just created the authority, so this one uses that.
-    const created = await readAuthority(session, place);
+    const created = await readAuthority(session, secret);
     if (created === undefined) throw error;
     return created;
   }
@@ -29,16 +29,16 @@ export async function sharedAuthority(
 
 async function readAuthority(
   session: ProgramSession,
-  place: { readonly mount: string; readonly path: string },
+  secret: { readonly mount: string; readonly path: string },
 ): Promise<BrokerAuthority | undefined> {
   try {
-    const { data } = await session.call('kv.get', place);
+    const { data } = await session.call('kv.get', secret);
     if (data === undefined) return undefined;
     const { certificate, key } = JSON.parse(utf8Text(data)) as Readonly<Record<string, unknown>>;
     if (typeof certificate === 'string' && typeof key === 'string')
       return { caCert: certificate, caKey: key };
     throw invalidRequest(
-      `The secret ${place.mount}/${place.path} is no authority: it needs the fields "certificate" and "key"`,
+      `The secret ${secret.mount}/${secret.path} is no authority: it needs the fields "certificate" and "key"`,
     );
   } catch (error) {
     if (hasCode(error, 'kv.not-found')) return undefined;

@@ -29,7 +29,7 @@ interface Use {
 /** Prints the requests of programs to services, with their results. */
 export async function showBrokerLog(cli: Cli, service = ''): Promise<void> {
   const at = service === '' ? '' : `sys/broker/use/${service}`;
-  const asked = await findAudits(cli, { operation: 'broker.use', path: at });
+  const searching = await findAudits(cli, { operation: 'broker.use', path: at });
   const finished = await findAudits(cli, { operation: 'broker.finish' });
   const statuses = new Map(
     finished.flatMap(({ record }) =>
@@ -38,7 +38,7 @@ export async function showBrokerLog(cli: Cli, service = ''): Promise<void> {
       ),
     ),
   );
-  const uses = asked.map(({ record, timeMs, node, name, displayName, error }): Use => {
+  const uses = searching.map(({ record, timeMs, node, name, displayName, error }): Use => {
     const { request, response } = JSON.parse(record) as UseRecord;
     const status = statuses.get(response?.useId ?? '');
     return {

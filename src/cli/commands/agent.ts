@@ -12,7 +12,7 @@ export const agentCommand: CommandTable = {
           "configuration file or folder, HCL or JSON, also in Vault's format; repeat it for more",
         parse: collectList,
       },
-      '--check': 'only say what would happen, and what is wrong',
+      '--check': 'only check the configuration, and print what would happen',
       '--exit-after-auth': 'end once everything is written',
       '--log-level <level>': {
         about: 'lowest level to log (info)',

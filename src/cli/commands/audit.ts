@@ -1,6 +1,6 @@
 import type { VerifyOptions } from '../../audit/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
-import { askForHeads, type ComparedHeads, headsAsText, headsFromFile } from '../audit-heads.ts';
+import { type ComparedHeads, fetchHeads, headsAsText, headsFromFile } from '../audit-heads.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { exitStatus } from '../errors/exit-status.ts';
@@ -72,24 +72,24 @@ export const auditCommands: CommandTable = {
 async function exportHeads(cli: Cli, file: string): Promise<number> {
   // The output file is checked first, so that the nodes are not called in vain.
   newDestination(file);
-  const known = await askForHeads(cli);
+  const known = await fetchHeads(cli);
   await writeNewSecret(cli.io, file, headsAsText(known));
   const { length } = known.heads;
   cli.printDone(`Wrote ${length} heads of ${known.keys.size} nodes to ${file}`, {
     heads: length,
   });
-  return shown(cli, known.differences);
+  return reportProblems(cli, known.differences);
 }
 
 /** Prints the differences between the nodes' audit heads. Any difference counts as a failed check. */
-function shown(cli: Cli, problems: readonly string[]): number {
+function reportProblems(cli: Cli, problems: readonly string[]): number {
   for (const sentence of problems) cli.io.err(`${sentence}\n`);
   return problems.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
 }
 
 async function verify(cli: Cli, ...files: string[]): Promise<number> {
   const { describeProblems, oldestFirst, verifyAuditFiles } = await import('../../audit/index.ts');
-  const { nodesAsked, differences, ...heads } = await committedHeads(cli);
+  const { nodesCompared, differences, ...heads } = await committedHeads(cli);
   const verdict = await verifyAuditFiles(oldestFirst(files), {
     ...heads,
     firstRecord: cli.options.number('firstRecord') ?? 1,
@@ -100,7 +100,7 @@ async function verify(cli: Cli, ...files: string[]): Promise<number> {
   const sentences = [...differences, ...describeProblems(problems)];
   const isIntact = verdict.isIntact && differences.length === 0;
   cli.print({
-    document: { ...facts, isIntact, nodesCompared: nodesAsked, problems: sentences },
+    document: { ...facts, isIntact, nodesCompared: nodesCompared, problems: sentences },
     table: () =>
       renderKeyValues({
         intact: isIntact,
@@ -109,23 +109,23 @@ async function verify(cli: Cli, ...files: string[]): Promise<number> {
         first_record: verdict.firstSequence ?? 0,
         last_record: verdict.last.sequence,
         heads_checked: verdict.headsChecked,
-        nodes_compared: nodesAsked,
+        nodes_compared: nodesCompared,
         records_after_last_head: verdict.recordsAfterLastHead,
         problems: verdict.problemCount + differences.length,
       }),
   });
-  return shown(cli, sentences);
+  return reportProblems(cli, sentences);
 }
 
 type Committed = Pick<VerifyOptions, 'heads' | 'publicKey'> &
-  Pick<ComparedHeads, 'nodesAsked' | 'differences'>;
+  Pick<ComparedHeads, 'nodesCompared' | 'differences'>;
 
 /** Returns the committed heads of a node's sink, if the command asks for them. */
 async function committedHeads(cli: Cli): Promise<Committed> {
   const which = cli.options.text('node');
   const file = cli.options.text('heads');
   if (which === undefined) {
-    if (file === undefined) return { nodesAsked: 0, differences: [] };
+    if (file === undefined) return { nodesCompared: 0, differences: [] };
     throw new StrongroomError(
       'cli.usage',
       'Cannot determine the node of these heads: give --node as well',
@@ -134,16 +134,16 @@ async function committedHeads(cli: Cli): Promise<Committed> {
   const node = await nodeId(cli, which);
   const known =
     file === undefined
-      ? await askForHeads(cli, node)
-      : { ...headsFromFile(file), nodesAsked: 0, differences: [] };
-  const { nodesAsked, differences } = known;
+      ? await fetchHeads(cli, node)
+      : { ...headsFromFile(file), nodesCompared: 0, differences: [] };
+  const { nodesCompared, differences } = known;
   const all = known.heads.filter((head) => head.node === node);
   const sinks = [...new Set(all.map((head) => head.sink))];
   const sink = cli.options.text('sink') ?? sinks[0];
   if (cli.options.text('sink') === undefined && sinks.length > 1) {
     throw new StrongroomError(
       'cli.usage',
-      `Cannot tell which sink wrote the files, node ${node} has ${sinks.join(', ')}: give --sink`,
+      `Cannot determine which sink wrote the files, node ${node} has ${sinks.join(', ')}: give --sink`,
     );
   }
   if (!all.some((head) => head.sink === sink)) {
@@ -155,7 +155,7 @@ async function committedHeads(cli: Cli): Promise<Committed> {
   }
   const publicKey = known.keys.get(node);
   return {
-    nodesAsked,
+    nodesCompared,
     differences,
     heads: all.filter((head) => head.sink === sink),
     // The key is passed on, because a head that is signed with another key proves nothing, even if it was committed.

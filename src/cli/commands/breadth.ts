@@ -43,7 +43,7 @@ async function breadth(cli: Cli, who = ''): Promise<void> {
   if (who !== '' && holders.length === 0) {
     throw new StrongroomError(
       'cli.usage',
-      `Cannot tell what ${JSON.stringify(who)} can reach: no policy, person, group, role or token has this name or id here`,
+      `Cannot list what ${JSON.stringify(who)} can reach: no policy, person, group, role or token has this name or id here`,
     );
   }
   cli.print({

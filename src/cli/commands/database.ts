@@ -26,7 +26,7 @@ export const databaseCommands: CommandTable = {
         "where the account's password is: @FILE, or - for standard input; default: ask for it",
       '--known-account':
         'another connection leads to this server by the same account, whose password only the vault knows',
-      '--keep-password': 'leave that password as it is: others go on to use it',
+      '--keep-password': 'do not change that password, because others use it too',
       '--tls-ca <file>': 'who vouches for the server, in PEM',
       '--ttl <duration>': {
         about: 'lifetime of a login without renewal (1h)',
@@ -56,14 +56,14 @@ export const databaseCommands: CommandTable = {
 async function connect(cli: Cli, name: string, address: string): Promise<void> {
   const { options, io } = cli;
   const { addressOf, connectDatabase } = await import('../database/connect-database.ts');
-  const place = addressOf(address);
+  const server = addressOf(address);
   const ca = options.text('tlsCa');
   const password = options.flag('knownAccount')
     ? undefined
     : await readSecretText(
         io,
         options.text('passwordFrom'),
-        `password of ${place.username}`,
+        `password of ${server.username}`,
         '--password-from',
       );
   const mount = bare(options.text('mount') ?? 'database');
@@ -73,7 +73,7 @@ async function connect(cli: Cli, name: string, address: string): Promise<void> {
       mount,
       name,
       password,
-      place,
+      server,
       keepsPassword: options.flag('keepPassword'),
       tlsCa: ca === undefined ? undefined : readTextFile(ca),
       ttlMs: options.number('ttl') ?? 0,

@@ -6,7 +6,7 @@ import type { NodeConfigInput } from '../../server/config/index.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
 import { deviceFolders, isOwnMachine } from '../own-machine.ts';
-import { forgetToken, keepToken, storedToken } from '../vault/token-file.ts';
+import { forgetToken, storedToken, storeToken } from '../vault/token-file.ts';
 
 export interface DevFlags {
   readonly dev?: boolean;
@@ -41,16 +41,16 @@ const TICK_MS = 5;
  * Configures a development server like `vault server -dev`, with the flags, variables and output that scripts expect.
  */
 export function devNode(io: CliIo, flags: DevFlags): DevNode {
-  const given = (flag: string | undefined, name: string) => {
+  const setting = (flag: string | undefined, name: string) => {
     const value = flag ?? io.env[`STRONGROOM_DEV_${name}`] ?? io.env[`VAULT_DEV_${name}`];
     return value === '' ? undefined : value;
   };
-  const listen = given(flags.devListenAddress, 'LISTEN_ADDRESS') ?? LISTEN;
-  const rootToken = given(flags.devRootTokenId, 'ROOT_TOKEN_ID');
+  const listen = setting(flags.devListenAddress, 'LISTEN_ADDRESS') ?? LISTEN;
+  const rootToken = setting(flags.devRootTokenId, 'ROOT_TOKEN_ID');
   const { host, port } = splitAddress(listen);
-  // Vault's token format is used on loopback addresses, or with a variable. That is for tests of clients, so it is no
-  // flag.
-  const isCompat = isOwnMachine(host) || given(undefined, 'VAULT_COMPAT') !== undefined;
+  // Imitates Vault's test server on loopback addresses, and on others only with a variable, because that is meant for
+  // tests.
+  const isCompat = isOwnMachine(host) || setting(undefined, 'VAULT_COMPAT') !== undefined;
   const isSecure = flags.devTls === true;
   const folder = mkdtempSync(join(tmpdir(), PASSING));
   let takeBack = () => {};
@@ -109,7 +109,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
         const caFile =
           target.caPem === undefined
             ? undefined
-            : keepCa(target.caPem, flags.devTlsCertDir ?? folder);
+            : writeCa(target.caPem, flags.devTlsCertDir ?? folder);
         greetingText = greeting({ address, caFile, share, token });
       } finally {
         await client[Symbol.asyncDispose]();
@@ -130,7 +130,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
 function lendToken(io: CliIo, token: string): () => void {
   const before = storedToken(io);
   try {
-    keepToken(io, token);
+    storeToken(io, token);
   } catch (error) {
     io.err(`Warning: the root token is not kept for "vault": ${(error as Error).message}\n`);
     return () => {};
@@ -139,12 +139,12 @@ function lendToken(io: CliIo, token: string): () => void {
     // The previous token is not restored if somebody has logged in since.
     if (storedToken(io) !== token) return;
     if (before === undefined) forgetToken(io);
-    else keepToken(io, before);
+    else storeToken(io, before);
   };
 }
 
 /** Writes the CA under the file name that scripts expect. @returns its path. */
-function keepCa(pem: string, folder: string): string {
+function writeCa(pem: string, folder: string): string {
   const file = resolve(folder, 'vault-ca.pem');
   mkdirSync(folder, { recursive: true });
   writeFileSync(file, pem);

@@ -10,15 +10,15 @@ import { bare } from './mounts.ts';
 const ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** Names an entity by its id if the argument looks like one, and otherwise by its name. */
-function named(given: string): RequestOf<'identity.getEntity'> {
-  return ID.test(given) ? { id: given } : { name: given };
+function named(argument: string): RequestOf<'identity.getEntity'> {
+  return ID.test(argument) ? { id: argument } : { name: argument };
 }
 
 type Getter = 'identity.getEntity' | 'identity.getGroup';
 
 const one = {
   args: { '<name>': 'its name or id' },
-  request: (_: Cli, given: string) => named(given),
+  request: (_: Cli, argument: string) => named(argument),
 };
 
 const list = {
@@ -76,9 +76,9 @@ export const identityCommands: CommandTable = {
       '<login>': 'the name it logs in with there',
     },
     operation: 'identity.putEntityAlias',
-    request: async (cli, given, auth, login) => ({
+    request: async (cli, argument, auth, login) => ({
       name: login,
-      canonicalId: await idOf(cli, 'identity.getEntity', given),
+      canonicalId: await idOf(cli, 'identity.getEntity', argument),
       mountAccessor: await accessorOf(cli, auth),
     }),
     done: (name, auth, login) => `The login "${login}" at ${bare(auth)}/ now belongs to "${name}"`,
@@ -133,9 +133,9 @@ export const identityCommands: CommandTable = {
     about: 'connect an external group to a group in an auth method',
     args: { '<name>': 'its name or id', '<auth>': 'such as ldap', '<group>': 'its name there' },
     operation: 'identity.putGroupAlias',
-    request: async (cli, given, auth, name) => ({
+    request: async (cli, argument, auth, name) => ({
       name,
-      canonicalId: await idOf(cli, 'identity.getGroup', given),
+      canonicalId: await idOf(cli, 'identity.getGroup', argument),
       mountAccessor: await accessorOf(cli, auth),
     }),
     done: (name, auth, group) =>
@@ -156,17 +156,17 @@ function disabledBy({ options }: Cli): { readonly disabled?: boolean } {
   return options.flag('enable') ? { disabled: false } : {};
 }
 
-async function idOf(cli: Cli, operation: Getter, given: string): Promise<string> {
-  if (ID.test(given)) return given;
+async function idOf(cli: Cli, operation: Getter, argument: string): Promise<string> {
+  if (ID.test(argument)) return argument;
   try {
-    return (await cli.call(operation, named(given))).id;
+    return (await cli.call(operation, named(argument))).id;
   } catch (error) {
     if (!(error instanceof StrongroomError) || error.traits.http !== 404) throw error;
     throw new StrongroomError(
       'cli.usage',
       operation === 'identity.getGroup'
-        ? `Cannot find the group ${JSON.stringify(given)}: "strongroom group list" shows all`
-        : `Cannot find the entity ${JSON.stringify(given)}: "strongroom entity list" shows all; people who have only logged in have a generated name like entity_1a2b`,
+        ? `Cannot find the group ${JSON.stringify(argument)}: "strongroom group list" shows all`
+        : `Cannot find the entity ${JSON.stringify(argument)}: "strongroom entity list" shows all; people who have only logged in have a generated name like entity_1a2b`,
       { cause: error },
     );
   }
@@ -175,7 +175,7 @@ async function idOf(cli: Cli, operation: Getter, given: string): Promise<string>
 async function idsOf(cli: Cli, flag: string, field: string, operation: Getter) {
   if (!cli.options.has(flag)) return {};
   const items: string[] = [];
-  for (const given of cli.options.list(flag)) items.push(await idOf(cli, operation, given));
+  for (const argument of cli.options.list(flag)) items.push(await idOf(cli, operation, argument));
   return { [field]: { items } };
 }
 

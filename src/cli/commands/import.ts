@@ -51,10 +51,7 @@ async function importFromVault(cli: Cli): Promise<number> {
     throw new StrongroomError('cli.usage', 'Choose one of --plan and --verify');
   const [perSecondMax, atOnceMax = 0] = [options.number('rate'), options.number('atOnce')];
   if (perSecondMax === 0 || atOnceMax === 0)
-    throw new StrongroomError(
-      'cli.usage',
-      'Cannot go on with 0: --rate and --at-once count from 1',
-    );
+    throw new StrongroomError('cli.usage', 'Cannot use 0: --rate and --at-once must be at least 1');
   const { namespace, ...target } = resolveTarget(io, options);
   const [{ importVault }, { VaultHttp }] = await Promise.all([
     import('../../migration/index.ts'),
@@ -123,19 +120,19 @@ async function sourceOf(cli: Cli) {
   if (address === undefined)
     throw new StrongroomError(
       'cli.usage',
-      'Cannot tell where to read from: set VAULT_ADDR, or give --from https://HOST:8200',
+      'The source vault is not named: set VAULT_ADDR, or give --from https://HOST:8200',
     );
   if (!/^(?:https?|unix):\/\//i.test(address))
     throw new StrongroomError(
       'cli.usage',
       `Cannot use ${JSON.stringify(address)} as an address: write https://HOST:PORT`,
     );
-  const given = options.text('fromToken');
-  const known = given === undefined ? sourceVariable(cli, 'TOKEN') : undefined;
+  const tokenSource = options.text('fromToken');
+  const known = tokenSource === undefined ? sourceVariable(cli, 'TOKEN') : undefined;
   const file = (path: string | undefined) => (path === undefined ? undefined : readTextFile(path));
   return {
     addresses: [address],
-    token: known ?? (await readSecretText(io, given, 'token for the old vault')),
+    token: known ?? (await readSecretText(io, tokenSource, 'token for the old vault')),
     ca: file(options.text('fromCaCert') ?? sourceVariable(cli, 'CACERT')),
     certificate: file(sourceVariable(cli, 'CLIENT_CERT')),
     privateKey: file(sourceVariable(cli, 'CLIENT_KEY')),

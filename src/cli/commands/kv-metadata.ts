@@ -6,7 +6,7 @@ import { parseCount, parseDuration } from '../input/durations.ts';
 import { collectList, collectPair } from '../input/key-values.ts';
 import { renderKeyValues, renderSection, renderTable } from '../output/table.ts';
 import { exactDurationText, timeText } from '../output/times.ts';
-import { mountFlag, placeOf, secretArg } from './kv-place.ts';
+import { mountFlag, secretArg, secretOf } from './kv-path.ts';
 
 const limitFlags = {
   '--max-versions <count>': {
@@ -44,7 +44,7 @@ export const kvMetadataCommands: CommandTable = {
     args: secretArg,
     flags: mountFlag,
     operation: 'kv.getMetadata',
-    request: placeOf,
+    request: secretOf,
     print: printMetadata,
   },
   'kv metadata put': {
@@ -71,7 +71,7 @@ export const kvMetadataCommands: CommandTable = {
     args: secretArg,
     flags: mountFlag,
     operation: 'kv.deleteMetadata',
-    request: placeOf,
+    request: secretOf,
     done: () => 'Removed with all versions, if it existed',
   },
   'kv config': { about: 'defaults of a mount' },
@@ -124,15 +124,15 @@ function limits(cli: Cli) {
 
 function changedMetadata(cli: Cli, path: string) {
   const { options } = cli;
-  const isCustomGiven = options.has('customMetadata') || options.has('removeCustomMetadata');
+  const hasCustom = options.has('customMetadata') || options.has('removeCustomMetadata');
   const customMetadata = {
     entries: options.pairs('customMetadata'),
     remove: options.list('removeCustomMetadata'),
   };
   return {
-    ...placeOf(cli, path),
+    ...secretOf(cli, path),
     ...limits(cli),
-    ...(isCustomGiven ? { customMetadata } : {}),
+    ...(hasCustom ? { customMetadata } : {}),
   };
 }
 

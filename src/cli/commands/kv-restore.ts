@@ -9,7 +9,7 @@ import { readSecretText } from '../input/secret-text.ts';
 import { renderTable, textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 import { resolveTarget } from '../target.ts';
-import { mountFlag } from './kv-place.ts';
+import { mountFlag } from './kv-path.ts';
 import { SOURCE, snapshotAt, snapshotTools } from './operator/snapshot.ts';
 
 export const kvRestoreCommand: CommandTable = {
@@ -53,9 +53,9 @@ async function restore(cli: Cli, path: string): Promise<number> {
       ({ state, reason }) => state !== 'same' && state !== 'gone' && reason === '',
     );
     if (changes.length === 0) return print(cli, looked);
-    const shown = tableOf(looked);
+    const preview = tableOf(looked);
     const answer = io.isTerminal
-      ? await io.ask(`${shown}Take ${changes.length} back, as new versions? (yes/no) `)
+      ? await io.ask(`${preview}Take ${changes.length} back, as new versions? (yes/no) `)
       : undefined;
     if (answer === undefined) {
       print(cli, looked);
@@ -73,10 +73,10 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
   const { namespace, ...target } = resolveTarget(io, options);
   // The right to restore belongs to the root namespace, wherever the secrets are.
   await using client = await io.connect({ ...target, namespace: '' });
-  const ask = (payload: RequestOf<'cluster.restoreSecrets'>) =>
+  const restoreStep = (payload: RequestOf<'cluster.restoreSecrets'>) =>
     client.call('cluster.restoreSecrets', payload, { signal: io.signal });
   // Checks the right before a large file is read.
-  await ask({ step: 'ask' });
+  await restoreStep({ step: 'ask' });
   const { searchSnapshot, takeSecretsBack } = await snapshotTools();
   const from = options.text('from') ?? '';
   if (from === '-' && !options.flag('yes')) {
@@ -90,7 +90,7 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
     shares.push(await readSecretText(io, one, 'share'));
   }
   await using snapshot = await searchSnapshot(snapshotAt(io, from));
-  const asked = {
+  const request = {
     ...folderPath(path, options.text('mount')),
     namespace,
     shares,
@@ -101,7 +101,7 @@ async function pass(cli: Cli, path: string, write: boolean): Promise<Shown[]> {
     write,
   };
   const secrets: messages.ClusterRestoredSecret[] = [];
-  for await (const some of takeSecretsBack(snapshot, asked, ask)) secrets.push(...some);
+  for await (const some of takeSecretsBack(snapshot, request, restoreStep)) secrets.push(...some);
   if (secrets.length > 0) return secrets.map(legible);
   throw new StrongroomError(
     'kv.not-found',

@@ -17,9 +17,9 @@ import { paging } from '../list-all.ts';
 import { cellText, exactText, renderKeyValues, renderSection } from '../output/table.ts';
 import { exactDurationText, timeText } from '../output/times.ts';
 import { printNames } from '../print-items.ts';
-import { kvCarryCommands } from './kv-carry.ts';
 import { kvMetadataCommands } from './kv-metadata.ts';
-import { mountFlag, pathOfVersion, placeOf, secretArg } from './kv-place.ts';
+import { kvMoveCommands } from './kv-move.ts';
+import { mountFlag, pathOfVersion, secretArg, secretOf } from './kv-path.ts';
 import { kvRestoreCommand } from './kv-restore.ts';
 import { rotationCommands } from './rotation.ts';
 import { searchCommand } from './search.ts';
@@ -41,7 +41,7 @@ export const kvCommands: CommandTable = {
     },
     operation: 'kv.put',
     request: async (cli, path, ...data) => ({
-      ...placeOf(cli, path),
+      ...secretOf(cli, path),
       ...encoded(await readKeyValues(data, cli.io), cli),
     }),
     print: printWritten,
@@ -73,11 +73,11 @@ export const kvCommands: CommandTable = {
       '-f, --field <key>': 'print only the value of this field',
     },
     operation: 'kv.get',
-    request: placeOfVersion,
+    request: versionRequest,
     wrapped: pathOfVersion,
     print: (cli, answer, path) => {
       const field = cli.options.text('field');
-      if (field === undefined) printSecret(cli, placeOf(cli, path), answer);
+      if (field === undefined) printSecret(cli, secretOf(cli, path), answer);
       else printField(cli, answer, field);
     },
   },
@@ -98,7 +98,7 @@ export const kvCommands: CommandTable = {
       if (cli.options.has('versions')) {
         return changeVersions(cli, 'kv.deleteVersions', path, 'Deleted');
       }
-      const answer = await cli.call('kv.delete', placeOf(cli, path));
+      const answer = await cli.call('kv.delete', secretOf(cli, path));
       cli.printDone('Deleted, if it existed', answer);
     },
   },
@@ -126,25 +126,25 @@ export const kvCommands: CommandTable = {
       },
     },
     operation: 'kv.rollback',
-    request: placeOfVersion,
+    request: versionRequest,
     print: printWritten,
   },
   ...searchCommand,
   ...kvRestoreCommand,
-  ...kvCarryCommands,
+  ...kvMoveCommands,
   ...kvMetadataCommands,
   ...rotationCommands,
 };
 
 type Written = ResponseOf<'kv.put'>;
 
-function placeOfVersion(cli: Cli, path: string): RequestOf<'kv.get'> {
-  return { ...placeOf(cli, path), version: cli.options.number('version') ?? 0 };
+function versionRequest(cli: Cli, path: string): RequestOf<'kv.get'> {
+  return { ...secretOf(cli, path), version: cli.options.number('version') ?? 0 };
 }
 
 async function patch(cli: Cli, path: string, ...data: string[]): Promise<void> {
   const { io, options } = cli;
-  const place = placeOf(cli, path);
+  const secret = secretOf(cli, path);
   const removed = options.list('removeData').map((key) => [key, null] as const);
   const values = { ...(await readKeyValues(data, io)), ...Object.fromEntries(removed) };
   if (Object.keys(values).length === 0) {
@@ -152,15 +152,15 @@ async function patch(cli: Cli, path: string, ...data: string[]): Promise<void> {
   }
   const answer =
     options.text('method') === 'rw'
-      ? await readAndWrite(cli, place, values)
-      : await cli.call('kv.patch', { ...place, ...encoded(values, cli) });
+      ? await readAndWrite(cli, secret, values)
+      : await cli.call('kv.patch', { ...secret, ...encoded(values, cli) });
   printWritten(cli, answer);
 }
 
 /** Patches a secret with only the rights to read and update. A concurrent change is not overwritten. */
-async function readAndWrite(cli: Cli, place: SecretPath, changes: JsonObject): Promise<Written> {
+async function readAndWrite(cli: Cli, secret: SecretPath, changes: JsonObject): Promise<Written> {
   const empty = { data: utf8Bytes('{}'), version: {} };
-  const answer = await cli.call('kv.get', { ...place, version: 0 }, empty);
+  const answer = await cli.call('kv.get', { ...secret, version: 0 }, empty);
   const present = dataOf(answer);
   if (present === undefined) {
     throw new StrongroomError('kv.not-found', 'Cannot patch the secret: its version is deleted');
@@ -170,7 +170,7 @@ async function readAndWrite(cli: Cli, place: SecretPath, changes: JsonObject): P
     ([key]) => !Object.hasOwn(changes, key) || changes[key] !== null,
   );
   return cli.call('kv.put', {
-    ...place,
+    ...secret,
     data: utf8Bytes(stringifyExactly(Object.fromEntries(stored))),
     cas: cli.options.number('cas') ?? answer.version?.version,
   });
@@ -196,16 +196,16 @@ async function changeVersions(
   path: string,
   done: string,
 ): Promise<void> {
-  const place = placeOf(cli, path);
+  const secret = secretOf(cli, path);
   const versions = cli.options.numbers('versions');
-  const answer = await cli.call(operation, { ...place, versions });
+  const answer = await cli.call(operation, { ...secret, versions });
   const { passedOver } = answer;
   if (passedOver.length > 0) {
     const changed = versions.filter((one) => !passedOver.includes(one));
     const rest = changed.length === 0 ? '' : `; ${done.toLowerCase()}: ${changed.join(', ')}`;
     throw new StrongroomError(
       'kv.version-not-found',
-      `No version ${passedOver.join(', ')} at ${place.mount}/${place.path}: it never was, or is gone for good${rest}`,
+      `No version ${passedOver.join(', ')} at ${secret.mount}/${secret.path}: it never existed, or was removed permanently${rest}`,
     );
   }
   cli.printDone(`${done}: versions ${versions.join(', ')}`, answer);
@@ -238,12 +238,12 @@ function versionFields(
 
 function printSecret(
   cli: Cli,
-  place: { mount: string; path: string },
+  secret: { mount: string; path: string },
   answer: ResponseOf<'kv.get'>,
 ): void {
   const data = dataOf(answer);
-  const whole = `${place.mount}/${place.path}`;
-  const mount = answer.mount || place.mount;
+  const whole = `${secret.mount}/${secret.path}`;
+  const mount = answer.mount || secret.mount;
   const at = { mount, path: whole.slice(mount.length + 1) };
   const document = { ...answer, ...at, data: data ?? null };
   cli.print({

@@ -150,37 +150,37 @@ export async function remedyOf(
     );
   });
   const mount = found.path.replace(/\/$/, '');
-  const place = { mount, path: path.slice(mount.length + 1) };
-  if (found.type === 'kv') return await changeSecret(cli, place, data);
-  if (found.type === 'kv1') return await changePlainSecret(cli, place, data);
+  const secret = { mount, path: path.slice(mount.length + 1) };
+  if (found.type === 'kv') return await changeSecret(cli, secret, data);
+  if (found.type === 'kv1') return await changePlainSecret(cli, secret, data);
   const { type } = found;
-  if (isAccountEngine(type)) return await remedyOfAccounts(cli, type, place);
+  if (isAccountEngine(type)) return await remedyOfAccounts(cli, type, secret);
   return await revokeLeases(cli, path);
 }
 
-interface SecretPlace {
+interface SecretLocation {
   readonly mount: string;
   readonly path: string;
 }
 
 async function changeSecret(
   cli: Cli,
-  place: SecretPlace,
-  given: readonly string[],
+  secret: SecretLocation,
+  values: readonly string[],
 ): Promise<Remedy> {
-  const read = `${place.mount}/${place.path}`;
+  const read = `${secret.mount}/${secret.path}`;
   const leakedVersion = cli.options.number('version') ?? 0;
-  const currentVersion = await versionInUse(cli, place, leakedVersion > 0);
+  const currentVersion = await versionInUse(cli, secret, leakedVersion > 0);
   if (leakedVersion > 0 && currentVersion > leakedVersion)
     return { done: `Nothing had to change: version ${currentVersion} is in use`, read };
   await reportLeak(cli, { path: read });
-  if (given.length > 0) {
-    const data = utf8Bytes(stringifyExactly(await readKeyValues(given, cli.io)));
-    await cli.call('kv.patch', { ...place, data });
+  if (values.length > 0) {
+    const data = utf8Bytes(stringifyExactly(await readKeyValues(values, cli.io)));
+    await cli.call('kv.patch', { ...secret, data });
     return { done: 'Changed the secret', read };
   }
   try {
-    await cli.call('kv.runRotation', { ...place, leaked: true });
+    await cli.call('kv.runRotation', { ...secret, leaked: true });
   } catch (error) {
     if (!isWithoutRotation(error)) throw error;
     throw changeByHand(read, 'it has no rotation', error);
@@ -194,9 +194,9 @@ async function changeSecret(
  *
  * @throws StrongroomError `kv.not-found`
  */
-async function versionInUse(cli: Cli, place: SecretPlace, isNeeded: boolean): Promise<number> {
+async function versionInUse(cli: Cli, secret: SecretLocation, isNeeded: boolean): Promise<number> {
   try {
-    const metadata = await cli.call('kv.getMetadata', { ...place }, { currentVersion: 1 });
+    const metadata = await cli.call('kv.getMetadata', { ...secret }, { currentVersion: 1 });
     return metadata.currentVersion;
   } catch (error) {
     if (!isNeeded && hasCode(error, 'auth.permission-denied')) return 0;
@@ -215,7 +215,7 @@ function isWithoutRotation(error: unknown): boolean {
 async function remedyOfAccounts(
   cli: Cli,
   type: AccountEngine,
-  { mount, path }: SecretPlace,
+  { mount, path }: SecretLocation,
 ): Promise<Remedy> {
   const { ofAccounts, ofLogins } = accountEngines[type];
   const [kind = '', ...rest] = path.split('/');
@@ -230,7 +230,7 @@ async function remedyOfAccounts(
     : await revokeLeases(cli, `${mount}/creds/${path}`);
 }
 
-interface Account extends SecretPlace {
+interface Account extends SecretLocation {
   readonly type: AccountEngine;
   readonly cli: Cli;
 }
@@ -239,7 +239,7 @@ async function rotateRole({ cli, type, mount, path }: Account): Promise<Remedy> 
   const sinceMs = cli.io.nowMs();
   const { drift } = accountEngines[type];
   const read = drift === undefined ? undefined : `${mount}/${drift}/${path}`;
-  // Only the leak is reported, because the vault notices the new password by itself.
+  // Only the start of the leak is reported, because the vault notices the new password by itself.
   if (read !== undefined) await reportLeak(cli, { path: read });
   await cli.call(`${type}.rotateRole` as const, { mount, name: path, endsFormer: true });
   const done = 'Changed the password';
@@ -260,7 +260,7 @@ async function revokeLeases(cli: Cli, path: string): Promise<Remedy> {
     // Revoking nothing is an error, because after a mistyped path the leaked secret still works.
     if (nothing !== undefined) throw new StrongroomError('cli.usage', nothing);
     await reportLeak(cli, { path, sinceMs, ended: true });
-    return { done: `Revoked all that was given below ${safeForTerminal(path)}` };
+    return { done: `Revoked all that was issued below ${safeForTerminal(path)}` };
   }
   await cli.call('lease.revoke', { leaseId: path });
   await reportLeak(cli, { path, sinceMs, ended: true });
@@ -280,10 +280,10 @@ async function remedyOfName(cli: Cli, name: string): Promise<Remedy> {
   if (leases.length > 0) return { done: 'Revoked the login' };
   const [account, another] = await inEach(namespaces, (one) => accountsOf(one, name));
   if (another !== undefined) {
-    const places = [account, another].map((one) => one && placeOf(one)).join(', ');
+    const locations = [account, another].map((one) => one && locationText(one)).join(', ');
     throw new StrongroomError(
       'cli.usage',
-      `Several accounts are called ${JSON.stringify(name)}. Give the path of the one that leaked: ${places}, ...`,
+      `Several accounts are called ${JSON.stringify(name)}. Give the path of the one that leaked: ${locations}, ...`,
     );
   }
   if (account !== undefined) return await rotateRole(account);
@@ -295,7 +295,7 @@ async function remedyOfName(cli: Cli, name: string): Promise<Remedy> {
   );
 }
 
-function placeOf({ cli, mount, path }: Account): string {
+function locationText({ cli, mount, path }: Account): string {
   const { namespace } = cli;
   return `${mount}/${path}${namespace === '' ? '' : ` (--namespace ${namespace})`}`;
 }
@@ -314,12 +314,12 @@ async function namespacesBelow(cli: Cli): Promise<readonly Cli[]> {
 /** Runs a request in each namespace. Inner namespaces that the caller may not read are skipped. */
 async function inEach<T>(
   [own, ...inner]: readonly Cli[],
-  ask: (cli: Cli) => Promise<readonly T[]>,
+  query: (cli: Cli) => Promise<readonly T[]>,
 ): Promise<readonly T[]> {
   const found: T[] = [];
   for (let at = 0; at < inner.length; at += AT_ONCE) {
     const some = inner.slice(at, at + AT_ONCE).map((one) =>
-      ask(one).catch((error: unknown) => {
+      query(one).catch((error: unknown) => {
         if (hasCode(error, 'auth.permission-denied')) return [];
         throw error;
       }),
@@ -328,7 +328,7 @@ async function inEach<T>(
   }
   if (own === undefined) return found;
   try {
-    return [...(await ask(own)), ...found];
+    return [...(await query(own)), ...found];
   } catch (error) {
     if (found.length > 0 && hasCode(error, 'auth.permission-denied')) return found;
     throw error;
@@ -357,15 +357,15 @@ async function accountsOf(cli: Cli, username: string): Promise<readonly Account[
 /** Reports each program that has received the new version, until all have it or the time is over. */
 async function followed(cli: Cli, path: string, beganMs: number) {
   const untilMs = performance.now() + (cli.options.number('wait') ?? 0);
-  const shown = new Set<string>();
+  const reported = new Set<string>();
   for (;;) {
     const drift = await cli.call('drift.get', { path });
     const { holdings } = drift;
     const lagging = holdings.filter((one) => one.lagging).map((one) => one.consumer);
     for (const one of holdings) {
       const name = one.consumer;
-      if (one.lagging || shown.has(name)) continue;
-      shown.add(name);
+      if (one.lagging || reported.has(name)) continue;
+      reported.add(name);
       const after = durationText(Math.round(performance.now() - beganMs));
       if (cli.format === 'table')
         cli.io.err(`${after}: ${safeForTerminal(name)} has the new one\n`);

@@ -53,7 +53,7 @@ export const leaseCommands: CommandTable = {
     about: 'end a lease and revoke what it issued',
     args: { '<lease>': 'its id; with --prefix the path that leases begin with' },
     flags: {
-      '--prefix': 'all leases and tokens that were given below a path',
+      '--prefix': 'all leases and tokens that were issued below a path',
       '--force': 'with --prefix: forget also what cannot be taken back',
       '--background': 'do not wait until all is taken back',
     },
@@ -75,11 +75,11 @@ export const leaseCommands: CommandTable = {
   },
 };
 
-async function revoke(cli: Cli, given = ''): Promise<void> {
+async function revoke(cli: Cli, argument = ''): Promise<void> {
   const { options } = cli;
   const inBackground = options.flag('background');
   const isForced = options.flag('force');
-  const path = bare(given);
+  const path = bare(argument);
   if (!options.flag('prefix')) {
     if (isForced) {
       throw new StrongroomError(
@@ -107,8 +107,8 @@ async function list(cli: Cli, prefix = ''): Promise<void> {
   printNames('keys')(cli, await listAll(cli, 'lease.list', { prefix: bare(prefix) }, 'keys'));
 }
 
-async function sweep(cli: Cli, given = ''): Promise<void> {
-  const whole = bare(given);
+async function sweep(cli: Cli, argument = ''): Promise<void> {
+  const whole = bare(argument);
   const { path } = await cli.call('namespace.findMount', { path: whole });
   const mount = path.replace(/\/$/, '');
   const remove = cli.options.flag('remove');

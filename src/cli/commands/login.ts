@@ -26,7 +26,7 @@ export const loginCommand: CommandTable = {
   },
 };
 
-async function login(cli: Cli, ...given: string[]): Promise<void> {
+async function login(cli: Cli, ...fields: string[]): Promise<void> {
   const { io, options } = cli;
   const file = tokenFile(io);
   if (file === undefined) {
@@ -38,11 +38,11 @@ async function login(cli: Cli, ...given: string[]): Promise<void> {
   const method = options.text('method') ?? 'token';
   const { token, answer } =
     method === 'token'
-      ? await checked(cli, given)
+      ? await checked(cli, fields)
       : await loginWith(io, targetOf(cli), {
           method,
           path: options.text('path') ?? method,
-          given,
+          given: fields,
         });
   // The token is written to a new file, because a previous one may be readable by others.
   const to = { ...destinationOf(file), before: undefined };
@@ -60,7 +60,7 @@ async function checked(
   [from, ...more]: readonly string[],
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
   const { io } = cli;
-  if (more.length > 0) throw new StrongroomError('cli.usage', 'Cannot take more than one token');
+  if (more.length > 0) throw new StrongroomError('cli.usage', 'Cannot use more than one token');
   const token = await readSecretText(io, from, 'token');
   await using client = await io.connect(asNobody(io, cli, token));
   const { token: _, ...answer } = await client.call('token.lookupSelf', {}, { signal: io.signal });

@@ -21,7 +21,7 @@ const listing = {
   },
 };
 
-const placing = (what: string) => ({
+const mountFlags = (what: string) => ({
   '--path <path>': 'the path; default: the type',
   '--description <text>': 'for people',
   '--option <key=value>': { about: `an option of ${what}; repeat it for more`, parse: collectPair },
@@ -30,8 +30,8 @@ const placing = (what: string) => ({
 
 const enabling = (done: string) => ({
   request: mountOf,
-  print: (cli: Cli, answer: ResponseOf<'namespace.mount'>, given: string) => {
-    const { type, path } = mountOf(cli, given);
+  print: (cli: Cli, answer: ResponseOf<'namespace.mount'>, typeName: string) => {
+    const { type, path } = mountOf(cli, typeName);
     const how = answer.sealWrap ? ', seal-wrapped' : '';
     cli.printDone(`${done} ${type} at ${path}/${how}`, answer);
   },
@@ -53,7 +53,7 @@ export const mountCommands: CommandTable = {
     about: 'mount an engine',
     args: { '<type>': 'such as kv' },
     flags: {
-      ...placing('an engine'),
+      ...mountFlags('an engine'),
       '--version <number>': {
         about: 'version of the kv engine; 2 keeps versions of secrets',
         choices: ['1', '2'],
@@ -79,7 +79,7 @@ export const mountCommands: CommandTable = {
   'auth enable': {
     about: 'enable an auth method',
     args: { '<type>': 'such as approle' },
-    flags: placing('the method'),
+    flags: mountFlags('the method'),
     operation: 'namespace.enableAuth',
     ...enabling('Enabled'),
   },
@@ -87,7 +87,7 @@ export const mountCommands: CommandTable = {
     about: 'disable an auth method and end all its tokens',
     ...atPath,
     refusal: (path) =>
-      `Cannot disable ${JSON.stringify(bare(path))} without --yes: every token that it gave ends`,
+      `Cannot disable ${JSON.stringify(bare(path))} without --yes: every token that it issued is revoked`,
     operation: 'namespace.disableAuth',
     done: (path) => `Disabled ${bare(path)}/`,
   },
@@ -131,13 +131,13 @@ export const mountCommands: CommandTable = {
 };
 
 /** Translates Vault's names for the KV engines to ours. */
-function engineOf(given: string, version: string | undefined): string {
-  if (given === 'kv-v1' || (given === 'kv' && version === '1')) return 'kv1';
-  return given === 'kv-v2' ? 'kv' : given;
+function engineOf(typeName: string, version: string | undefined): string {
+  if (typeName === 'kv-v1' || (typeName === 'kv' && version === '1')) return 'kv1';
+  return typeName === 'kv-v2' ? 'kv' : typeName;
 }
 
-function mountOf({ options }: Cli, given: string) {
-  const type = engineOf(given, options.text('version'));
+function mountOf({ options }: Cli, typeName: string) {
+  const type = engineOf(typeName, options.text('version'));
   return {
     path: bare(options.text('path') ?? type),
     type,

@@ -4,7 +4,7 @@ import { paging } from '../list-all.ts';
 import { printItems } from '../print-items.ts';
 import { bare } from './mounts.ts';
 
-const place = {
+const byPath = {
   args: { '<path>': 'relative to your namespace, such as team-a' },
   request: (_: Cli, path: string) => ({ path: bare(path) }),
 };
@@ -13,12 +13,12 @@ export const namespaceCommands: CommandTable = {
   namespace: { about: 'create and delete namespaces for tenants' },
   'namespace create': {
     about: 'create a namespace with its own encryption key',
-    ...place,
+    ...byPath,
     operation: 'namespace.create',
   },
   'namespace lookup': {
     about: 'show a namespace',
-    ...place,
+    ...byPath,
     operation: 'namespace.get',
   },
   'namespace list': {
@@ -30,7 +30,7 @@ export const namespaceCommands: CommandTable = {
   },
   'namespace delete': {
     about: 'destroy its key and everything in it',
-    ...place,
+    ...byPath,
     refusal: (path) =>
       `Cannot delete namespace ${JSON.stringify(path)} without --yes: its key and everything inside are destroyed`,
     operation: 'namespace.delete',

@@ -72,8 +72,8 @@ export async function unwrap(cli: Cli, from?: string): Promise<void> {
 }
 
 async function queryOf(cli: Cli, parameters: readonly string[]) {
-  const given = Object.entries(await readKeyValues(parameters, cli.io));
-  return Object.fromEntries(given.map(([name, value]) => [name, textOf(value)]));
+  const entries = Object.entries(await readKeyValues(parameters, cli.io));
+  return Object.fromEntries(entries.map(([name, value]) => [name, textOf(value)]));
 }
 
 async function write(

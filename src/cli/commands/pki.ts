@@ -103,8 +103,8 @@ async function deliver(cli: Cli, answer: ResponseOf<'pki.issue'>): Promise<void>
     if (cli.format === 'table') cli.io.err(`Issued ${ends}\n`);
   } else {
     await writeTo(cli.io, destinationOf(out), [utf8Bytes(pem)]);
-    const { privateKey: _, ...told } = answer;
-    cli.printDone(`Wrote ${out}: ${ends}`, told);
+    const { privateKey: _, ...withoutKey } = answer;
+    cli.printDone(`Wrote ${out}: ${ends}`, withoutKey);
   }
   cli.warn(answer);
 }

@@ -6,7 +6,7 @@ import { folderPath } from '../input/secret-path.ts';
 import { listAll } from '../list-all.ts';
 import { timeText } from '../output/times.ts';
 import { printItems } from '../print-items.ts';
-import { mountFlag, placeOf } from './kv-place.ts';
+import { mountFlag, secretOf } from './kv-path.ts';
 
 const rotatingArg = {
   '<path>': 'MOUNT/PATH of a secret, or a static role such as database/static-roles/app',
@@ -60,7 +60,7 @@ const operationNames = {
 
 async function stateOf(cli: Cli, typed: string): Promise<RotationState> {
   const role = await roleAt(cli, typed);
-  if (role === undefined) return await cli.call('kv.getRotationState', placeOf(cli, typed));
+  if (role === undefined) return await cli.call('kv.getRotationState', secretOf(cli, typed));
   return await cli.call(`${role.engine}.getStaticRole` as const, role.place);
 }
 
@@ -70,7 +70,7 @@ async function changed(
   deed: keyof typeof operationNames,
 ): Promise<RotationState> {
   const role = await roleAt(cli, typed);
-  if (role === undefined) return await cli.call(operationNames[deed].secret, placeOf(cli, typed));
+  if (role === undefined) return await cli.call(operationNames[deed].secret, secretOf(cli, typed));
   await cli.call(`${role.engine}.${operationNames[deed].role}` as const, role.place);
   return await stateOf(cli, typed);
 }
@@ -93,11 +93,11 @@ async function engineAt(cli: Cli, path: string): Promise<RoleEngine | undefined>
   return type === 'database' || type === 'directory' ? type : undefined;
 }
 
-async function list(cli: Cli, given = ''): Promise<void> {
-  const items = await secretsBelow(cli, given).catch(async (error: unknown) => {
-    const engine = hasCode(error, 'mount.not-found') ? await engineAt(cli, given) : undefined;
+async function list(cli: Cli, argument = ''): Promise<void> {
+  const items = await secretsBelow(cli, argument).catch(async (error: unknown) => {
+    const engine = hasCode(error, 'mount.not-found') ? await engineAt(cli, argument) : undefined;
     if (engine === undefined) throw error;
-    return await rolesOf(cli, engine, given.replace(/^\/+|\/+$/g, ''));
+    return await rolesOf(cli, engine, argument.replace(/^\/+|\/+$/g, ''));
   });
   items.sort((a, b) => (a.path < b.path ? -1 : 1));
   printItems<{ readonly rotations: readonly Listed[] }, 'rotations'>(
@@ -114,8 +114,8 @@ async function list(cli: Cli, given = ''): Promise<void> {
   )(cli, { rotations: items });
 }
 
-async function secretsBelow(cli: Cli, given: string): Promise<Listed[]> {
-  const { mount, path } = folderPath(given, cli.options.text('mount'));
+async function secretsBelow(cli: Cli, argument: string): Promise<Listed[]> {
+  const { mount, path } = folderPath(argument, cli.options.text('mount'));
   const items: Listed[] = [];
   const folders = [path === '' || path.endsWith('/') ? path : `${path}/`];
   for (const folder of folders) {

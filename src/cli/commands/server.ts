@@ -92,17 +92,17 @@ export async function runServer(
   using _survival = surviveLostConnections(log);
   // This timer keeps the process alive while the node waits to join, because nothing else does.
   const alive = setInterval(() => {}, 2 ** 30);
-  const stopping = new Promise<'told'>((resolve) => {
+  const stopping = new Promise<'requested'>((resolve) => {
     const stop = () => {
       log.info({ signal: String((stopSignal.reason as Error).message) }, 'Stopping');
-      resolve('told');
+      resolve('requested');
       setTimeout(() => process.exit(FAILED), STOP_MS_MAX).unref();
     };
     stopSignal.addEventListener('abort', stop, { once: true });
     // The stop signal may have fired while the node was still being loaded.
     if (stopSignal.aborted) stop();
   });
-  using kept = new RetainedRoot(systemClock);
+  using retainedRoot = new RetainedRoot(systemClock);
   try {
     if (purpose?.foldersBegin !== undefined) await removeAbandoned(tmpdir(), purpose.foldersBegin);
     const metrics = promMetrics();
@@ -112,7 +112,7 @@ export async function runServer(
         log,
         metrics,
         signal: stopSignal,
-        kept,
+        kept: retainedRoot,
         askPin: (question) => askPin(io, question),
         firstRootToken: purpose?.firstRootToken,
         setUp: purpose?.setUp,
@@ -122,7 +122,7 @@ export async function runServer(
       // another.
       letHeapGrow();
       const ended = await Promise.race([stopping, node.stopped]);
-      if (ended === 'told') {
+      if (ended === 'requested') {
         await node.stop();
         return 0;
       }
@@ -130,9 +130,9 @@ export async function runServer(
         log.info({ kind: ended.because.kind }, 'Restarting the node, because its kind was changed');
       else log.error({ error: describe(ended.because) }, 'The node has stopped by itself');
       // The restart with empty state is recorded first, because a crash from here on must not restore the old state.
-      const anew = await beginsAgain(config.dataDir, ended.because, systemClock);
-      await node.stop(anew ? 'begin-again' : undefined);
-      if (!anew) return exitCodeOf(ended.because);
+      const isRestarting = await beginsAgain(config.dataDir, ended.because, systemClock);
+      await node.stop(isRestarting ? 'begin-again' : undefined);
+      if (!isRestarting) return exitCodeOf(ended.because);
     }
   } catch (error) {
     log.error({ error: describe(error) }, 'The node cannot start');

@@ -47,7 +47,7 @@ async function sign(cli: Cli, role: string, file: string): Promise<void> {
     ttlMs: options.number('ttl') ?? 0,
   });
   await writeTo(cli.io, to, [utf8Bytes(answer.signedKey)]);
-  if (out !== '-') cli.printDone(shown(out, answer), answer);
+  if (out !== '-') cli.printDone(certificateText(out, answer), answer);
   cli.warn(answer);
 }
 
@@ -56,7 +56,7 @@ function certificateOf(file: string): string {
   return `${file.replace(/\.pub$/, '')}-cert.pub`;
 }
 
-function shown(out: string, { principals, endsAtMs }: ResponseOf<'ssh.sign'>): string {
+function certificateText(out: string, { principals, endsAtMs }: ResponseOf<'ssh.sign'>): string {
   const whom = principals.length === 0 ? 'anybody' : principals.join(', ');
   return `Wrote ${out}: it is for ${whom}, and ends at ${timeText(endsAtMs)}`;
 }

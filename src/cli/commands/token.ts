@@ -66,7 +66,7 @@ export const tokenCommands: CommandTable = {
     wrapped: ({ options }) => {
       const role = options.text('role');
       const seconds = (name: string) => `${Math.ceil((options.number(name) ?? 0) / 1_000)}s`;
-      const asked = {
+      const body = {
         policies: options.list('policy'),
         ttl: seconds('ttl'),
         explicit_max_ttl: seconds('explicitMaxTtl'),
@@ -80,7 +80,7 @@ export const tokenCommands: CommandTable = {
         meta: options.pairs('metadata'),
       };
       const path = `auth/token/create${role === undefined ? '' : `/${role}`}`;
-      return { method: 'PUT', path, body: JSON.stringify(asked) };
+      return { method: 'PUT', path, body: JSON.stringify(body) };
     },
     print: (cli, answer) => {
       if (cli.options.has('field')) printField(cli, answer);
@@ -162,7 +162,7 @@ async function revoke(cli: Cli, which?: string): Promise<void> {
   if ((named === undefined) !== options.flag('self')) {
     throw new StrongroomError(
       'cli.usage',
-      'Cannot tell which token to revoke: give one of "-", @FILE, --accessor and --self',
+      'Name the token to revoke: give one of "-", @FILE, --accessor and --self',
     );
   }
   const leavesOrphans = options.flag('orphan') || options.text('mode') === 'orphan';
@@ -187,7 +187,7 @@ async function end(
 async function namedToken(cli: Cli, from: string | undefined): Promise<NamedToken | undefined> {
   const accessor = cli.options.text('accessor');
   if (accessor !== undefined && from !== undefined) {
-    throw new StrongroomError('cli.usage', 'Cannot take both a token and --accessor: give one');
+    throw new StrongroomError('cli.usage', 'Cannot use both a token and --accessor: give one');
   }
   if (accessor !== undefined) return { accessor };
   return from === undefined ? undefined : { token: await readSecretText(cli.io, from, 'token') };

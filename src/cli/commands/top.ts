@@ -62,7 +62,7 @@ function tableOf(answer: ResponseOf<'cluster.top'>): string {
     ]),
   );
   if (silent.length === 0) return table;
-  return `${table}\nWithout what was asked of node ${silent.join(', ')}, which did not answer\n`;
+  return `${table}\nWithout the requests to node ${silent.join(', ')}, which did not answer\n`;
 }
 
 function whoIn({ name, entityId, accessor }: messages.TrafficRow): string {

@@ -24,7 +24,7 @@ const sealed = {
 };
 const made = {
   ...mount,
-  '--type <type>': 'such as aes256-gcm96, which it is if not given, ed25519 or rsa-2048',
+  '--type <type>': 'such as aes256-gcm96 (the default), ed25519 or rsa-2048',
   '--derived': 'each context has a key of its own',
   '--exportable': "its secrets can be exported; this can't be undone",
 };
@@ -172,8 +172,8 @@ function printKey(cli: Cli, answer: ResponseOf<'transit.getKey'>): void {
 }
 
 /** Decrypts a message and writes its exact bytes, because the plaintext may be a file. */
-async function decrypt(cli: Cli, name = '', given?: string): Promise<void> {
-  const ciphertext = (given ?? (await cli.io.readStdin())).trim();
+async function decrypt(cli: Cli, name = '', argument?: string): Promise<void> {
+  const ciphertext = (argument ?? (await cli.io.readStdin())).trim();
   const answer = await cli.call('transit.decrypt', { ...sealedBy(cli, name), ciphertext });
   if (cli.format === 'table') await cli.io.outBytes(answer.plaintext ?? new Uint8Array(0));
   else cli.printAnswer(answer);
@@ -181,8 +181,8 @@ async function decrypt(cli: Cli, name = '', given?: string): Promise<void> {
 
 async function verify(cli: Cli, name = '', claim = '', from?: string): Promise<number> {
   const kind = cli.options.flag('hmac') ? 'hmac' : 'signature';
-  const asked = { ...(await inputOf(cli, name, from)), [kind]: claim };
-  const answer = await cli.call('transit.verify', asked);
+  const request = { ...(await inputOf(cli, name, from)), [kind]: claim };
+  const answer = await cli.call('transit.verify', request);
   const isValid = answer.valid;
   cli.printDone(isValid ? `The ${kind} is right` : `The ${kind} is not of this message`, answer);
   return isValid ? 0 : 1;

@@ -3,7 +3,7 @@ import type { CommandTable } from '../command-table.ts';
 import { parseCount } from '../input/durations.ts';
 import { folderPath } from '../input/secret-path.ts';
 import { safeForTerminal } from '../output/table.ts';
-import { mountFlag } from './kv-place.ts';
+import { mountFlag } from './kv-path.ts';
 
 export const watchCommand: CommandTable = {
   watch: {
@@ -23,10 +23,10 @@ export const watchCommand: CommandTable = {
 /** Prints one line for each event, or JSON lines for programs. */
 async function watch(cli: Cli, path: string): Promise<void> {
   const { io, options } = cli;
-  const place = folderPath(path, options.text('mount'));
+  const folder = folderPath(path, options.text('mount'));
   const client = await cli.client();
   const afterRevision = options.number('after') ?? 0;
-  const changes = client.watch({ ...place, afterRevision }, io.signal, {
+  const changes = client.watch({ ...folder, afterRevision }, io.signal, {
     onInterrupted: ({ message }) => io.err(`Waiting for a node: ${safeForTerminal(message)}\n`),
     onResumed: () => io.err('Watching again, nothing was missed\n'),
   });

@@ -23,19 +23,19 @@ export const whyCommand: CommandTable = {
 
 async function whoCan(cli: Cli, capability: string, path: string): Promise<void> {
   const holders: messages.WhoCanHolder[] = [];
-  let asked = path;
+  let requestedPath = path;
   for (let after = ''; ; ) {
     const answer = await cli.call('why.whoCan', { path, capability, after });
     holders.push(...answer.holders);
-    asked = answer.path || path;
+    requestedPath = answer.path || path;
     after = answer.next;
     if (after === '') break;
   }
   cli.print({
-    document: { path: asked, holders },
+    document: { path: requestedPath, holders },
     table: () =>
       holders.length === 0
-        ? `Nobody but root tokens may ${capability} ${safeForTerminal(asked)}\n`
+        ? `Nobody but root tokens may ${capability} ${safeForTerminal(requestedPath)}\n`
         : holdersTable(holders),
   });
 }

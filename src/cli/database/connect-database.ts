@@ -7,7 +7,7 @@ interface Wanted {
   readonly name: string;
   /** The account's password. If undefined, that of another connection to this server with the same account is used. */
   readonly password: string | undefined;
-  readonly place: DatabasePlace;
+  readonly server: DatabasePlace;
   /** Whether others use the account, too, so that its password must not change. */
   readonly keepsPassword: boolean;
   readonly tlsCa: string | undefined;
@@ -21,20 +21,20 @@ interface Wanted {
  */
 export async function connectDatabase(
   call: CallOperation,
-  { mount, name, password, place, keepsPassword, tlsCa, ttlMs, maxTtlMs }: Wanted,
+  { mount, name, password, server, keepsPassword, tlsCa, ttlMs, maxTtlMs }: Wanted,
 ): Promise<{ readonly roles: readonly string[]; readonly warnings: readonly string[] }> {
   await mounted(call, mount);
   const roles = [`${name}-read`, `${name}-write`];
   const { warnings } = await call('database.putConnection', {
     mount,
     name,
-    ...place.settings,
-    username: place.username,
+    ...server.settings,
+    username: server.username,
     ...(password === undefined ? {} : { password }),
     allowedRoles: { items: roles },
     ...(tlsCa === undefined ? {} : { tlsCa }),
   });
-  const { read, write } = place.roles;
+  const { read, write } = server.roles;
   for (const [at, statements] of [read, write].entries())
     await call('database.putRole', {
       mount,
@@ -50,10 +50,10 @@ export async function connectDatabase(
 
 /** @throws StrongroomError `cli.usage` */
 export function addressOf(text: string): DatabasePlace {
-  const place = databasePlace(text);
-  if ('problem' in place)
-    throw new StrongroomError('cli.usage', `Cannot use the address: ${place.problem}`);
-  return place;
+  const server = databasePlace(text);
+  if ('problem' in server)
+    throw new StrongroomError('cli.usage', `Cannot use the address: ${server.problem}`);
+  return server;
 }
 
 async function mounted(call: CallOperation, path: string): Promise<void> {

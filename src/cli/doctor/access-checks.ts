@@ -34,7 +34,7 @@ export const accessChecks: readonly Check[] = [
     about: 'No join token is unused',
     why: 'Anybody who finds one can add a node',
     async look(facts) {
-      const { joinTokens: tokens } = await facts.ask('cluster.listJoinTokens', {});
+      const { joinTokens: tokens } = await facts.query('cluster.listJoinTokens', {});
       return few(tokens, ({ id }) => ({
         found: `${textOf(id)} can still be used`,
         mend: `strongroom operator members withdraw-token ${textOf(id)}`,
@@ -62,7 +62,7 @@ export const accessChecks: readonly Check[] = [
     about: 'Leaked secrets were replaced',
     why: 'Others can still use them',
     async look(facts) {
-      const { leaks } = await facts.ask('leak.list', { open: true });
+      const { leaks } = await facts.query('leak.list', { open: true });
       if (leaks.length === 0) await secretsSeen(facts);
       return few(leaks, ({ path, foundAtMs }) => ({
         found: `${safeForTerminal(path)} is still in use; the leak was found at ${timeText(foundAtMs)}`,
@@ -118,7 +118,12 @@ async function holders(facts: Facts): Promise<readonly messages.BreadthHolder[]>
   const all: messages.BreadthHolder[] = [];
   let after = '';
   for (let page = 0; page < PAGES_MAX; page++) {
-    const answer = await facts.ask('why.breadth', { unusedDays: 90, who: '', brief: true, after });
+    const answer = await facts.query('why.breadth', {
+      unusedDays: 90,
+      who: '',
+      brief: true,
+      after,
+    });
     all.push(...answer.holders);
     after = answer.next;
     if (after === '') break;
@@ -140,15 +145,15 @@ const all = {
 async function secrets(
   facts: Facts,
   which: RequestOf<'inventory.list'>,
-  shown: (path: string) => Trouble,
+  describe: (path: string) => Trouble,
 ) {
-  const { secrets: found } = await facts.ask('inventory.list', { ...all, ...which });
+  const { secrets: found } = await facts.query('inventory.list', { ...all, ...which });
   if (found.length === 0) {
     const hidden = (await secretsSeen(facts)).find((one) => one.hidden);
     if (hidden !== undefined)
       throw unseen(`This token may not read the metadata of ${hidden.path}`);
   }
-  return few(found, ({ path }) => shown(path));
+  return few(found, ({ path }) => describe(path));
 }
 
 /**
@@ -156,10 +161,10 @@ async function secrets(
  * @throws StrongroomError `auth.permission-denied`
  */
 async function secretsSeen(facts: Facts): Promise<readonly messages.InventorySecret[]> {
-  const { secrets: seen } = await facts.ask('inventory.list', all);
+  const { secrets: seen } = await facts.query('inventory.list', all);
   if (seen.length > 0) return seen;
   // If a root token sees no secrets, there are none yet, because it can list everything.
-  const { policies } = await facts.ask('token.lookupSelf', {});
+  const { policies } = await facts.query('token.lookupSelf', {});
   if (policies.includes('root')) return seen;
   throw unseen('There are no secrets, or none that this token may list');
 }
@@ -169,8 +174,8 @@ function unseen(why: string): StrongroomError {
 }
 
 /** Returns the first problems, and the number of the others. */
-function few<Item>(all: readonly Item[], shown: (one: Item) => Trouble): readonly Trouble[] {
-  const named = all.slice(0, NAMED_MAX).map(shown);
+function few<Item>(all: readonly Item[], describe: (one: Item) => Trouble): readonly Trouble[] {
+  const named = all.slice(0, NAMED_MAX).map(describe);
   const more = all.length - named.length;
   if (more === 0) return named;
   const found = `${more}${all.length === 1000 ? ' or more' : ''} others, too`;

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { Check } from './check.ts';
 
-const ASK_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** One alert from each file of Prometheus rules, to check that all files are loaded. */
 const WANTED = ['StrongroomNoLeader', 'StrongroomUnavailable', 'StrongroomDiskFillsUp'];
 
@@ -29,7 +29,7 @@ export const alertCheck: Check = {
 async function rulesOf(server: string): Promise<ReadonlySet<string>> {
   const url = `${server.replace(/\/+$/, '')}/api/v1/rules?type=alert`;
   try {
-    const answer = await fetch(url, { signal: AbortSignal.timeout(ASK_MS) });
+    const answer = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const { data } = (await answer.json()) as {
       readonly data: {
         readonly groups: readonly { readonly rules: readonly { readonly name: string }[] }[];
@@ -39,7 +39,7 @@ async function rulesOf(server: string): Promise<ReadonlySet<string>> {
   } catch (error) {
     throw new StrongroomError(
       'cli.usage',
-      'Cannot ask Prometheus: it gives no list of its rules there',
+      'Cannot query Prometheus: that address returns no list of rules',
       {
         cause: error,
       },

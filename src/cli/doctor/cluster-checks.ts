@@ -112,7 +112,7 @@ export const clusterChecks: readonly Check[] = [
     about: 'The cluster survives the loss of a node',
     why: 'With fewer than three voters, one broken machine stops everything',
     async look(facts) {
-      const { members } = await facts.ask('cluster.status', {});
+      const { members } = await facts.query('cluster.status', {});
       const voters = members.filter(({ kind }) => kind === 'voter');
       const few =
         voters.length >= VOTERS_MIN
@@ -143,7 +143,7 @@ export const clusterChecks: readonly Check[] = [
     about: 'All nodes run the same build',
     why: 'An older one refuses requests that it does not know, also as the leader',
     async look(facts) {
-      const { members } = await facts.ask('cluster.status', {});
+      const { members } = await facts.query('cluster.status', {});
       // The version of an unreachable node is unknown.
       const known = members.filter(({ version }) => textOf(version) !== '');
       const counts = new Map<string, number>();
@@ -165,7 +165,7 @@ export const clusterChecks: readonly Check[] = [
     about: 'Certificates of nodes are renewed',
     why: 'The others refuse a node whose certificate has expired',
     async look(facts) {
-      const { members } = await facts.ask('cluster.status', {});
+      const { members } = await facts.query('cluster.status', {});
       return members.flatMap(({ name, certificateEndsMs }) => {
         const leftMs = Number(certificateEndsMs ?? 0) - facts.nowMs;
         if (!certificateEndsMs || leftMs > CERTIFICATE_LEFT_MS) return [];
@@ -293,7 +293,9 @@ export const clusterChecks: readonly Check[] = [
   },
 ];
 
-/** Reports a cluster whose only backup was made before anything was stored. It would count as good otherwise. */
+/**
+ * Reports a backup that lacks most of the cluster's changes, such as the first one, made before anything was stored.
+ */
 function outgrown(backupRevision: number, revision: number) {
   const changes = revision - backupRevision;
   if (changes <= Math.max(backupRevision, CHANGES_OF_START)) return [];
@@ -306,7 +308,7 @@ function outgrown(backupRevision: number, revision: number) {
  * then.
  */
 async function sealOf(facts: Facts) {
-  const status = await facts.ask('seal.status', {});
+  const status = await facts.query('seal.status', {});
   if (status.slots.length > 0) return status;
   throw new StrongroomError('auth.permission-denied', 'This token may not see the seal slots');
 }
@@ -320,6 +322,6 @@ function namesOf(nodes: readonly (readonly [name: string, ...unknown[]])[]): str
  * request and the response.
  */
 function aheadMs(host: OfNode<'cluster.host'>): { readonly least: number; readonly most: number } {
-  const { takenAtMs, askedAtMs, answeredAtMs } = host;
-  return { least: takenAtMs - answeredAtMs, most: takenAtMs - askedAtMs };
+  const { takenAtMs, requestedAtMs, answeredAtMs } = host;
+  return { least: takenAtMs - answeredAtMs, most: takenAtMs - requestedAtMs };
 }

@@ -8,7 +8,7 @@ const assumed = { members: [{}] };
 
 /** The response of one node, with the times between which it was created. */
 export type OfNode<Name extends string> = ResponseOf<Name> & {
-  readonly askedAtMs: number;
+  readonly requestedAtMs: number;
   readonly answeredAtMs: number;
 };
 
@@ -25,7 +25,7 @@ export class Facts {
     this.nowMs = nowMs;
   }
 
-  async ask<Name extends string>(
+  async query<Name extends string>(
     operation: Name & KnownName<Name>,
     request: RequestOf<Name>,
   ): Promise<ResponseOf<Name>> {
@@ -34,9 +34,9 @@ export class Facts {
       this.#answers.get(key) ??
       this.cli.call(operation, request, assumed as HandlerResponseOf<Name>);
     this.#answers.set(key, answer);
-    const shown = (await answer) as ResponseOf<Name>;
+    const response = (await answer) as ResponseOf<Name>;
     this.isReached = true;
-    return shown;
+    return response;
   }
 
   /**
@@ -46,7 +46,7 @@ export class Facts {
   async ofEachNode<Name extends string>(
     operation: Name & KnownName<Name>,
   ): Promise<ReadonlyMap<string, OfNode<Name>>> {
-    const { members } = await this.ask('cluster.status', {});
+    const { members } = await this.query('cluster.status', {});
     const client = await this.cli.client();
     const answers = new Map<string, OfNode<Name>>();
     for (const member of members) {
@@ -56,7 +56,7 @@ export class Facts {
         signal: this.cli.io.signal,
         assumed: {},
       };
-      const askedAtMs = Date.now();
+      const requestedAtMs = Date.now();
       const answer = await client
         .call(operation, {} as RequestOf<Name>, options)
         .catch((error: unknown) => {
@@ -64,7 +64,7 @@ export class Facts {
           const node = `Node ${member.name} serves, but not at ${options.address} from here`;
           throw new StrongroomError('client.unreachable', node, { cause: error });
         });
-      answers.set(member.name, { ...answer, askedAtMs, answeredAtMs: Date.now() });
+      answers.set(member.name, { ...answer, requestedAtMs, answeredAtMs: Date.now() });
     }
     return answers;
   }

@@ -71,9 +71,11 @@ export function hintFor(error: StrongroomError): string | undefined {
   if (refusal !== undefined && error.code !== 'auth.approval-needed')
     return `an administrator can see what would allow it: "strongroom why ${refusal}"`;
   if (error.code === 'auth.permission-denied' && denial !== undefined) return denial;
-  const said = error.details['next'];
-  const tellsItself = ['cli.usage', 'config.invalid', 'sandbox.unavailable'].includes(error.code);
-  if (tellsItself && typeof said === 'string') return said;
+  const nextStep = error.details['next'];
+  const isSelfExplaining = ['cli.usage', 'config.invalid', 'sandbox.unavailable'].includes(
+    error.code,
+  );
+  if (isSelfExplaining && typeof nextStep === 'string') return nextStep;
   const own = hints[error.code];
   if (own !== undefined) return own;
   switch (error.traits.retry) {

@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../lib/index.ts';
 
-/** For commands that `vault` has and this program does not: where to find the same function. */
+/** Where to find the function of each command that `vault` has and this program lacks. */
 const EQUIVALENTS: Readonly<Record<string, string>> = {
   auth: 'there are only tokens yet: "strongroom token create", "strongroom login -"',
   'kv enable-versioning': 'every kv mount keeps versions already',

@@ -33,7 +33,7 @@ export async function checkExpectations(
   mounts: ReadonlyMap<string, string>,
 ): Promise<Checked> {
   const { testPolicy } = await import('../../vault/index.ts');
-  const doubtsOf = await policyWarningsOf(mounts);
+  const warningsOf = await policyWarningsOf(mounts);
   const misses: Miss[] = [];
   const pointless: string[] = [];
   for (const expectation of expected) {
@@ -41,11 +41,11 @@ export async function checkExpectations(
     if (known.has(what)) {
       const [why] = /\*|(?:^|\/)\+(?:\/|$)/.test(on)
         ? [`path ${JSON.stringify(on)} is one path here: "*" and "+" stand for themselves`]
-        : doubtsOf([{ path: on.replace(/^\//, ''), capabilities: [what as Capability] }]);
+        : warningsOf([{ path: on.replace(/^\//, ''), capabilities: [what as Capability] }]);
       if (why !== undefined) pointless.push(`${file}:${line} proves nothing: ${why}`);
     }
     const policies = new Map(expectation.as.map((name) => [name, textOf(name)]));
-    for (const { path, capability, sudo } of await questionsOf(expectation)) {
+    for (const { path, capability, sudo } of await permissionsOf(expectation)) {
       const parameters = expectation.with;
       const verdict = testPolicy(policies, path, capability, { sudo, parameters });
       if (verdict.allowed === expectation.isAllowed) continue;
@@ -56,7 +56,7 @@ export async function checkExpectations(
   return { misses, pointless };
 }
 
-interface Question {
+interface Permission {
   readonly path: string;
   readonly capability: Capability;
   readonly sudo: boolean;
@@ -66,7 +66,7 @@ interface Question {
  * Returns the permissions to check. A capability is checked at the given path, an operation at the path that it uses
  * for a secret.
  */
-async function questionsOf(expectation: Expectation): Promise<readonly Question[]> {
+async function permissionsOf(expectation: Expectation): Promise<readonly Permission[]> {
   const { what, on } = expectation;
   if (known.has(what)) return [{ path: on, capability: what as Capability, sudo: false }];
   if (!what.includes('.')) {
@@ -80,8 +80,8 @@ async function questionsOf(expectation: Expectation): Promise<readonly Question[
   const [mount = '', ...inside] = bare.split('/');
   // A KV path may contain "data/" or "metadata/" as in policies, so that capabilities and operations can share it.
   if (what.startsWith('kv.') && /^(?:meta)?data$/.test(inside[0] ?? '')) inside.shift();
-  const place = { mount, path: inside.join('/') };
-  const rule = policyRuleFor(what, { ...place, name: bare, ...expectation.with });
+  const secret = { mount, path: inside.join('/') };
+  const rule = policyRuleFor(what, { ...secret, name: bare, ...expectation.with });
   if (rule === undefined) throw usage(expectation, `${what} needs no policy`);
   const wanted = rule.capabilities.filter((one) => one !== 'sudo') as readonly Capability[];
   const sudo = rule.capabilities.includes('sudo');
@@ -89,5 +89,8 @@ async function questionsOf(expectation: Expectation): Promise<readonly Question[
 }
 
 function usage({ file, line }: Expectation, why: string): StrongroomError {
-  return new StrongroomError('cli.usage', `Cannot ask what ${file}, line ${line}, expects: ${why}`);
+  return new StrongroomError(
+    'cli.usage',
+    `Cannot check what ${file}, line ${line}, expects: ${why}`,
+  );
 }

@@ -59,11 +59,11 @@ export function readExpectations(file: string): Expectations {
   const [fault] = isPolicy(file) ? [] : document.errors;
   if (fault !== undefined)
     throw unusable(file, lines.linePos(fault.pos[0]).line, firstLine(fault.message));
-  const given: unknown = document.toJS();
-  const parsed = fileSchema.safeParse(given);
+  const input: unknown = document.toJS();
+  const parsed = fileSchema.safeParse(input);
   if (!parsed.success) {
     const known = Object.keys(fileSchema.shape);
-    throw isPolicy(file) ? onePolicy(file) : unusable(file, 1, faultOf(parsed.error, given, known));
+    throw isPolicy(file) ? onePolicy(file) : unusable(file, 1, faultOf(parsed.error, input, known));
   }
   const { policies, expect, mounts } = parsed.data;
   const lineOf = (at: number) => {
@@ -75,7 +75,10 @@ export function readExpectations(file: string): Expectations {
     expected: expect.flatMap((one, at) => expectationsOf(one, file, lineOf(at))),
     mounts: mounts && new Map(Object.entries(mounts).map(([at, type]) => [bare(at), type])),
     policies: new Map(
-      Object.entries(policies).map(([name, said]) => [name.toLowerCase(), policyText(file, said)]),
+      Object.entries(policies).map(([name, source]) => [
+        name.toLowerCase(),
+        policyText(file, source),
+      ]),
     ),
   };
 }
@@ -102,11 +105,11 @@ export async function readOwnTests(file: string): Promise<Expectations | undefin
 }
 
 /** Returns one expectation for each combination of the listed words. */
-function expectationsOf(given: unknown, file: string, line: number): readonly Expectation[] {
-  const parsed = expectationSchema.safeParse(given);
+function expectationsOf(input: unknown, file: string, line: number): readonly Expectation[] {
+  const parsed = expectationSchema.safeParse(input);
   if (!parsed.success) {
     const known = ['as', 'allow', 'deny', 'on', 'with', 'why'];
-    throw unusable(file, line, faultOf(parsed.error, given, known));
+    throw unusable(file, line, faultOf(parsed.error, input, known));
   }
   const { as, allow = [], deny = [], on, with: fields = {}, why = '' } = parsed.data;
   const names = as.map((name) => name.toLowerCase());
@@ -118,9 +121,9 @@ function expectationsOf(given: unknown, file: string, line: number): readonly Ex
 }
 
 /** Returns a policy that is written inline, or reads it from a file relative to the file of expectations. */
-function policyText(file: string, said: string): string {
-  const isText = said.includes('{');
-  return isText ? said : readTextFile(resolve(dirname(resolve(file)), said));
+function policyText(file: string, source: string): string {
+  const isText = source.includes('{');
+  return isText ? source : readTextFile(resolve(dirname(resolve(file)), source));
 }
 
 function bare(mount: string): string {
@@ -128,7 +131,7 @@ function bare(mount: string): string {
 }
 
 /** Explains an invalid expectation. An unknown key is reported first, because it is often a misspelled missing one. */
-function faultOf(error: z.ZodError, given: unknown, known: readonly string[]): string {
+function faultOf(error: z.ZodError, input: unknown, known: readonly string[]): string {
   const unknown = error.issues.find(({ code }) => code === 'unrecognized_keys');
   if (unknown?.code === 'unrecognized_keys') {
     const [key = ''] = unknown.keys;
@@ -138,7 +141,7 @@ function faultOf(error: z.ZodError, given: unknown, known: readonly string[]): s
   const [issue] = error.issues;
   const where = issue?.path.join('.') ?? '';
   const isMissing =
-    issue?.path.length === 1 && (given as Payload)[String(issue.path[0])] === undefined;
+    issue?.path.length === 1 && (input as Payload)[String(issue.path[0])] === undefined;
   const what = isMissing ? 'is missing' : schemaFault(issue?.message ?? 'is malformed');
   return where === '' ? `it ${what}` : `"${where}" ${what}`;
 }

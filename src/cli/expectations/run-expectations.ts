@@ -14,9 +14,9 @@ export async function runExpectations(cli: Cli, files: readonly string[]): Promi
   let held = 0;
   const isLive = cli.options.flag('live');
   for (const file of files) {
-    const asked = (await readOwnTests(file)) ?? readExpectations(file);
-    const policies = isLive ? await livePolicies(cli, asked) : asked.policies;
-    const known = asked.mounts ?? (isLive ? await liveMounts(cli) : undefined);
+    const suite = (await readOwnTests(file)) ?? readExpectations(file);
+    const policies = isLive ? await livePolicies(cli, suite) : suite.policies;
+    const known = suite.mounts ?? (isLive ? await liveMounts(cli) : undefined);
     const mounts = known ?? likelyMounts([...policies.values()]);
     const policyOf = (name: string) => {
       const text = policies.get(name);
@@ -25,12 +25,12 @@ export async function runExpectations(cli: Cli, files: readonly string[]): Promi
       if (name === 'default' || name === 'root') return '';
       throw new StrongroomError(
         'cli.usage',
-        `Cannot ask the policy "${name}": ${file} has no text for it under "policies"; with --live the cluster's are asked`,
+        `Cannot test the policy "${name}": ${file} has no text for it under "policies"; --live tests the policies in the cluster`,
       );
     };
-    const found = await checkExpectations(asked.expected, policyOf, mounts);
+    const found = await checkExpectations(suite.expected, policyOf, mounts);
     misses.push(...found.misses);
-    held += asked.expected.length - found.misses.length;
+    held += suite.expected.length - found.misses.length;
     warnings.push(...(await warningsOfAll(policies, mounts)));
     // If the mounts were guessed, a pointless expectation is only a warning and breaks no build.
     if (known !== undefined) pointless.push(...found.pointless);
@@ -40,12 +40,12 @@ export async function runExpectations(cli: Cli, files: readonly string[]): Promi
   cli.print({
     document: { held, missed: misses.map(describeMiss), pointless },
     table: () => {
-      const shown = [
+      const lines = [
         ...misses.map(missText),
         ...pointless.map((one) => `${safeForTerminal(one)}\n`),
       ];
       const rest = pointless.length === 0 ? '' : `, ${pointless.length} of no use`;
-      return `${shown.join('\n')}${shown.length === 0 ? '' : '\n'}${held} as expected, ${misses.length} not${rest}\n`;
+      return `${lines.join('\n')}${lines.length === 0 ? '' : '\n'}${held} as expected, ${misses.length} not${rest}\n`;
     },
   });
   return misses.length + pointless.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
@@ -77,9 +77,9 @@ async function warningsOfAll(
   mounts: ReadonlyMap<string, string>,
 ): Promise<readonly string[]> {
   const { parsePolicy } = await import('../../vault/index.ts');
-  const doubtsOf = await policyWarningsOf(mounts);
+  const warningsOf = await policyWarningsOf(mounts);
   return [...policies].flatMap(([name, text]) =>
-    doubtsOf(parsePolicy(text)).map((why) => `policy "${name}": ${why}`),
+    warningsOf(parsePolicy(text)).map((why) => `policy "${name}": ${why}`),
   );
 }
 
@@ -97,8 +97,8 @@ async function livePolicies(
 }
 
 function describeMiss({ expectation, verdict, path, capability }: Miss) {
-  const { isAllowed, ...asked } = expectation;
-  return { ...asked, expected: isAllowed ? 'allow' : 'deny', path, capability, ...verdict };
+  const { isAllowed, ...check } = expectation;
+  return { ...check, expected: isAllowed ? 'allow' : 'deny', path, capability, ...verdict };
 }
 
 function missText({ expectation, verdict, path, capability }: Miss): string {

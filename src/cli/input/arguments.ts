@@ -19,9 +19,9 @@ export function normaliseFlags(args: readonly string[], program: Command): strin
   const flags = end === -1 ? args : args.slice(0, end);
   return [
     ...flags.flatMap((arg, at) => {
-      const [, given = '', value] = /^--?([a-z][a-z-]+)(?:=([^]*))?$/.exec(arg) ?? [];
-      if (given === '') return [arg];
-      const name = ALIASES[given] ?? given;
+      const [, typedName = '', value] = /^--?([a-z][a-z-]+)(?:=([^]*))?$/.exec(arg) ?? [];
+      if (typedName === '') return [arg];
+      const name = ALIASES[typedName] ?? typedName;
       if (value === undefined) {
         const isAlone = TRUE_ALONE.has(name) && !isBoolean(flags[at + 1]);
         return [isAlone ? `--${name}=true` : `--${name}`];

@@ -17,7 +17,7 @@ export async function readMessage(io: CliIo, from: string | undefined): Promise<
   if (!from.startsWith('@'))
     throw new StrongroomError(
       'cli.usage',
-      'Cannot take a message as an argument, where other users of this machine can see it: write it to standard input, or name a file as @FILE',
+      'Cannot accept a message as an argument, where other users of this machine can see it: write it to standard input, or name a file as @FILE',
     );
   const path = homePath(from.slice(1));
   try {

@@ -12,11 +12,11 @@ export interface SecretPath {
  * @throws StrongroomError `cli.usage`
  */
 export function secretPath(argument: string, mount: string | undefined): SecretPath {
-  const place = folderPath(argument.replace(/\/+$/, ''), mount);
-  if (place.path !== '') return place;
+  const secret = folderPath(argument.replace(/\/+$/, ''), mount);
+  if (secret.path !== '') return secret;
   throw new StrongroomError(
     'cli.usage',
-    'Cannot tell the secret: write MOUNT/PATH, such as secret/team/db, or with --mount the path alone',
+    "The secret's path is missing: write MOUNT/PATH, such as secret/team/db, or with --mount the path alone",
   );
 }
 
@@ -33,7 +33,7 @@ export function folderPath(argument: string, mount: string | undefined): SecretP
   if (found === '') {
     throw new StrongroomError(
       'cli.usage',
-      'Cannot tell the mount: write MOUNT/PATH or give --mount',
+      'The mount is missing: write MOUNT/PATH or give --mount',
     );
   }
   return { mount: found, path: at === -1 ? '' : text.slice(at + 1) };

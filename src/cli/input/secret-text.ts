@@ -22,7 +22,7 @@ export async function readSecretText(
 ): Promise<string> {
   const text = await readFrom(io, from, what, flag);
   const trimmed = text.trim();
-  if (trimmed === '') throw new StrongroomError('cli.usage', `Cannot go on: the ${what} is empty`);
+  if (trimmed === '') throw new StrongroomError('cli.usage', `The ${what} is empty`);
   return trimmed;
 }
 
@@ -39,7 +39,7 @@ async function readFrom(
   if (from !== undefined) {
     throw new StrongroomError(
       'cli.usage',
-      `Cannot take a ${what} as an argument, where other users of this machine can see it: give "-" and write it to standard input, or name a file as @FILE`,
+      `Cannot accept a ${what} as an argument, where other users of this machine can see it: give "-" and write it to standard input, or name a file as @FILE`,
     );
   }
   const typed = await io.askHidden(question);
@@ -69,11 +69,11 @@ function variable(io: CliIo, name: string, what: string): string {
  * Reads a text file without the byte order mark that editors on Windows add. It is invisible, and would change a
  * password or a policy.
  *
- * @param shown called with a note if there was one.
+ * @param onNote called with a note if there was one.
  * @throws StrongroomError `cli.file-unreadable`
  */
-export function readTextFile(asked: string, shown?: (note: string) => void): string {
-  const path = homePath(asked);
+export function readTextFile(file: string, onNote?: (note: string) => void): string {
+  const path = homePath(file);
   try {
     if (statSync(path).size > FILE_BYTES_MAX) {
       throw new StrongroomError(
@@ -83,7 +83,7 @@ export function readTextFile(asked: string, shown?: (note: string) => void): str
     }
     const text = textOf(readFileSync(path), path);
     if (!text.startsWith(MARK)) return text;
-    shown?.(`${path} begins with a byte order mark, which is left out`);
+    onNote?.(`${path} begins with a byte order mark, which is left out`);
     return text.slice(MARK.length);
   } catch (error) {
     throw unreadable(path, error);

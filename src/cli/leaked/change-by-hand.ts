@@ -16,17 +16,17 @@ import { reportLeak } from './report-leak.ts';
  */
 export async function changePlainSecret(
   cli: Cli,
-  place: { readonly mount: string; readonly path: string },
-  given: readonly string[],
+  secret: { readonly mount: string; readonly path: string },
+  values: readonly string[],
 ): Promise<Remedy> {
-  const path = `${place.mount}/${place.path}`;
-  if (given.length === 0) throw changeByHand(path, 'it keeps no versions');
+  const path = `${secret.mount}/${secret.path}`;
+  if (values.length === 0) throw changeByHand(path, 'it keeps no versions');
   const sinceMs = cli.io.nowMs();
-  const changed = await readKeyValues(given, cli.io);
-  const { data } = await cli.call('kv1.get', { ...place }, { data: utf8Bytes('{}') });
+  const changed = await readKeyValues(values, cli.io);
+  const { data } = await cli.call('kv1.get', { ...secret }, { data: utf8Bytes('{}') });
   const before = parseExactly(Buffer.from(data).toString('utf8')) as object;
   const all = utf8Bytes(stringifyExactly({ ...before, ...changed }));
-  await cli.call('kv1.put', { ...place, data: all });
+  await cli.call('kv1.put', { ...secret, data: all });
   await reportLeak(cli, { path, sinceMs, ended: true });
   return { done: 'Changed the secret' };
 }

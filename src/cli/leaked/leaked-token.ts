@@ -45,9 +45,9 @@ function usesIn(records: readonly messages.AuditFound[], accessor: string): read
 }
 
 /** Runs a request for extra information about a revoked token, and returns undefined if it is refused. */
-async function unlessRefused<T>(ask: () => Promise<T>): Promise<T | undefined> {
+async function unlessRefused<T>(query: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await ask();
+    return await query();
   } catch (error) {
     if (error instanceof StrongroomError) return undefined;
     throw error;

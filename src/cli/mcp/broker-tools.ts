@@ -137,8 +137,8 @@ function described(
   };
 }
 
-function headersIn(given: unknown): Readonly<Record<string, string>> {
-  const entries = typeof given === 'object' && given !== null ? Object.entries(given) : [];
+function headersIn(input: unknown): Readonly<Record<string, string>> {
+  const entries = typeof input === 'object' && input !== null ? Object.entries(input) : [];
   for (const [name, value] of entries)
     if (typeof value !== 'string')
       throw new StrongroomError('request.invalid', `The header "${name}" must be a string`);

@@ -69,7 +69,8 @@ async function ownDoor(access: OwnAccess): Promise<BrokerDoor & AsyncDisposable>
   // The broker's port needs a random token, because other users of this machine can reach it, too.
   const proxyAuthorization = `Bearer ${randomBytes(32).toString('base64url')}`;
   const broker = await openBroker({
-    accessFor: (given) => Promise.resolve(given === proxyAuthorization ? access : undefined),
+    accessFor: (authorization) =>
+      Promise.resolve(authorization === proxyAuthorization ? access : undefined),
     otherHosts: 'block',
     log: quietLogger,
   });

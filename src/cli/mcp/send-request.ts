@@ -43,10 +43,10 @@ export async function sendRequest(
       sent.end(body);
     });
     const { statusCode = 0, headers: answered } = answer;
-    const shown = Object.entries(answered).filter(([name]) => SHOWN.test(name));
+    const useful = Object.entries(answered).filter(([name]) => SHOWN.test(name));
     const head = [
       `HTTP ${statusCode}`,
-      ...shown.map(([name, value]) => `${name}: ${String(value)}`),
+      ...useful.map(([name, value]) => `${name}: ${String(value)}`),
     ];
     return [head.join('\n'), await textOf(answer)];
   } catch (error) {

@@ -17,9 +17,9 @@ export type Destination =
   | { readonly kind: 'file'; readonly path: string; readonly before: Stats | undefined };
 
 /** @throws StrongroomError `cli.file-unwritable` for a folder or an invalid path. */
-export function destinationOf(asked: string): Destination {
-  if (asked === '-') return { kind: 'standard-output' };
-  const path = homePath(asked);
+export function destinationOf(typed: string): Destination {
+  if (typed === '-') return { kind: 'standard-output' };
+  const path = homePath(typed);
   const found = statOf(path);
   if (found === undefined) return { kind: 'file', path: linkEnd(path), before: undefined };
   if (found.isDirectory()) {

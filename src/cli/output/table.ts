@@ -3,7 +3,7 @@ import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts'
 export const GAP = '    ';
 const PEM = /^(?:-----BEGIN [A-Z0-9 ]+-----\n[A-Za-z0-9+/=\n]+\n-----END [A-Z0-9 ]+-----\n*)+$/;
 
-/** How a cell with several lines is printed. */
+/** Whether the line breaks in a table's cell are escaped or printed. */
 type Lines = 'escaped' | 'kept';
 
 /**
@@ -63,8 +63,8 @@ export function renderSection(title: string, body: string): string {
 }
 
 /** Formats a value for a table: scalars as they are, lists in brackets, anything else as JSON. */
-export function cellText(given: unknown): string {
-  const value = plainNumber(given);
+export function cellText(input: unknown): string {
+  const value = plainNumber(input);
   if (value === undefined || value === null || value === '') return 'n/a';
   if (typeof value === 'string') return value;
   if (Array.isArray(value) && value.every((item) => typeof item !== 'object')) {

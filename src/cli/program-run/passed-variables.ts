@@ -23,7 +23,7 @@ export function passedVariables(
     secretNames.test(name) ||
     passwordInAddress.test(value) ||
     scanner.scan(Buffer.from(`${name}=${value}\n`), { path: '.env' }).length > 0;
-  const asked = named.flatMap((name) => {
+  const requested = named.flatMap((name) => {
     const value = env[name];
     if (value === undefined) return [];
     if (!isSecret(name, value)) return [[name, value] as const];
@@ -33,5 +33,5 @@ export function passedVariables(
     );
   });
   const plain = Object.entries(plainVariables(env)).filter((one) => !isSecret(...one));
-  return Object.fromEntries([...plain, ...asked]);
+  return Object.fromEntries([...plain, ...requested]);
 }

@@ -9,17 +9,17 @@ import type { OwnLogin } from './program-session.ts';
  * Returns how a program gets its own token. Undefined if it has one already. A login in the project's file is meant for
  * machines, so people who logged in by hand keep their token unless the credentials for that login are available.
  *
- * @param isAsked the login was named for this command.
+ * @param isExplicit the login was named for this command.
  */
 export function ownLogin(
   io: CliIo,
   target: Target,
   login: LoginSettings | undefined,
-  isAsked: boolean,
+  isExplicit: boolean,
 ): (() => Promise<OwnLogin>) | undefined {
   if (login === undefined) return undefined;
-  const isGiven = (io.env['STRONGROOM_TOKEN'] ?? '') !== '';
-  if (!isAsked && (isGiven || (target.token !== undefined && !hasProof(io, login)))) {
+  const hasToken = (io.env['STRONGROOM_TOKEN'] ?? '') !== '';
+  if (!isExplicit && (hasToken || (target.token !== undefined && !hasProof(io, login)))) {
     return undefined;
   }
   return async () => {

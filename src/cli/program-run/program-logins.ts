@@ -23,8 +23,8 @@ export class ProgramLogins implements AsyncDisposable {
   }
 
   /** Reads a login from the vault. @returns undefined if the path is that of a KV secret. @throws StrongroomError */
-  async read(place: SecretPlace): Promise<KnownSecret | undefined> {
-    const path = `${place.mount}/${place.path}`;
+  async read(secret: SecretPlace): Promise<KnownSecret | undefined> {
+    const path = `${secret.mount}/${secret.path}`;
     if (likelyLogin(path) === undefined || this.#secrets.has(path)) return undefined;
     const login = this.#logins.get(path) ?? this.#loginAt(path);
     if (!(await login.isThere())) {
@@ -32,7 +32,13 @@ export class ProgramLogins implements AsyncDisposable {
       return undefined;
     }
     this.#logins.set(path, login);
-    return { fields: { ...(await login.get()) }, place, revision: 0, copyMs: 0, isLogin: true };
+    return {
+      fields: { ...(await login.get()) },
+      place: secret,
+      revision: 0,
+      copyMs: 0,
+      isLogin: true,
+    };
   }
 
   /** Calls `listener` whenever a login was replaced. */

@@ -18,7 +18,7 @@ export interface ProgramPlan {
   readonly target: Target;
   readonly login: LoginSettings | undefined;
   /** Whether the login comes from this command's flags, and not from the project's file. */
-  readonly isLoginAsked: boolean;
+  readonly isLoginExplicit: boolean;
   /** The variables through which other programs find the same cluster, without a token. */
   readonly connection: Readonly<Record<string, string>>;
 }
@@ -34,14 +34,14 @@ export function programPlan(
   file: RunSettings | undefined,
 ): ProgramPlan {
   const [command = '', ...args] = commandOf(words, file);
-  const asked = options.list('login');
+  const loginFlags = options.list('login');
   const env = { ...io.env, ...connectionOf(io, options, file) };
   return {
     command,
     args,
     target: resolveTarget({ ...io, env }, options),
-    login: asked.length > 0 ? loginOf(asked) : file?.login,
-    isLoginAsked: asked.length > 0,
+    login: loginFlags.length > 0 ? loginOf(loginFlags) : file?.login,
+    isLoginExplicit: loginFlags.length > 0,
     connection: Object.fromEntries(
       ['STRONGROOM_ADDR', 'STRONGROOM_CACERT', 'STRONGROOM_NAMESPACE'].flatMap((name) =>
         env[name] ? [[name, env[name]]] : [],
@@ -65,7 +65,7 @@ function commandOf(words: readonly string[], file: RunSettings | undefined): rea
   if (command !== undefined) return command;
   throw new StrongroomError(
     'cli.usage',
-    'Cannot tell what to run: write the command after "--", or as "command" in .strongroom.yaml',
+    'No program is named: write the command after "--", or as "command" in .strongroom.yaml',
   );
 }
 
@@ -89,12 +89,14 @@ function connectionOf(
   file: RunSettings | undefined,
 ): Readonly<Record<string, string>> {
   const isSet = (name: string) => (io.env[name] ?? '') !== '';
-  const isElsewhere = options.has('address') || isSet('STRONGROOM_ADDR');
-  const shown = {
-    ...(isElsewhere ? {} : { STRONGROOM_ADDR: file?.address, STRONGROOM_CACERT: file?.caCert }),
+  const hasOwnAddress = options.has('address') || isSet('STRONGROOM_ADDR');
+  const fromFile = {
+    ...(hasOwnAddress ? {} : { STRONGROOM_ADDR: file?.address, STRONGROOM_CACERT: file?.caCert }),
     ...(isSet('STRONGROOM_NAMESPACE') ? {} : { STRONGROOM_NAMESPACE: file?.namespace }),
   };
   return Object.fromEntries(
-    Object.entries(shown).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+    Object.entries(fromFile).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, value]],
+    ),
   );
 }

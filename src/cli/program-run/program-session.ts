@@ -66,8 +66,8 @@ export class ProgramSession implements AsyncDisposable {
   ): Promise<ResponseOf<Name>> {
     if (this.#logIn !== undefined) await this.#loggedIn(this.#logIn);
     const { signal = this.#closing.signal } = options;
-    const asked: CallAs = { ...this.#asWhom(), ...options, signal };
-    const call: CallOperation = (name, payload) => this.#client.call(name, payload, asked);
+    const callOptions: CallAs = { ...this.#asWhom(), ...options, signal };
+    const call: CallOperation = (name, payload) => this.#client.call(name, payload, callOptions);
     return callEitherKv(call, operation, request);
   }
 
@@ -178,8 +178,8 @@ export class ProgramSession implements AsyncDisposable {
 
   async #renew({ token }: OwnLogin): Promise<Life | undefined> {
     try {
-      const asked: CallAs = { token, signal: this.#closing.signal };
-      const { ttlMs, renewable } = await this.#client.call('token.renewSelf', {}, asked);
+      const callOptions: CallAs = { token, signal: this.#closing.signal };
+      const { ttlMs, renewable } = await this.#client.call('token.renewSelf', {}, callOptions);
       return { ttlMs, isRenewable: renewable };
     } catch (error) {
       if (!(error instanceof StrongroomError) || error.traits.retry === 'never') throw error;
@@ -188,9 +188,9 @@ export class ProgramSession implements AsyncDisposable {
   }
 
   async #revoke(token: string): Promise<void> {
-    const asked: CallAs = { token, timeoutMs: REVOKE_MS };
+    const callOptions: CallAs = { token, timeoutMs: REVOKE_MS };
     // A failed revocation is ignored, because the token expires by itself.
-    await this.#client.call('token.revokeSelf', {}, asked).catch(() => undefined);
+    await this.#client.call('token.revokeSelf', {}, callOptions).catch(() => undefined);
   }
 
   #asWhom(): CallAs {

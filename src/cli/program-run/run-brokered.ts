@@ -29,7 +29,7 @@ export async function runBrokered(cli: Cli, words: readonly string[]): Promise<n
     readable: plan.readable.map((path) => homePath(path)),
     writable: plan.writable.map((path) => homePath(path)),
   });
-  const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginAsked);
+  const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginExplicit);
   await using session = await ProgramSession.open(io, plan.target, logIn);
   await using access = new OwnAccess(session, { only: plan.only });
   const services = await access.services();

@@ -30,7 +30,7 @@ export function runPlan(cli: Cli, words: readonly string[]): RunPlan {
   if (wanted.secrets.length === 0 && Object.keys(wanted.variables).length === 0) {
     throw new StrongroomError(
       'cli.usage',
-      'Cannot tell which secrets to pass: there is no .strongroom.yaml here or above that names some; write one, or give --from MOUNT/PATH',
+      'No secrets are named: there is no .strongroom.yaml here or above that names some; write one, or give --from MOUNT/PATH',
     );
   }
   const offline = options.text('offline') ?? file?.offline;
@@ -47,8 +47,8 @@ function namedSecrets(options: Options): WantedSecrets {
   const prefix = options.text('prefix') ?? '';
   return {
     secrets: options.list('from').map((text) => {
-      const place = parseFieldsPlace(text);
-      if (place !== undefined) return { ...place, prefix, isUpperCase };
+      const secret = parseFieldsPlace(text);
+      if (secret !== undefined) return { ...secret, prefix, isUpperCase };
       throw new StrongroomError(
         'cli.usage',
         `Cannot use ${JSON.stringify(text)} as a secret: write MOUNT/PATH, such as secret/shop/db`,
@@ -57,8 +57,8 @@ function namedSecrets(options: Options): WantedSecrets {
     variables: Object.fromEntries(
       options.list('variable').map((text) => {
         const [, name = '', written = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? [];
-        const place = parseFieldPlace(written);
-        if (place !== undefined && isVariableName(name)) return [name, place];
+        const secret = parseFieldPlace(written);
+        if (secret !== undefined && isVariableName(name)) return [name, secret];
         // The message does not repeat the text, because it may contain the value itself.
         throw new StrongroomError(
           'cli.usage',

@@ -45,7 +45,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   requireNoBroker(options);
   const plan = runPlan(cli, words);
   if (options.flag('showPolicy')) return await rehearseReads(cli, plan);
-  const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginAsked);
+  const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginExplicit);
   await using session = await ProgramSession.open(io, plan.target, logIn);
   await using logins = new ProgramLogins(session, (path) =>
     say(
@@ -110,7 +110,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
       if (isWatching) await logins.replace();
     });
   else if (isWatching) void session.stayLoggedIn(troubleOf(io));
-  // Without further reads, the token is no longer needed.
+  // The token is revoked right after the start, because no more secrets will be read.
   else if (!options.flag('passToken')) void session.logOut();
   const ending = await program.ended;
   await lastWords(masked, last);
@@ -126,11 +126,11 @@ function hideInLog(io: CliIo, values: Values): void {
 
 /** Makes the reads of `run` without starting the program, for `--show-policy`. */
 async function rehearseReads(cli: Cli, { wanted }: RunPlan): Promise<number> {
-  const places = placesOf(wanted);
+  const locations = placesOf(wanted);
   const assumed = { data: utf8Bytes('{}'), version: {} };
-  for (const place of places) {
-    const login = likelyLogin(`${place.mount}/${place.path}`);
-    if (login === undefined) await cli.call('kv.get', { ...place, version: 0 }, assumed);
+  for (const location of locations) {
+    const login = likelyLogin(`${location.mount}/${location.path}`);
+    if (login === undefined) await cli.call('kv.get', { ...location, version: 0 }, assumed);
     else await cli.call(login.operation, { mount: login.mount, name: login.name }, {});
   }
   return 0;
@@ -167,8 +167,8 @@ function sourceOf(
   options: Parameters<ProgramSession['call']>[2] = {},
 ): SecretSource {
   return {
-    call: (...asked) => session.call(...asked, options),
-    login: (place) => logins.read(place),
+    call: (...call) => session.call(...call, options),
+    login: (location) => logins.read(location),
   };
 }
 
@@ -186,7 +186,7 @@ async function firstSecrets(
   const options = { signal: io.signal, timeoutMs };
   try {
     const read = await readSecrets(sourceOf(sources, options), placesOf(wanted));
-    keepCopies(io, copies, read);
+    storeCopies(io, copies, read);
     return read;
   } catch (error) {
     if (io.signal.aborted || !(error instanceof StrongroomError)) throw error;
@@ -214,12 +214,12 @@ function copiesFor(io: CliIo, plan: RunPlan): SealedCopies | undefined {
     say(io, `Copies for when the vault is away can't be kept: there is ${why}`);
     return undefined;
   }
-  const places = placesOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
-  const identity = [...target.addresses, target.namespace, ...places];
+  const locations = placesOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
+  const identity = [...target.addresses, target.namespace, ...locations];
   return new SealedCopies(join(cache, 'strongroom'), identity, key, offlineMs);
 }
 
-function keepCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecrets): void {
+function storeCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecrets): void {
   try {
     const forbidden = copies?.keep(read, io.nowMs()) ?? [];
     if (forbidden.length === 0) return;
@@ -259,7 +259,7 @@ function follow(
       const read = await readSecrets(sourceOf(sources), placesOf(plan.wanted));
       const { values } = variablesIn(plan, read);
       // A failure to store the copies is not printed again, because it was reported at the start.
-      keepCopies({ ...io, err: () => {} }, start.copies, read);
+      storeCopies({ ...io, err: () => {} }, start.copies, read);
       return values;
     },
   });

@@ -29,15 +29,15 @@ export async function openSharedBroker(
   const sockets = new Set<Socket>();
   const isKnown = ({ headers }: IncomingMessage) =>
     sandbox.isFromProgram(headers['proxy-authorization']);
-  const server = createServer((asked, answer) => {
-    if (isKnown(asked)) passOn(broker, asked, answer);
+  const server = createServer((incoming, answer) => {
+    if (isKnown(incoming)) passOn(broker, incoming, answer);
     else answer.writeHead(UNKNOWN_PROGRAM).end();
   });
   server.on('connection', (socket) => {
     sockets.add(socket.once('close', () => sockets.delete(socket)));
   });
-  server.on('connect', (asked, program: Socket) => {
-    if (isKnown(asked)) openTunnel(broker, asked, program);
+  server.on('connect', (incoming, program: Socket) => {
+    if (isKnown(incoming)) openTunnel(broker, incoming, program);
     else program.end(`HTTP/1.1 ${UNKNOWN_PROGRAM} Unknown program\r\n\r\n`);
   });
   await new Promise<void>((resolve, reject) => {
@@ -70,12 +70,12 @@ export async function settingsFrom(
 }
 
 /** Sends a request to the shared broker itself, or through it to a service. */
-function ask(
+function requestBroker(
   { address, token }: SharedBroker,
   options: Pick<IncomingMessage, 'method'> & { readonly path: string; readonly headers?: object },
 ) {
   const isSecure = address.protocol === 'https:';
-  const asked = (isSecure ? secureRequest : request)({
+  const outgoing = (isSecure ? secureRequest : request)({
     host: address.hostname.replace(/^\[(.*)\]$/, '$1'),
     port: address.port || (isSecure ? 443 : 80),
     method: options.method ?? 'GET',
@@ -84,15 +84,15 @@ function ask(
     agent: false,
     ...(isSecure ? { ca: trustedBundle('', process.env) } : {}),
   });
-  return asked;
+  return outgoing;
 }
 
 async function read(broker: SharedBroker, path: string): Promise<string> {
-  const asked = ask(broker, { method: 'GET', path }).end();
-  asked.setTimeout(ANSWER_MS, () => asked.destroy(new Error('no answer')));
+  const outgoing = requestBroker(broker, { method: 'GET', path }).end();
+  outgoing.setTimeout(ANSWER_MS, () => outgoing.destroy(new Error('no answer')));
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    asked.once('response', resolve);
-    asked.once('error', reject);
+    outgoing.once('response', resolve);
+    outgoing.once('error', reject);
   }).catch((cause: unknown) => {
     throw new StrongroomError(
       'client.unreachable',
@@ -109,27 +109,27 @@ async function read(broker: SharedBroker, path: string): Promise<string> {
 }
 
 /** Forwards a program's plain HTTP request to the shared broker. */
-function passOn(broker: SharedBroker, asked: IncomingMessage, answer: ServerResponse): void {
-  const { method, url: path = '/', headers } = asked;
-  const passed = ask(broker, { method, path, headers });
+function passOn(broker: SharedBroker, incoming: IncomingMessage, answer: ServerResponse): void {
+  const { method, url: path = '/', headers } = incoming;
+  const passed = requestBroker(broker, { method, path, headers });
   passed.once('response', (response) => {
     answer.writeHead(response.statusCode ?? 0, response.headers);
     pipeline(response, answer, () => {});
   });
-  pipeline(asked, passed, (error) => {
+  pipeline(incoming, passed, (error) => {
     if (error && !answer.headersSent) answer.writeHead(502).end(`${whyNoAnswer(error)}\n`);
   });
 }
 
 function openTunnel(broker: SharedBroker, { url: path = '' }: IncomingMessage, program: Socket) {
-  const asked = ask(broker, { method: 'CONNECT', path, headers: { host: path } });
-  program.on('error', () => asked.destroy());
-  asked.once('error', () => program.end('HTTP/1.1 502 The broker does not answer\r\n\r\n'));
-  asked.once('connect', ({ statusCode, statusMessage }, tunnel, head) => {
+  const outgoing = requestBroker(broker, { method: 'CONNECT', path, headers: { host: path } });
+  program.on('error', () => outgoing.destroy());
+  outgoing.once('error', () => program.end('HTTP/1.1 502 The broker does not answer\r\n\r\n'));
+  outgoing.once('connect', ({ statusCode, statusMessage }, tunnel, head) => {
     program.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n\r\n`);
     if (head.length > 0) tunnel.unshift(head);
     pipeline(program, tunnel, () => {});
     pipeline(tunnel, program, () => {});
   });
-  asked.end();
+  outgoing.end();
 }

@@ -82,8 +82,8 @@ async function programsWith(cli: Cli, { read }: Remedy): Promise<string | undefi
 export function answersText(answers: readonly Answered[]): string {
   return answers
     .map(({ what, done, uses, tookMs, isOver }) => {
-      const said = isOver ? `${done} after ${durationText(tookMs)}` : done;
-      return `${safeForTerminal(what)}: ${said}.\n${uses === undefined ? '' : `${uses}\n`}`;
+      const summary = isOver ? `${done} after ${durationText(tookMs)}` : done;
+      return `${safeForTerminal(what)}: ${summary}.\n${uses === undefined ? '' : `${uses}\n`}`;
     })
     .join('');
 }

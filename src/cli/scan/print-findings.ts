@@ -23,12 +23,12 @@ export function printFindings(
   isIncomplete: boolean,
 ): void {
   const isShown = cli.options.flag('showSecrets');
-  const shown = findings.map(({ secret, ...found }) => ({
+  const printable = findings.map(({ secret, ...found }) => ({
     ...found,
     secret: isShown ? secret : maskedSecret(secret),
   }));
   cli.print({
-    document: { findings: shown, ...(answers.length === 0 ? {} : { answers }), ...tally },
+    document: { findings: printable, ...(answers.length === 0 ? {} : { answers }), ...tally },
     table: () => {
       const known = tally.known === 0 ? '' : `, and ${tally.known} that you know`;
       const took = durationText(tally.tookMs);
@@ -41,7 +41,7 @@ export function printFindings(
         answers.length > 0
           ? `\n${answersText(answers)}`
           : 'Replace them first ("strongroom leaked --help"), then remove them. What is no secret gets the comment strongroom:allow.\n';
-      return `${findingTable(shown)}\n${end}${next}`;
+      return `${findingTable(printable)}\n${end}${next}`;
     },
   });
 }

@@ -32,11 +32,11 @@ export async function* requestedTexts(
   if (range?.startsWith('-') === true)
     throw new StrongroomError(
       'cli.usage',
-      'Cannot take a flag for --range: name commits, such as main..HEAD',
+      'Cannot use a flag for --range: name commits, such as main..HEAD',
     );
   if (isStaged || isHistory || range !== undefined) {
     const staged = ['diff', '--cached', ...CHANGES_FORMAT];
-    for (const { folder, below } of gitPlaces(paths))
+    for (const { folder, below } of gitTargets(paths))
       yield* isStaged
         ? addedLines(outputOfGit([...staged, '--', ...below], folder, io.signal))
         : historyOf(folder, below, { range, isPassedOver, leftOut, signal: io.signal });
@@ -49,7 +49,7 @@ export async function* requestedTexts(
 }
 
 /** Returns the folders to run Git in, and the paths to scan there. Default: the whole repository. */
-function gitPlaces(paths: readonly string[]) {
+function gitTargets(paths: readonly string[]) {
   if (paths.length === 0) return [{ folder: '.', below: [] }];
   return paths.map((path) =>
     isFolder(path)

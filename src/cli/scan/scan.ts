@@ -18,9 +18,9 @@ import { readTextFile } from '../input/secret-text.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
 import { answerFindings } from './answer-findings.ts';
-import { notLookedAt } from './not-looked-at.ts';
 import { countOf, FOUND_MAX, printFindings } from './print-findings.ts';
 import { folderOf, requestedTexts } from './requested-texts.ts';
+import { skippedFiles } from './skipped-files.ts';
 import { type AnyFinding, type StoredFinding, StoredSecrets } from './stored-secrets.ts';
 
 const TEAM_RULES = '.gitleaks.toml';
@@ -31,7 +31,7 @@ const IGNORED = '.gitleaksignore';
 export async function scan(cli: Cli, paths: readonly string[]): Promise<number> {
   const beganMs = performance.now();
   const top = repositoryOf(folderOf(paths[0])) ?? process.cwd();
-  const left = notLookedAt();
+  const left = skippedFiles();
   const { all, bytes } = await findAll(cli, paths, top, left.note);
   if (cli.io.signal.aborted) return exitStatus.interrupted;
   cli.warn({ warnings: left.warnings() });
@@ -71,8 +71,8 @@ async function findAll(cli: Cli, paths: readonly string[], top: string, leftOut:
       : { without: rules.disabled, more: rules, allows: (found) => rules.allows(found) }),
   });
   const isPassedOver = (path: string) => rules?.passesOver(path) === true;
-  const asksVault = cli.options.flag('stored') || cli.options.flag('answer');
-  const stored = asksVault ? await StoredSecrets.open(cli) : undefined;
+  const usesVault = cli.options.flag('stored') || cli.options.flag('answer');
+  const stored = usesVault ? await StoredSecrets.open(cli) : undefined;
   const findings = new Map<string, Finding>();
   let bytes = 0;
   for await (const text of requestedTexts(cli, paths, { top, isPassedOver, leftOut })) {
@@ -94,15 +94,15 @@ function withStored(
   stored: readonly StoredFinding[],
 ): readonly AnyFinding[] {
   const secrets = new Map<string, Set<string>>();
-  const shown = new Map<string, StoredFinding>();
+  const byKey = new Map<string, StoredFinding>();
   for (const one of stored) {
     secrets.set(one.path, (secrets.get(one.path) ?? new Set()).add(one.secret));
     const key = JSON.stringify([one.path, one.commit, one.line, one.storedAt, one.version]);
-    if (!shown.has(key) && shown.size < FOUND_MAX) shown.set(key, one);
+    if (!byKey.has(key) && byKey.size < FOUND_MAX) byKey.set(key, one);
   }
-  const isTold = ({ path, secret }: Finding) =>
+  const isReported = ({ path, secret }: Finding) =>
     [...(secrets.get(path) ?? [])].some((known) => secret.includes(known));
-  return [...findings.filter((one) => !isTold(one)), ...shown.values()];
+  return [...findings.filter((one) => !isReported(one)), ...byKey.values()];
 }
 
 /** Identifies a finding. In a Git history, only the first commit with the secret counts, and not one that moved it. */

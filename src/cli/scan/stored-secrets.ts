@@ -52,7 +52,7 @@ export class StoredSecrets {
   /**
    * The digests that were already sent. The texts are not stored, because a substring keeps its whole file in memory.
    */
-  readonly #asked = new Set<string>();
+  readonly #sent = new Set<string>();
   readonly #known = new Map<string, StoredAt[]>();
   readonly #warned = new Set<string>();
   /** The candidates that were not sent yet, by digest. */
@@ -83,7 +83,7 @@ export class StoredSecrets {
     }
     this.#waitingBytes += bytes.length;
     if (this.#waiting.size >= DIGESTS_MAX || this.#waitingBytes >= WAITING_BYTES_MAX)
-      await this.ask();
+      await this.flush();
   }
 
   /**
@@ -91,17 +91,17 @@ export class StoredSecrets {
    * @throws StrongroomError if the vault's key has changed, because it may then have recognised nothing.
    */
   async finish(): Promise<void> {
-    await this.ask();
+    await this.flush();
     const { key } = await this.#cli.call('leak.getKey', {}, { key: this.#key });
     if (Buffer.from(key).equals(this.#key)) return;
     throw new StrongroomError(
       'cli.usage',
-      'Cannot tell which texts are stored: the vault changed the key of its scanners meanwhile. Scan again',
+      'Cannot finish the scan: the vault changed the key of its scanners meanwhile. Scan again',
     );
   }
 
   /** Sends all waiting digests. */
-  async ask(): Promise<void> {
+  async flush(): Promise<void> {
     const waiting = [...this.#waiting];
     this.#waiting = new Map();
     this.#waitingBytes = 0;
@@ -139,12 +139,12 @@ export class StoredSecrets {
     if (waiting !== undefined) {
       // Each file is listed once for a secret, because people can find further occurrences in it themselves.
       if (waiting.at(-1)?.seen !== candidate.seen) waiting.push(candidate);
-    } else if (this.#asked.has(digest)) {
+    } else if (this.#sent.has(digest)) {
       for (const stored of this.#known.get(digest) ?? [])
         this.found.push(foundAt(candidate, stored));
     } else {
-      if (this.#asked.size >= REMEMBERED_DIGESTS_MAX) this.#asked.clear();
-      this.#asked.add(digest);
+      if (this.#sent.size >= REMEMBERED_DIGESTS_MAX) this.#sent.clear();
+      this.#sent.add(digest);
       this.#waiting.set(digest, [candidate]);
     }
   }

@@ -17,13 +17,13 @@ const flags = {
  *
  * @throws StrongroomError `cli.usage` naming every flag that cannot be applied.
  */
-export function mergeOptions(before: LocalOptions, asked: FlagOptions): LocalOptions {
+export function mergeOptions(before: LocalOptions, requested: FlagOptions): LocalOptions {
   const refused: string[] = [];
   for (const [name, flag] of Object.entries(flags) as [keyof typeof flags, string][]) {
-    if (asked[name] === undefined || asked[name] === before[name]) continue;
+    if (requested[name] === undefined || requested[name] === before[name]) continue;
     refused.push(`${flag} (it has ${String(before[name] ?? 'the default')})`);
   }
-  const { voters = before.voters, replicas = before.replicas } = asked;
+  const { voters = before.voters, replicas = before.replicas } = requested;
   if (voters < before.voters) refused.push(`--voters (it has ${before.voters})`);
   const gone = missing(before.replicas, replicas);
   if (gone.length > 0) refused.push(`--replica (it has one in ${gone.join(', ')})`);

@@ -94,8 +94,8 @@ function drawn(out: LiveOutput, pidOf: (name: string) => number | undefined): Sh
     // Lines are cut to the terminal's width, because after a wrapped line the next update would start in the wrong
     // place. A terminal of unknown size reports 0.
     const width = out.columns || Number.POSITIVE_INFINITY;
-    const shown = members.map((one) => ({ ...one, pid: pidOf(one.name) }));
-    const table = renderMembers(shown, width, widths);
+    const rows = members.map((one) => ({ ...one, pid: pidOf(one.name) }));
+    const table = renderMembers(rows, width, widths);
     const next = [...table, '', footer].map((line) => line.slice(0, width));
     // Moves up to the first line of the last output, and clears everything from there.
     out.write(`${lines > 0 ? `\u001b[${lines}A\u001b[0J` : ''}${next.join('\n')}\n`);
@@ -122,7 +122,7 @@ function printChanges(out: LiveOutput): Show {
  */
 export function renderMembers(
   members: readonly ShownMember[],
-  room: number,
+  available: number,
   widths: Map<string, number>,
 ): readonly string[] {
   for (const { title, cell, widthMin = 0 } of columns) {
@@ -130,13 +130,13 @@ export function renderMembers(
     widths.set(title, Math.max(before, ...members.map((one) => cell(one).length)));
   }
   const widthOf = ({ title }: Column) => widths.get(title) ?? 0;
-  let shown = columns;
+  let visible = columns;
   for (const title of DISPENSABLE) {
-    const needed = shown.reduce((sum, one) => sum + widthOf(one) + GAP.length, -GAP.length);
-    if (needed > room) shown = shown.filter((one) => one.title !== title);
+    const needed = visible.reduce((sum, one) => sum + widthOf(one) + GAP.length, -GAP.length);
+    if (needed > available) visible = visible.filter((one) => one.title !== title);
   }
   const line = (textOf: (column: Column) => string, end: string) =>
-    [...shown.map((one) => textOf(one).padEnd(widthOf(one))), end].join(GAP).trimEnd();
+    [...visible.map((one) => textOf(one).padEnd(widthOf(one))), end].join(GAP).trimEnd();
   return [
     line(({ title }) => title, ''),
     ...members.map((one) => line(({ cell }) => cell(one), one.healthy ? '' : one.reason)),

@@ -105,8 +105,8 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
 }
 
 /** Stops a local cluster. @throws StrongroomError `cli.usage` if there is none in the folder. */
-export async function down(io: CliIo, asked: string): Promise<void> {
-  const data = resolve(homePath(asked));
+export async function down(io: CliIo, folder: string): Promise<void> {
+  const data = resolve(homePath(folder));
   const cluster = readLocalCluster(data);
   if (cluster === undefined) {
     throw new StrongroomError('cli.usage', `There is no local cluster in ${data}`);
@@ -186,23 +186,23 @@ function foundedCluster(data: string): LocalCluster | undefined {
 
 function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions {
   const data = resolve(homePath(flags.data));
-  const asked = optionsOfFlags(flags);
+  const requested = optionsOfFlags(flags);
   const before = readLocalCluster(data);
   const options: LocalOptions =
     before === undefined
       ? {
-          voters: asked.voters ?? 3,
-          replicas: asked.replicas ?? ['eu-west', 'us-east'],
-          basePort: asked.basePort ?? BASE_PORT,
+          voters: requested.voters ?? 3,
+          replicas: requested.replicas ?? ['eu-west', 'us-east'],
+          basePort: requested.basePort ?? BASE_PORT,
           data,
-          seal: asked.seal ?? defaultSeal(say),
-          insecurePlaintext: asked.insecurePlaintext ?? false,
-          tickMs: asked.tickMs,
+          seal: requested.seal ?? defaultSeal(say),
+          insecurePlaintext: requested.insecurePlaintext ?? false,
+          tickMs: requested.tickMs,
         }
       : isFounded(before)
-        ? mergeOptions({ ...before.options, data }, asked)
+        ? mergeOptions({ ...before.options, data }, requested)
         : // The cluster is still empty, so every flag can be applied.
-          { ...before.options, data, ...asked };
+          { ...before.options, data, ...requested };
   if (options.voters + options.replicas.length > NODES_MAX) {
     throw new StrongroomError('cli.usage', `A local cluster has at most ${NODES_MAX} nodes`);
   }
@@ -212,10 +212,10 @@ function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions
 function optionsOfFlags(flags: UpFlags): FlagOptions {
   const { voters, replica, replicas, basePort, seal, insecurePlaintext, tickMs } = flags;
   const regions = replica === false || replicas === false ? [] : (replica ?? []).flatMap(regionsOf);
-  const isReplicaAsked = replica !== undefined || replicas === false;
+  const wantsReplica = replica !== undefined || replicas === false;
   return {
     ...(voters === undefined ? {} : { voters }),
-    ...(isReplicaAsked ? { replicas: regions } : {}),
+    ...(wantsReplica ? { replicas: regions } : {}),
     ...(basePort === undefined ? {} : { basePort }),
     ...(seal === undefined ? {} : { seal: sealOf(seal) }),
     ...(insecurePlaintext === undefined ? {} : { insecurePlaintext }),
@@ -231,11 +231,11 @@ function defaultSeal(say: (text: string) => void): LocalOptions['seal'] {
   return 'dev';
 }
 
-function sealOf(asked: string): LocalOptions['seal'] {
-  if (asked === 'pkcs11' || asked === 'shamir' || asked === 'dev') return asked;
+function sealOf(typed: string): LocalOptions['seal'] {
+  if (typed === 'pkcs11' || typed === 'shamir' || typed === 'dev') return typed;
   throw new StrongroomError(
     'cli.usage',
-    `Cannot seal with "${asked}": choose pkcs11, shamir or dev`,
+    `Cannot seal with "${typed}": choose pkcs11, shamir or dev`,
   );
 }
 

@@ -17,11 +17,11 @@ const HOUR_MS = 3_600_000;
  */
 export async function withPostgres(
   cluster: LocalCluster,
-  isAsked: boolean,
+  isRequested: boolean,
   say: (text: string) => void,
 ): Promise<string> {
   const { data } = cluster.options;
-  if (!isAsked && readLocalPostgres(data) === undefined) return '';
+  if (!isRequested && readLocalPostgres(data) === undefined) return '';
   const { postgres, first } = await startLocalPostgres(data, say);
   const address = `127.0.0.1:${postgres.port}`;
   if (first !== undefined) {
@@ -30,7 +30,7 @@ export async function withPostgres(
       mount: 'database',
       name: NAME,
       password: first.password,
-      place: addressOf(`postgresql://${first.username}@${address}/${NAME}`),
+      server: addressOf(`postgresql://${first.username}@${address}/${NAME}`),
       keepsPassword: false,
       tlsCa: undefined,
       ttlMs: HOUR_MS,

@@ -40,9 +40,9 @@ export class Refused extends Error {
   readonly path: string;
 
   constructor(status: number, errors: readonly string[], method: string, at: URL) {
-    const shown = errors.map((error) => `* ${error.replace(/\n$/, '')}`).join('\n');
+    const list = errors.map((error) => `* ${error.replace(/\n$/, '')}`).join('\n');
     const what = `${method} ${at.href}`;
-    super(`Error making API request.\n\nURL: ${what}\nCode: ${status}. Errors:\n\n${shown}`);
+    super(`Error making API request.\n\nURL: ${what}\nCode: ${status}. Errors:\n\n${list}`);
     this.name = 'Refused';
     this.status = status;
     this.path = at.pathname.replace(/^\/v1\/|\/$/g, '');
@@ -77,29 +77,29 @@ export class Api {
 
   /** @throws CommandEnd for invalid settings. */
   constructor(io: CliIo, flags: FlagValues<Connection>) {
-    const shown = (flag: Connection, variable: string) =>
+    const setting = (flag: Connection, variable: string) =>
       flags.text(flag) ?? (io.env[variable] || undefined);
     const file = (flag: Connection, variable: string) => {
-      const path = shown(flag, variable);
+      const path = setting(flag, variable);
       return path === undefined ? undefined : readTextFile(path);
     };
     this.#io = io;
     this.#instead = insteadOf(flags);
-    this.#followsRedirects = !isTrue(shown('disable-redirects', 'VAULT_DISABLE_REDIRECTS'));
+    this.#followsRedirects = !isTrue(setting('disable-redirects', 'VAULT_DISABLE_REDIRECTS'));
     // An agent's address comes first, because users of an agent want all requests to go through it.
     this.address = addressOf(
-      shown('agent-address', 'VAULT_AGENT_ADDR') ??
-        shown('address', 'VAULT_ADDR') ??
+      setting('agent-address', 'VAULT_AGENT_ADDR') ??
+        setting('address', 'VAULT_ADDR') ??
         'https://127.0.0.1:8200',
     );
     this.token = (io.env['VAULT_TOKEN'] || undefined) ?? storedToken(io);
     this.#headers = headersOf(io, flags);
-    const folder = shown('ca-path', 'VAULT_CAPATH');
+    const folder = setting('ca-path', 'VAULT_CAPATH');
     const ca =
       file('ca-cert', 'VAULT_CACERT') ?? (folder === undefined ? undefined : filesIn(folder));
     const cert = file('client-cert', 'VAULT_CLIENT_CERT');
     const key = file('client-key', 'VAULT_CLIENT_KEY');
-    const servername = shown('tls-server-name', 'VAULT_TLS_SERVER_NAME');
+    const servername = setting('tls-server-name', 'VAULT_TLS_SERVER_NAME');
     this.#options = {
       agent: false,
       timeout: parseDuration(io.env['VAULT_CLIENT_TIMEOUT'] || '60s'),
@@ -108,7 +108,7 @@ export class Api {
       ...(key === undefined ? {} : { key }),
       ...(servername === undefined ? {} : { servername }),
       // The certificate check is skipped only if the user requests that, for example for a self-signed certificate.
-      ...(isTrue(shown('tls-skip-verify', 'VAULT_SKIP_VERIFY'))
+      ...(isTrue(setting('tls-skip-verify', 'VAULT_SKIP_VERIFY'))
         ? { rejectUnauthorized: false }
         : {}),
     };
@@ -190,8 +190,8 @@ export class Api {
   }
 
   #urlOf(path: string): URL {
-    const [place = '', query] = path.split('?');
-    const encoded = place.split('/').map(encodeURIComponent).join('/');
+    const [pathname = '', query] = path.split('?');
+    const encoded = pathname.split('/').map(encodeURIComponent).join('/');
     return new URL(`/v1/${encoded}${query === undefined ? '' : `?${query}`}`, this.address);
   }
 
@@ -299,7 +299,7 @@ function addressOf(text: string): URL {
   if (isHttp) return new URL(text);
   throw new CommandEnd(
     1,
-    `Cannot take ${JSON.stringify(text)} for an address: write https://HOST:PORT`,
+    `Cannot use ${JSON.stringify(text)} as an address: write https://HOST:PORT`,
   );
 }
 

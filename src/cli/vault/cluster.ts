@@ -17,15 +17,15 @@ import { keyValues } from './printer.ts';
 const RAFT = 'sys/storage/raft';
 const OTP_LENGTH = 28;
 
-const nonce = text('which attempt it is for');
+const nonce = text('the nonce of the attempt');
 const rootFlags = {
   ...printed,
-  init: isSwitch('begin'),
-  status: isSwitch('say how far it is'),
-  cancel: isSwitch('give it up'),
+  init: isSwitch('start an attempt'),
+  status: isSwitch('show the progress'),
+  cancel: isSwitch('cancel the attempt'),
   'generate-otp': isSwitch('make a one-time password'),
-  decode: text('uncover a token that came covered by one'),
-  otp: text('that password'),
+  decode: text('decode a token with its one-time password'),
+  otp: text('the one-time password'),
   'pgp-key': pgpKey,
   'recovery-token': isSwitch('a token for a server in recovery mode', {
     refused: 'no server has such a mode: see "strongroom operator recover"',
@@ -34,19 +34,19 @@ const rootFlags = {
 };
 const rekeyFlags = {
   ...printed,
-  init: isSwitch('begin'),
-  status: isSwitch('say how far it is'),
-  cancel: isSwitch('give it up'),
-  'key-shares': count('into how many shares; 5', { short: 'n' }),
-  'key-threshold': count('how many of them open the vault; 3', { short: 't' }),
-  verify: isSwitch('the new shares count once they have been given, as a proof'),
+  init: isSwitch('start an attempt'),
+  status: isSwitch('show the progress'),
+  cancel: isSwitch('cancel the attempt'),
+  'key-shares': count('the number of new shares; default: 5', { short: 'n' }),
+  'key-threshold': count('the number of shares needed to unseal; default: 3', { short: 't' }),
+  verify: isSwitch('the new shares take effect only after their holders have entered them'),
   target: text('which key shares: those that unseal the vault, or those in addition to an HSM', {
     choices: ['barrier', 'recovery', 'hsm'],
   }),
   'pgp-keys': pgpKeys,
-  backup: isSwitch('keep the encrypted shares with the server, too'),
-  'backup-retrieve': isSwitch('show what is kept'),
-  'backup-delete': isSwitch('delete what is kept'),
+  backup: isSwitch('store a backup of the encrypted shares on the server'),
+  'backup-retrieve': isSwitch('show that backup'),
+  'backup-delete': isSwitch('delete that backup'),
   nonce,
 };
 
@@ -86,22 +86,26 @@ export const clusterCommands: VaultCommands = {
     'remove a node permanently',
     'Peer removed',
   ),
-  'operator raft promote': memberCommand('promote', 'have a node vote', 'Server promoted'),
+  'operator raft promote': memberCommand('promote', 'make a node a voter', 'Server promoted'),
   'operator raft demote': memberCommand('demote', 'make a node a non-voter', 'Server demoted'),
   'operator raft autopilot set-config': command({
-    about: 'change this; nodes are never removed automatically',
+    about: 'change the autopilot settings; nodes are never removed automatically',
     flags: {
       format: printed.format,
-      'cleanup-dead-servers': isSwitch('take out nodes that are gone'),
-      'last-contact-threshold': duration('after which silence a node is not well'),
-      'dead-server-last-contact-threshold': duration('after which silence it is gone'),
-      'max-trailing-logs': count('how far behind a node that is well may be'),
-      'min-quorum': count('how many nodes stay at least'),
+      'cleanup-dead-servers': isSwitch('remove dead nodes'),
+      'last-contact-threshold': duration(
+        'the time without contact after which a node is unhealthy',
+      ),
+      'dead-server-last-contact-threshold': duration(
+        'the time without contact after which a node is dead',
+      ),
+      'max-trailing-logs': count('the number of log entries that a healthy node may lag'),
+      'min-quorum': count('the minimum number of nodes'),
       'server-stabilization-time': duration('how long a new node is watched'),
     },
     async run(c) {
       const { flags } = c;
-      const asked = {
+      const request = {
         cleanup_dead_servers: flags.flag('cleanup-dead-servers'),
         last_contact_threshold: flags.text('last-contact-threshold'),
         dead_server_last_contact_threshold: flags.text('dead-server-last-contact-threshold'),
@@ -109,7 +113,7 @@ export const clusterCommands: VaultCommands = {
         min_quorum: flags.count('min-quorum'),
         server_stabilization_time: flags.text('server-stabilization-time'),
       };
-      const { body } = await c.api.send('POST', `${RAFT}/autopilot/configuration`, asked);
+      const { body } = await c.api.send('POST', `${RAFT}/autopilot/configuration`, request);
       if (body !== undefined) await c.out.envelope(body);
     },
   }),
@@ -135,7 +139,9 @@ export const clusterCommands: VaultCommands = {
   'operator raft snapshot restore': command({
     about: 'replace the whole state with that of a file',
     args: ['file'],
-    flags: { force: isSwitch('also that of another vault, or with other keys', { short: 'f' }) },
+    flags: {
+      force: isSwitch('accept a snapshot of another vault, or with other keys', { short: 'f' }),
+    },
     async run(c) {
       const [file = ''] = c.args;
       const isForced = c.flags.flag('force') === true;
@@ -183,7 +189,7 @@ export const clusterCommands: VaultCommands = {
   'operator rotate-keys': newShares,
   'audit list': command({
     about: 'list the audit devices',
-    flags: { format: printed.format, detailed: isSwitch('with how each is set') },
+    flags: { format: printed.format, detailed: isSwitch('include the options of each') },
     request: () => ['GET', 'sys/audit'],
     async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
       const isDetailed = c.flags.flag('detailed') === true;
@@ -196,18 +202,18 @@ export const clusterCommands: VaultCommands = {
     },
   }),
   'audit enable': command({
-    about: 'write the audit log to another place',
+    about: 'enable an audit device',
     args: ['type', 'data...'],
     flags: {
-      path: text('its name; the type when absent'),
-      description: text('what it is for'),
+      path: text('its name; default: the type'),
+      description: text('a description for people'),
       local: isSwitch('not on the nodes of other regions'),
     },
     async run(c) {
-      const [type = '', ...given] = c.args;
+      const [type = '', ...pairs] = c.args;
       const path = trimSlashes(c.flags.text('path') || type);
       const options = Object.fromEntries(
-        given.map((pair) => [pair.split('=')[0], pair.slice(pair.indexOf('=') + 1)]),
+        pairs.map((pair) => [pair.split('=')[0], pair.slice(pair.indexOf('=') + 1)]),
       );
       const [description, local] = [c.flags.text('description') ?? '', c.flags.flag('local')];
       await c.api.send('PUT', `sys/audit/${path}`, { type, description, options, local });
@@ -215,7 +221,7 @@ export const clusterCommands: VaultCommands = {
     },
   }),
   'audit disable': command({
-    about: 'end an audit device',
+    about: 'disable an audit device',
     args: ['path'],
     request: (_, path) => ['DELETE', `sys/audit/${path}`],
     done: (path) => `Success! Disabled audit device (if it was enabled) at: ${path}/`,
@@ -223,8 +229,8 @@ export const clusterCommands: VaultCommands = {
   monitor: command({
     about: 'show the log of the server until Ctrl-C',
     flags: {
-      'log-format': text('how a line looks', { choices: ['standard', 'json'] }),
-      'log-level': text('from which level on; info', {
+      'log-format': text('the log format', { choices: ['standard', 'json'] }),
+      'log-level': text('the lowest level to show; default: info', {
         choices: ['trace', 'debug', 'info', 'warn', 'error'],
       }),
     },
@@ -292,23 +298,23 @@ async function generateRoot(c: CommandCall<keyof typeof rootFlags>): Promise<voi
   if (isBegun || flags.flag('status') === true) {
     const holder = flags.text('pgp-key');
     const pgp_key = holder === undefined ? undefined : pgpKeyIn(holder);
-    const asked = isBegun ? { otp: flags.text('otp'), pgp_key } : undefined;
-    return showRoot(c, await api.fetch(isBegun ? 'PUT' : 'GET', `${at}/attempt`, asked));
+    const request = isBegun ? { otp: flags.text('otp'), pgp_key } : undefined;
+    return showRoot(c, await api.fetch(isBegun ? 'PUT' : 'GET', `${at}/attempt`, request));
   }
   await showRoot(c, await api.fetch('PUT', `${at}/update`, await share(c, `${at}/attempt`)));
 }
 
-async function showRoot(c: CommandCall<never>, shown: http.Ceremony): Promise<void> {
-  if (await c.out.field(shown)) return;
-  await c.out.print(shown, () =>
+async function showRoot(c: CommandCall<never>, status: http.Ceremony): Promise<void> {
+  if (await c.out.field(status)) return;
+  await c.out.print(status, () =>
     keyValues({
-      Nonce: shown.nonce,
-      Started: shown.started,
-      Progress: `${shown.progress}/${shown.required}`,
-      Complete: shown.complete,
-      ...(shown.encoded_token ? { 'Encoded Token': shown.encoded_token } : {}),
-      ...(shown.otp ? { OTP: shown.otp } : {}),
-      'OTP Length': shown.otp_length,
+      Nonce: status.nonce,
+      Started: status.started,
+      Progress: `${status.progress}/${status.required}`,
+      Complete: status.complete,
+      ...(status.encoded_token ? { 'Encoded Token': status.encoded_token } : {}),
+      ...(status.otp ? { OTP: status.otp } : {}),
+      'OTP Length': status.otp_length,
     }),
   );
 }
@@ -332,33 +338,33 @@ async function rekey(c: CommandCall<keyof typeof rekeyFlags>): Promise<void> {
     return out.done('Success! Canceled rekeying (if it was started)');
   }
   if (flags.flag('init') === true) {
-    const asked = {
+    const request = {
       secret_shares: flags.count('key-shares') || 5,
       secret_threshold: flags.count('key-threshold') || 3,
       require_verification: isProof,
       pgp_keys: pgpKeysIn(flags.all('pgp-keys')),
       backup: flags.flag('backup'),
     };
-    return showRekey(c, await api.fetch('PUT', `${at}/init`, asked));
+    return showRekey(c, await api.fetch('PUT', `${at}/init`, request));
   }
   const status = `${at}/${isProof ? 'verify' : 'init'}`;
   if (flags.flag('status') === true) return showRekey(c, await api.fetch('GET', status));
-  const place = `${at}/${isProof ? 'verify' : 'update'}`;
-  await showRekey(c, await api.fetch('PUT', place, await share(c, status)));
+  const path = `${at}/${isProof ? 'verify' : 'update'}`;
+  await showRekey(c, await api.fetch('PUT', path, await share(c, status)));
 }
 
-async function showRekey(c: CommandCall<never>, shown: http.Ceremony): Promise<void> {
-  if (await c.out.field(shown)) return;
-  await c.out.print(shown, () => {
-    const keys = shown.keys_base64 ?? [];
+async function showRekey(c: CommandCall<never>, status: http.Ceremony): Promise<void> {
+  if (await c.out.field(status)) return;
+  await c.out.print(status, () => {
+    const keys = status.keys_base64 ?? [];
     if (keys.length > 0) return keys.map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
     return keyValues({
-      Nonce: shown.nonce,
-      Started: shown.started,
-      Complete: shown.complete ?? false,
-      'Rekey Progress': `${shown.progress}/${shown.required ?? shown.t}`,
-      'New Shares': shown.n,
-      'New Threshold': shown.t,
+      Nonce: status.nonce,
+      Started: status.started,
+      Complete: status.complete ?? false,
+      'Rekey Progress': `${status.progress}/${status.required ?? status.t}`,
+      'New Shares': status.n,
+      'New Threshold': status.t,
     });
   });
 }

@@ -110,7 +110,7 @@ export function checkModes({ modes, flags }: VaultCommand, { names }: FlagValues
   throw new CommandEnd(
     1,
     mode === undefined
-      ? `The flag -${lost} says nothing without -${others.join(' or -')}`
+      ? `The flag -${lost} has no effect without -${others.join(' or -')}`
       : `Cannot use -${mode} with -${lost}`,
   );
 }

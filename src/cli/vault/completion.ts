@@ -11,9 +11,9 @@ export function completionsOf(line: string): readonly string[] {
   const current = typed.pop() ?? '';
   const words = typed.filter((one) => !one.startsWith('-')).join(' ');
   const found = Object.keys(vaultCommands).find((name) => `${words} `.startsWith(`${name} `));
-  const word = found === undefined ? undefined : vaultCommands[found];
-  if (current.startsWith('-') && word !== undefined) {
-    const flags = { ...word.flags, ...sharedFlags(word) };
+  const command = found === undefined ? undefined : vaultCommands[found];
+  if (current.startsWith('-') && command !== undefined) {
+    const flags = { ...command.flags, ...sharedFlags(command) };
     const names = Object.keys(flags).filter((name) => flags[name]?.refused === undefined);
     return names.map((name) => `-${name}`).filter((flag) => flag.startsWith(current));
   }

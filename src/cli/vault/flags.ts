@@ -29,34 +29,38 @@ export const duration = maker('duration');
 export const list = maker('list');
 export const pairs = maker('pairs');
 
-export const help = { help: isSwitch('show this', { short: 'h' }) };
+export const help = { help: isSwitch('show this help', { short: 'h' }) };
 
 /** The flags that all commands with a server have. */
 export const connection = {
   address: text('the address of the server', { variable: 'VAULT_ADDR' }),
-  'agent-address': text('that of an agent, which goes before it', { variable: 'VAULT_AGENT_ADDR' }),
-  'ca-cert': text('a PEM file with the CA of its certificate', { variable: 'VAULT_CACERT' }),
-  'ca-path': text('a folder of such files', { variable: 'VAULT_CAPATH' }),
-  'client-cert': text('a PEM file with the certificate to show it', {
+  'agent-address': text('the address of an agent, which takes precedence', {
+    variable: 'VAULT_AGENT_ADDR',
+  }),
+  'ca-cert': text('a PEM file with the CA of the server', { variable: 'VAULT_CACERT' }),
+  'ca-path': text('a folder of PEM files with CAs', { variable: 'VAULT_CAPATH' }),
+  'client-cert': text('a PEM file with a client certificate', {
     variable: 'VAULT_CLIENT_CERT',
   }),
-  'client-key': text('a PEM file with the key to that', { variable: 'VAULT_CLIENT_KEY' }),
-  'tls-server-name': text('the name that its certificate is for', {
+  'client-key': text('a PEM file with the key of the client certificate', {
+    variable: 'VAULT_CLIENT_KEY',
+  }),
+  'tls-server-name': text('the host name in the certificate of the server', {
     variable: 'VAULT_TLS_SERVER_NAME',
   }),
   'tls-skip-verify': isSwitch('accept any certificate, so anybody in between gets the token', {
     variable: 'VAULT_SKIP_VERIFY',
   }),
-  'disable-redirects': isSwitch('do not follow where the server sends on to', {
+  'disable-redirects': isSwitch('do not follow redirects', {
     variable: 'VAULT_DISABLE_REDIRECTS',
   }),
   namespace: text('the namespace to work in', { short: 'ns', variable: 'VAULT_NAMESPACE' }),
   header: pairs('a header to send along'),
   mfa: list('the code of a second factor, as METHOD:CODE', { variable: 'VAULT_MFA' }),
   'non-interactive': isSwitch('never ask anything'),
-  'policy-override': isSwitch('go over policies that only advise; there are none here'),
+  'policy-override': isSwitch('override soft-mandatory policies; this server has none'),
   'wrap-ttl': duration(
-    'leave the answer with the server for so long; "unwrap" opens it once, by the token that is printed',
+    'wrap the response for this long; "unwrap" reads it once, with the token that is printed',
     { variable: 'VAULT_WRAP_TTL' },
   ),
   'output-curl-string': isSwitch('do nothing, and print the request as a line for curl'),
@@ -66,7 +70,7 @@ export const connection = {
 export type Connection = keyof typeof connection;
 
 /** The flag of commands that list names. */
-export const detailed = { detailed: isSwitch('with what is known of each') };
+export const detailed = { detailed: isSwitch('include the details of each') };
 
 /** The flags of commands that print a response. */
 export const printed = {

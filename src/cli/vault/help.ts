@@ -3,14 +3,14 @@ import { vaultCommands } from './commands.ts';
 import type { Flag, Flags } from './flags.ts';
 
 /** Returns the help of a command. */
-export function helpOf(name: string, word: VaultCommand): string {
-  const { about, args, flags } = word;
-  const shown = args.map((arg) => arg.toUpperCase()).join(' ');
-  return `Usage: vault ${name} [flags] ${shown}`.trimEnd().concat(`
+export function helpOf(name: string, command: VaultCommand): string {
+  const { about, args, flags } = command;
+  const usage = args.map((arg) => arg.toUpperCase()).join(' ');
+  return `Usage: vault ${name} [flags] ${usage}`.trimEnd().concat(`
 
   ${about}
 
-${section('Flags', flags)}${section('Flags of all commands', sharedFlags(word))}`);
+${section('Flags', flags)}${section('Flags of all commands', sharedFlags(command))}`);
 }
 
 /** Lists all commands, or those that begin with `words`. */
@@ -26,9 +26,9 @@ export function listOf(words: readonly string[]): string {
 }
 
 function section(title: string, flags: Flags): string {
-  const shown = Object.entries(flags).filter(([, { refused }]) => refused === undefined);
-  if (shown.length === 0) return '';
-  const rows = shown.map(([name, flag]) => [typedAs(name, flag), meaningOf(flag)] as const);
+  const supported = Object.entries(flags).filter(([, { refused }]) => refused === undefined);
+  if (supported.length === 0) return '';
+  const rows = supported.map(([name, flag]) => [typedAs(name, flag), meaningOf(flag)] as const);
   const width = Math.max(...rows.map(([typed]) => typed.length));
   return `${title}:\n${rows.map(([typed, about]) => `    ${typed.padEnd(width)}  ${about}\n`).join('')}\n`;
 }

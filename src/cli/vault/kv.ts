@@ -14,14 +14,16 @@ interface SecretAddress {
   readonly isVersioned: boolean;
 }
 
-const mounted = { mount: text('where the engine is mounted; the path is then the one below it') };
-const cas = count('only over this version; 0: only where there is none');
+const mounted = {
+  mount: text('the mount path of the engine; the argument is then the path below it'),
+};
+const cas = count('only write if this is the current version; 0: only if the secret is new');
 const versions = { versions: list('the versions, with commas') };
 const settings = {
   'max-versions': count('how many versions to keep'),
-  'cas-required': isSwitch('have every write name the version that it goes over'),
-  'delete-version-after': duration('for how long a version lives'),
-  'custom-metadata': pairs('a note of its owner'),
+  'cas-required': isSwitch('every write must name the current version'),
+  'delete-version-after': duration('delete new versions after this time'),
+  'custom-metadata': pairs('custom metadata'),
 };
 
 /** Commands for secrets, in both versions of the engine. */
@@ -33,7 +35,7 @@ export const kvCommands: VaultCommands = {
     run: get,
   }),
   'kv put': command({
-    about: 'write a secret, whole',
+    about: 'write a secret, replacing all its keys',
     args: ['path', 'data...'],
     flags: { ...mounted, ...printed, cas },
     async run(c) {
@@ -51,9 +53,9 @@ export const kvCommands: VaultCommands = {
       ...mounted,
       ...printed,
       cas,
-      'remove-data': list('a key to take away'),
+      'remove-data': list('a key to remove'),
       method: text(
-        'patch: by one request; rw: by reading and writing. Without it the one that is allowed',
+        'patch: in one request; rw: by reading and writing; default: whichever is allowed',
         {
           choices: ['patch', 'rw'],
         },
@@ -100,7 +102,7 @@ export const kvCommands: VaultCommands = {
   'kv rollback': command({
     about: 'make an older version the current one again',
     args: ['path'],
-    flags: { ...mounted, ...printed, version: count('which') },
+    flags: { ...mounted, ...printed, version: count('the version to restore') },
     async run(c) {
       const secret = await locate(c);
       const at = pathIn(secret, 'data');
@@ -132,13 +134,13 @@ export const kvCommands: VaultCommands = {
     run: (c) => writeMetadata(c, 'PUT'),
   }),
   'kv metadata patch': command({
-    about: 'change some of that',
+    about: 'change some settings and metadata of a secret',
     args: ['path'],
     flags: {
       ...mounted,
       ...settings,
       format: printed.format,
-      'remove-custom-metadata': list('a note to take away'),
+      'remove-custom-metadata': list('a key of the custom metadata to remove'),
     },
     run: (c) => writeMetadata(c, 'PATCH', c.flags.all('remove-custom-metadata')),
   }),
@@ -273,9 +275,10 @@ function versionsOf({ flags }: CommandCall<'versions'>): readonly string[] | und
  * second form.
  */
 async function locate(c: CommandCall<'mount'>): Promise<SecretAddress> {
-  const [given = ''] = c.args.map(trimSlashes);
+  const [argument = ''] = c.args.map(trimSlashes);
   const named = c.flags.text('mount') || undefined;
-  const whole = named === undefined ? given : `${trimSlashes(named)}/${given}`.replace(/\/$/, '');
+  const whole =
+    named === undefined ? argument : `${trimSlashes(named)}/${argument}`.replace(/\/$/, '');
   if (whole === '') throw new CommandEnd(1, 'Not enough arguments (expected 1, got 0)');
   const found = await c.api.getData<http.Mount & { readonly path: string }>(
     `sys/internal/ui/mounts/${whole}`,

@@ -6,40 +6,44 @@ import { count, duration, isSwitch, list, pairs, printed, text } from './flags.t
 import { duration as shownDuration } from './printer.ts';
 
 const settingFlags = {
-  description: text('what it is for'),
-  'default-lease-ttl': duration('for how long its tokens and leases live; "system": as elsewhere'),
-  'max-lease-ttl': duration('for how long at most'),
-  'listing-visibility': text('unauth: people see it before they log in', {
+  description: text('a description for people'),
+  'default-lease-ttl': duration(
+    'the default lifetime of its tokens and leases; "system": that of the server',
+  ),
+  'max-lease-ttl': duration('their maximum lifetime'),
+  'listing-visibility': text('unauth: list it on the login page', {
     choices: ['unauth', 'hidden'],
   }),
   'audit-non-hmac-request-keys': list('a field of requests that the audit log shows in clear'),
-  'audit-non-hmac-response-keys': list('the same of answers'),
-  'passthrough-request-headers': list('a header that it is handed'),
-  'allowed-response-headers': list('a header that it may answer with'),
-  options: pairs('a setting of its own'),
-  version: count('of kv: 2 keeps versions of each secret'),
+  'audit-non-hmac-response-keys': list('a field of responses that the audit log shows in clear'),
+  'passthrough-request-headers': list('a request header that is passed to it'),
+  'allowed-response-headers': list('a response header that it may set'),
+  options: pairs('an option of the engine or method'),
+  version: count('the version of kv; 2 keeps versions of each secret'),
 };
 const tokenType = {
-  'token-type': text('which tokens it gives', {
+  'token-type': text('the type of tokens that it issues', {
     choices: ['default-service', 'default-batch', 'service', 'batch'],
   }),
 };
 const PLUGINS = 'engines and auth methods come with the server, each in one version';
 const pluginVersion = { 'plugin-version': text('which version of it', { refused: PLUGINS }) };
 const lockoutFlags = {
-  'user-lockout-threshold': count('after how many wrong passwords a name is locked'),
-  'user-lockout-duration': duration('for how long'),
-  'user-lockout-counter-reset-duration': duration('after how long a wrong one is forgotten'),
-  'user-lockout-disable': isSwitch('listen whatever was typed before'),
+  'user-lockout-threshold': count('the number of wrong passwords that lock a user'),
+  'user-lockout-duration': duration('how long the lock lasts'),
+  'user-lockout-counter-reset-duration': duration(
+    'the time after which wrong passwords no longer count',
+  ),
+  'user-lockout-disable': isSwitch('never lock users'),
 };
 const newMountFlags = {
   'plugin-name': text('what it is made of', { refused: PLUGINS }),
-  'external-entropy-access': isSwitch('random numbers from elsewhere', {
-    refused: 'every engine has those of the server',
+  'external-entropy-access': isSwitch('use an external source of randomness', {
+    refused: 'every engine uses the random numbers of the server',
   }),
-  path: text('where; its type is taken when absent'),
-  local: isSwitch('not carried to other regions'),
-  'seal-wrap': isSwitch('encrypted once more, by the seal'),
+  path: text('the mount path; default: the type'),
+  local: isSwitch('do not replicate it to other regions'),
+  'seal-wrap': isSwitch('encrypt its data once more, with the seal'),
   'force-no-cache': isSwitch('read from storage each time'),
 };
 
@@ -72,7 +76,7 @@ function commandsOf(group: 'secrets' | 'auth', base: string, what: string): Vaul
   return {
     [`${group} list`]: command({
       about: `list each ${what} with its path`,
-      flags: { format: printed.format, detailed: isSwitch('with more of each') },
+      flags: { format: printed.format, detailed: isSwitch('include ids and default lifetimes') },
       request: () => ['GET', base],
       async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
         const entries = Object.entries(required(data)).sort(([a], [b]) => (a < b ? -1 : 1));

@@ -4,7 +4,7 @@ import { CommandEnd } from './command-end.ts';
 import { count, detailed, list, pairs, printed, text } from './flags.ts';
 
 const SEAL = 'a namespace has a key of its own, and is open as long as the vault is';
-const notes = { 'custom-metadata': pairs('a note of its owner') };
+const notes = { 'custom-metadata': pairs('custom metadata') };
 
 export const namespaceCommands: VaultCommands = {
   'namespace list': command({
@@ -47,7 +47,11 @@ export const namespaceCommands: VaultCommands = {
   'namespace patch': command({
     about: 'change the metadata of a namespace',
     args: ['path'],
-    flags: { ...printed, ...notes, 'remove-custom-metadata': list('a note to take away') },
+    flags: {
+      ...printed,
+      ...notes,
+      'remove-custom-metadata': list('a key of the custom metadata to remove'),
+    },
     request({ flags }, path) {
       const removed = (flags.all('remove-custom-metadata') ?? []).map((name) => [name, null]);
       const custom_metadata = { ...flags.pairs('custom-metadata'), ...Object.fromEntries(removed) };

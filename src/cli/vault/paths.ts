@@ -6,14 +6,14 @@ import { count, detailed, isSwitch, printed, text } from './flags.ts';
 import { splitPair } from './typed-command.ts';
 
 const forced = {
-  force: isSwitch('also without any data', { short: 'f' }),
+  force: isSwitch('allow a request without data', { short: 'f' }),
 };
 
 const paged = {
   format: printed.format,
   ...detailed,
   after: text('only names after this one'),
-  limit: count('how many at most'),
+  limit: count('the maximum number of names'),
 };
 
 /** Commands that read, write, list and delete any path. */
@@ -84,7 +84,7 @@ export const pathCommands: VaultCommands = {
     },
   }),
   'path-help': command({
-    about: 'tell what can be done at a path',
+    about: 'show what can be done at a path',
     args: ['path'],
     flags: { format: printed.format },
     request: (_, path) => ['GET', `${path}?help=1`],

@@ -8,9 +8,7 @@ const HOLDERS =
   'files with the public keys of the holders: each gets a share that only they can read';
 
 export const pgpKeys = list(HOLDERS);
-export const pgpKey = text(
-  'a file with the public key of who gets the token: only they can read it',
-);
+export const pgpKey = text('a file with the PGP public key that the token is encrypted for');
 
 /** Returns public keys in the server's format. Undefined if there are none. @throws CommandEnd */
 export function pgpKeysIn(files: readonly string[] | undefined): readonly string[] | undefined {
@@ -22,7 +20,7 @@ export function pgpKeyIn(file: string): string {
   if (file.startsWith('keybase:'))
     throw new CommandEnd(
       1,
-      `Cannot ask Keybase for the key of ${file}: save it to a file, and name that`,
+      `Cannot fetch from Keybase the key of ${file}: save it to a file, and name that`,
     );
   const bytes = bytesOf(homePath(file));
   const text = savedText(bytes);

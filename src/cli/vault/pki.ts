@@ -28,7 +28,7 @@ export const pkiCommands: VaultCommands = {
   'pki issue': command({
     about: 'create a CA in one mount, signed by an issuer of another',
     args: ['parent', 'child-mount', 'data...'],
-    flags: { ...printed, issuer_name: text('what the new issuer is called') },
+    flags: { ...printed, issuer_name: text('the name of the new issuer') },
     async run(c) {
       const [parent = '', child = '', ...words] = c.args;
       const data = await readKeyValues(words, c.io);
@@ -38,7 +38,7 @@ export const pkiCommands: VaultCommands = {
   'pki reissue': command({
     about: 'create a CA like an existing one, signed by an issuer',
     args: ['parent', 'template', 'child-mount', 'data...'],
-    flags: { ...printed, issuer_name: text('what the new issuer is called') },
+    flags: { ...printed, issuer_name: text('the name of the new issuer') },
     async run(c) {
       const [parent = '', template = '', child = '', ...words] = c.args;
       const like = (await issuerAt(c, template, UNWRAPPED)).certificate;
@@ -52,10 +52,10 @@ export const pkiCommands: VaultCommands = {
     flags: { format: printed.format },
     async run(c) {
       const [above = '', below = ''] = c.args;
-      const shown = matchOf(await issuerAt(c, above), await issuerAt(c, below));
-      const rows = Object.entries(shown).map(([name, isSo]) => [name, String(isSo)]);
+      const match = matchOf(await issuerAt(c, above), await issuerAt(c, below));
+      const rows = Object.entries(match).map(([name, isSo]) => [name, String(isSo)]);
       if (c.out.isTable) c.out.line(`issuer:${trimSlashes(above)}\nissued:${trimSlashes(below)}\n`);
-      await c.out.rows(shown, ['field', 'value'], rows);
+      await c.out.rows(match, ['field', 'value'], rows);
     },
   }),
   'pki list-intermediates': command({
@@ -66,8 +66,8 @@ export const pkiCommands: VaultCommands = {
       const above = await issuerAt(c, parent);
       const found: [string, boolean][] = [];
       for (const path of await issuersBelow(c, children)) {
-        const shown = matchOf(above, await issuerAt(c, path));
-        found.push([path, shown.signature_match && shown.subject_match]);
+        const match = matchOf(above, await issuerAt(c, path));
+        found.push([path, match.signature_match && match.subject_match]);
       }
       const rows = found.map(([path, isMatch]) => [path, String(isMatch)]);
       await c.out.rows(Object.fromEntries(found), ['intermediate', 'match?'], rows);
@@ -141,15 +141,15 @@ async function issuersBelow({ api }: Call, children: readonly string[]) {
 /** Creates an intermediate authority. Its key is created in its own mount, and never leaves it. */
 async function makeBelow(
   c: CommandCall<'field' | 'format'>,
-  asked: {
+  wanted: {
     readonly parent: string;
     readonly child: string;
     readonly data: JsonObject;
     readonly name: string | undefined;
   },
 ): Promise<void> {
-  const { parent, data, name } = asked;
-  const child = trimSlashes(asked.child);
+  const { parent, data, name } = wanted;
+  const child = trimSlashes(wanted.child);
   const write = async <Data>(path: string, body: object) =>
     required((await c.api.fetch<http.Envelope<Data>>('POST', path, body, UNWRAPPED)).data);
   const { csr } = await write<{ csr: string }>(`${child}/intermediate/generate/internal`, data);

@@ -61,8 +61,8 @@ export class Printer {
 
   warn(warnings: readonly string[] | null | undefined): void {
     if (!warnings || warnings.length === 0) return;
-    const told = warnings.map((warning) => `  * ${warning}\n\n`).join('');
-    this.#io.err(`WARNING! The following warnings were returned from Vault:\n\n${told}`);
+    const lines = warnings.map((warning) => `  * ${warning}\n\n`).join('');
+    this.#io.err(`WARNING! The following warnings were returned from Vault:\n\n${lines}`);
   }
 
   /** Prints only the requested field, for programs without a line break. @returns false if no field was requested. */
@@ -73,7 +73,7 @@ export class Printer {
     if (value === undefined || value === null)
       throw new CommandEnd(1, `Field "${name}" not present in secret`);
     if (this.isTable) {
-      const text = typeof value === 'object' ? shown(value) : String(value as string);
+      const text = typeof value === 'object' ? goText(value) : String(value as string);
       this.#io.out(this.#io.isTerminal ? `${text}\n` : text);
     } else await this.print(value, () => '');
     return true;
@@ -81,12 +81,12 @@ export class Printer {
 
   /** Prints a list of names. @param known details of each name, for further columns. */
   async names(keys: readonly string[], known?: http.List['key_info']): Promise<void> {
-    const told = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
-    const head = [...new Set(told)].sort();
+    const columns = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
+    const head = [...new Set(columns)].sort();
     await this.print(known ?? keys, () =>
       renderTable(
         ['Keys', ...head],
-        keys.map((key) => [key, ...head.map((name) => shown(known?.[key]?.[name] ?? ''))]),
+        keys.map((key) => [key, ...head.map((name) => goText(known?.[key]?.[name] ?? ''))]),
       ),
     );
   }
@@ -120,11 +120,11 @@ export function quoted(data: Payload): Payload {
 }
 
 export function keyValues(entries: Payload): string {
-  const rows = Object.entries(entries).map(([name, given]) => {
-    const value = plainNumber(given);
+  const rows = Object.entries(entries).map(([name, input]) => {
+    const value = plainNumber(input);
     return [
       name,
-      DURATION.test(name) && typeof value === 'number' ? duration(value) : shown(given),
+      DURATION.test(name) && typeof value === 'number' ? duration(value) : goText(input),
     ];
   });
   return renderTable(['Key', 'Value'], rows, 'kept');
@@ -134,8 +134,8 @@ export function keyValues(entries: Payload): string {
 const DURATION = /^(?:.+_)?(?:ttl|period|duration)$|^(?:lease|ttl)_max$/;
 
 /** Formats a value like Go does for an unknown type. */
-function shown(given: unknown): string {
-  const value = plainNumber(given);
+function goText(input: unknown): string {
+  const value = plainNumber(input);
   if (value === null || value === undefined) return '<nil>';
   if (value === '') return 'n/a';
   if (Array.isArray(value)) return `[${value.map(inner).join(' ')}]`;
@@ -145,7 +145,7 @@ function shown(given: unknown): string {
 }
 
 function inner(value: unknown): string {
-  return value === '' ? '' : shown(value);
+  return value === '' ? '' : goText(value);
 }
 
 /** Returns the part of a response that people read: the fields of a token, of a wrapped response, or the data. */

@@ -7,14 +7,15 @@ const PLUGINS = 'engines and auth methods come with the server, and none is adde
 /** Commands of Vault or OpenBao that this server does not support, with the reason. */
 const ABSENT: Readonly<Record<string, string>> = {
   'auth help':
-    '"vault path-help auth/PATH" tells what a method takes, and docs/logins.md how to log in',
-  debug: '"strongroom status", "top" and "operator members" tell how the nodes are',
+    '"vault path-help auth/PATH" shows the fields of a method, and docs/logins.md how to log in',
+  debug: '"strongroom status", "top" and "operator members" show the state of the nodes',
   'namespace delete-sealed': SHARES,
   'namespace seal': SHARES,
   'namespace seal-status': SHARES,
   'namespace unseal': SHARES,
-  'operator diagnose': '"strongroom status" tells why a node does not serve',
-  'operator migrate': 'data of another storage cannot be read: docs/from-vault.md carries it over',
+  'operator diagnose': '"strongroom status" shows why a node does not serve',
+  'operator migrate':
+    'data of another storage cannot be read: docs/from-vault.md describes how to import it',
   'operator raft join': 'a node joins with a token: see "strongroom operator members join-token"',
   'operator validate-config': '"vault server -config=FILE" says what is wrong before it starts',
   plugin: PLUGINS,

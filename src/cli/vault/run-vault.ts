@@ -45,38 +45,38 @@ export async function runVault(args: readonly string[], io: CliIo): Promise<numb
   const typed = readTyped(
     plainWords(args),
     allFlags,
-    (said) => said.length === 2 && vaultCommands[said[0] ?? '']?.passesOn === true,
+    (start) => start.length === 2 && vaultCommands[start[0] ?? '']?.passesOn === true,
   );
   const { words } = typed;
   const length = [...Array(WORDS_MAX + 1).keys()]
     .reverse()
     .find((one) => Object.hasOwn(vaultCommands, words.slice(0, one).join(' ')));
   const name = words.slice(0, length ?? 0).join(' ');
-  const word = vaultCommands[name];
+  const command = vaultCommands[name];
   if (typed.flags.some((flag) => ['help', 'h'].includes(flag.name))) {
-    io.out(word === undefined ? listOf(words) : helpOf(name, word));
+    io.out(command === undefined ? listOf(words) : helpOf(name, command));
     return 0;
   }
-  if (word === undefined) {
+  if (command === undefined) {
     io.err(`${unknownCommandMessage(words)}${listOf(words)}`);
     const isGroup = Object.keys(vaultCommands).some((one) => one.startsWith(`${words[0]} `));
     return isGroup ? 1 : NO_COMMAND;
   }
-  return await runWord(name, word, { flags: typed.flags, words: words.slice(length) }, io);
+  return await runCommand(name, command, { flags: typed.flags, words: words.slice(length) }, io);
 }
 
-async function runWord(
+async function runCommand(
   name: string,
-  word: VaultCommand,
+  command: VaultCommand,
   typed: TypedCommand,
   io: CliIo,
 ): Promise<number> {
   const { words: args } = typed;
   try {
-    const typedFlags = word.isAbsent === true ? [] : typed.flags;
-    const flags = new FlagValues(name, typedFlags, { ...word.flags, ...sharedFlags(word) });
-    checkModes(word, flags);
-    checkArgs(word, args);
+    const typedFlags = command.isAbsent === true ? [] : typed.flags;
+    const flags = new FlagValues(name, typedFlags, { ...command.flags, ...sharedFlags(command) });
+    checkModes(command, flags);
+    checkArgs(command, args);
     const out = new Printer(io, flags);
     let api: Api | undefined;
     const call: CommandCall = {
@@ -91,7 +91,7 @@ async function runWord(
         return api;
       },
     };
-    return await ended(call, word.run(call, ...args.map(trimSlashes)));
+    return await ended(call, command.run(call, ...args.map(trimSlashes)));
   } catch (error) {
     if (io.signal.aborted) return exitStatus.interrupted;
     const [text, status] = failureOf(error, name, args);
@@ -128,8 +128,8 @@ function unknownCommandMessage(words: readonly string[]): string {
     return '';
   const [near] = [...Array(WORDS_MAX).keys()].flatMap((length) => {
     // Shorter beginnings are compared, too, because the words after a mistyped command are its arguments.
-    const said = words.slice(0, WORDS_MAX - length).join(' ');
-    return nearestWord(said, names) ?? [];
+    const start = words.slice(0, WORDS_MAX - length).join(' ');
+    return nearestWord(start, names) ?? [];
   });
   return `There is no command "vault ${whole}".${near === undefined ? '' : ` Did you mean "${near}"?`}\n\n`;
 }

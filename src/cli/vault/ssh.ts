@@ -19,22 +19,24 @@ const sshFlags = {
     choices: ['ca', 'otp'],
   }),
   role: text('the role that allows it'),
-  'no-exec': isSwitch('print the certificate or password, and log in nowhere'),
-  'mount-point': text('where the engine is mounted; ssh/'),
-  'ssh-executable': text('the program that logs in; ssh', { variable: 'VAULT_SSH_EXECUTABLE' }),
+  'no-exec': isSwitch('only print the certificate or password'),
+  'mount-point': text('the mount path of the engine; default: ssh/'),
+  'ssh-executable': text('the SSH program; default: ssh', { variable: 'VAULT_SSH_EXECUTABLE' }),
   'strict-host-key-checking': text('what ssh does about a host that it does not know', {
     variable: 'VAULT_SSH_STRICT_HOST_KEY_CHECKING',
   }),
   'user-known-hosts-file': text('the file with the hosts that it knows', {
     variable: 'VAULT_SSH_USER_KNOWN_HOSTS_FILE',
   }),
-  'public-key-path': text('the public key to be signed; ~/.ssh/id_rsa.pub'),
-  'private-key-path': text('the private key to that; ~/.ssh/id_rsa'),
-  'valid-principals': text('whom the certificate is for; the user that logs in'),
+  'public-key-path': text('the public key to sign; default: ~/.ssh/id_rsa.pub'),
+  'private-key-path': text('its private key; default: ~/.ssh/id_rsa'),
+  'valid-principals': text(
+    'the users that the certificate is valid for; default: the one who logs in',
+  ),
   'host-key-mount-point': text('where an engine is mounted that signs the keys of hosts', {
     variable: 'VAULT_SSH_HOST_KEY_MOUNT_POINT',
   }),
-  'host-key-hostnames': text('for which hosts it signs, with commas; all', {
+  'host-key-hostnames': text('the hosts that it signs for, with commas; default: all', {
     variable: 'VAULT_SSH_HOST_KEY_HOSTNAMES',
   }),
 };

@@ -12,11 +12,11 @@ import { keyValues } from './printer.ts';
 
 const initFlags = {
   format: printed.format,
-  status: isSwitch('only say whether it has begun (status 2: not yet)'),
-  'key-shares': count('into how many shares the key is split; 5', { short: 'n' }),
-  'key-threshold': count('how many of them open the vault; 3', { short: 't' }),
-  'recovery-shares': count('the same for a vault that an HSM opens'),
-  'recovery-threshold': count('how many of those are needed'),
+  status: isSwitch('only check whether the vault is initialised (exit status 2: not yet)'),
+  'key-shares': count('the number of key shares; default: 5', { short: 'n' }),
+  'key-threshold': count('the number of shares needed to unseal; default: 3', { short: 't' }),
+  'recovery-shares': count('the number of recovery shares, for a vault that an HSM unseals'),
+  'recovery-threshold': count('the number of recovery shares needed'),
   'pgp-keys': pgpKeys,
   'recovery-pgp-keys': pgpKeys,
   'root-token-pgp-key': pgpKey,
@@ -105,8 +105,8 @@ export const systemCommands: VaultCommands = {
     args: ['[share]'],
     flags: {
       ...printed,
-      reset: isSwitch('forget the shares that were given so far'),
-      migrate: isSwitch('go over to another seal', {
+      reset: isSwitch('discard the shares entered so far'),
+      migrate: isSwitch('migrate to another seal', {
         refused: 'what opens the vault is changed with "strongroom operator slot"',
       }),
     },
@@ -118,7 +118,7 @@ export const systemCommands: VaultCommands = {
     done: () => 'Success! Vault is sealed.',
   }),
   'operator step-down': command({
-    about: 'have another node lead',
+    about: 'hand the leadership to another node',
     async run(c) {
       await c.api.send('PUT', 'sys/step-down');
       c.out.line(`Success! Stepped down: ${c.api.address.origin}`);

@@ -19,7 +19,7 @@ export function storedToken(io: CliIo): string | undefined {
 }
 
 /** Stores the token for later commands. @throws Error if the user has no home folder. */
-export function keepToken(io: CliIo, token: string): void {
+export function storeToken(io: CliIo, token: string): void {
   const file = tokenFile(io);
   if (file === undefined) throw new Error('this user has no home folder to keep a token in');
   // Replaces the file instead of writing to it, because the old one may be readable by others.

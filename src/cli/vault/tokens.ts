@@ -11,7 +11,7 @@ import { CommandEnd } from './command-end.ts';
 import { count, duration, isSwitch, list, pairs, printed, text } from './flags.ts';
 import { hiddenArgument } from './hidden-argument.ts';
 import { fieldsOf, keyValues, quoted } from './printer.ts';
-import { keepToken } from './token-file.ts';
+import { storeToken } from './token-file.ts';
 
 const LOGGED_IN = `Success! You are now authenticated. The token information displayed below
 is already stored in the token helper. You do NOT need to run "vault login"
@@ -25,39 +25,39 @@ to validate the login by sending another request to sys/mfa/validate endpoint.
 `;
 
 const byAccessor = { accessor: isSwitch('the argument is the accessor of a token') };
-const increment = duration('for how long from now', { short: 'i' });
+const increment = duration('the new lifetime, from now', { short: 'i' });
 
 const loginFlags = {
   ...printed,
   method: text('the auth method: token, userpass, ldap, oidc ...'),
-  path: text('where that is enabled'),
-  'no-store': isSwitch('do not keep the token'),
-  'no-print': isSwitch('do not show it'),
-  'token-only': isSwitch('show the token alone, and do not keep it'),
+  path: text('the mount path of the auth method'),
+  'no-store': isSwitch('do not store the token'),
+  'no-print': isSwitch('do not print the token'),
+  'token-only': isSwitch('print only the token, and do not store it'),
 };
 
 const newTokenFlags = {
   ...printed,
-  policy: list('a policy that it has'),
-  role: text('make it as this token role says'),
-  ttl: duration('for how long it lives unless it is renewed'),
-  'explicit-max-ttl': duration('for how long it lives at most, renewed or not'),
+  policy: list('a policy for the token'),
+  role: text('create the token from this token role'),
+  ttl: duration('its lifetime, unless it is renewed'),
+  'explicit-max-ttl': duration('its maximum lifetime, including renewals'),
   period: duration('it never expires as long as it is renewed this often'),
   'use-limit': count('how often it can be used'),
   renewable: isSwitch('whether it can be renewed: -renewable=false'),
   orphan: isSwitch('it outlives your own token'),
   'no-default-policy': isSwitch('it does not have the policy "default"'),
-  type: text('batch: one that is not stored', { choices: ['service', 'batch'] }),
-  'display-name': text('what the audit log calls it'),
-  metadata: pairs('a note of its owner, for the audit log'),
-  'entity-alias': text('whose it is: a name that the role allows'),
+  type: text('its type; batch tokens are not stored', { choices: ['service', 'batch'] }),
+  'display-name': text('its name in the audit log'),
+  metadata: pairs('metadata for the audit log'),
+  'entity-alias': text('the alias of its owner, which the role must allow'),
   id: text('the token itself, of your own choice'),
 };
 
 /** Commands for tokens, leases and logins. */
 export const tokenCommands: VaultCommands = {
   login: command({
-    about: 'log in, and keep the token for later commands',
+    about: 'log in, and store the token for later commands',
     args: ['data...'],
     flags: loginFlags,
     modes: { 'no-print': ['method', 'path'], 'token-only': ['method', 'path', 'no-store'] },
@@ -95,9 +95,9 @@ export const tokenCommands: VaultCommands = {
     args: ['[token]'],
     flags: {
       ...byAccessor,
-      self: isSwitch('your own'),
+      self: isSwitch('revoke your own token'),
       mode: text(
-        'orphan: those made with it go on; path: all that were made below the path that is the argument',
+        'orphan: keep its child tokens; path: revoke all tokens that were issued below the path in the argument',
         { choices: ['orphan', 'path'] },
       ),
     },
@@ -136,7 +136,7 @@ export const tokenCommands: VaultCommands = {
     request: (_, lease_id) => ['PUT', 'sys/leases/lookup', { lease_id }],
   }),
   'lease renew': command({
-    about: 'have a lease live on',
+    about: 'extend a lease',
     args: ['lease'],
     flags: { ...printed, increment },
     request: (c, lease_id) => [
@@ -149,9 +149,9 @@ export const tokenCommands: VaultCommands = {
     about: 'end a lease, or all below a prefix',
     args: ['lease'],
     flags: {
-      prefix: isSwitch('the argument is what they begin with'),
-      force: isSwitch('forget them although their engine fails to end them', { short: 'f' }),
-      sync: isSwitch('come back when it is done'),
+      prefix: isSwitch('revoke all leases that begin with the argument'),
+      force: isSwitch('delete them even if their engine fails to revoke them', { short: 'f' }),
+      sync: isSwitch('wait until the revocation has finished'),
     },
     run: revokeLease,
   }),
@@ -211,36 +211,36 @@ async function login(c: CommandCall<keyof typeof loginFlags>): Promise<void> {
   if (method === 'token' && flags.has('path'))
     throw new CommandEnd(
       1,
-      'The flag -path says nothing without -method: tokens are checked at one place',
+      'The flag -path has no effect without -method: tokens are checked at one place',
     );
   const isAlone = flags.flag('token-only') === true;
-  const isKept = !isAlone && flags.flag('no-store') !== true;
-  const shown = await (method === 'token' ? ownToken(c) : byMethod(c, method)).catch(
+  const isStored = !isAlone && flags.flag('no-store') !== true;
+  const first = await (method === 'token' ? ownToken(c) : byMethod(c, method)).catch(
     async (error: unknown): Promise<http.Envelope> => {
       if (!(error instanceof Wrapped)) throw error;
       const { token } = error;
       // A wrapped login is unwrapped at once if its token is to be stored. Otherwise it is meant for somebody else.
-      if (isKept) return await c.api.unwrap(token);
+      if (isStored) return await c.api.unwrap(token);
       if (isAlone) return { auth: { client_token: token } };
       throw error;
     },
   );
-  const body = await withSecondFactor(io, shown, (codes) =>
+  const body = await withSecondFactor(io, first, (codes) =>
     c.api.fetch('PUT', 'sys/mfa/validate', codes),
   );
   if (body === undefined) {
     io.err(WAITS_FOR_FACTOR);
-    return await out.print(shown, () => keyValues(fieldsOf(shown)));
+    return await out.print(first, () => keyValues(fieldsOf(first)));
   }
   const token = required(body.auth).client_token;
   if (isAlone) return io.out(io.isTerminal ? `${token}\n` : token);
-  if (isKept) {
-    keepToken(io, token);
+  if (isStored) {
+    storeToken(io, token);
     if (io.env['VAULT_TOKEN'])
       io.err('WARNING! The VAULT_TOKEN environment variable is set! It takes precedence.\n');
   }
   if (flags.flag('no-print') === true || (await out.field(fieldsOf(body)))) return;
-  await out.print(body, () => `${isKept ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`);
+  await out.print(body, () => `${isStored ? LOGGED_IN : ''}${keyValues(quoted(fieldsOf(body)))}`);
 }
 
 type TokenInfo = Required<Pick<http.Auth, 'accessor' | 'policies' | 'renewable'>> & {

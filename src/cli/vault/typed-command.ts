@@ -54,12 +54,12 @@ export class FlagValues<in Name extends string = string> {
   readonly names: readonly string[];
 
   /** @throws CommandEnd for an unknown flag or an invalid value. No flag is ignored. */
-  constructor(word: string, typed: readonly TypedFlag[], flags: Flags) {
+  constructor(command: string, typed: readonly TypedFlag[], flags: Flags) {
     const values = new Map<string, string[]>();
     for (const { name: typedName, value } of typed) {
-      const [name, flag] = flagOf(typedName, flags) ?? unknown(word, typedName, flags);
+      const [name, flag] = flagOf(typedName, flags) ?? unknown(command, typedName, flags);
       if (flag.refused !== undefined)
-        throw new CommandEnd(1, `Cannot do "vault ${word}" with -${typedName}: ${flag.refused}`);
+        throw new CommandEnd(1, `Cannot do "vault ${command}" with -${typedName}: ${flag.refused}`);
       values.set(name, [...(values.get(name) ?? []), checked(typedName, flag, value)]);
     }
     this.#values = values;
@@ -116,7 +116,7 @@ function flagOf(name: string, flags: Flags): readonly [string, Flag] | undefined
   return Object.entries(flags).find(([, { short }]) => short === name);
 }
 
-function unknown(word: string, name: string, flags: Flags): never {
+function unknown(command: string, name: string, flags: Flags): never {
   const names = Object.keys(flags);
   // The beginnings of flags are compared, too, because "-policies" differs from "-policy" by more than a typo.
   const alike = names.find((one) => one.slice(0, ALIKE) === name.slice(0, ALIKE));
@@ -124,7 +124,7 @@ function unknown(word: string, name: string, flags: Flags): never {
   const hint = near === undefined ? '' : ` Did you mean -${near}?`;
   throw new CommandEnd(
     1,
-    `"vault ${word}" has no flag -${name}.${hint} "vault ${word} -help" lists them; what is no flag stands after "--"`,
+    `"vault ${command}" has no flag -${name}.${hint} "vault ${command} -help" lists them; put arguments that begin with a dash after "--"`,
   );
 }
 
@@ -135,7 +135,7 @@ function checked(name: string, flag: Flag, value: string | undefined): string {
   }
   const fault = faultOf(flag, value);
   if (fault === undefined) return value;
-  throw new CommandEnd(1, `Cannot take ${JSON.stringify(value)} for -${name}: ${fault}`);
+  throw new CommandEnd(1, `Cannot use ${JSON.stringify(value)} for -${name}: ${fault}`);
 }
 
 function faultOf({ takes, choices }: Flag, value: string): string | undefined {

@@ -48,8 +48,11 @@ function curlOf(flags: FlagValues<Connection>, unsent: Unsent): string {
     [value].flat().flatMap((one) => {
       if (one === '') return [];
       const isOwn = name === 'x-vault-token' && isOwnToken;
-      const shown = name.replace(/\b[a-z]/g, (first) => first.toUpperCase());
-      return ['-H', isOwn ? `"${shown}: $(vault print token)"` : shellWord(`${shown}: ${one}`)];
+      const capitalised = name.replace(/\b[a-z]/g, (first) => first.toUpperCase());
+      return [
+        '-H',
+        isOwn ? `"${capitalised}: $(vault print token)"` : shellWord(`${capitalised}: ${one}`),
+      ];
     }),
   );
   return [
@@ -76,8 +79,8 @@ const CAPABILITIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the policy rule that the request needs. */
-async function policyOf({ method, path: asked }: Unsent): Promise<string> {
-  const [path = '', query = ''] = asked.split('?');
+async function policyOf({ method, path: target }: Unsent): Promise<string> {
+  const [path = '', query = ''] = target.split('?');
   const isList = new URLSearchParams(query).get('list') === 'true';
   const capabilities = isList ? ['list'] : (CAPABILITIES[method] ?? []);
   const needsSudoAt = await sudoRules();

@@ -51,7 +51,7 @@ export class DeliveryReports implements AsyncDisposable {
   readonly #client: ReportClient;
   readonly #options: DeliveryReportsOptions;
   readonly #clock: Clock;
-  readonly #told = new Map<string, { readonly version: number; readonly atMs: number }>();
+  readonly #reported = new Map<string, { readonly version: number; readonly atMs: number }>();
   readonly #waiting = new Map<string, PassedOn>();
   #timer: Timer | undefined;
   #reporting: Promise<void> | undefined;
@@ -68,16 +68,16 @@ export class DeliveryReports implements AsyncDisposable {
     const fault = faultOfConsumer(one.consumer);
     if (fault !== undefined) throw invalidRequest(`The name of the consumer ${fault}`);
     const key = `${one.path}\n${one.consumer}`;
-    const shown = this.#told.get(key);
+    const last = this.#reported.get(key);
     const nowMs = this.#clock.wallMs();
-    if (shown?.version === one.version && nowMs - shown.atMs < AGAIN_MS) return;
+    if (last?.version === one.version && nowMs - last.atMs < AGAIN_MS) return;
     // If the queue is full, the delivery is reported the next time the secret is passed on.
     if (this.#isClosed || (this.#waiting.size >= KNOWN_MAX && !this.#waiting.has(key))) return;
-    this.#told.delete(key);
-    this.#told.set(key, { version: one.version, atMs: nowMs });
-    if (this.#told.size > KNOWN_MAX)
-      for (const oldest of this.#told.keys()) {
-        this.#told.delete(oldest);
+    this.#reported.delete(key);
+    this.#reported.set(key, { version: one.version, atMs: nowMs });
+    if (this.#reported.size > KNOWN_MAX)
+      for (const oldest of this.#reported.keys()) {
+        this.#reported.delete(oldest);
         break;
       }
     this.#waiting.set(key, one);

@@ -33,15 +33,15 @@ export class Follower {
   /**
    * Notifies the subscriber after a short random delay. Changes until then are merged, because one read sees them all.
    */
-  tell(change: SecretChange): void {
+  notify(change: SecretChange): void {
     if (this.#isClosed) return;
     const { clock, random, spreadMs } = this.#settings;
     if (this.#next === undefined || change.revision >= this.#next.revision) this.#next = change;
     this.#timer ??= clock.after(random.below(spreadMs + 1), () => {
-      const shown = this.#next;
+      const pending = this.#next;
       this.#next = undefined;
       this.#timer = undefined;
-      if (shown !== undefined) this.#onChange(shown);
+      if (pending !== undefined) this.#onChange(pending);
     });
   }
 

@@ -54,7 +54,7 @@ export class LiveCopy {
   #reading: Promise<ReadSecret> | undefined;
   #following: Following | undefined;
   /** How many changes were reported, and how many of them the copy includes. */
-  #told = 0;
+  #changeCount = 0;
   #seen = 0;
   /** The revision of the last change. */
   #revision = 0;
@@ -86,8 +86,8 @@ export class LiveCopy {
     const held = this.#held;
     if (held === undefined) return await this.#readOrRetry();
     const ageMs = this.#ageMs(held);
-    if (this.#seen === this.#told && ageMs >= 0 && ageMs <= FRESH_MS) {
-      if (this.#parts.clock.wallMs() - held.askedAtMs > AGAIN_MS) this.#refresh();
+    if (this.#seen === this.#changeCount && ageMs >= 0 && ageMs <= FRESH_MS) {
+      if (this.#parts.clock.wallMs() - held.requestedAtMs > AGAIN_MS) this.#refresh();
       return held;
     }
     if (this.#parts.isAway() && ageMs <= held.offlineTtlMs) return held;
@@ -119,7 +119,7 @@ export class LiveCopy {
   /** Time since the vault last confirmed the copy. Negative if the clock was set back. */
   #ageMs(held: ReadSecret): number {
     const confirmedAtMs = this.#following?.confirmedAtMs ?? 0;
-    return this.#parts.clock.wallMs() - Math.max(held.askedAtMs, confirmedAtMs);
+    return this.#parts.clock.wallMs() - Math.max(held.requestedAtMs, confirmedAtMs);
   }
 
   /**
@@ -144,7 +144,7 @@ export class LiveCopy {
   }
 
   async #readOnce(): Promise<ReadSecret> {
-    const shown = this.#told;
+    const changeCount = this.#changeCount;
     let held: ReadSecret;
     try {
       held = await this.#parts.read(this.#revision, this.#held !== undefined);
@@ -158,16 +158,16 @@ export class LiveCopy {
       throw error;
     }
     const { copy, mount } = held;
-    this.#seen = shown;
+    this.#seen = changeCount;
     this.#failures = 0;
     if (this.#isClosed) return held;
     this.#held = held;
     this.#wasUsed = false;
     if (this.#mount !== mount) this.#follow(held);
     this.#parts.onRead();
-    const isNews = this.#last !== undefined && !isSame(this.#last, copy);
+    const isChanged = this.#last !== undefined && !isSame(this.#last, copy);
     this.#last = copy;
-    if (isNews) this.#notify(copy);
+    if (isChanged) this.#notify(copy);
     return held;
   }
 
@@ -189,7 +189,7 @@ export class LiveCopy {
   }
 
   #changed({ kind, revision }: SecretChange): void {
-    this.#told++;
+    this.#changeCount++;
     this.#revision = Math.max(this.#revision, revision);
     // A secret that may have changed is read at once only if it is in use. Otherwise the next `get` reads it.
     const isNeeded = this.#wasUsed || this.#listeners.size > 0;
@@ -201,7 +201,7 @@ export class LiveCopy {
     this.#read().then(
       () => {
         // The secret changed again during the read.
-        if (this.#seen !== this.#told) this.#refresh();
+        if (this.#seen !== this.#changeCount) this.#refresh();
       },
       (error: unknown) => {
         if (isUnanswered(error)) this.#parts.wentAway();

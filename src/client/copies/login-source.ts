@@ -14,7 +14,7 @@ export interface IssuedLogin {
   readonly login: Login;
   /** The time until the login ends, or until its password changes. */
   readonly life: Life;
-  /** Undefined for a static login, whose password the vault changes from time to time. */
+  /** The id of the login's lease. Undefined for a static login, whose password the vault rotates. */
   readonly leaseId: string | undefined;
   /** The revision at which the vault issued the login. */
   readonly revision: number;
@@ -67,7 +67,7 @@ export class LoginSource {
   }
 
   /** Requests a new login, or the password of a static one. @throws StrongroomError */
-  async give(call: Call): Promise<IssuedLogin> {
+  async issue(call: Call): Promise<IssuedLogin> {
     const { mount, name } = this;
     const answer = await call(this.#operation, { mount, name });
     const { revision } = answer;

@@ -33,7 +33,7 @@ interface WatchedMount {
 /** Watches one mount for all followers of its secrets. */
 export class MountWatch {
   readonly #client: ChangeSource;
-  readonly #place: WatchedMount;
+  readonly #target: WatchedMount;
   readonly #settings: ChangeSettings;
   readonly #onClosed: () => void;
   /** The subscribers by the path of their secret. */
@@ -46,7 +46,7 @@ export class MountWatch {
   /** The revision up to which the established subscribers were notified of every change. 0 before the first one. */
   #notified = 0;
   /** Fires when the stream has to be replaced. */
-  #turn = new AbortController();
+  #streamEnd = new AbortController();
   #gathering: Timer | undefined;
   /** How many watch streams in a row were replaced soon after they were opened. */
   #replaced = 0;
@@ -64,18 +64,18 @@ export class MountWatch {
 
   constructor(
     client: ChangeSource,
-    place: WatchedMount,
+    target: WatchedMount,
     settings: ChangeSettings,
     onClosed: () => void,
   ) {
     this.#client = client;
-    this.#place = place;
+    this.#target = target;
     this.#settings = settings;
     this.#onClosed = onClosed;
   }
 
   /** Whether this watch can take another subscriber for a path. */
-  hasRoomFor(path: string): boolean {
+  hasCapacityFor(path: string): boolean {
     return this.#followers.size < PATHS_MAX || this.#followers.has(path);
   }
 
@@ -101,7 +101,7 @@ export class MountWatch {
     const isSettled = clock.monotonicMs() - this.#openedAtMs > SETTLED_MS;
     this.#replaced = isSettled ? 1 : this.#replaced + 1;
     const waitMs = backoffMs(GATHER_LATER, this.#replaced);
-    this.#gathering = clock.after(waitMs, () => this.#turn.abort());
+    this.#gathering = clock.after(waitMs, () => this.#streamEnd.abort());
   }
 
   remove(follower: Follower): void {
@@ -120,7 +120,7 @@ export class MountWatch {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#gathering?.cancel();
-    this.#turn.abort();
+    this.#streamEnd.abort();
     this.#onClosed();
   }
 
@@ -133,7 +133,7 @@ export class MountWatch {
     const { clock, random } = this.#settings;
     await sleep(clock, GATHER_MS);
     while (!this.#isOver) {
-      this.#turn = new AbortController();
+      this.#streamEnd = new AbortController();
       this.#gathering?.cancel();
       this.#gathering = undefined;
       const token = this.#settings.token();
@@ -153,21 +153,21 @@ export class MountWatch {
 
   /** Reads the watch stream of one node. @returns the failure that ended it, or undefined if it has to be replaced. */
   async #watch(token: string | undefined): Promise<StrongroomError | undefined> {
-    const { mount, namespace } = this.#place;
-    const turn = this.#turn;
+    const { mount, namespace } = this.#target;
+    const streamEnd = this.#streamEnd;
     let lost: StrongroomError | undefined;
     const onInterrupted = (failure: StrongroomError) => {
       lost = failure;
-      turn.abort();
+      streamEnd.abort();
     };
-    const options = { namespace, token, signal: turn.signal, onInterrupted };
+    const options = { namespace, token, signal: streamEnd.signal, onInterrupted };
     this.#lastAtMs = this.#settings.clock.wallMs();
     this.#openedAtMs = this.#settings.clock.monotonicMs();
     const paths = this.#knowsPaths ? [...this.#followers.keys()] : [];
     this.#watched = this.#knowsPaths ? new Set(paths) : undefined;
     const request = { mount, path: '', paths, afterRevision: this.#afterRevision() };
     for await (const batch of this.#client.watch(request, options)) {
-      if (turn.signal.aborted || !this.#heard(batch)) break;
+      if (streamEnd.signal.aborted || !this.#onBatch(batch)) break;
     }
     return lost;
   }
@@ -184,12 +184,12 @@ export class MountWatch {
    * Passes a batch of changes to the subscribers.
    * @returns false if the message does not prove that the copies are current.
    */
-  #heard({ events, revision: upTo }: WatchBatch): boolean {
+  #onBatch({ events, revision: upTo }: WatchBatch): boolean {
     for (const { kind, path, version, revision } of events) {
-      const shown = { kind: kind === 'purge' ? 'gone' : 'changed', version, revision } as const;
+      const change = { kind: kind === 'purge' ? 'gone' : 'changed', version, revision } as const;
       for (const follower of this.#followers.get(path) ?? []) {
         const knownUpTo = this.#fresh.has(follower) ? follower.afterRevision : this.#notified;
-        if (revision > knownUpTo) follower.tell(shown);
+        if (revision > knownUpTo) follower.notify(change);
       }
     }
     this.#failures = 0;
@@ -207,7 +207,7 @@ export class MountWatch {
     this.#notified = upTo;
     for (const follower of this.#fresh) {
       if (follower.afterRevision > upTo || !this.#isWatched(follower.path)) continue;
-      if (follower.afterRevision === 0) follower.tell(COMPARE);
+      if (follower.afterRevision === 0) follower.notify(COMPARE);
       this.#fresh.delete(follower);
     }
   }
@@ -234,13 +234,13 @@ export class MountWatch {
     const nextAtMs = () =>
       clock.monotonicMs() + compareEveryMs - random.below(Math.ceil(compareEveryMs / 5));
     if (this.#compareAtMs === 0) {
-      onUnwatched(failure, this.#place.mount);
+      onUnwatched(failure, this.#target.mount);
       this.#compareAtMs = nextAtMs();
     }
-    await sleep(clock, this.#compareAtMs - clock.monotonicMs(), this.#turn.signal);
+    await sleep(clock, this.#compareAtMs - clock.monotonicMs(), this.#streamEnd.signal);
     if (clock.monotonicMs() < this.#compareAtMs) return;
     this.#compareAtMs = nextAtMs();
-    for (const follower of this.#all()) follower.tell(COMPARE);
+    for (const follower of this.#all()) follower.notify(COMPARE);
   }
 
   *#all(): Generator<Follower> {

@@ -17,7 +17,7 @@ export interface ReadSecret {
   readonly mount: string;
   readonly path: string;
   /** The wall-clock time at which the request was sent, so the copy was current at least until then. */
-  readonly askedAtMs: number;
+  readonly requestedAtMs: number;
   /** How long the copy may be used after the vault last confirmed it. */
   readonly offlineTtlMs: number;
   /** Approximate size in memory. */
@@ -27,15 +27,15 @@ export interface ReadSecret {
 /** How long a copy in memory may be used while the vault is unreachable, if its secret has no `offline_ttl`. */
 const OFFLINE_TTL_MS = 24 * 3_600_000;
 
-/** Converts a response to a copy. @param asked the mount and path that the secret was requested with. */
+/** Converts a response to a copy. @param requested the mount and path that the secret was requested with. */
 export function readSecretCopy(
   answer: ResponseOf<'kv.get'>,
-  asked: { readonly mount: string; readonly path: string },
-  askedAtMs: number,
+  requested: { readonly mount: string; readonly path: string },
+  requestedAtMs: number,
 ): ReadSecret {
   const { data, version, revision, offlineTtlMs = OFFLINE_TTL_MS, mount } = answer;
   // The vault's mount is used, because the caller may have split the path at another point.
-  const at = mount || asked.mount;
+  const at = mount || requested.mount;
   return {
     copy: {
       data: data && frozen(JSON.parse(new TextDecoder().decode(data)) as Payload),
@@ -43,8 +43,8 @@ export function readSecretCopy(
       revision,
     },
     mount: at,
-    path: `${asked.mount}/${asked.path}`.slice(at.length + 1),
-    askedAtMs,
+    path: `${requested.mount}/${requested.path}`.slice(at.length + 1),
+    requestedAtMs,
     offlineTtlMs,
     bytes: 256 + 2 * (data?.length ?? 0),
   };

@@ -49,11 +49,11 @@ export class KeptLogin {
   #source: LoginSource | undefined;
   #following: { close(): void } | undefined;
   #held: Held | undefined;
-  #asking: Promise<Held> | undefined;
+  #requesting: Promise<Held> | undefined;
   #wasUsed = false;
   #isClosed = false;
 
-  /** @param path such as "database/creds/shop-read". */
+  /** @param path the path that issues the login, such as "database/creds/shop-read". */
   constructor(path: string, parts: RenewedLoginParts) {
     this.#path = path.replace(/^\/+|\/+$/g, '');
     this.#parts = parts;
@@ -61,7 +61,7 @@ export class KeptLogin {
 
   /** Whether this object can be dropped: it has no login, no running request and no listener. */
   get isIdle(): boolean {
-    return this.#held === undefined && this.#asking === undefined && this.#listeners.size === 0;
+    return this.#held === undefined && this.#requesting === undefined && this.#listeners.size === 0;
   }
 
   /** Whether an engine at this path issues logins. @throws StrongroomError */
@@ -76,7 +76,7 @@ export class KeptLogin {
     const held = this.#held;
     if (held !== undefined && this.#parts.clock.wallMs() < held.endsAtMs) return held.login;
     try {
-      return (await this.#ask()).login;
+      return (await this.#request()).login;
     } catch (error) {
       // A static password stays usable while the vault is unreachable, because the vault can't rotate it either.
       if (held?.leaseId === undefined && held !== undefined && isUnanswered(error))
@@ -97,47 +97,49 @@ export class KeptLogin {
    * @throws StrongroomError
    */
   async replace(): Promise<void> {
-    if (this.#held !== undefined) await this.#ask();
+    if (this.#held !== undefined) await this.#request();
   }
 
   /** Revokes the login if the token has the right to. Otherwise it expires by itself. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#following?.close();
-    const held = this.#held ?? (await this.#asking?.catch(() => undefined));
+    const held = this.#held ?? (await this.#requesting?.catch(() => undefined));
     this.#held = undefined;
     held?.over.abort('nobody needs it');
     if (held?.leaseId === undefined) return;
-    const asked = { leaseId: held.leaseId, inBackground: true };
-    await this.#parts.call('lease.revoke', asked, { timeoutMs: REVOKE_MS }).catch(() => undefined);
+    const request = { leaseId: held.leaseId, inBackground: true };
+    await this.#parts
+      .call('lease.revoke', request, { timeoutMs: REVOKE_MS })
+      .catch(() => undefined);
   }
 
   /** Requests a login from the vault. Concurrent callers share one request. */
-  #ask(): Promise<Held> {
-    this.#asking ??= this.#askOnce().finally(() => {
-      this.#asking = undefined;
+  #request(): Promise<Held> {
+    this.#requesting ??= this.#requestOnce().finally(() => {
+      this.#requesting = undefined;
     });
-    return this.#asking;
+    return this.#requesting;
   }
 
-  async #askOnce(): Promise<Held> {
+  async #requestOnce(): Promise<Held> {
     const { call, clock } = this.#parts;
     if (!(await this.isThere()) || this.#source === undefined) throw noLogins(this.#path);
-    const given = await this.#source.give(call);
+    const issued = await this.#source.issue(call);
     const held = {
-      ...given,
-      endsAtMs: clock.wallMs() + given.life.ttlMs,
+      ...issued,
+      endsAtMs: clock.wallMs() + issued.life.ttlMs,
       over: new CancelSource(),
     };
     if (this.#isClosed) return held;
-    const former = this.#held;
+    const previous = this.#held;
     this.#held = held;
     this.#wasUsed = false;
-    former?.over.abort('there is another');
+    previous?.over.abort('there is another');
     this.#follow(this.#source, held.revision);
-    void this.#keep(held);
-    const isNews = JSON.stringify(former?.login) !== JSON.stringify(held.login);
-    if (former !== undefined && isNews)
+    void this.#renewOrReplace(held);
+    const isChanged = JSON.stringify(previous?.login) !== JSON.stringify(held.login);
+    if (previous !== undefined && isChanged)
       for (const listener of Array.from(this.#listeners)) listener(held.login);
     return held;
   }
@@ -151,7 +153,7 @@ export class KeptLogin {
     this.#following ??= this.#parts.follow(mount, name, changed, afterRevision);
   }
 
-  async #keep(held: Held): Promise<void> {
+  async #renewOrReplace(held: Held): Promise<void> {
     const { clock, random } = this.#parts;
     const { leaseId, over, life } = held;
     if (leaseId === undefined) await sleepUntil(clock, held.endsAtMs + CHANGED_AFTER_MS, over);
@@ -180,8 +182,8 @@ export class KeptLogin {
 
   async #renew(held: Held, leaseId: string): Promise<Life | undefined> {
     try {
-      const asked = { leaseId, incrementMs: 0 };
-      const { leaseTtlMs: ttlMs, leaseRenewable } = await this.#parts.call('lease.renew', asked);
+      const request = { leaseId, incrementMs: 0 };
+      const { leaseTtlMs: ttlMs, leaseRenewable } = await this.#parts.call('lease.renew', request);
       held.endsAtMs = this.#parts.clock.wallMs() + ttlMs;
       return { ttlMs, isRenewable: leaseRenewable };
     } catch (error) {
@@ -195,7 +197,7 @@ export class KeptLogin {
     const { clock, random } = this.#parts;
     for (let failures = 1; !held.over.aborted; failures++) {
       try {
-        await this.#ask();
+        await this.#request();
       } catch (error) {
         if (!(error instanceof StrongroomError)) throw error;
         await sleep(clock, spreadBackoffMs(RETRY, failures, random), held.over);

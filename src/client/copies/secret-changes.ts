@@ -114,7 +114,7 @@ export class SecretChanges implements Disposable {
     const key = JSON.stringify([namespace, mount]);
     const watches = this.#watches.get(key) ?? new Set();
     this.#watches.set(key, watches);
-    for (const watch of watches) if (watch.hasRoomFor(path)) return watch;
+    for (const watch of watches) if (watch.hasCapacityFor(path)) return watch;
     const onClosed = () => {
       watches.delete(made);
       if (watches.size === 0) this.#watches.delete(key);

@@ -94,7 +94,7 @@ export class SecretCopies implements AsyncDisposable {
    * @throws StrongroomError the vault's refusal, or why it does not answer if the secret allows no copy to be used.
    */
   async get(path: string, options: CopyOptions = {}): Promise<SecretCopy> {
-    const stored = this.#keptAt(path, options);
+    const stored = this.#cachedCopy(path, options);
     const held = await stored.get();
     this.#report(held, options);
     return held.copy;
@@ -110,7 +110,7 @@ export class SecretCopies implements AsyncDisposable {
     path: string,
     { signal, ...options }: CopyOptions & { readonly signal?: AbortSignal | undefined } = {},
   ): AsyncGenerator<SecretCopy> {
-    const stored = this.#keptAt(path, options);
+    const stored = this.#cachedCopy(path, options);
     let held: ReadSecret | undefined;
     const first = async () => {
       held = await stored.get();
@@ -118,7 +118,7 @@ export class SecretCopies implements AsyncDisposable {
     };
     for await (const copy of newest(
       first,
-      (shown) => stored.listen(shown),
+      (listener) => stored.listen(listener),
       this.#endsWith(signal),
     )) {
       if (held !== undefined) this.#report({ ...held, copy }, options);
@@ -150,7 +150,7 @@ export class SecretCopies implements AsyncDisposable {
     const stored = this.#loginAt(path);
     yield* newest(
       () => stored.get(),
-      (shown) => stored.listen(shown),
+      (listener) => stored.listen(listener),
       this.#endsWith(signal),
     );
   }
@@ -207,7 +207,7 @@ export class SecretCopies implements AsyncDisposable {
     }
   }
 
-  #keptAt(path: string, { mount = this.#options.mount ?? 'secret' }: CopyOptions): LiveCopy {
+  #cachedCopy(path: string, { mount = this.#options.mount ?? 'secret' }: CopyOptions): LiveCopy {
     this.#requireOpen();
     const key = `${mount}/${path}`;
     const stored = this.#copies.get(key) ?? new LiveCopy(this.#partsOf({ mount, path }));
@@ -216,12 +216,12 @@ export class SecretCopies implements AsyncDisposable {
     return stored;
   }
 
-  #partsOf(place: { readonly mount: string; readonly path: string }): CopyParts {
+  #partsOf(secret: { readonly mount: string; readonly path: string }): CopyParts {
     const { namespace } = this.#options;
     return {
       clock: this.#clock,
       random: this.#random,
-      read: (revision, isHurried) => this.#read(place, revision, isHurried),
+      read: (revision, isHurried) => this.#read(secret, revision, isHurried),
       follow: ({ mount, path }, onChange, options) =>
         this.#changes.follow(mount, path, onChange, { ...options, namespace }),
       isAway: () => {
@@ -233,20 +233,20 @@ export class SecretCopies implements AsyncDisposable {
       },
       onRead: () => {
         this.#awayAtMs = Number.NEGATIVE_INFINITY;
-        this.#makeRoom();
+        this.#evict();
       },
     };
   }
 
   async #read(
-    place: { readonly mount: string; readonly path: string },
+    secret: { readonly mount: string; readonly path: string },
     revision: number,
     isHurried: boolean,
   ): Promise<ReadSecret> {
     const { signal } = this.#closing;
     await this.#pace.turn(signal);
-    const askedAtMs = this.#clock.wallMs();
-    const answer = await this.#client.call('kv.get', place, {
+    const requestedAtMs = this.#clock.wallMs();
+    const answer = await this.#client.call('kv.get', secret, {
       namespace: this.#options.namespace,
       token: this.#options.token?.(),
       consistency: revision > 0 ? { kind: 'at-least', revision } : FIRST,
@@ -254,7 +254,7 @@ export class SecretCopies implements AsyncDisposable {
       isPressing: true,
       ...(isHurried ? { timeoutMs: HURRIED_MS } : {}),
     });
-    return readSecretCopy(answer, place, askedAtMs);
+    return readSecretCopy(answer, secret, requestedAtMs);
   }
 
   #report({ mount, path, copy }: ReadSecret, { consumer }: CopyOptions): void {
@@ -262,15 +262,15 @@ export class SecretCopies implements AsyncDisposable {
     this.#reports.note({ path: `${mount}/${path}`, version: copy.version, consumer });
   }
 
-  #makeRoom(): void {
+  #evict(): void {
     const { secretsMax = COPIES_MAX, bytesMax = BYTES_MAX } = this.#options;
     let bytes = 0;
     for (const stored of this.#copies.values()) bytes += stored.bytes;
-    for (const [key, kept] of this.#copies) {
+    for (const [key, cached] of this.#copies) {
       if (this.#copies.size <= secretsMax && bytes <= bytesMax) return;
-      if (kept.isNeeded) continue;
-      bytes -= kept.bytes;
-      kept.close();
+      if (cached.isNeeded) continue;
+      bytes -= cached.bytes;
+      cached.close();
       this.#copies.delete(key);
     }
   }

@@ -87,11 +87,11 @@ export class OwnLogin {
     const endsAtMs = life.ttlMs === 0 ? Number.POSITIVE_INFINITY : clock.wallMs() + life.ttlMs;
     const session = { token, endsAtMs };
     this.#session = session;
-    if (life.ttlMs > 0) void this.#keep(session, life);
+    if (life.ttlMs > 0) void this.#renewOrReplace(session, life);
   }
 
   /** Renews the token, because leases and streams end with it, and replaces it when that is no longer possible. */
-  async #keep(session: Session, life: Life): Promise<void> {
+  async #renewOrReplace(session: Session, life: Life): Promise<void> {
     const { clock, random } = this.#parts;
     const isOver = () => this.#closing.aborted || this.#session !== session;
     try {

@@ -15,7 +15,7 @@ export type Lookup = (host: string) => Promise<readonly string[]>;
 interface ResolvedAddresses {
   /** The last addresses that were found. Empty if there were never any. */
   readonly addresses: readonly string[];
-  readonly askedAtMs: number;
+  readonly requestedAtMs: number;
   readonly failure?: unknown;
 }
 
@@ -39,31 +39,31 @@ export class HostNames {
   /** Returns the addresses of a host. @throws the error of the lookup, if no addresses were ever found. */
   async addressesOf(host: string): Promise<readonly string[]> {
     const known = this.#known.get(host);
-    const ageMs = known === undefined ? 0 : this.#clock.monotonicMs() - known.askedAtMs;
+    const ageMs = known === undefined ? 0 : this.#clock.monotonicMs() - known.requestedAtMs;
     if (known !== undefined && ageMs < (known.failure === undefined ? FRESH_MS : FAILED_MS)) {
       if (known.addresses.length > 0) return known.addresses;
       throw known.failure;
     }
-    const asked = this.#pending.get(host) ?? this.#ask(host);
-    if (known === undefined || known.addresses.length === 0) return asked;
-    return this.#unlessLate(asked, known.addresses);
+    const lookup = this.#pending.get(host) ?? this.#resolve(host);
+    if (known === undefined || known.addresses.length === 0) return lookup;
+    return this.#unlessLate(lookup, known.addresses);
   }
 
-  #ask(host: string): Promise<readonly string[]> {
-    const asked = this.#lookup(host).then(
-      (addresses) => this.#keep(host, { addresses, askedAtMs: this.#clock.monotonicMs() }),
+  #resolve(host: string): Promise<readonly string[]> {
+    const lookup = this.#lookup(host).then(
+      (addresses) => this.#store(host, { addresses, requestedAtMs: this.#clock.monotonicMs() }),
       (failure: unknown) => {
         const addresses = this.#known.get(host)?.addresses ?? [];
-        this.#keep(host, { addresses, askedAtMs: this.#clock.monotonicMs(), failure });
+        this.#store(host, { addresses, requestedAtMs: this.#clock.monotonicMs(), failure });
         if (addresses.length === 0) throw failure;
         return addresses;
       },
     );
-    this.#pending.set(host, asked);
-    return asked;
+    this.#pending.set(host, lookup);
+    return lookup;
   }
 
-  #keep(host: string, known: ResolvedAddresses): readonly string[] {
+  #store(host: string, known: ResolvedAddresses): readonly string[] {
     this.#pending.delete(host);
     this.#known.delete(host);
     this.#known.set(host, known);
@@ -73,12 +73,12 @@ export class HostNames {
   }
 
   #unlessLate(
-    asked: Promise<readonly string[]>,
+    lookup: Promise<readonly string[]>,
     before: readonly string[],
   ): Promise<readonly string[]> {
     return new Promise((resolve, reject) => {
       const timer = this.#clock.after(LOOKUP_WAIT_MS, () => resolve(before));
-      asked.then(resolve, reject).finally(() => timer.cancel());
+      lookup.then(resolve, reject).finally(() => timer.cancel());
     });
   }
 }

@@ -40,13 +40,13 @@ export const sharedLookup: LookupFunction = (host, options, callback) => {
 class SharedResolver implements experimental.Resolver {
   readonly #listener: experimental.ResolverListener;
   readonly #where: experimental.HostPort | null;
-  #asking = false;
+  #isResolving = false;
   #destroyed = false;
   /**
    * The addresses reported last. Reporting the same ones again would restart the connection attempt, whose failure asks
    * for the addresses again, in an endless loop.
    */
-  #told = '';
+  #reported = '';
 
   constructor(target: experimental.GrpcUri, listener: experimental.ResolverListener) {
     this.#listener = listener;
@@ -59,30 +59,30 @@ class SharedResolver implements experimental.Resolver {
 
   updateResolution(): void {
     this.#destroyed = false;
-    if (this.#asking) return;
-    this.#asking = true;
+    if (this.#isResolving) return;
+    this.#isResolving = true;
     void this.#answer().finally(() => {
-      this.#asking = false;
+      this.#isResolving = false;
     });
   }
 
   destroy(): void {
     this.#destroyed = true;
-    this.#told = '';
+    this.#reported = '';
   }
 
   async #answer(): Promise<void> {
     try {
       const addresses = await this.#addresses();
-      const shown = addresses.join();
-      if (this.#destroyed || shown === this.#told) return;
-      this.#told = shown;
+      const joined = addresses.join();
+      if (this.#destroyed || joined === this.#reported) return;
+      this.#reported = joined;
       const port = this.#where?.port ?? PORT;
       const endpoints = addresses.map((host) => ({ addresses: [{ host, port }] }));
       this.#listener(experimental.statusOrFromValue(endpoints), {}, null, '');
     } catch (error) {
       if (this.#destroyed) return;
-      this.#told = '';
+      this.#reported = '';
       const why = error instanceof Error ? error.message : String(error);
       const details = `Cannot find the address of ${this.#where?.host ?? 'the target'}: ${why}`;
       const failure = { code: status.UNAVAILABLE, details, metadata: new Metadata() };

@@ -24,10 +24,10 @@ export async function copyPlain(
 export async function valueHere(
   target: TargetCalls,
   operation: 'kv.get' | 'kv1.get',
-  asked: { readonly mount: string; readonly path: string; readonly version?: number },
+  request: { readonly mount: string; readonly path: string; readonly version?: number },
 ): Promise<unknown> {
   try {
-    const { data } = await target.call(operation, asked);
+    const { data } = await target.call(operation, request);
     return data && parseExactly(utf8Text(data));
   } catch (error) {
     if (hasCode(error, 'kv.not-found', 'kv.version-not-found')) return undefined;

@@ -24,9 +24,9 @@ export async function copyVersioned(
 ): Promise<Copied> {
   let info = there?.info;
   for (let attempt = 1; ; attempt++) {
-    const shown = info ?? (await move.source.read(`${mount}/metadata/${path}`));
-    if (shown === undefined) return 'gone';
-    const history = historyOf(shown);
+    const metadata = info ?? (await move.source.read(`${mount}/metadata/${path}`));
+    if (metadata === undefined) return 'gone';
+    const history = historyOf(metadata);
     const here = isHere ? await historyAt(move, mount, path) : undefined;
     if (here !== undefined && textOfHistory(here) === textOfHistory(history)) return 'same';
     try {
@@ -67,7 +67,7 @@ export async function valueThere(
   path: string,
   version: number,
 ): Promise<unknown> {
-  const answer = await source.ask(`${mount}/data/${path}`, { version: String(version) });
+  const answer = await source.get(`${mount}/data/${path}`, { version: String(version) });
   if (answer.status === 404) return undefined;
   return (
     dataOf<http.KvSecret>(requireAnswer(answer, `Cannot read ${mount}/${path}`))?.data ?? undefined
@@ -82,7 +82,7 @@ class ChangedMeanwhile extends Error {}
  */
 async function bring(
   move: Move,
-  place: { readonly mount: string; readonly path: string },
+  secret: { readonly mount: string; readonly path: string },
   { versions, ...history }: History,
   here: History | undefined,
 ): Promise<void> {
@@ -91,14 +91,14 @@ async function bring(
   let bytes = 0;
   const send = async (upTo: number) => {
     const known = versions.filter((one) => one.version <= upTo || hasValue(here, one, nowMs));
-    const shown = known.map((one) => {
+    const batch = known.map((one) => {
       const data = values.get(one.version);
       return data === undefined ? { ...one } : { ...one, data };
     });
     await move.target.call('kv.import', {
-      ...place,
+      ...secret,
       ...history,
-      versions: shown,
+      versions: batch,
       overwrite: move.overwrites,
     });
     for (const value of values.values()) value.fill(0);
@@ -109,7 +109,7 @@ async function bring(
   for (let from = 0; from < wanted.length; from += READS_AT_ONCE) {
     const some = wanted.slice(from, from + READS_AT_ONCE);
     const read = await Promise.all(
-      some.map(({ version }) => valueThere(move.source, place.mount, place.path, version)),
+      some.map(({ version }) => valueThere(move.source, secret.mount, secret.path, version)),
     );
     for (const [at, { version }] of some.entries()) {
       if (read[at] === undefined) throw new ChangedMeanwhile();

@@ -3,7 +3,7 @@ import { mergedNames } from '../merged-names.ts';
 import type { TargetCalls } from '../move.ts';
 import type { ListedName, SourceVault } from '../source-vault.ts';
 
-export interface SecretsPlace {
+export interface SecretsEngine {
   /** The engine's mount path, without a final slash. */
   readonly mount: string;
   readonly isVersioned: boolean;
@@ -22,16 +22,16 @@ const PAGE_NAMES = 1_000;
 export class FoundSecrets {
   readonly #source: SourceVault;
   readonly #target: TargetCalls | undefined;
-  readonly #place: SecretsPlace;
+  readonly #engine: SecretsEngine;
   /** Whether the source is an OpenBao server, which returns the metadata of all secrets in a folder at once. */
   #knowsDetails: boolean;
 
   /** @param target the cluster to compare with. Without it, only the secrets of the source are listed. */
-  constructor(source: SourceVault, target: TargetCalls | undefined, place: SecretsPlace) {
+  constructor(source: SourceVault, target: TargetCalls | undefined, engine: SecretsEngine) {
     this.#source = source;
     this.#target = target;
-    this.#place = place;
-    this.#knowsDetails = place.isVersioned && target !== undefined;
+    this.#engine = engine;
+    this.#knowsDetails = engine.isVersioned && target !== undefined;
   }
 
   all(): AsyncGenerator<FoundSecret> {
@@ -49,7 +49,7 @@ export class FoundSecrets {
   }
 
   async *#there(folder: string): AsyncGenerator<ListedName> {
-    const { mount, isVersioned } = this.#place;
+    const { mount, isVersioned } = this.#engine;
     if (this.#knowsDetails) {
       try {
         yield* this.#source.detailedNames(`${mount}/detailed-metadata/${folder}`);
@@ -68,12 +68,12 @@ export class FoundSecrets {
   }
 
   async *#here(folder: string): AsyncGenerator<string> {
-    const { mount, isVersioned } = this.#place;
+    const { mount, isVersioned } = this.#engine;
     const operation = isVersioned ? 'kv.list' : 'kv1.list';
     let after = '';
     for (;;) {
-      const asked = { mount, path: folder, after, limit: PAGE_NAMES };
-      const page = await this.#target?.call(operation, asked);
+      const request = { mount, path: folder, after, limit: PAGE_NAMES };
+      const page = await this.#target?.call(operation, request);
       yield* page?.names ?? [];
       if (page?.more !== true) return;
       after = page.names.at(-1) ?? '';

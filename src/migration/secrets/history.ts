@@ -22,8 +22,8 @@ const VERSIONS_MAX = 1_000;
 const YEARS_100_MS = 100 * 365 * 86_400_000;
 
 /** Converts the metadata from Vault's API. */
-export function historyOf(shown: Partial<http.KvMetadata>): History {
-  const versions = Object.entries(shown.versions ?? {})
+export function historyOf(metadata: Partial<http.KvMetadata>): History {
+  const versions = Object.entries(metadata.versions ?? {})
     .map(([version, one]) => ({
       version: Number(version),
       createdAtMs: timeMs(one.created_time),
@@ -32,12 +32,12 @@ export function historyOf(shown: Partial<http.KvMetadata>): History {
     }))
     .sort((a, b) => a.version - b.version);
   return {
-    createdAtMs: timeMs(shown.created_time),
-    updatedAtMs: timeMs(shown.updated_time),
-    maxVersions: Math.min(Number(shown.max_versions ?? 0), VERSIONS_MAX),
-    casRequired: shown.cas_required === true,
-    deleteVersionAfterMs: Math.min(readDuration(shown.delete_version_after) ?? 0, YEARS_100_MS),
-    customMetadata: shown.custom_metadata ?? {},
+    createdAtMs: timeMs(metadata.created_time),
+    updatedAtMs: timeMs(metadata.updated_time),
+    maxVersions: Math.min(Number(metadata.max_versions ?? 0), VERSIONS_MAX),
+    casRequired: metadata.cas_required === true,
+    deleteVersionAfterMs: Math.min(readDuration(metadata.delete_version_after) ?? 0, YEARS_100_MS),
+    customMetadata: metadata.custom_metadata ?? {},
     versions: versions.slice(-VERSIONS_MAX),
   };
 }

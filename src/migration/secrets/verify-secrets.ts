@@ -1,32 +1,32 @@
-import { isAboutOne } from '../about-one.ts';
 import { canonical } from '../canonical.ts';
 import { eachAtOnce } from '../each-at-once.ts';
-import { type Move, placeOf } from '../move.ts';
+import { isItemFailure } from '../item-failure.ts';
+import { fullPath, type Move } from '../move.ts';
 import type { Comparison, Digests } from '../proof.ts';
 import { valueHere } from './copy-plain.ts';
 import { historyAt, READS_AT_ONCE, valueThere } from './copy-versioned.ts';
-import { type FoundSecret, FoundSecrets, type SecretsPlace } from './found-secrets.ts';
+import { type FoundSecret, FoundSecrets, type SecretsEngine } from './found-secrets.ts';
 import { type History, historyOf, isReadable, textOfHistory } from './history.ts';
 
 /** Compares both sides for each secret of the source: the metadata, and the value of every version. */
 export async function verifySecrets(
   move: Move,
-  place: SecretsPlace,
+  engine: SecretsEngine,
   digests: Digests,
 ): Promise<Comparison> {
-  const proof = digests.proof(`secrets in ${placeOf(move, place.mount)}/`);
-  const found = new FoundSecrets(move.source, move.target, place).all();
+  const proof = digests.proof(`secrets in ${fullPath(move, engine.mount)}/`);
+  const found = new FoundSecrets(move.source, move.target, engine).all();
   await eachAtOnce(found, move.atOnceMax, async (one) => {
     if (one.there === undefined) return;
-    const compare = place.isVersioned ? versioned : plain;
-    const differing = await compare(move, place.mount, one, proof).catch((error: unknown) => {
-      if (!isAboutOne(error)) throw error;
+    const compare = engine.isVersioned ? versioned : plain;
+    const differing = await compare(move, engine.mount, one, proof).catch((error: unknown) => {
+      if (!isItemFailure(error)) throw error;
       proof.addUnknown();
       return [error.message];
     });
     if (differing.length > 0)
-      move.findings.tell({
-        path: placeOf(move, `${place.mount}/${one.path}`),
+      move.findings.remark({
+        path: fullPath(move, `${engine.mount}/${one.path}`),
         why: `not the same: ${differing.join(', ')}`,
         isFault: true,
       });
@@ -48,8 +48,8 @@ const plain: Compare = async (move, mount, { path }, proof) => {
 };
 
 const versioned: Compare = async (move, mount, { path, there: listed }, proof) => {
-  const shown = listed?.info ?? (await move.source.read(`${mount}/metadata/${path}`));
-  const there = shown && historyOf(shown);
+  const metadata = listed?.info ?? (await move.source.read(`${mount}/metadata/${path}`));
+  const there = metadata && historyOf(metadata);
   const here = await historyAt(move, mount, path);
   const name = `${mount}/${path}`;
   if (here === undefined) {

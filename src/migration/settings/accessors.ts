@@ -36,14 +36,15 @@ export class Accessors {
   /** Replaces the accessors in the templates of a policy. */
   translated(text: string): string {
     return this.#there.reduce(
-      (said, [path, accessor]) => said.replaceAll(accessor, this.accessorHere(path) ?? accessor),
+      (result, [path, accessor]) =>
+        result.replaceAll(accessor, this.accessorHere(path) ?? accessor),
       text,
     );
   }
 }
 
-function pairsOf(shown: Methods | undefined): readonly Pair[] {
-  return Object.entries(shown ?? {}).flatMap(([path, one]) => {
+function pairsOf(methods: Methods | undefined): readonly Pair[] {
+  return Object.entries(methods ?? {}).flatMap(([path, one]) => {
     const accessor = one?.accessor;
     return typeof accessor === 'string' && accessor !== '' ? [[path, accessor] as const] : [];
   });

@@ -1,4 +1,4 @@
-import { type Move, placeOf } from '../move.ts';
+import { fullPath, type Move } from '../move.ts';
 import { Accessors } from './accessors.ts';
 import { setOn } from './collection-item.ts';
 import {
@@ -75,8 +75,8 @@ function collectionsOf(at: string, type: string): Collections {
 
 function reportUnknown(move: Move, base: Base, { at, type }: Mounted): void {
   const what = base === 'sys/auth' ? 'auth method' : 'engine';
-  move.findings.tell({
-    path: placeOf(move, `${at}/`),
+  move.findings.remark({
+    path: fullPath(move, `${at}/`),
     why: `there is no ${what} "${type}" here`,
     next: 'keep the old vault for it, or replace it',
   });
@@ -87,7 +87,7 @@ async function reportLeft(move: Move, at: string, { left = [] }: Collections): P
   for (const { list, why, next } of left) {
     let count = 0;
     for await (const _ of move.source.namesIfAny(`${at}/${list}`)) count++;
-    const path = placeOf(move, `${at}/${list}`);
-    if (count > 0) move.findings.tell({ path, why: `${count} do not come: ${why}`, next });
+    const path = fullPath(move, `${at}/${list}`);
+    if (count > 0) move.findings.remark({ path, why: `${count} do not come: ${why}`, next });
   }
 }

@@ -25,16 +25,16 @@ export class CollectionItem implements SettingsItem {
   }
 
   async there(): Promise<Payload | undefined> {
-    const shown = await this.#sides.source.read(this.path);
-    if (shown === undefined) return undefined;
+    const data = await this.#sides.source.read(this.path);
+    if (data === undefined) return undefined;
     const { byHand } = this.#collection;
-    this.isByHand = byHand !== undefined && byHand.of?.(shown) !== false;
-    return this.#written(shown);
+    this.isByHand = byHand !== undefined && byHand.of?.(data) !== false;
+    return this.#written(data);
   }
 
   async here(): Promise<Payload | undefined> {
-    const shown = await this.#sides.settings.read(this.path);
-    return shown && this.#written(shown);
+    const data = await this.#sides.settings.read(this.path);
+    return data && this.#written(data);
   }
 
   async write(wanted: Payload, isNew: boolean): Promise<void> {
@@ -42,9 +42,9 @@ export class CollectionItem implements SettingsItem {
     await this.#sides.settings.write(this.path, { ...wanted, ...first });
   }
 
-  #written(shown: Payload): Payload {
+  #written(data: Payload): Payload {
     const { without = [], written = (same: Payload) => same } = this.#collection;
-    const members = Object.entries(written(shown)).filter(([name]) => !without.includes(name));
+    const members = Object.entries(written(data)).filter(([name]) => !without.includes(name));
     return Object.fromEntries(members);
   }
 }
@@ -55,7 +55,7 @@ export function setOn(sides: Sides, at: string, collection: Collection): ItemSet
   return {
     name: `${at}/${item.replace('{name}', '*')}`,
     byHand: byHand && { ...byHand, next: byHand.next.replace('{at}', () => at) },
-    async *things() {
+    async *items() {
       if (list === undefined) yield new CollectionItem(sides, collection, at);
       else
         for await (const { name } of sides.source.namesIfAny(`${at}/${list}`))

@@ -13,7 +13,7 @@ export interface Collection {
   /** Response fields that cannot be set, or have no meaning here. */
   readonly without?: readonly string[];
   /** Converts a response to a request, if their formats differ. */
-  readonly written?: (shown: Payload) => Payload;
+  readonly written?: (data: Payload) => Payload;
   /** Additional fields for a new item. */
   readonly first?: () => Payload;
   /** Secrets that no server returns, so a person has to supply them. */
@@ -29,7 +29,7 @@ interface ByHand {
   readonly why: string;
   readonly next: string;
   /** Selects the items to which the advice applies. */
-  readonly of?: (shown: Payload) => boolean;
+  readonly of?: (data: Payload) => boolean;
 }
 
 export interface Collections {
@@ -47,12 +47,12 @@ const jwt: Collections = {
       without: ['status'],
       // `oidc_response_types` is dropped if it has the value that this server always uses, because the field isn't
       // returned here.
-      written: ({ oidc_response_types: types, ...told }) =>
-        String(types) === 'code' ? told : { ...told, oidc_response_types: types },
+      written: ({ oidc_response_types: types, ...rest }) =>
+        String(types) === 'code' ? rest : { ...rest, oidc_response_types: types },
       byHand: {
         why: 'no server reveals its client secret',
         next: 'strongroom write {at}/config oidc_client_secret=-',
-        of: (shown) => (shown['oidc_client_id'] ?? '') !== '',
+        of: (data) => (data['oidc_client_id'] ?? '') !== '',
       },
     },
     { list: 'role', item: 'role/{name}' },
@@ -70,7 +70,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals secret ids; the role ids stay the same',
           next: 'make new ones: strongroom write {at}/role/NAME/secret-id',
-          of: (shown) => shown['bind_secret_id'] === true,
+          of: (data) => data['bind_secret_id'] === true,
         },
       },
       { list: 'role', item: 'role/{name}/role-id', partOf: 'role/{name}' },
@@ -101,7 +101,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the password with which it searches the directory',
           next: 'strongroom write {at}/config bindpass=-',
-          of: (shown) => (shown['binddn'] ?? '') !== '',
+          of: (data) => (data['binddn'] ?? '') !== '',
         },
       },
       { list: 'groups', item: 'groups/{name}' },
@@ -116,7 +116,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the token with which it asks Kubernetes',
           next: 'strongroom write {at}/config token_reviewer_jwt=-',
-          of: (shown) => shown['token_reviewer_jwt_set'] === true,
+          of: (data) => data['token_reviewer_jwt_set'] === true,
         },
       },
       { list: 'role', item: 'role/{name}' },
@@ -130,7 +130,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the secret key with which it asks AWS',
           next: 'strongroom write {at}/config/client access_key=ID secret_key=-',
-          of: (shown) => (shown['access_key'] ?? '') !== '',
+          of: (data) => (data['access_key'] ?? '') !== '',
         },
       },
       { item: 'config/identity' },
@@ -140,11 +140,11 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         item: 'role/{name}',
         without: ['role_id', 'bound_iam_principal_id'],
         // Unique ids are not resolved during the import, because the target has no AWS key yet.
-        written: (shown) => ({ ...shown, resolve_aws_unique_ids: false }),
+        written: (data) => ({ ...data, resolve_aws_unique_ids: false }),
         byHand: {
           why: 'they accept a role of AWS that is deleted and created again, until its unique id is known',
           next: 'once the method has its key: strongroom write {at}/role/NAME resolve_aws_unique_ids=true',
-          of: (shown) => shown['resolve_aws_unique_ids'] === true,
+          of: (data) => data['resolve_aws_unique_ids'] === true,
         },
       },
     ],
@@ -157,7 +157,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the key with which it asks Google',
           next: 'strongroom write {at}/config credentials=@FILE, which most roles do not need',
-          of: (shown) => (shown['client_email'] ?? '') !== '',
+          of: (data) => (data['client_email'] ?? '') !== '',
         },
       },
       { list: 'roles', item: 'role/{name}', without: ['role_id'] },
@@ -177,7 +177,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the secret with which it asks Azure',
           next: 'strongroom write {at}/config client_secret=-, which most roles do not need',
-          of: (shown) => (shown['client_id'] ?? '') !== '',
+          of: (data) => (data['client_id'] ?? '') !== '',
         },
       },
       { list: 'role', item: 'role/{name}' },

@@ -1,8 +1,8 @@
 import type { Payload } from '../../lib/index.ts';
-import { isAboutOne } from '../about-one.ts';
 import { eachAtOnce } from '../each-at-once.ts';
 import type { Tally } from '../findings.ts';
-import { type Move, placeOf } from '../move.ts';
+import { isItemFailure } from '../item-failure.ts';
+import { fullPath, type Move } from '../move.ts';
 import type { Note, Notes } from './notes.ts';
 import { differingFields, sameFields, textOfSettings } from './same-settings.ts';
 import type { ItemSet, SettingsItem } from './settings-item.ts';
@@ -13,26 +13,26 @@ export interface SettingsMove extends Move {
 
 /** Copies each item, unless it was changed in the target. */
 export async function copyItems(move: SettingsMove, set: ItemSet): Promise<void> {
-  const name = placeOf(move, set.name);
+  const name = fullPath(move, set.name);
   const tally = move.findings.tally(name);
   let byHand = 0;
-  await eachAtOnce(set.things(), move.atOnceMax, async (item) => {
+  await eachAtOnce(set.items(), move.atOnceMax, async (item) => {
     tally.found++;
-    const path = placeOf(move, item.path);
+    const path = fullPath(move, item.path);
     try {
       const became = await copyItem(move, item, path);
       if (became === 'gone') tally.found--;
       else tally[became === 'new' ? 'brought' : became]++;
       if (became === 'new' && item.isByHand === true) byHand++;
     } catch (error) {
-      if (!isAboutOne(error)) throw error;
+      if (!isItemFailure(error)) throw error;
       tally.left++;
-      move.findings.tell({ path, why: error.message, isFault: true });
+      move.findings.remark({ path, why: error.message, isFault: true });
     }
   });
   if (set.byHand === undefined || byHand === 0) return;
   const { why, next } = set.byHand;
-  move.findings.tell({ path: name, why: byHand === 1 ? why : `${byHand} of them: ${why}`, next });
+  move.findings.remark({ path: name, why: byHand === 1 ? why : `${byHand} of them: ${why}`, next });
 }
 
 const NOTHING = textOfSettings({});
@@ -55,21 +55,21 @@ async function copyItem(
       await notes.write(path, there, sameFields(there, here), note?.isMade === true);
     return 'same';
   }
-  // An item that neither side has changed since its import counts as the same, even if some fields couldn't be copied.
+  // An item that neither side has changed since its import counts as the same, even if the two differ.
   if (isKnown && here !== undefined && note.here === notes.digest(sameFields(there, here)))
     return 'same';
   if (item.obstacle !== undefined) {
-    findings.tell({ path, ...item.obstacle, isFault: true });
+    findings.remark({ path, ...item.obstacle, isFault: true });
     return 'left';
   }
   const { partOf } = item;
   const cameWith =
     note === undefined && partOf !== undefined
-      ? await notes.read(placeOf(move, partOf))
+      ? await notes.read(fullPath(move, partOf))
       : undefined;
   const isOurs = cameWith?.isMade === true || !wasChanged(notes, note, there, here);
   if (!isOurs && !move.overwrites) {
-    findings.tell({
+    findings.remark({
       path,
       why:
         here === undefined
@@ -106,5 +106,5 @@ function wasChanged(
 function reportDiffering({ findings }: Move, path: string, differing: readonly string[]): void {
   if (differing.length === 0) return;
   const why = `it is here, but these settings are not the same: ${differing.join(', ')}`;
-  findings.tell({ path, why, isFault: true });
+  findings.remark({ path, why, isFault: true });
 }

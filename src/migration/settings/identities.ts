@@ -31,11 +31,11 @@ export function identitySets(sides: Identities): readonly ItemSet[] {
   const set = (
     name: string,
     list: string,
-    thingOf: (sides: Identities, name: string) => SettingsItem,
+    itemOf: (sides: Identities, name: string) => SettingsItem,
   ): ItemSet => ({
     name,
-    async *things() {
-      for await (const one of sides.source.namesIfAny(list)) yield thingOf(sides, one.name);
+    async *items() {
+      for await (const one of sides.source.namesIfAny(list)) yield itemOf(sides, one.name);
     },
   });
   return [
@@ -48,12 +48,12 @@ export function identitySets(sides: Identities): readonly ItemSet[] {
 
 function entityItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/entity/name/${name}`;
-  const shaped = (side: 'there' | 'here', shown: Identity | undefined) =>
-    shown && {
-      policies: shown.policies,
-      metadata: shown.metadata,
-      disabled: shown.disabled,
-      aliases: aliasesOf(sides, side, shown.aliases ?? []),
+  const shaped = (side: 'there' | 'here', identity: Identity | undefined) =>
+    identity && {
+      policies: identity.policies,
+      metadata: identity.metadata,
+      disabled: identity.disabled,
+      aliases: aliasesOf(sides, side, identity.aliases ?? []),
     };
   return {
     path,
@@ -71,13 +71,13 @@ function entityItem(sides: Identities, name: string): SettingsItem {
 /** Imports a group without its members, because they may not exist in the target yet. */
 function groupItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/group/name/${name}`;
-  const shaped = (side: 'there' | 'here', shown: Identity | undefined) => {
-    const alias = shown?.alias;
+  const shaped = (side: 'there' | 'here', identity: Identity | undefined) => {
+    const alias = identity?.alias;
     return (
-      shown && {
-        type: shown.type,
-        policies: shown.policies,
-        metadata: shown.metadata,
+      identity && {
+        type: identity.type,
+        policies: identity.policies,
+        metadata: identity.metadata,
         aliases: aliasesOf(sides, side, alias?.name === undefined ? [] : [alias]),
       }
     );
@@ -98,17 +98,17 @@ function groupItem(sides: Identities, name: string): SettingsItem {
 /** Imports the members of a group by name. The entities of an external group follow from logins instead. */
 function membersItem(sides: Identities, name: string): SettingsItem {
   const path = `identity/group/name/${name}`;
-  const named = async (side: 'there' | 'here', shown: Identity | undefined) => {
-    const isExternal = shown?.type === 'external';
+  const named = async (side: 'there' | 'here', identity: Identity | undefined) => {
+    const isExternal = identity?.type === 'external';
     const namesOf = async (kind: 'entity' | 'group', ids?: readonly string[] | null) => {
       const found = [];
       for (const id of ids ?? []) found.push(await sides.names.nameOf(side, kind, id));
       return found.filter((one) => one !== undefined);
     };
     return (
-      shown && {
-        entities: isExternal ? [] : await namesOf('entity', shown.member_entity_ids),
-        groups: await namesOf('group', shown.member_group_ids),
+      identity && {
+        entities: isExternal ? [] : await namesOf('entity', identity.member_entity_ids),
+        groups: await namesOf('group', identity.member_group_ids),
       }
     );
   };
@@ -123,9 +123,9 @@ function membersItem(sides: Identities, name: string): SettingsItem {
         for (const one of names as readonly string[]) ids.push(await requireId(sides, kind, one));
         return ids;
       };
-      const shown = await sides.source.read<Identity>(path);
+      const identity = await sides.source.read<Identity>(path);
       await sides.settings.write(path, {
-        ...(shown?.type === 'external'
+        ...(identity?.type === 'external'
           ? {}
           : { member_entity_ids: await idsOf('entity', entities) }),
         member_group_ids: await idsOf('group', groups),

@@ -15,7 +15,7 @@ export interface Mounted {
   readonly isVersioned: boolean;
   readonly accessor: string;
   /** The mount as the source has described it. */
-  readonly told: http.Mount;
+  readonly inSource: http.Mount;
 }
 
 /** Built-in engines, which exist on every server. */
@@ -33,21 +33,21 @@ const SETTINGS = [
 
 /** Returns the engines or methods of the source except its built-in ones. */
 export async function mountsThere(source: SourceVault, base: Base): Promise<readonly Mounted[]> {
-  const shown = Object.entries((await source.read<Record<string, http.Mount>>(base)) ?? {});
-  return shown
+  const entries = Object.entries((await source.read<Record<string, http.Mount>>(base)) ?? {});
+  return entries
     .filter(([, one]) => !OWN.test(one.type))
     .map(([path, one]) => ({
       at: `${base === 'sys/auth' ? 'auth/' : ''}${path.replace(/\/$/, '')}`,
       type: typeOf(one),
       isVersioned: versionOf(one) === '2',
       accessor: one.accessor,
-      told: one,
+      inSource: one,
     }));
 }
 
 /** Returns the mounts to create, except those whose path has another engine or method. */
 export function mountSet(sides: Sides, base: Base, mounts: readonly Mounted[]): ItemSet {
-  return { name: `${base}/*`, things: () => mounts.map((one) => mountItem(sides, base, one)) };
+  return { name: `${base}/*`, items: () => mounts.map((one) => mountItem(sides, base, one)) };
 }
 
 /** Whether this server has such an engine or method. */
@@ -65,16 +65,16 @@ export async function isSameHere(sides: Sides, base: Base, { at, type, isVersion
 function mountItem(
   { settings }: Sides,
   base: Base,
-  { at: mountedAt, told: toldThere }: Mounted,
+  { at: mountedAt, inSource }: Mounted,
 ): SettingsItem {
   const path = mountedAt.replace(/^auth\//, '');
   const at = `${base}/${path}`;
   return {
     path: at,
-    there: () => Promise.resolve(settingsOf(toldThere)),
+    there: () => Promise.resolve(settingsOf(inSource)),
     async here() {
-      const shown = await readMount({ settings }, base, path);
-      return shown && settingsOf(shown);
+      const mount = await readMount({ settings }, base, path);
+      return mount && settingsOf(mount);
     },
     async write({ type, version, description, seal_wrap, local, lockout, ...config }, isNew) {
       const options = version === undefined ? {} : { options: { version } };
@@ -100,9 +100,9 @@ async function readMount(
   }
 }
 
-function settingsOf(shown: http.Mount): Payload {
-  const config: Payload = shown.config ?? {};
-  const isKv = typeOf(shown) === 'kv';
+function settingsOf(mount: http.Mount): Payload {
+  const config: Payload = mount.config ?? {};
+  const isKv = typeOf(mount) === 'kv';
   const set = SETTINGS.flatMap((name) => {
     const value = config[name];
     // The values "hidden" and "default-service" count as unset, because they are the defaults.
@@ -110,25 +110,25 @@ function settingsOf(shown: http.Mount): Payload {
     return isSet ? [[name, value]] : [];
   });
   return {
-    type: typeOf(shown),
+    type: typeOf(mount),
     // `seal_wrap` is copied, so if the target doesn't support it, the mount fails until a person has decided.
-    ...(shown.seal_wrap === true ? { seal_wrap: true } : {}),
-    ...(shown.local === true ? { local: true } : {}),
-    ...(isKv ? { version: versionOf(shown) } : {}),
-    description: shown.description ?? '',
+    ...(mount.seal_wrap === true ? { seal_wrap: true } : {}),
+    ...(mount.local === true ? { local: true } : {}),
+    ...(isKv ? { version: versionOf(mount) } : {}),
+    description: mount.description ?? '',
     ...Object.fromEntries(set),
     ...lockoutOf(config['user_lockout_config']),
   };
 }
 
 /** Converts the lockout settings, whose fields have other names in requests than in responses. */
-function lockoutOf(shown: unknown): Payload {
-  if (typeof shown !== 'object' || shown === null) return {};
-  const given = Object.entries(shown).map(([name, value]) => [
+function lockoutOf(lockout: unknown): Payload {
+  if (typeof lockout !== 'object' || lockout === null) return {};
+  const entries = Object.entries(lockout).map(([name, value]) => [
     name.replace(/^user_/, '').replace(/_duration$/, (end) => (/reset_/.test(name) ? '' : end)),
     typeof value === 'boolean' ? value : String(value),
   ]);
-  return { lockout: Object.fromEntries(given) };
+  return { lockout: Object.fromEntries(entries) };
 }
 
 /** Returns a mount's type, with "kv" for all the names that Vault has used for that engine. */

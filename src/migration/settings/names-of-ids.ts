@@ -22,22 +22,22 @@ export class NamesOfIds {
   }
 
   nameOf(side: 'there' | 'here', kind: Kind, id: string): Promise<string | undefined> {
-    return this.#ask(side, `identity/${kind}/id/${id}`, 'name');
+    return this.#lookUp(side, `identity/${kind}/id/${id}`, 'name');
   }
 
   idHere(kind: Kind, name: string): Promise<string | undefined> {
-    return this.#ask('here', `identity/${kind}/name/${name}`, 'id');
+    return this.#lookUp('here', `identity/${kind}/name/${name}`, 'id');
   }
 
-  async #ask(side: 'there' | 'here', path: string, field: string): Promise<string | undefined> {
+  async #lookUp(side: 'there' | 'here', path: string, field: string): Promise<string | undefined> {
     const key = `${side} ${path}`;
     const known = this.#known.get(key);
     if (known !== undefined) return await known;
-    const asked = this.#sides[side](path).then((shown) => shown?.[field] as string | undefined);
+    const lookup = this.#sides[side](path).then((data) => data?.[field] as string | undefined);
     if (this.#known.size >= KNOWN_MAX) this.#known.clear();
-    this.#known.set(key, asked);
+    this.#known.set(key, lookup);
     // A missing item is not cached, because it may be created soon.
-    const found = await asked.catch((error: unknown) => {
+    const found = await lookup.catch((error: unknown) => {
       this.#known.delete(key);
       throw error;
     });

@@ -9,7 +9,7 @@ export function policySet(sides: Identities, kind: 'acl' | 'password'): ItemSet 
   const list = `sys/policies/${kind}`;
   return {
     name: `${list}/*`,
-    async *things() {
+    async *items() {
       for await (const { name } of sides.source.namesIfAny(list))
         if (kind === 'password' || !OWN.test(name)) yield policyItem(sides, `${list}/${name}`);
     },
@@ -20,12 +20,12 @@ function policyItem(sides: Identities, path: string): SettingsItem {
   return {
     path,
     async there() {
-      const shown = await sides.source.read(path);
-      return shown && { policy: await translated(sides, textIn(shown['policy'])) };
+      const data = await sides.source.read(path);
+      return data && { policy: await translated(sides, textIn(data['policy'])) };
     },
     async here() {
-      const shown = await sides.settings.read(path);
-      return shown && { policy: shown['policy'] };
+      const data = await sides.settings.read(path);
+      return data && { policy: data['policy'] };
     },
     write: async (wanted) => void (await sides.settings.write(path, wanted)),
   };
@@ -33,13 +33,13 @@ function policyItem(sides: Identities, path: string): SettingsItem {
 
 /** Replaces the ids of auth methods and groups in a policy's templates, because they differ in the target. */
 async function translated(sides: Identities, text: string): Promise<string> {
-  let said = sides.accessors.translated(text);
-  for (const id of new Set(said.match(GROUP_ID))) {
+  let result = sides.accessors.translated(text);
+  for (const id of new Set(result.match(GROUP_ID))) {
     const name = await sides.names.nameOf('there', 'group', id);
     const here = name && (await sides.names.idHere('group', name));
-    if (here !== undefined && here !== '') said = said.replaceAll(id, here);
+    if (here !== undefined && here !== '') result = result.replaceAll(id, here);
   }
-  return said;
+  return result;
 }
 
 function textIn(value: unknown): string {

@@ -6,7 +6,7 @@ const EMPTY: readonly unknown[] = [undefined, null, '', 0, false, '0s'];
 
 /** Returns the same text for equal settings. A missing field equals an empty one. */
 export function textOfSettings(settings: Payload): string {
-  return canonical(shown(settings) ?? {});
+  return canonical(normalised(settings) ?? {});
 }
 
 /** Returns the fields of the target's item that the source's item has as well. */
@@ -16,20 +16,20 @@ export function sameFields(there: Payload, here: Payload): Payload {
 
 /** Returns the names of fields that differ. */
 export function differingFields(there: Payload, here: Payload): readonly string[] {
-  const text = (value: unknown) => canonical(shown(value));
+  const text = (value: unknown) => canonical(normalised(value));
   return Object.keys(there).filter((name) => text(there[name]) !== text(here[name]));
 }
 
 /** Removes empty values, and sorts lists of names, because they are sets. */
-function shown(value: unknown): unknown {
+function normalised(value: unknown): unknown {
   if (EMPTY.includes(value)) return undefined;
   if (Array.isArray(value)) {
     if (value.length === 0) return undefined;
-    return value.every((one) => typeof one === 'string') ? value.toSorted() : value.map(shown);
+    return value.every((one) => typeof one === 'string') ? value.toSorted() : value.map(normalised);
   }
   if (typeof value !== 'object' || value === null) return value;
   const members = Object.entries(value).flatMap(([name, member]) => {
-    const one = shown(member);
+    const one = normalised(member);
     return one === undefined ? [] : [[name, one]];
   });
   return members.length === 0 ? undefined : Object.fromEntries(members);

@@ -32,7 +32,7 @@ export interface Advice {
 export interface ItemSet {
   /** The set's name in reports, such as "auth/approle/role/*". */
   readonly name: string;
-  things(): AsyncIterable<SettingsItem> | Iterable<SettingsItem>;
+  items(): AsyncIterable<SettingsItem> | Iterable<SettingsItem>;
   /** Advice that is printed once if a person has to complete any new item. */
   readonly byHand?: Advice | undefined;
 }

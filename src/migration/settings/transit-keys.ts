@@ -17,7 +17,7 @@ const FIELDS = [
 export function transitKeys(sides: Sides, at: string): ItemSet {
   return {
     name: `${at}/keys/*`,
-    async *things() {
+    async *items() {
       for await (const { name } of sides.source.namesIfAny(`${at}/keys`))
         yield new TransitKey(sides, at, name);
     },
@@ -39,41 +39,41 @@ class TransitKey implements SettingsItem {
   }
 
   async there(): Promise<Payload | undefined> {
-    const shown = await this.#sides.source.read(this.path);
-    if (shown === undefined) return undefined;
-    if (shown['exportable'] !== true || shown['allow_plaintext_backup'] !== true)
+    const data = await this.#sides.source.read(this.path);
+    if (data === undefined) return undefined;
+    if (data['exportable'] !== true || data['allow_plaintext_backup'] !== true)
       this.obstacle = {
         why: 'the key may not be exported',
         next: `allow it there, which cannot be taken back: vault write ${this.path}/config exportable=true allow_plaintext_backup=true`,
       };
-    return shaped(shown);
+    return shaped(data);
   }
 
   async here(): Promise<Payload | undefined> {
-    const shown = await this.#sides.settings.read(this.path);
-    return shown && shaped(shown);
+    const data = await this.#sides.settings.read(this.path);
+    return data && shaped(data);
   }
 
   /** Copies a transit key by backup and restore, without writing it to disk. */
   async write(): Promise<void> {
     const { source, settings } = this.#sides;
-    const shown = await source.read(`${this.#at}/backup/${this.#name}`);
+    const data = await source.read(`${this.#at}/backup/${this.#name}`);
     await settings.write(`${this.#at}/restore/${this.#name}`, {
-      backup: shown?.['backup'],
+      backup: data?.['backup'],
       force: true,
     });
   }
 }
 
 /** Returns the public part of a key. The creation times of versions are left out, because their formats differ. */
-function shaped(shown: Payload): Payload {
-  const versions = Object.entries((shown['keys'] ?? {}) as Readonly<Record<string, unknown>>);
+function shaped(data: Payload): Payload {
+  const versions = Object.entries((data['keys'] ?? {}) as Readonly<Record<string, unknown>>);
   const publicKeys = versions.map(([version, one]) => {
     const { public_key: key } = (typeof one === 'object' ? (one ?? {}) : {}) as Payload;
     return [version, typeof key === 'string' ? key.trim() : ''];
   });
   return {
-    ...Object.fromEntries(FIELDS.map((name) => [name, shown[name]])),
+    ...Object.fromEntries(FIELDS.map((name) => [name, data[name]])),
     public_keys: Object.fromEntries(publicKeys),
   };
 }

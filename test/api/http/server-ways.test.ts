@@ -130,8 +130,12 @@ describe('an attempt to open a node', () => {
         token: undefined,
         accept: '',
         wrapMs: undefined,
-        ask: (() =>
-          Promise.resolve({ sealed: true, sharesGiven, sealType: 'shamir' })) as RouteCall['ask'],
+        invoke: (() =>
+          Promise.resolve({
+            sealed: true,
+            sharesGiven,
+            sealType: 'shamir',
+          })) as RouteCall['invoke'],
       });
       return (reply?.bare as { readonly nonce: string } | undefined)?.nonce;
     };

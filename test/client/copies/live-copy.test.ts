@@ -98,7 +98,7 @@ class World {
   #held(): ReadSecret {
     const copy = { data: {}, version: this.version, revision: this.version };
     const place = { mount: 'secret', path: 'a', bytes: 1 };
-    return { copy, ...place, askedAtMs: this.clock.nowMs, offlineTtlMs: this.ttlMs };
+    return { copy, ...place, requestedAtMs: this.clock.nowMs, offlineTtlMs: this.ttlMs };
   }
 }
 

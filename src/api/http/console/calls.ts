@@ -19,23 +19,23 @@ import { withRule } from './with-rule.ts';
 
 /** Runs the operation in the address with the rights of the session. The answer never contains the session's token. */
 export async function callOperation(call: HttpCall): Promise<HttpAnswer> {
-  return await telling(async () => {
+  return await reportingErrors(async () => {
     const operation = operationOf(call);
     if (operation.response === authAnswer && operation.access === 'anonymous')
       throw new StrongroomError(
         'request.invalid',
         `${operation.name} gives a token, which no page may have; ask /ui/api/login/${operation.name}`,
       );
-    const asked = fromOutside(operation.name, messageIn(call, operation));
+    const request = fromOutside(operation.name, messageIn(call, operation));
     const { wrapMs } = call;
-    const answer = await call.ask(operation.name, asked).catch((error: unknown) => {
-      throw withRule(error, call, operation.name, asked);
+    const answer = await call.invoke(operation.name, request).catch((error: unknown) => {
+      throw withRule(error, call, operation.name, request);
     });
-    if (wrapMs === undefined) return shown(call, operation.response, answer);
+    if (wrapMs === undefined) return formatted(call, operation.response, answer);
     const body = wrappable(answer, { path: operation.pathTemplate, ttlMs: wrapMs });
     const wrap = call.parts.runner.parts.vault.operations.get('wrapping.wrap');
     const caller = { ...call.parts.caller, requestId: undefined, wrapMs: undefined };
-    return shown(call, wrap?.response ?? {}, await call.ask('wrapping.wrap', body, caller));
+    return formatted(call, wrap?.response ?? {}, await call.invoke('wrapping.wrap', body, caller));
   });
 }
 
@@ -44,17 +44,17 @@ export async function callOperation(call: HttpCall): Promise<HttpAnswer> {
  * resulting token becomes the session.
  */
 export async function logIn(call: HttpCall): Promise<HttpAnswer> {
-  return await telling(async () => {
+  return await reportingErrors(async () => {
     const { request, caller } = call.parts;
-    const stranger = { ...caller, token: undefined, requestId: undefined, wrapMs: undefined };
+    const anonymous = { ...caller, token: undefined, requestId: undefined, wrapMs: undefined };
     const session =
       call.path['operation'] === 'token'
-        ? await sessionByToken(call, stranger)
-        : await sessionByLogin(call, stranger);
+        ? await sessionByToken(call, anonymous)
+        : await sessionByLogin(call, anonymous);
     // The login still needs its second factor.
     if ('mfaRequestId' in session) return jsonAnswer(200, session);
     const answer = withSession(jsonAnswer(200, {}), request, session);
-    await endFormer(call, stranger);
+    await endPreviousSession(call, anonymous);
     return answer;
   });
 }
@@ -66,7 +66,7 @@ async function sessionByLogin(call: HttpCall, by: CallHeaders): Promise<Session 
   const operation = operationOf(call);
   if (operation.response !== authAnswer || operation.access !== 'anonymous')
     throw new StrongroomError('request.invalid', `Nobody logs in by ${operation.name}`);
-  const login = await call.ask(operation.name, messageIn(call, operation), by);
+  const login = await call.invoke(operation.name, messageIn(call, operation), by);
   return sessionOrFactor(login, by.namespace);
 }
 
@@ -81,29 +81,29 @@ export function sessionOrFactor(
 }
 
 async function sessionByToken(call: HttpCall, by: CallHeaders): Promise<Session> {
-  const given = bodyOf(call)['token'];
-  const token = typeof given === 'string' ? given.trim() : '';
+  const sent = bodyOf(call)['token'];
+  const token = typeof sent === 'string' ? sent.trim() : '';
   if (!/^[!-~]{1,4096}$/.test(token))
     throw new StrongroomError('request.invalid', 'This is no token: it has spaces, or none of it');
   try {
-    await call.ask('token.lookupSelf', {}, { ...by, token });
+    await call.invoke('token.lookupSelf', {}, { ...by, token });
   } catch (error) {
     // A valid token may be forbidden to look itself up.
-    if (!hasCode(error, 'auth.permission-denied') || isStranger(error)) throw error;
+    if (!hasCode(error, 'auth.permission-denied') || isSessionInvalid(error)) throw error;
   }
   return { token, namespace: by.namespace, by: 'token' };
 }
 
 /** Revokes the token of the previous login, because the new login replaces it. */
-async function endFormer(call: HttpCall, stranger: CallHeaders): Promise<void> {
-  const former = sessionOf(call.parts.request);
-  if (former?.by !== 'login') return;
-  const { token, namespace } = former;
-  await call.ask('token.revokeSelf', {}, { ...stranger, token, namespace }).catch(() => {});
+async function endPreviousSession(call: HttpCall, anonymous: CallHeaders): Promise<void> {
+  const previous = sessionOf(call.parts.request);
+  if (previous?.by !== 'login') return;
+  const { token, namespace } = previous;
+  await call.invoke('token.revokeSelf', {}, { ...anonymous, token, namespace }).catch(() => {});
 }
 
 /** Whether a refusal means that the session is missing or has ended. */
-export function isStranger(error: unknown): boolean {
+export function isSessionInvalid(error: unknown): boolean {
   return (
     error instanceof StrongroomError &&
     error.code === 'auth.permission-denied' &&
@@ -130,7 +130,7 @@ export function bodyOf(call: HttpCall): Payload {
 }
 
 /** Formats a response for the console, with the declared field names but without the session's own token. */
-function shown(call: HttpCall, spec: OperationFace['response'], answer: Payload): HttpAnswer {
+function formatted(call: HttpCall, spec: OperationFace['response'], answer: Payload): HttpAnswer {
   const { token = '' } = call;
   const isOwn = (text: string) => text.length === token.length && isSameSecret(token, text);
   return jsonAnswer(200, declaredJson(spec, answer, isOwn));
@@ -142,17 +142,23 @@ export function jsonAnswer(status: number, body: JsonObject): HttpAnswer {
 }
 
 /** Returns failures as JSON with their code, for the console's pages. */
-export async function telling(answer: () => Promise<HttpAnswer>): Promise<HttpAnswer> {
+export async function reportingErrors(answer: () => Promise<HttpAnswer>): Promise<HttpAnswer> {
   try {
     return await answer();
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
-    const shown = failureJson(error);
-    return jsonAnswer(shown.isEnded ? 401 : error.traits.http, shown);
+    const json = failureJson(error);
+    return jsonAnswer(json.isEnded ? 401 : error.traits.http, json);
   }
 }
 
 export function failureJson(error: StrongroomError) {
   const { code, message, details, traits } = error;
-  return { code, message, details, isEnded: isStranger(error), isFinal: traits.retry === 'never' };
+  return {
+    code,
+    message,
+    details,
+    isEnded: isSessionInvalid(error),
+    isFinal: traits.retry === 'never',
+  };
 }

@@ -1,7 +1,7 @@
 import { invalidRequest, StrongroomError, utf8Bytes } from '../../../lib/index.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
-import { bodyOf, failureJson, jsonAnswer, telling } from './calls.ts';
+import { bodyOf, failureJson, jsonAnswer, reportingErrors } from './calls.ts';
 
 /**
  * Notifies pages of changes to the secrets that they show: a line of JSON for each batch, as long as the page
@@ -11,13 +11,13 @@ export class FollowedChanges {
   readonly #open = new Set<AsyncIterator<Change>>();
 
   readonly follow = async (call: HttpCall): Promise<HttpAnswer> =>
-    await telling(async () => {
+    await reportingErrors(async () => {
       const { bounds, vault } = call.parts.runner.parts;
       const { followingPagesMax: max } = bounds;
       if (this.#open.size >= max)
         throw new StrongroomError(
           'request.overloaded',
-          `This node tells ${max} pages of changes already; load the page again to see them`,
+          `This node already sends changes to ${max} pages; load the page again to see them`,
           { details: { max } },
         );
       const { mount, path, afterRevision } = bodyOf(call);
@@ -74,4 +74,4 @@ async function* linesOf(
   }
 }
 
-const line = (shown: object): Uint8Array => utf8Bytes(`${JSON.stringify(shown)}\n`);
+const line = (event: object): Uint8Array => utf8Bytes(`${JSON.stringify(event)}\n`);

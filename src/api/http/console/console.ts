@@ -25,7 +25,7 @@ export function consoleRoutes(
 ): readonly DirectRoute[] {
   const files = new ConsoleFiles(folder);
   const callbacks = signIn.filter(({ template }) => template === CALLBACK);
-  const page = shown(({ parts }) => {
+  const page = withPageHeaders(({ parts }) => {
     const { clientAddresses } = facts();
     return files.page(
       clientAddresses === undefined ? [] : otherOrigins(clientAddresses, parts.request),
@@ -38,15 +38,19 @@ export function consoleRoutes(
       respond: async (call: HttpCall) => (await comeBack(call)) ?? (await other.respond(call)),
     })),
     ...signIn.filter((one) => !callbacks.includes(one)),
-    asked('/ui/api/call/{operation}', callOperation),
-    { ...asked('/ui/api/next/{operation}', new NextAnswers().answer), isStream: true },
-    asked('/ui/api/login/{operation}', logIn),
-    { ...asked('/ui/api/changes', new FollowedChanges().follow), isStream: true },
-    asked('/ui/api/rights', reportRights),
-    asked('/ui/api/session', reportSession),
-    asked('/ui/api/leave', leave),
-    asked('/ui/api/logout', logOut),
-    { verb: 'read', template: '/ui/files/{name}', respond: shown((call) => files.file(call)) },
+    apiRoute('/ui/api/call/{operation}', callOperation),
+    { ...apiRoute('/ui/api/next/{operation}', new NextAnswers().answer), isStream: true },
+    apiRoute('/ui/api/login/{operation}', logIn),
+    { ...apiRoute('/ui/api/changes', new FollowedChanges().follow), isStream: true },
+    apiRoute('/ui/api/rights', reportRights),
+    apiRoute('/ui/api/session', reportSession),
+    apiRoute('/ui/api/leave', leave),
+    apiRoute('/ui/api/logout', logOut),
+    {
+      verb: 'read',
+      template: '/ui/files/{name}',
+      respond: withPageHeaders((call) => files.file(call)),
+    },
     { verb: 'read', template: '/ui/serves', respond: (call) => reportServing(call, facts()) },
     { verb: 'read', template: '/ui', respond: async () => TO_CONSOLE },
     { verb: 'read', template: '/ui/', respond: page },
@@ -56,12 +60,12 @@ export function consoleRoutes(
 
 export const TO_CONSOLE: HttpAnswer = { status: 307, headers: { location: '/ui/' } };
 
-function asked(template: string, respond: DirectRoute['respond']): DirectRoute {
+function apiRoute(template: string, respond: DirectRoute['respond']): DirectRoute {
   return { verb: 'write', template, respond };
 }
 
 /** Adds the headers that operators have configured for pages. The console's own headers take precedence. */
-function shown(answer: (call: HttpCall) => HttpAnswer): DirectRoute['respond'] {
+function withPageHeaders(answer: (call: HttpCall) => HttpAnswer): DirectRoute['respond'] {
   return async (call) => {
     const { status, headers, body } = answer(call);
     const added = call.parts.runner.parts.vault.pageHeaders();

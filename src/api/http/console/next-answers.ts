@@ -1,7 +1,7 @@
 import { invalidRequest, StrongroomError, withTimeout } from '../../../lib/index.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
-import { callOperation, messageIn, operationOf, telling } from './calls.ts';
+import { callOperation, messageIn, operationOf, reportingErrors } from './calls.ts';
 
 /** How long a long poll is held. It is below a minute, because proxies end idle requests then. */
 const HELD_MS = 45_000;
@@ -15,7 +15,7 @@ export class NextAnswers {
   #held = 0;
 
   readonly answer = async (call: HttpCall): Promise<HttpAnswer> =>
-    await telling(async () => {
+    await reportingErrors(async () => {
       const { bounds, vault } = call.parts.runner.parts;
       const operation = operationOf(call);
       const payload = messageIn(call, operation);
@@ -27,7 +27,7 @@ export class NextAnswers {
         if (this.#held >= bounds.followingPagesMax)
           throw new StrongroomError(
             'request.overloaded',
-            `This node tells ${this.#held} pages of changes already`,
+            `This node already sends changes to ${this.#held} pages`,
           );
         using limit = withTimeout(call.signal, HELD_MS);
         this.#held++;

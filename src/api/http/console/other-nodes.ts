@@ -32,7 +32,7 @@ export async function reportServing(
   call: HttpCall,
   { leaderAddress }: Pick<NodeFacts, 'leaderAddress'>,
 ): Promise<HttpAnswer> {
-  const { sealed } = await call.ask('seal.status');
+  const { sealed } = await call.invoke('seal.status');
   const status = sealed === true || leaderAddress === undefined ? 503 : 204;
   return {
     status,

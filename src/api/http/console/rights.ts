@@ -1,7 +1,7 @@
 import type { HandlerResponseOf } from '../../../wire/index.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
-import { bodyOf, jsonAnswer, telling } from './calls.ts';
+import { bodyOf, jsonAnswer, reportingErrors } from './calls.ts';
 
 const NO_MOUNTS: HandlerResponseOf<'namespace.reachableMounts'> = {};
 /** Maximum number of operations in one check of rights. The console has fewer pages than that. */
@@ -13,19 +13,19 @@ const OPERATIONS_MAX = 64;
  * that type.
  */
 export async function reportRights(call: HttpCall): Promise<HttpAnswer> {
-  return await telling(async () => {
-    const { operations: asked } = bodyOf(call);
-    const names = (Array.isArray(asked) ? asked.slice(0, OPERATIONS_MAX) : []).map(String);
+  return await reportingErrors(async () => {
+    const { operations: requested } = bodyOf(call);
+    const names = (Array.isArray(requested) ? requested.slice(0, OPERATIONS_MAX) : []).map(String);
     const { vault } = call.parts.runner.parts;
     const known = names.flatMap((name) => vault.operations.get(name) ?? []);
     const ofVault = known.filter(({ request }) => !('mount' in request));
     const rules = new Map(ofVault.map(({ name }) => [name, vault.ruleFor(name, {})]));
     const paths = [...new Set([...rules.values()].flatMap((rule) => rule?.path ?? []))];
-    const [{ paths: shown }, { secrets, auth }] = await Promise.all([
-      call.ask('token.capabilities', { paths }),
-      ofVault.length < known.length ? call.ask('namespace.reachableMounts') : NO_MOUNTS,
+    const [{ paths: byPath }, { secrets, auth }] = await Promise.all([
+      call.invoke('token.capabilities', { paths }),
+      ofVault.length < known.length ? call.invoke('namespace.reachableMounts') : NO_MOUNTS,
     ]);
-    const granted = new Map(shown?.map((one) => [one.path, new Set(one.capabilities)]));
+    const granted = new Map(byPath?.map((one) => [one.path, new Set(one.capabilities)]));
     const types = [...(secrets ?? []), ...(auth ?? [])].map(({ type }) => type);
     const allowed = known.flatMap(({ name }) => {
       if (!rules.has(name)) return types.includes(name.split('.')[0] ?? '') ? [name] : [];

@@ -3,7 +3,7 @@ import type { HandlerResponseOf } from '../../../wire/index.ts';
 import type { Json } from '../fields/json.ts';
 import type { HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
-import { bodyOf, isStranger, jsonAnswer, telling } from './calls.ts';
+import { bodyOf, isSessionInvalid, jsonAnswer, reportingErrors } from './calls.ts';
 import { declaredJson } from './declared-json.ts';
 import { cookieOf, sessionOf, withCookie, withoutSession } from './session-cookie.ts';
 
@@ -12,11 +12,11 @@ import { cookieOf, sessionOf, withCookie, withoutSession } from './session-cooki
  * which the browser has just returned.
  */
 export async function reportSession(call: HttpCall): Promise<HttpAnswer> {
-  return await telling(async () => {
+  return await reportingErrors(async () => {
     const { request, runner } = call.parts;
     const stored = sessionOf(request);
     const visit = cookieOf(request, 'visit');
-    const shown = visit?.get('told') ?? '';
+    const result = visit?.get('told') ?? '';
     const spec = runner.parts.vault.operations.get('token.lookupSelf')?.response ?? {};
     const found = stored === undefined ? undefined : await lookUp(call, stored.namespace);
     const session =
@@ -24,16 +24,16 @@ export async function reportSession(call: HttpCall): Promise<HttpAnswer> {
     const answer = jsonAnswer(200, {
       session,
       by: stored?.by ?? null,
-      visit: shown === '' ? null : visitIn(shown),
+      visit: result === '' ? null : visitIn(result),
     });
-    return shown === '' ? answer : withCookie(answer, request, 'visit', { value: '', seconds: 0 });
+    return result === '' ? answer : withCookie(answer, request, 'visit', { value: '', seconds: 0 });
   });
 }
 
 /** Parses the `visit` cookie, which is untrusted input. */
-function visitIn(shown: string): Json {
+function visitIn(json: string): Json {
   try {
-    return JSON.parse(shown) as Json;
+    return JSON.parse(json) as Json;
   } catch {
     return null;
   }
@@ -48,9 +48,9 @@ async function lookUp(
   namespace: string,
 ): Promise<HandlerResponseOf<'token.lookupSelf'> | undefined> {
   try {
-    return await call.ask('token.lookupSelf', {}, { ...call.parts.caller, namespace });
+    return await call.invoke('token.lookupSelf', {}, { ...call.parts.caller, namespace });
   } catch (error) {
-    if (isStranger(error)) return undefined;
+    if (isSessionInvalid(error)) return undefined;
     if (!hasCode(error, 'auth.permission-denied')) throw error;
     return { namespace };
   }
@@ -58,7 +58,7 @@ async function lookUp(
 
 /** Revokes the token of a login. If the user logged in with an existing token, it is only revoked at their request. */
 export async function logOut(call: HttpCall): Promise<HttpAnswer> {
-  return await telling(async () => {
+  return await reportingErrors(async () => {
     const { request, caller } = call.parts;
     const session = sessionOf(request);
     let isRevoked = false;
@@ -71,11 +71,11 @@ export async function logOut(call: HttpCall): Promise<HttpAnswer> {
 /** Revokes the session's token. @returns false if it can't be revoked and has to expire. */
 async function end(call: HttpCall, by: HttpCall['parts']['caller']): Promise<boolean> {
   try {
-    await call.ask('token.revokeSelf', {}, by);
+    await call.invoke('token.revokeSelf', {}, by);
     return true;
   } catch (error) {
     // The browser keeps the cookie until the vault has revoked the token. Otherwise nobody could revoke it any more.
     if (error instanceof StrongroomError && error.traits.retry !== 'never') throw error;
-    return isStranger(error);
+    return isSessionInvalid(error);
   }
 }

@@ -4,7 +4,7 @@ import { queryOf } from '../fields/form.ts';
 import { textOf } from '../fields/text-of.ts';
 import type { HttpCall } from '../http-call.ts';
 import { type HttpAnswer, onlyHeader } from '../message.ts';
-import { bodyOf, jsonAnswer, sessionOrFactor, telling } from './calls.ts';
+import { bodyOf, jsonAnswer, reportingErrors, sessionOrFactor } from './calls.ts';
 import { cookieOf, withCookie, withSession } from './session-cookie.ts';
 
 const AWAY_SECONDS = 600;
@@ -13,19 +13,21 @@ const OWN_PAGE = /^\/ui\/(?!\/)[!-~]{0,2000}$/;
 
 /** Returns the address of the identity provider, which opens in the same tab. */
 export async function leave(call: HttpCall): Promise<HttpAnswer> {
-  return await telling(async () => {
+  return await reportingErrors(async () => {
     const { request, caller } = call.parts;
-    const asked = bodyOf(call);
+    const body = bodyOf(call);
     const [type, mount, role, back] = ['type', 'mount', 'role', 'back'].map((name) =>
-      typeof asked[name] === 'string' ? asked[name] : '',
+      typeof body[name] === 'string' ? body[name] : '',
     );
-    if (!isElsewhere(type) || mount === undefined || !OWN_PAGE.test(back ?? ''))
-      throw invalidRequest('Nobody can log in elsewhere that way');
+    if (!usesIdentityProvider(type) || mount === undefined || !OWN_PAGE.test(back ?? ''))
+      throw invalidRequest('This auth method has no login at an identity provider');
     const redirectUri = `${onlyHeader(request, 'origin')}/ui/vault/auth/${mount}/oidc/callback`;
     const clientNonce = randomBytes(32).toString('base64url');
     const begun = { mount, role, redirectUri, clientNonce };
-    const stranger = { ...caller, token: undefined, requestId: undefined };
-    const authUrl = textOf((await call.ask(`${type}.authUrl` as const, begun, stranger)).authUrl);
+    const anonymous = { ...caller, token: undefined, requestId: undefined };
+    const authUrl = textOf(
+      (await call.invoke(`${type}.authUrl` as const, begun, anonymous)).authUrl,
+    );
     if (authUrl === '')
       throw invalidRequest(
         `Nobody can log in here that way yet: the role has to allow ${redirectUri}`,
@@ -53,30 +55,30 @@ export async function comeBack(call: HttpCall): Promise<HttpAnswer | undefined> 
   const back = stored?.get('back') ?? '';
   const type = stored?.get('type');
   const isOurs = stored !== undefined && state !== '' && stored.get('state') === state;
-  if (!isOurs || !isElsewhere(type) || !OWN_PAGE.test(back)) return undefined;
+  if (!isOurs || !usesIdentityProvider(type) || !OWN_PAGE.test(back)) return undefined;
   const [mount = '', clientNonce = '', namespace = ''] = ['mount', 'clientNonce', 'namespace'].map(
     (name) => stored.get(name) ?? '',
   );
   const headers = { location: back, 'cache-control': 'no-store' };
   const page: HttpAnswer = { status: 303, headers };
-  const pageTelling = (shown: object) =>
+  const pageWith = (result: object) =>
     withCookie(page, request, 'visit', {
-      value: new URLSearchParams({ told: JSON.stringify(shown) }).toString(),
+      value: new URLSearchParams({ told: JSON.stringify(result) }).toString(),
       seconds: AWAY_SECONDS,
     });
   try {
-    const asked = { mount, state, code: brought.get('code') ?? '', clientNonce, nonce: '' };
-    const stranger = { ...caller, namespace, token: undefined, requestId: undefined };
-    const login = await call.ask(`${type}.callback` as const, asked, stranger);
+    const callback = { mount, state, code: brought.get('code') ?? '', clientNonce, nonce: '' };
+    const anonymous = { ...caller, namespace, token: undefined, requestId: undefined };
+    const login = await call.invoke(`${type}.callback` as const, callback, anonymous);
     const session = sessionOrFactor(login, namespace);
-    return 'mfaRequestId' in session ? pageTelling(session) : withSession(page, request, session);
+    return 'mfaRequestId' in session ? pageWith(session) : withSession(page, request, session);
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
-    return pageTelling({ problem: error.message });
+    return pageWith({ problem: error.message });
   }
 }
 
 /** Auth methods by which people log in at another site. */
-function isElsewhere(type: string | null | undefined): type is 'oidc' | 'jwt' {
+function usesIdentityProvider(type: string | null | undefined): type is 'oidc' | 'jwt' {
   return type === 'oidc' || type === 'jwt';
 }

@@ -9,11 +9,11 @@ export function withRule(
   error: unknown,
   call: HttpCall,
   operation: string,
-  asked: Payload,
+  request: Payload,
 ): unknown {
   if (!hasCode(error, 'auth.permission-denied') || error.details['because'] !== 'no-rule')
     return error;
-  const rule = call.parts.runner.parts.vault.ruleFor(operation, asked);
+  const rule = call.parts.runner.parts.vault.ruleFor(operation, request);
   if (rule === undefined) return error;
   const needs = { needsPath: rule.path, needsCapabilities: rule.capabilities.join(', ') };
   const { code, message, details } = error;

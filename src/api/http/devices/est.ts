@@ -27,7 +27,7 @@ function at(what: string): string {
  * Parses an EST label into a mount and a role. A label without a colon is a role of the mount "pki".
  * @returns the mount and the role in the label. A label without a colon is a role of the mount "pki".
  */
-function placeIn({ path: { label = '' } }: HttpCall): {
+function roleInLabel({ path: { label = '' } }: HttpCall): {
   readonly mount: string;
   readonly role: string;
 } {
@@ -38,7 +38,7 @@ function placeIn({ path: { label = '' } }: HttpCall): {
 }
 
 async function showAuthorities(call: HttpCall): Promise<HttpAnswer> {
-  const { bag } = await call.ask('pki.readAuthorities', { mount: placeIn(call).mount });
+  const { bag } = await call.invoke('pki.readAuthorities', { mount: roleInLabel(call).mount });
   return certificatesIn(bag);
 }
 
@@ -48,7 +48,7 @@ async function enroll(call: HttpCall): Promise<HttpAnswer> {
   if (token === undefined)
     return { status: 401, headers: { 'www-authenticate': 'Basic realm="devices"' } };
   const by = { ...call.parts.caller, token, requestId: undefined };
-  const { bag } = await call.ask('pki.enroll', { ...placeIn(call), csr }, by);
+  const { bag } = await call.invoke('pki.enroll', { ...roleInLabel(call), csr }, by);
   return certificatesIn(bag);
 }
 
@@ -56,9 +56,9 @@ async function enroll(call: HttpCall): Promise<HttpAnswer> {
 async function tokenOf(call: HttpCall): Promise<string | undefined> {
   const password = call.basic?.[1] ?? '';
   if (password !== '') return password;
-  const stranger = { ...call.parts.caller, token: undefined, requestId: undefined };
+  const anonymous = { ...call.parts.caller, token: undefined, requestId: undefined };
   try {
-    return (await call.ask('cert.login', { mount: CERT_MOUNT, name: '' }, stranger)).token;
+    return (await call.invoke('cert.login', { mount: CERT_MOUNT, name: '' }, anonymous)).token;
   } catch (error) {
     if (error instanceof StrongroomError && error.traits.retry === 'never') return undefined;
     throw error;

@@ -16,14 +16,14 @@ export const scepRoutes: readonly DirectRoute[] = [
     async respond(call) {
       const operation = call.query.text('operation') ?? '';
       const message = call.query.text('message') ?? '';
-      return answered(await call.ask('pki.scepGet', { mount: MOUNT, operation, message }));
+      return answered(await call.invoke('pki.scepGet', { mount: MOUNT, operation, message }));
     },
   },
   {
     verb: 'write',
     template: PATH,
     respond: async (call: HttpCall) =>
-      answered(await call.ask('pki.scepPost', { mount: MOUNT, message: call.body(undefined) })),
+      answered(await call.invoke('pki.scepPost', { mount: MOUNT, message: call.body(undefined) })),
   },
 ];
 

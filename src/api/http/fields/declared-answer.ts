@@ -45,14 +45,12 @@ export function answerFormatter(
       return name === undefined ? [] : [{ field, name, format: formatterOf(field, spec) }];
     });
   return (answer) => {
-    const shown: Record<string, Json> = {};
+    const json: Record<string, Json> = {};
     for (const { field, name, format } of formatters) {
       const value = format(answer[field], answer);
-      if (value !== undefined) shown[name] = value;
+      if (value !== undefined) json[name] = value;
     }
-    return alsoOverHttp === undefined
-      ? shown
-      : { ...shown, ...(alsoOverHttp(answer) as JsonObject) };
+    return alsoOverHttp === undefined ? json : { ...json, ...(alsoOverHttp(answer) as JsonObject) };
   };
 }
 
@@ -63,15 +61,15 @@ function formatterOf(field: string, spec: FieldSpec): Formatter {
     httpOff === undefined
       ? usual
       : (value, answer) => (value === httpOff ? -1 : usual(value, answer));
-  const shown: Formatter =
+  const inner: Formatter =
     httpUnset === undefined
       ? plain
       : (value, answer) => {
           if (!isUnset(value)) return plain(value, answer);
           return httpUnset === 'null' ? null : undefined;
         };
-  if (toHttp === undefined) return shown;
-  return (value, answer) => toHttp(shown(value, answer) as never, answer) as Json;
+  if (toHttp === undefined) return inner;
+  return (value, answer) => toHttp(inner(value, answer) as never, answer) as Json;
 }
 
 function plainFormatter(field: string, { type, isJson }: FieldSpec): Formatter {

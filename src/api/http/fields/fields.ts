@@ -18,8 +18,8 @@ export class Fields {
   readonly #looked = new Set<string>();
 
   /**
-   * @param members each as JSON text.
-   * @param values the same members, if they are already parsed.
+   * @param members the request's fields, each as JSON text.
+   * @param values the same fields, if they are already parsed.
    */
   constructor(members: ReadonlyMap<string, string>, values?: Payload) {
     this.#members = members;
@@ -37,17 +37,17 @@ export class Fields {
   }
 
   /** The fields of an object within a request. */
-  static ofObject(given: object): Fields {
-    const members = Object.entries(given).map(
+  static ofObject(object: object): Fields {
+    const members = Object.entries(object).map(
       ([name, value]) => [name, JSON.stringify(value)] as const,
     );
     return new Fields(new Map(members));
   }
 
-  static #of(given: URLSearchParams, several: (values: readonly string[]) => unknown): Fields {
-    if (given.size === 0) return Fields.none;
+  static #of(parameters: URLSearchParams, several: (values: readonly string[]) => unknown): Fields {
+    if (parameters.size === 0) return Fields.none;
     const byName = new Map<string, string[]>();
-    for (const [name, value] of given) {
+    for (const [name, value] of parameters) {
       const values = byName.get(name);
       if (values === undefined) byName.set(name, [value]);
       else values.push(value);
@@ -202,6 +202,6 @@ function isPlain(value: unknown): value is string | number | boolean {
 
 /** Returns the error for a field of the wrong type, without its value, because that may be a secret. */
 function unfit(name: string, wanted: string): HttpFault {
-  const shown = /^[\w.-]{1,64}$/.test(name) ? `field "${name}"` : 'a field';
-  return new HttpFault(400, `${shown} is not ${wanted}`);
+  const label = /^[\w.-]{1,64}$/.test(name) ? `field "${name}"` : 'a field';
+  return new HttpFault(400, `${label} is not ${wanted}`);
 }

@@ -34,20 +34,19 @@ export function refuserOfOthers({
 /** @throws StrongroomError `request.invalid` */
 export function refuseOthers(settings: FixedSettings, fields: Fields): void {
   for (const [name, { is, or = [], why }] of Object.entries(settings)) {
-    const given = fields.value(name);
-    if (given === undefined || given === '') continue;
-    const isSame = [is, ...or].some((one) => sameAs(given, one));
+    const sent = fields.value(name);
+    if (sent === undefined || sent === '') continue;
+    const isSame = [is, ...or].some((one) => sameAs(sent, one));
     if (!isSame) throw invalidRequest(`${name} can only be ${JSON.stringify(is)}: ${why}`);
   }
 }
 
 /** Compares a sent value with a fixed setting. Numbers, booleans and lists may be sent as text. */
-function sameAs(given: unknown, wanted: unknown): boolean {
+function sameAs(sent: unknown, wanted: unknown): boolean {
   const plain = (value: unknown) =>
     typeof value === 'string' ? value.toLowerCase() : JSON.stringify(value);
   return (
-    plain(given) ===
-    (Array.isArray(wanted) && !Array.isArray(given) ? wanted.join() : plain(wanted))
+    plain(sent) === (Array.isArray(wanted) && !Array.isArray(sent) ? wanted.join() : plain(wanted))
   );
 }
 

@@ -15,13 +15,15 @@ export function withWarnings(reply: Reply, fields: Fields, path: Path): Reply {
 export function warningHeaders(
   fields: Fields,
   path: Path,
-  asides: readonly string[] = [],
+  headerWarnings: readonly string[] = [],
 ): Readonly<Record<string, string>> {
-  const shown = [
+  const warnings = [
     fit(warningsOf(fields, path), 'Endpoint ignored unrecognized parameters'),
-    fit(asides, 'The warnings are too long for this header'),
+    fit(headerWarnings, 'The warnings are too long for this header'),
   ].filter((text) => text !== '');
-  return shown.length === 0 ? {} : { 'x-strongroom-warning': encodeURIComponent(shown.join('; ')) };
+  return warnings.length === 0
+    ? {}
+    : { 'x-strongroom-warning': encodeURIComponent(warnings.join('; ')) };
 }
 
 const fit = (warnings: readonly string[], inShort: string): string => {

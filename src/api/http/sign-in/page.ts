@@ -23,13 +23,13 @@ export function loginPage(visit: Visit, problem?: string): HttpAnswer {
 <label>Password<input name="password" type="password" autocomplete="current-password" required></label>
 ${CODE}
 <button>Log in</button>`;
-  const elsewhere = others.map(
+  const providerButtons = others.map(
     (one) =>
       `<button name="by" value="${valueOf(one)}" formnovalidate>Go on with ${nameOf(one)}</button>`,
   );
   // If the application requires a new login, an existing token isn't enough.
   const token = isPrompted(visit, 'login') ? '' : TOKEN;
-  return formPage(visit, `${fields}${elsewhere.join('')}${token}`, problem);
+  return formPage(visit, `${fields}${providerButtons.join('')}${token}`, problem);
 }
 
 const CODE = `<label>One-time code, if you have one
@@ -52,17 +52,17 @@ export function codePage(visit: Visit, waiting: string, factors: string, problem
 }
 
 function formPage(visit: Visit, fields: string, problem: string | undefined): HttpAnswer {
-  const { client, redirectUri, asked, namespace, provider } = visit;
+  const { client, redirectUri, parameters, namespace, provider } = visit;
   const alert = problem === undefined ? '' : `<p role="alert">${escaped(problem)}</p>`;
   const within =
     namespace === '' ? '' : `${namespace.split('/').map(encodeURIComponent).join('/')}/`;
   const action = `/ui/vault/${within}identity/oidc/provider/${provider}/authorize`;
   const body = `<h1>Log in to ${escaped(client)}</h1>${alert}
-<form method="post" action="${escaped(action)}">${hiddenFields(asked)}
+<form method="post" action="${escaped(action)}">${hiddenFields(parameters)}
 ${fields}</form>
-<p>You go on to ${escaped(placeOf(redirectUri))}.</p>`;
+<p>You go on to ${escaped(displayHost(redirectUri))}.</p>`;
   return page(problem === undefined ? 200 : 403, `Log in to ${client}`, body, [
-    placeOf(redirectUri),
+    displayHost(redirectUri),
   ]);
 }
 
@@ -73,7 +73,7 @@ ${fields}</form>
 export function leavingPage(address: string): HttpAnswer {
   const there = escaped(address);
   const body = `<meta http-equiv="refresh" content="0;url=${there}">
-<p>You log in at <a href="${there}">${escaped(placeOf(address))}</a>, and come back.</p>`;
+<p>You log in at <a href="${there}">${escaped(displayHost(address))}</a>, and come back.</p>`;
   return page(200, 'Log in', body, []);
 }
 
@@ -134,7 +134,7 @@ function page(status: number, title: string, body: string, goesTo: readonly stri
 }
 
 /** Returns the part of a redirect URL that people recognise: the host, or the scheme if the URL opens a program. */
-function placeOf(address: string): string {
+function displayHost(address: string): string {
   const { origin, protocol } = new URL(address);
   return origin === 'null' ? protocol : origin;
 }

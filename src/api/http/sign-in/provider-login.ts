@@ -7,7 +7,7 @@ import { queryOf, readForm } from '../fields/form.ts';
 import { textOf } from '../fields/text-of.ts';
 import { type HttpAnswer, type HttpRequest, onlyHeader } from '../message.ts';
 import { errorPage, leavingPage, loginPage } from './page.ts';
-import { type Ask, type LoginMethod, type Visit, visitOf } from './visit.ts';
+import { type Invoke, type LoginMethod, type Visit, visitOf } from './visit.ts';
 
 /**
  * Where browsers return from identity providers. Clients of Vault expect this address, and roles list it
@@ -39,7 +39,7 @@ export async function startProviderLogin(
   { type, path }: LoginMethod,
   request: HttpRequest,
 ): Promise<HttpAnswer> {
-  const { namespace, provider, stranger, ask, asked } = visit;
+  const { namespace, provider, anonymous, invoke, parameters } = visit;
   const origin = onlyHeader(request, 'origin') ?? `https://${onlyHeader(request, 'host') ?? ''}`;
   const redirectUri = `${origin}/ui/vault/auth/${path}/oidc/callback`;
   const clientNonce = randomBytes(32).toString('base64url');
@@ -49,14 +49,14 @@ export async function startProviderLogin(
     type,
     path,
     clientNonce,
-    asked: new URLSearchParams([...asked]).toString(),
+    asked: new URLSearchParams([...parameters]).toString(),
   };
   const stored = deflateRawSync(JSON.stringify(away)).toString('base64url');
   if (stored.length > COOKIE_BYTES_MAX)
     return errorPage(400, 'The application asks for this in too many words.');
   try {
     const begun = { mount: path, role: '', redirectUri, clientNonce };
-    const { authUrl } = await ask(`${type}.authUrl` as 'oidc.authUrl', begun, stranger);
+    const { authUrl } = await invoke(`${type}.authUrl` as 'oidc.authUrl', begun, anonymous);
     const page = leavingPage(textOf(authUrl));
     return { ...page, headers: { ...page.headers, 'set-cookie': cookie(origin, stored) } };
   } catch (error) {
@@ -76,7 +76,7 @@ export async function finishProviderLogin(
   request: HttpRequest,
   path: string,
   by: CallHeaders,
-  ask: Ask,
+  invoke: Invoke,
 ): Promise<{ readonly visit: Visit; readonly login: Login } | HttpAnswer> {
   const away = storedBy(request);
   if (away === undefined || away.path !== path)
@@ -84,11 +84,11 @@ export async function finishProviderLogin(
       400,
       'This login began in another browser, or too long ago. Begin again from the application.',
     );
-  const visit = await visitOf(away, readForm(away.asked), by, ask);
+  const visit = await visitOf(away, readForm(away.asked), by, invoke);
   if (visit === undefined) return errorPage(400, 'The application is no longer known here.');
   const brought = queryOf(request.target);
   const { type, clientNonce } = away;
-  const asked = {
+  const callback = {
     mount: path,
     state: brought.get('state') ?? '',
     code: brought.get('code') ?? '',
@@ -98,7 +98,7 @@ export async function finishProviderLogin(
   try {
     return {
       visit,
-      login: await ask(`${type}.callback` as 'oidc.callback', asked, visit.stranger),
+      login: await invoke(`${type}.callback` as 'oidc.callback', callback, visit.anonymous),
     };
   } catch (error) {
     if (!hasCode(error, 'auth.wrong-credentials')) throw error;

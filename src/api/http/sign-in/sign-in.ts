@@ -11,7 +11,7 @@ import {
   startProviderLogin,
   withoutLoginCookie,
 } from './provider-login.ts';
-import { type Ask, backTo, goOn, isPrompted, type Visit, visitOf } from './visit.ts';
+import { backTo, goOn, type Invoke, isPrompted, type Visit, visitOf } from './visit.ts';
 
 const WRONG = 'That was not right. Look at name, password and code.';
 const AUTHORIZE = 'identity/oidc/provider/{provider}/authorize';
@@ -24,12 +24,12 @@ export const signInRoutes: readonly DirectRoute[] = (['read', 'write'] as const)
 ]);
 
 /** Wraps the handler of a sign-in page as a route. @throws StrongroomError, HttpFault */
-function pageBy(show: (call: HttpCall, by: CallHeaders, ask: Ask) => Promise<HttpAnswer>) {
+function pageBy(show: (call: HttpCall, by: CallHeaders, invoke: Invoke) => Promise<HttpAnswer>) {
   return async (call: HttpCall): Promise<HttpAnswer> => {
     const { caller, runner } = call.parts;
     try {
       // The request id is dropped, because a sign-in makes several writes, and each needs its own id.
-      const page = await show(call, { ...caller, requestId: undefined }, call.ask.bind(call));
+      const page = await show(call, { ...caller, requestId: undefined }, call.invoke.bind(call));
       return { ...page, headers: { ...runner.parts.vault.pageHeaders(), ...page.headers } };
     } catch (error) {
       if (!hasCode(error, 'provider.not-found' as ErrorCode)) throw error;
@@ -42,19 +42,26 @@ function pageBy(show: (call: HttpCall, by: CallHeaders, ask: Ask) => Promise<Htt
  * Logs users in, and redirects them to the application with a code that it exchanges for their identity. The
  * browser stores nothing, so each application needs a new login.
  */
-async function showPage({ parts, path }: HttpCall, by: CallHeaders, ask: Ask): Promise<HttpAnswer> {
+async function showPage(
+  { parts, path }: HttpCall,
+  by: CallHeaders,
+  invoke: Invoke,
+): Promise<HttpAnswer> {
   const { request } = parts;
-  const place = { namespace: path['path'] ?? '', provider: path['provider'] ?? '' };
+  const site = { namespace: path['path'] ?? '', provider: path['provider'] ?? '' };
   const typed = request.method === 'POST' ? readForm(utf8Text(request.body)) : undefined;
-  const given = typed ?? queryOf(request.target);
-  const visit = await visitOf(place, given, by, ask);
+  const parameters = typed ?? queryOf(request.target);
+  const visit = await visitOf(site, parameters, by, invoke);
   if (visit === undefined)
     return errorPage(
       400,
       'This application is not known here, or it sent you with an address that is not its own.',
     );
   if (isPrompted(visit, 'none'))
-    return backTo(visit.redirectUri, { error: 'login_required', state: visit.asked.get('state') });
+    return backTo(visit.redirectUri, {
+      error: 'login_required',
+      state: visit.parameters.get('state'),
+    });
   if (typed === undefined) return loginPage(visit);
   if (!isFromHere(request))
     return errorPage(403, 'Another site has sent this. Log in from the application.');
@@ -89,14 +96,14 @@ async function useToken(visit: Visit, token: string): Promise<HttpAnswer> {
   const isGood = isFit && (await letIn(() => lookUp(visit, token))) !== undefined;
   if (!isGood) return loginPage(visit, 'That token is not good here.');
   const problem = 'The application wants a newer login than that of your token.';
-  return (await goOn(visit, token, 'himself')) ?? loginPage(visit, problem);
+  return (await goOn(visit, token, 'existing-token')) ?? loginPage(visit, problem);
 }
 
 /**
  * Looks up a user's token. One without an entity is refused, because the application couldn't learn who the user is.
  */
-async function lookUp({ ask, stranger }: Visit, token: string): Promise<string | undefined> {
-  const { entityId } = await ask('token.lookupSelf', {}, { ...stranger, token });
+async function lookUp({ invoke, anonymous }: Visit, token: string): Promise<string | undefined> {
+  const { entityId } = await invoke('token.lookupSelf', {}, { ...anonymous, token });
   return entityId === '' ? undefined : token;
 }
 
@@ -104,9 +111,9 @@ async function lookUp({ ask, stranger }: Visit, token: string): Promise<string |
 async function welcomeBack(
   { parts, path }: HttpCall,
   by: CallHeaders,
-  ask: Ask,
+  invoke: Invoke,
 ): Promise<HttpAnswer> {
-  const back = await finishProviderLogin(parts.request, path['path'] ?? '', by, ask);
+  const back = await finishProviderLogin(parts.request, path['path'] ?? '', by, invoke);
   if ('status' in back) return withoutLoginCookie(back, parts.request);
   const { visit, login } = back;
   const waiting = waitingIn(login);
@@ -127,16 +134,16 @@ function isFromHere(request: HttpRequest): boolean {
 
 /** Logs in with a name and password. @returns undefined if the login is refused. */
 async function logIn(visit: Visit, typed: URLSearchParams): Promise<string | undefined> {
-  const { ask, stranger, methods } = visit;
+  const { invoke, anonymous, methods } = visit;
   const wanted = typed.get('method') ?? '';
   const method = methods.find((one) => isTyped(one) && `${one.type}/${one.path}` === wanted);
   if (method === undefined) return undefined;
   const who = { user: typed.get('user') ?? '', password: typed.get('password') ?? '' };
   return await letIn(async () => {
-    const login = await ask(
+    const login = await invoke(
       `${method.type}.login` as 'userpass.login',
       { mount: method.path, ...who },
-      stranger,
+      anonymous,
     );
     const waiting = waitingIn(login);
     return waiting === undefined
@@ -146,14 +153,14 @@ async function logIn(visit: Visit, typed: URLSearchParams): Promise<string | und
 }
 
 async function withCode(
-  { ask, stranger }: Visit,
+  { invoke, anonymous }: Visit,
   requestId: string,
   factors: readonly string[],
   typed: URLSearchParams,
 ): Promise<string> {
   const code = typed.get('code')?.trim() ?? '';
   const codes = Object.fromEntries(factors.map((id) => [id, code]));
-  return String((await ask('mfa.validate', { requestId, codes }, stranger)).token);
+  return String((await invoke('mfa.validate', { requestId, codes }, anonymous)).token);
 }
 
 /** Returns the pending login in a response that requires a second factor, with one method for each requirement. */

@@ -6,7 +6,7 @@ import type { HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
 import { loginTerms } from '../vault-api/provider.ts';
 
-export type Ask = HttpCall['ask'];
+export type Invoke = HttpCall['invoke'];
 
 /** A login method: one auth method, or several of one type. */
 export type LoginMethod = ResponseOf<'provider.describeLogin'>['methods'][number];
@@ -28,17 +28,17 @@ const REQUEST_PARAMETERS = [
 /** The login method that is offered if no auth method is listed for unauthenticated clients. */
 const USUAL: LoginMethod = { path: 'userpass', type: 'userpass', description: 'Name and password' };
 
-export interface SignInPlace {
+export interface SignInSite {
   readonly namespace: string;
   readonly provider: string;
 }
 
 /** A user who was sent by an application and hasn't logged in yet. */
-export interface Visit extends SignInPlace {
-  readonly ask: Ask;
-  readonly stranger: CallHeaders;
+export interface Visit extends SignInSite {
+  readonly invoke: Invoke;
+  readonly anonymous: CallHeaders;
   /** The application's parameters, which the forms send again. */
-  readonly asked: ReadonlyMap<string, string>;
+  readonly parameters: ReadonlyMap<string, string>;
   /** Name of the application. */
   readonly client: string;
   readonly redirectUri: string;
@@ -50,30 +50,33 @@ export interface Visit extends SignInPlace {
  * @returns undefined if the application or its redirect URL is unknown.
  */
 export async function visitOf(
-  { namespace, provider }: SignInPlace,
-  given: URLSearchParams,
+  { namespace, provider }: SignInSite,
+  query: URLSearchParams,
   by: CallHeaders,
-  ask: Ask,
+  invoke: Invoke,
 ): Promise<Visit | undefined> {
-  const stranger = { ...by, namespace, token: undefined };
-  const asked = new Map(
+  const anonymous = { ...by, namespace, token: undefined };
+  const parameters = new Map(
     REQUEST_PARAMETERS.flatMap((name) =>
-      given.has(name) ? [[name, given.get(name) ?? ''] as const] : [],
+      query.has(name) ? [[name, query.get(name) ?? ''] as const] : [],
     ),
   );
-  const redirectUri = asked.get('redirect_uri') ?? '';
-  const about = { name: provider, clientId: asked.get('client_id') ?? '', redirectUri };
-  const shown = await ask('provider.describeLogin', about, stranger);
-  const client = textOf(shown.client);
-  const listed = (shown.methods ?? []) as readonly LoginMethod[];
+  const redirectUri = parameters.get('redirect_uri') ?? '';
+  const about = { name: provider, clientId: parameters.get('client_id') ?? '', redirectUri };
+  const login = await invoke('provider.describeLogin', about, anonymous);
+  const client = textOf(login.client);
+  const listed = (login.methods ?? []) as readonly LoginMethod[];
   const methods = listed.length === 0 ? [USUAL] : listed;
   return client === ''
     ? undefined
-    : { namespace, provider, ask, stranger, asked, client, redirectUri, methods };
+    : { namespace, provider, invoke, anonymous, parameters, client, redirectUri, methods };
 }
 
-export function isPrompted({ asked }: Pick<Visit, 'asked'>, word: 'none' | 'login'): boolean {
-  return asked.get('prompt')?.split(' ').includes(word) === true;
+export function isPrompted(
+  { parameters }: Pick<Visit, 'parameters'>,
+  word: 'none' | 'login',
+): boolean {
+  return parameters.get('prompt')?.split(' ').includes(word) === true;
 }
 
 /**
@@ -84,14 +87,14 @@ export function isPrompted({ asked }: Pick<Visit, 'asked'>, word: 'none' | 'logi
 export async function goOn(
   visit: Visit,
   token: string,
-  from: 'this-login' | 'himself',
+  from: 'this-login' | 'existing-token',
 ): Promise<HttpAnswer | undefined> {
-  const { ask, stranger, asked, provider, redirectUri } = visit;
-  const person = { ...stranger, token };
-  const state = asked.get('state');
+  const { invoke, anonymous, parameters, provider, redirectUri } = visit;
+  const person = { ...anonymous, token };
+  const state = parameters.get('state');
   try {
-    const terms = { name: provider, ...termsOf(asked, from) };
-    const { code, error, errorDescription } = await ask('provider.authorize', terms, person);
+    const terms = { name: provider, ...termsOf(parameters, from) };
+    const { code, error, errorDescription } = await invoke('provider.authorize', terms, person);
     if (error === 'max_age_violation') return undefined;
     return backTo(redirectUri, { code, error, error_description: errorDescription, state });
   } catch (error) {
@@ -99,15 +102,15 @@ export async function goOn(
     return backTo(redirectUri, { error: 'access_denied', state });
   } finally {
     // A failed revocation is ignored, because the token expires anyway.
-    if (from === 'this-login') await ask('token.revokeSelf', {}, person).catch(() => {});
+    if (from === 'this-login') await invoke('token.revokeSelf', {}, person).catch(() => {});
   }
 }
 
-function termsOf(asked: Visit['asked'], from: 'this-login' | 'himself') {
-  const text = (name: string) => asked.get(name) ?? '';
+function termsOf(parameters: Visit['parameters'], from: 'this-login' | 'existing-token') {
+  const text = (name: string) => parameters.get(name) ?? '';
   const maxAge = text('max_age');
   // A login that has just happened gets a minute of tolerance, so that `max_age=0` doesn't reject it.
-  const leastSeconds = from === 'himself' ? 0 : 60;
+  const leastSeconds = from === 'existing-token' ? 0 : 60;
   return {
     ...loginTerms(text),
     ...(/^\d{1,9}$/.test(maxAge)

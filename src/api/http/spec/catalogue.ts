@@ -28,7 +28,7 @@ export class Catalogue {
   readonly #documents = new RecentCache<string, Uint8Array>({ sizeMax: DOCUMENTS_MAX });
 
   constructor(routes: readonly Route[], operations: ReadonlyMap<string, OperationFace>) {
-    this.#routes = routes.filter(({ isStray }) => isStray !== true);
+    this.#routes = routes.filter(({ isHint }) => isHint !== true);
     this.#operations = operations;
   }
 
@@ -55,7 +55,7 @@ export class Catalogue {
   async help(
     path: string,
     mounted: Mounted | undefined,
-    c: Pick<RouteCall, 'ask'>,
+    c: Pick<RouteCall, 'invoke'>,
   ): Promise<Reply> {
     const all = await this.#all();
     // The help of a mount covers all paths below it.
@@ -112,8 +112,8 @@ function isOf(mounted: Mounted, type: string | undefined, template: string): boo
 function firstOfEach(all: readonly Sketch[]): readonly Sketch[] {
   const known = new Set<string>();
   return all.filter(({ route: { verb, template } }) => {
-    const place = `${verb} ${template.replace(/\{\w+\}/g, '{}')}`;
-    return known.size < known.add(place).size;
+    const key = `${verb} ${template.replace(/\{\w+\}/g, '{}')}`;
+    return known.size < known.add(key).size;
   });
 }
 
@@ -133,8 +133,8 @@ function paragraph({ route: { verb, template }, operation, fields }: Sketch): st
   return [head, ...about, ...names].join('\n');
 }
 
-async function versionOf(c: Pick<RouteCall, 'ask'>): Promise<string> {
-  return String((await c.ask('seal.status')).version);
+async function versionOf(c: Pick<RouteCall, 'invoke'>): Promise<string> {
+  return String((await c.invoke('seal.status')).version);
 }
 
 /** Returns the mounts for the OpenAPI document. If the caller may not list them, engines appear without mount paths. */

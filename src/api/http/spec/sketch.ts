@@ -40,10 +40,10 @@ export async function sketch(
       token: undefined,
       accept: '',
       wrapMs: 1,
-      ask: ((name: string) => {
+      invoke: ((name: string) => {
         operation ??= operations.get(name);
         return Promise.resolve({});
-      }) as RouteCall['ask'],
+      }) as RouteCall['invoke'],
     });
   } catch {
     // The route is expected to fail, but it has read its fields by then.

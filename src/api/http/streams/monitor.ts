@@ -16,7 +16,7 @@ export const monitorRoute: DirectRoute = {
       throw new HttpFault(400, 'unknown log format');
     const level = call.query.text('log_level') ?? '';
     // Reads the first lines before the answer begins, so that a caller without the right gets an error.
-    const first = await call.ask('cluster.readLog', { level });
+    const first = await call.invoke('cluster.readLog', { level });
     const headers = { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' };
     return { status: 200, headers, pieces: lines(call, level, first.next) };
   },
@@ -29,7 +29,7 @@ async function* lines(
 ): AsyncGenerator<Uint8Array> {
   try {
     for (let from = after; !call.signal.aborted; ) {
-      const read = await call.ask('cluster.readLog', { level, after: from, waitMs: WAIT_MS });
+      const read = await call.invoke('cluster.readLog', { level, after: from, waitMs: WAIT_MS });
       const found = read.lines ?? [];
       if (found.length > 0) yield utf8Bytes(`${found.join('\n')}\n`);
       from = read.next;

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import type { SnapshotControls } from '../../calls/snapshot-controls.ts';
 import type { StreamCaller } from '../../calls/stream-caller.ts';
-import { shownReply } from '../envelope.ts';
+import { envelopeAnswer } from '../envelope.ts';
 import type { DirectRoute, HttpCall } from '../http-call.ts';
 import type { HttpAnswer } from '../message.ts';
 
@@ -11,11 +11,12 @@ const PATH = 'sys/storage/raft/snapshot';
 export function snapshotRoutes(controls: SnapshotControls): readonly DirectRoute[] {
   const streams = { isStream: true, isOfLeader: true };
   const restore = (foreign: boolean) => async (call: HttpCall) => {
-    // With an unusual spelling of the path, the body has already been read completely.
+    // With an unusual spelling of the path, the upload was not recognised as a stream, so its body is already in
+    // memory.
     const { body, pieces = Readable.from([body]) } = call.parts.request;
     const reviveTokens = call.query.flag('revive_tokens') ?? false;
     await controls.restore(callerOf(call), pieces, { foreign, shares: [], reviveTokens });
-    return shownReply(undefined, 'write', call.parts.requestId);
+    return envelopeAnswer(undefined, 'write', call.parts.requestId);
   };
   return [
     { ...streams, verb: 'read', template: PATH, respond: (call) => save(call, controls) },

@@ -14,7 +14,7 @@ const EXPORTED_MAX = 100_000;
 /** Routes for the counts of active clients, in the format of Vault's activity log. */
 export const activityRoutes: readonly Route[] = [
   route('read', `${PATH}/activity/monthly`, async (c) => {
-    const { months } = await c.ask('counter.activity', { startAtMs: 0, endAtMs: 0 });
+    const { months } = await c.invoke('counter.activity', { startAtMs: 0, endAtMs: 0 });
     const now = (months ?? []).at(-1) ?? {};
     return {
       data: {
@@ -26,14 +26,14 @@ export const activityRoutes: readonly Route[] = [
   }),
   route('read', `${PATH}/activity/export`, exported),
   route('read', `${PATH}/activity`, async (c) => {
-    const shown = await c.ask('counter.activity', periodOf(c.fields));
+    const activity = await c.invoke('counter.activity', periodOf(c.fields));
     return {
       data: {
-        start_time: timeText(shown.startAtMs),
-        end_time: timeText(shown.endAtMs),
-        total: countsOf(shown),
-        by_namespace: namespacesOf(shown.namespaces),
-        months: (shown.months ?? []).map(monthOf),
+        start_time: timeText(activity.startAtMs),
+        end_time: timeText(activity.endAtMs),
+        total: countsOf(activity),
+        by_namespace: namespacesOf(activity.namespaces),
+        months: (activity.months ?? []).map(monthOf),
       },
     };
   }),
@@ -76,19 +76,19 @@ function namespacesOf(
   }));
 }
 
-function mountPath(given: unknown, accessor: unknown): string {
-  const path = textOf(given);
+function mountPath(value: unknown, accessor: unknown): string {
+  const path = textOf(value);
   return path === '' ? `deleted mount; accessor "${textOf(accessor)}"` : `${path}/`;
 }
 
-function monthOf(shown: Input<messages.CounterMonthClients>): JsonObject {
+function monthOf(clients: Input<messages.CounterMonthClients>): JsonObject {
   return {
-    timestamp: timeText(shown.startAtMs),
-    counts: countsOf(shown),
-    namespaces: namespacesOf(shown.namespaces),
+    timestamp: timeText(clients.startAtMs),
+    counts: countsOf(clients),
+    namespaces: namespacesOf(clients.namespaces),
     new_clients: {
-      counts: countsOf({ entities: shown.newEntities, tokens: shown.newTokens }),
-      namespaces: namespacesOf(shown.newNamespaces),
+      counts: countsOf({ entities: clients.newEntities, tokens: clients.newTokens }),
+      namespaces: namespacesOf(clients.newNamespaces),
     },
   };
 }
@@ -111,7 +111,7 @@ async function exported(c: RouteCall): Promise<Reply | undefined> {
   const period = periodOf(c.fields);
   const lines: string[] = format === 'csv' ? [COLUMNS.join()] : [];
   for (let after = '', more = true; more; ) {
-    const page = await c.ask('counter.listClients', { ...period, after });
+    const page = await c.invoke('counter.listClients', { ...period, after });
     for (const one of page.clients ?? []) {
       const row = rowOf(one);
       lines.push(

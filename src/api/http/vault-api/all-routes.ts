@@ -9,7 +9,7 @@ import { controlGroupRoutes } from './control-groups.ts';
 import { copyRoutes } from './copies.ts';
 import { identityRoutes } from './identity.ts';
 import { kvRoutes } from './kv.ts';
-import { kvStrays } from './kv-strays.ts';
+import { kvPathHints } from './kv-path-hints.ts';
 import { leaseRoutes } from './leases.ts';
 import { mfaRoutes } from './mfa.ts';
 import { plainSecretRoutes } from './plain-secrets.ts';
@@ -29,7 +29,7 @@ export function allRoutes(
   facts: () => NodeFacts,
   wallMs: () => number,
 ): readonly Route[] {
-  const tell = answerFormatters(operations);
+  const format = answerFormatters(operations);
   const routes = [
     ...plainSecretRoutes,
     ...tokenRoutes(readerOfRequests(operations)),
@@ -37,16 +37,16 @@ export function allRoutes(
     ...toolsRoutes,
     ...sealRoutes(facts, wallMs),
     ...haRoutes(facts),
-    ...sysRoutes(wallMs, tell),
+    ...sysRoutes(wallMs, format),
     ...wrappingRoutes,
     ...controlGroupRoutes,
     ...copyRoutes,
     ...identityRoutes,
-    ...providerRoutes(tell),
+    ...providerRoutes(format),
     ...activityRoutes,
     ...mfaRoutes,
     ...declaredRoutes(operations.values()),
-    ...kvStrays,
+    ...kvPathHints,
   ];
   return [...kvRoutes, ...routes.sort((a, b) => weightOf(b) - weightOf(a))];
 }

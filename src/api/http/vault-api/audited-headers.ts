@@ -14,7 +14,7 @@ export const auditedHeaderRoutes = [
 ];
 
 async function headers(c: RouteCall, only = '') {
-  const shown = await c.ask('audit.headers', { name: only });
-  const found = shown.headers ?? [];
+  const response = await c.invoke('audit.headers', { name: only });
+  const found = response.headers ?? [];
   return Object.fromEntries(found.map(({ name = '', hmac }) => [name, { hmac }]));
 }

@@ -5,8 +5,8 @@ import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { shareIn, shownShares } from './shares.ts';
 
 /** Formats a ceremony's response: without an envelope at Vault's paths, and with one at OpenBao's. */
-type AnswerForm = (told: JsonObject) => Reply;
-const bare: AnswerForm = (told) => ({ bare: told });
+type AnswerForm = (body: JsonObject) => Reply;
+const bare: AnswerForm = (body) => ({ bare: body });
 const within: AnswerForm = (data) => ({ data });
 
 /** Routes for the ceremonies in which share holders create new shares or a root token. */
@@ -22,15 +22,15 @@ export const ceremonyRoutes: readonly Route[] = [
     'sys/rotate/recovery/backup',
   ].flatMap((path) => [
     route('read', path, async (c) => {
-      const { nonce, sealed } = await c.ask('seal.rekeyBackup');
+      const { nonce, sealed } = await c.invoke('seal.rekeyBackup');
       const shares = sealed ?? [];
-      const by = (shown: (share: string) => string) =>
+      const by = (encode: (share: string) => string) =>
         Object.fromEntries(
           [...new Set(shares.map(({ fingerprint }) => fingerprint))].map((one) => [
             one,
             shares
               .filter(({ fingerprint }) => fingerprint === one)
-              .map(({ share = '' }) => shown(share)),
+              .map(({ share = '' }) => encode(share)),
           ]),
         );
       const keys = by((share) => Buffer.from(share, 'base64').toString('hex'));
@@ -38,44 +38,44 @@ export const ceremonyRoutes: readonly Route[] = [
       return { data, isDoubled: true };
     }),
     route('delete', path, async (c) => {
-      await c.ask('seal.deleteRekeyBackup');
+      await c.invoke('seal.deleteRekeyBackup');
       return undefined;
     }),
   ]),
 ];
 
-function rootRoutes(base: string, told: AnswerForm): readonly Route[] {
+function rootRoutes(base: string, reply: AnswerForm): readonly Route[] {
   return [
     route('read', `${base}/attempt`, async (c) => {
-      const status = await c.ask('recovery.rootStatus');
-      if (status.started === true) return told(rootOf(status));
+      const status = await c.invoke('recovery.rootStatus');
+      if (status.started === true) return reply(rootOf(status));
       // Shows holders before they begin how many shares are needed.
-      const { sharesNeeded } = await c.ask('seal.status');
-      return told({ ...rootOf(status), required: numberOf(sharesNeeded) });
+      const { sharesNeeded } = await c.invoke('seal.status');
+      return reply({ ...rootOf(status), required: numberOf(sharesNeeded) });
     }),
     route('write', `${base}/attempt`, async (c) => {
-      const asked = {
+      const request = {
         otp: c.fields.text('otp') ?? '',
         pgpKey: pgpKey(c.fields.text('pgp_key') ?? ''),
         share: shareIn(c.fields.text('key')),
       };
-      return told(rootOf(await c.ask('recovery.startRoot', asked)));
+      return reply(rootOf(await c.invoke('recovery.startRoot', request)));
     }),
     route('delete', `${base}/attempt`, async (c) => {
-      await c.ask('recovery.cancelRoot', { nonce: nonceOf(c) });
+      await c.invoke('recovery.cancelRoot', { nonce: nonceOf(c) });
       return undefined;
     }),
     route('write', `${base}/update`, async (c) =>
-      told(rootOf(await c.ask('recovery.agreeToRoot', given(c)))),
+      reply(rootOf(await c.invoke('recovery.agreeToRoot', submittedShare(c)))),
     ),
   ];
 }
 
-function rekeyRoutes(base: string, told: AnswerForm): readonly Route[] {
+function rekeyRoutes(base: string, reply: AnswerForm): readonly Route[] {
   return [
-    route('read', `${base}/init`, async (c) => told(rekeyOf(await c.ask('seal.rekeyStatus')))),
+    route('read', `${base}/init`, async (c) => reply(rekeyOf(await c.invoke('seal.rekeyStatus')))),
     route('write', `${base}/init`, async (c) => {
-      const asked = {
+      const request = {
         shares: c.fields.count('secret_shares') ?? 0,
         threshold: c.fields.count('secret_threshold') ?? 0,
         pgpKeys: pgpKeys(c, 'pgp_keys'),
@@ -83,32 +83,32 @@ function rekeyRoutes(base: string, told: AnswerForm): readonly Route[] {
         requireVerification: c.fields.flag('require_verification') ?? false,
         share: shareIn(c.fields.text('key')),
       };
-      return told(rekeyOf(await c.ask('seal.startRekey', asked)));
+      return reply(rekeyOf(await c.invoke('seal.startRekey', request)));
     }),
     route('delete', `${base}/init`, async (c) => {
-      await c.ask('seal.cancelRekey', { nonce: nonceOf(c) });
+      await c.invoke('seal.cancelRekey', { nonce: nonceOf(c) });
       return undefined;
     }),
     route('write', `${base}/update`, async (c) => {
-      const status = await c.ask('seal.rekey', given(c));
-      if (status.complete !== true) return told(rekeyOf(status));
+      const status = await c.invoke('seal.rekey', submittedShare(c));
+      if (status.complete !== true) return reply(rekeyOf(status));
       const isSealed = (status.pgpFingerprints ?? []).length > 0;
       const shares = status.newShares ?? [];
-      return told({ ...rekeyOf(status), complete: true, ...shownShares(shares, isSealed) });
+      return reply({ ...rekeyOf(status), complete: true, ...shownShares(shares, isSealed) });
     }),
-    route('read', `${base}/verify`, async (c) => told(proofOf(await c.ask('seal.rekeyProof')))),
+    route('read', `${base}/verify`, async (c) => reply(proofOf(await c.invoke('seal.rekeyProof')))),
     route('write', `${base}/verify`, async (c) => {
-      const proof = await c.ask('seal.proveRekey', given(c));
+      const proof = await c.invoke('seal.proveRekey', submittedShare(c));
       const isDone = proof.complete === true;
-      return told(isDone ? { nonce: textOf(proof.nonce), complete: true } : proofOf(proof));
+      return reply(isDone ? { nonce: textOf(proof.nonce), complete: true } : proofOf(proof));
     }),
     route('delete', `${base}/verify`, async (c) =>
-      told(proofOf(await c.ask('seal.restartRekeyProof', { nonce: nonceOf(c) }))),
+      reply(proofOf(await c.invoke('seal.restartRekeyProof', { nonce: nonceOf(c) }))),
     ),
   ];
 }
 
-function given(c: RouteCall) {
+function submittedShare(c: RouteCall) {
   return { share: shareIn(c.fields.text('key')), nonce: nonceOf(c) };
 }
 
@@ -125,47 +125,47 @@ export function pgpKey(base64: string): Uint8Array {
   return new Uint8Array(Buffer.from(base64, 'base64'));
 }
 
-function rekeyOf(told: HandlerResponseOf<'seal.rekey'>): JsonOf<http.Ceremony> {
-  const fingerprints = told.pgpFingerprints ?? [];
+function rekeyOf(status: HandlerResponseOf<'seal.rekey'>): JsonOf<http.Ceremony> {
+  const fingerprints = status.pgpFingerprints ?? [];
   return {
-    nonce: textOf(told.nonce),
-    started: told.started === true,
-    t: numberOf(told.threshold),
-    n: numberOf(told.shares),
-    progress: numberOf(told.sharesGiven),
-    required: numberOf(told.sharesNeeded),
+    nonce: textOf(status.nonce),
+    started: status.started === true,
+    t: numberOf(status.threshold),
+    n: numberOf(status.shares),
+    progress: numberOf(status.sharesGiven),
+    required: numberOf(status.sharesNeeded),
     pgp_fingerprints: fingerprints.length === 0 ? null : fingerprints,
-    backup: told.backup === true,
-    verification_required: told.verificationRequired === true,
-    ...(textOf(told.verificationNonce) === ''
+    backup: status.backup === true,
+    verification_required: status.verificationRequired === true,
+    ...(textOf(status.verificationNonce) === ''
       ? {}
-      : { verification_nonce: textOf(told.verificationNonce) }),
+      : { verification_nonce: textOf(status.verificationNonce) }),
   };
 }
 
-function proofOf(told: HandlerResponseOf<'seal.proveRekey'>): JsonOf<http.Ceremony> {
+function proofOf(status: HandlerResponseOf<'seal.proveRekey'>): JsonOf<http.Ceremony> {
   return {
-    nonce: textOf(told.nonce),
-    started: told.started === true,
-    t: numberOf(told.threshold),
-    n: numberOf(told.shares),
-    progress: numberOf(told.sharesGiven),
+    nonce: textOf(status.nonce),
+    started: status.started === true,
+    t: numberOf(status.threshold),
+    n: numberOf(status.shares),
+    progress: numberOf(status.sharesGiven),
   };
 }
 
-function rootOf(told: HandlerResponseOf<'recovery.agreeToRoot'>): JsonOf<http.Ceremony> {
-  const encoded = textOf(told.encodedToken);
+function rootOf(status: HandlerResponseOf<'recovery.agreeToRoot'>): JsonOf<http.Ceremony> {
+  const encoded = textOf(status.encodedToken);
   return {
-    nonce: textOf(told.nonce),
-    started: told.started === true,
-    progress: numberOf(told.sharesGiven),
-    required: numberOf(told.sharesNeeded),
-    complete: told.complete === true,
+    nonce: textOf(status.nonce),
+    started: status.started === true,
+    progress: numberOf(status.sharesGiven),
+    required: numberOf(status.sharesNeeded),
+    complete: status.complete === true,
     encoded_token: encoded,
     // Older clients read the token under this name.
     encoded_root_token: encoded,
-    pgp_fingerprint: textOf(told.pgpFingerprint),
-    otp: textOf(told.otp),
-    otp_length: numberOf(told.otpLength),
+    pgp_fingerprint: textOf(status.pgpFingerprint),
+    otp: textOf(status.otp),
+    otp_length: numberOf(status.otpLength),
   };
 }

@@ -20,7 +20,7 @@ const THRESHOLDS = {
 /** Routes that show and change the cluster's nodes. */
 export const clusterRoutes: readonly Route[] = [
   route('read', `${RAFT}/configuration`, async (c) => {
-    const status = await c.ask('cluster.raftConfiguration');
+    const status = await c.invoke('cluster.raftConfiguration');
     const servers = voters(status).map((one) => ({
       node_id: idOf(one),
       address: textOf(one.peerAddress),
@@ -35,19 +35,19 @@ export const clusterRoutes: readonly Route[] = [
     };
   }),
   route('read', `${RAFT}/autopilot/state`, async (c) => ({
-    data: autopilotState(await c.ask('cluster.autopilotState')),
+    data: autopilotState(await c.invoke('cluster.autopilotState')),
   })),
   route('read', `${RAFT}/autopilot/configuration`, async (c) => {
-    const shown = await c.ask('cluster.getAutopilot');
+    const autopilot = await c.invoke('cluster.getAutopilot');
     const durations = Object.entries(THRESHOLDS).map(([name, field]) => [
       name,
-      goDuration(shown[field]),
+      goDuration(autopilot[field]),
     ]);
     return {
       data: {
-        cleanup_dead_servers: shown.cleanupDeadServers === true,
-        max_trailing_logs: numberOf(shown.maxTrailingLogs),
-        min_quorum: numberOf(shown.minQuorum),
+        cleanup_dead_servers: autopilot.cleanupDeadServers === true,
+        max_trailing_logs: numberOf(autopilot.maxTrailingLogs),
+        min_quorum: numberOf(autopilot.minQuorum),
         ...(Object.fromEntries(durations) as JsonObject),
       },
     };
@@ -58,13 +58,15 @@ export const clusterRoutes: readonly Route[] = [
       field,
       fields.duration(name),
     ]);
-    await c.ask('cluster.putAutopilot', {
+    await c.invoke('cluster.putAutopilot', {
       cleanupDeadServers: fields.flag('cleanup_dead_servers'),
       maxTrailingLogs: fields.count('max_trailing_logs'),
       minQuorum: fields.count('min_quorum'),
       ...Object.fromEntries(durations),
     });
-    return { asides: ['These settings have no effect: no member is ever removed automatically'] };
+    return {
+      headerWarnings: ['These settings have no effect: no member is ever removed automatically'],
+    };
   }),
   ...(['remove-peer', 'promote', 'demote'] as const).map((change) =>
     route('write', `${RAFT}/${change}`, async (c) => {
@@ -73,34 +75,34 @@ export const clusterRoutes: readonly Route[] = [
         promote: 'cluster.promotePeer',
         demote: 'cluster.demotePeer',
       } as const;
-      await c.ask(operation[change], { node: await nodeOf(c) });
+      await c.invoke(operation[change], { node: await nodeOf(c) });
       return undefined;
     }),
   ),
   route('write', `${RAFT}/join`, async (c) => {
     // A node that answers here is already a member. New nodes join with a token before they serve requests.
-    if ((await c.ask('seal.status')).initialized === true) return { bare: { joined: true } };
+    if ((await c.invoke('seal.status')).initialized === true) return { bare: { joined: true } };
     throw invalidRequest(
       'Cannot join another cluster: this node has one of its own; a new one joins with a token of "strongroom operator members invite"',
     );
   }),
   // Vault has this route for nodes with external storage. Here it does nothing, because every unsealed node uses Raft.
   route('write', `${RAFT}/bootstrap`, async (c) => {
-    if ((await c.ask('seal.status')).sealed !== true) return undefined;
+    if ((await c.invoke('seal.status')).sealed !== true) return undefined;
     throw invalidRequest('node must be unsealed to bootstrap');
   }),
   route('write', 'sys/step-down', async (c) => {
     try {
-      await c.ask('cluster.stepDown', { node: 0 });
+      await c.invoke('cluster.stepDown', { node: 0 });
     } catch (error) {
       if (!hasCode(error, 'raft.transfer-failed')) throw error;
       // A failed step-down is no error for a single voter, which would become the leader again anyway.
-      if (voters(await c.ask('cluster.raftConfiguration')).length > 1) throw error;
+      if (voters(await c.invoke('cluster.raftConfiguration')).length > 1) throw error;
     }
     return undefined;
   }),
   route('list', 'sys/version-history', async (c) => {
-    const { versions } = await c.ask('cluster.versions');
+    const { versions } = await c.invoke('cluster.versions');
     const found = versions ?? [];
     const info = found.map((one, at): [string, JsonObject] => [
       textOf(one.version),
@@ -112,9 +114,9 @@ export const clusterRoutes: readonly Route[] = [
     ]);
     return { data: { keys: info.map(([version]) => version), key_info: Object.fromEntries(info) } };
   }),
-  route('read', 'sys/host-info', async (c) => ({ data: hostOf(await c.ask('cluster.host')) })),
+  route('read', 'sys/host-info', async (c) => ({ data: hostOf(await c.invoke('cluster.host')) })),
   route('read', 'sys/in-flight-req', async (c) => {
-    const { requests } = await c.ask('cluster.inFlight');
+    const { requests } = await c.invoke('cluster.inFlight');
     const found = (requests ?? []).map((one, at): [string, JsonObject] => [
       `${textOf(one.correlationId)}-${at}`,
       {
@@ -130,7 +132,7 @@ export const clusterRoutes: readonly Route[] = [
   }),
   ...['sys/rotate/config', 'sys/rotate/keyring/config'].flatMap((path) => [
     route('read', path, async (c) => {
-      const { intervalMs } = await c.ask('seal.getRotationSchedule');
+      const { intervalMs } = await c.invoke('seal.getRotationSchedule');
       const interval = seconds(intervalMs);
       return { data: { enabled: interval > 0, interval, max_operations: 0 } };
     }),
@@ -140,12 +142,16 @@ export const clusterRoutes: readonly Route[] = [
       // The schedule is read only if the request omits the interval, so other requests need no `read` capability.
       const wanted =
         fields.duration('interval') ??
-        (isOff ? 0 : numberOf((await c.ask('seal.getRotationSchedule')).intervalMs));
-      await c.ask('seal.putRotationSchedule', { intervalMs: isOff ? 0 : wanted });
+        (isOff ? 0 : numberOf((await c.invoke('seal.getRotationSchedule')).intervalMs));
+      await c.invoke('seal.putRotationSchedule', { intervalMs: isOff ? 0 : wanted });
       // `max_operations` is ignored, because keys with random 192-bit nonces have no practical limit of uses.
       return (fields.count('max_operations') ?? 0) === 0
         ? undefined
-        : { asides: ['max_operations has no effect: keys here do not wear out by being used'] };
+        : {
+            headerWarnings: [
+              'max_operations has no effect: keys here do not wear out by being used',
+            ],
+          };
     }),
   ]),
 ];
@@ -157,7 +163,7 @@ export const clusterRoutes: readonly Route[] = [
 export function haRoutes(facts: () => Pick<NodeFacts, 'leaderAddress'>): readonly Route[] {
   return [
     route('read', 'sys/ha-status', async (c) => {
-      const status = await c.ask('cluster.haStatus');
+      const status = await c.invoke('cluster.haStatus');
       const scheme = facts().leaderAddress?.startsWith('http:') === true ? 'http' : 'https';
       const nodes = membersOf(status).map((one) => ({
         hostname: textOf(one.name),
@@ -190,7 +196,7 @@ function idOf({ name, node }: Member): string {
 /** Returns the number of the node in `server_id`, which clients give by its name or number. */
 async function nodeOf(c: RouteCall): Promise<number> {
   const wanted = c.fields.text('server_id') ?? '';
-  const members = voters(await c.ask('cluster.raftConfiguration'));
+  const members = voters(await c.invoke('cluster.raftConfiguration'));
   const found =
     members.find((one) => idOf(one) === wanted) ??
     members.find(({ node }) => String(node) === wanted);
@@ -203,7 +209,7 @@ function autopilotState(status: ClusterStatus): JsonObject {
   const voting = servers.filter(({ kind }) => kind === 'voter');
   const healthy = voting.filter((one) => one.healthy === true).length;
   const leader = servers.find(({ node }) => node === status.leader);
-  const shown = servers.map((one): [string, JsonObject] => [
+  const entries = servers.map((one): [string, JsonObject] => [
     idOf(one),
     {
       id: idOf(one),
@@ -223,29 +229,29 @@ function autopilotState(status: ClusterStatus): JsonObject {
     failure_tolerance: Math.max(0, healthy - Math.floor(voting.length / 2) - 1),
     leader: leader === undefined ? '' : idOf(leader),
     voters: voting.map(idOf),
-    servers: Object.fromEntries(shown),
+    servers: Object.fromEntries(entries),
   };
 }
 
-function hostOf(shown: HandlerResponseOf<'cluster.host'>): JsonObject {
-  const [one = 0, five = 0, fifteen = 0] = textOf(shown.load).split(' ').map(Number);
-  const memory = numberOf(shown.memoryBytes);
-  const memoryFree = numberOf(shown.memoryFreeBytes);
-  const disk = numberOf(shown.diskBytes);
-  const diskFree = numberOf(shown.diskFreeBytes);
-  const system = textOf(shown.system);
-  const cpu = { cores: 1, modelName: textOf(shown.cpuModel) };
+function hostOf(host: HandlerResponseOf<'cluster.host'>): JsonObject {
+  const [one = 0, five = 0, fifteen = 0] = textOf(host.load).split(' ').map(Number);
+  const memory = numberOf(host.memoryBytes);
+  const memoryFree = numberOf(host.memoryFreeBytes);
+  const disk = numberOf(host.diskBytes);
+  const diskFree = numberOf(host.diskFreeBytes);
+  const system = textOf(host.system);
+  const cpu = { cores: 1, modelName: textOf(host.cpuModel) };
   return {
-    timestamp: timeText(shown.takenAtMs),
+    timestamp: timeText(host.takenAtMs),
     host: {
-      hostname: textOf(shown.hostname),
+      hostname: textOf(host.hostname),
       os: system,
       platform: system,
-      kernelVersion: textOf(shown.release),
-      uptime: seconds(shown.uptimeMs),
-      bootTime: seconds(Math.max(0, numberOf(shown.takenAtMs) - numberOf(shown.uptimeMs))),
+      kernelVersion: textOf(host.release),
+      uptime: seconds(host.uptimeMs),
+      bootTime: seconds(Math.max(0, numberOf(host.takenAtMs) - numberOf(host.uptimeMs))),
     },
-    cpu: Array.from({ length: numberOf(shown.cpus) }, (_, at) => ({ cpu: at, ...cpu })),
+    cpu: Array.from({ length: numberOf(host.cpus) }, (_, at) => ({ cpu: at, ...cpu })),
     load: { load1: one, load5: five, load15: fifteen },
     memory: { available: memoryFree, ...usage(memory, memoryFree) },
     disk: [usage(disk, diskFree)],

@@ -5,25 +5,25 @@ import { type Route, type RouteCall, route } from '../route.ts';
 /** Requests that need the approval of others, in the form of Vault and OpenBao. */
 export const controlGroupRoutes: readonly Route[] = [
   route('write', 'sys/control-group/authorize', async (c) => ({
-    data: { approved: isApproved(await c.ask('approval.approve', accessorIn(c))) },
+    data: { approved: isApproved(await c.invoke('approval.approve', accessorIn(c))) },
   })),
   route('write', 'sys/control-group/request', async (c) => {
-    const shown = await c.ask('approval.get', accessorIn(c));
-    const { entityId, name } = shown.asked ?? {};
+    const approval = await c.invoke('approval.get', accessorIn(c));
+    const { entityId, name } = approval.asked ?? {};
     return {
       data: {
-        approved: isApproved(shown),
-        request_operation: shown.capability,
-        request_path: shown.path,
-        operation: shown.operation,
-        request_data: new JsonText(shown.details ?? ''),
+        approved: isApproved(approval),
+        request_operation: approval.capability,
+        request_path: approval.path,
+        operation: approval.operation,
+        request_data: new JsonText(approval.details ?? ''),
         request_entity: { id: entityId, name },
-        authorizations: (shown.approved ?? []).map((one) => ({
+        authorizations: (approval.approved ?? []).map((one) => ({
           entity_id: one.entityId,
           entity_name: one.name,
         })),
-        reason: shown.reason,
-        state: shown.state,
+        reason: approval.reason,
+        state: approval.state,
       },
     };
   }),

@@ -7,7 +7,7 @@ const DESTINATIONS = 'sys/sync/destinations';
 /** Lists of destinations and copied secrets, which Vault groups and counts in its own way. */
 export const copyRoutes: readonly Route[] = [
   route('list', DESTINATIONS, async (c) => {
-    const { destinations = [] } = await c.ask('sync.listDestinations');
+    const { destinations = [] } = await c.invoke('sync.listDestinations');
     const byType = new Map<string, string[]>();
     for (const { type, name } of destinations) {
       const names = byType.get(`${textOf(type)}/`) ?? [];
@@ -19,12 +19,12 @@ export const copyRoutes: readonly Route[] = [
   }),
   route('list', `${DESTINATIONS}/{type}`, async (c) => {
     const type = textOf(c.path['type']);
-    const { destinations = [] } = await c.ask('sync.listDestinations', { type });
+    const { destinations = [] } = await c.invoke('sync.listDestinations', { type });
     const keys = destinations.map(({ name }) => textOf(name));
     return { data: { keys, total_destinations: keys.length } };
   }),
   route('list', 'sys/sync/associations', async (c) => {
-    const { secrets = [] } = await c.ask('sync.listSecrets');
+    const { secrets = [] } = await c.invoke('sync.listSecrets');
     const info = secrets.map(({ mount, secretName }): [string, JsonObject[]] => [
       `${textOf(mount)}/${textOf(secretName)}`,
       [{ mount: `${textOf(mount)}/`, secret_path: textOf(secretName) }],

@@ -47,16 +47,16 @@ function groupInfo({ name, parentGroups, aliases }: Item): JsonObject {
 
 function aliasInfo({ aliases, canonicalId }: Item): JsonObject {
   const [alias = {}] = aliases ?? [];
-  const { id: _, ...told } = aliasAt(alias);
-  return { ...told, canonical_id: canonicalId };
+  const { id: _, ...fields } = aliasAt(alias);
+  return { ...fields, canonical_id: canonicalId };
 }
 
-function aliasAt(shown: Input<messages.IdentityListAlias>): JsonObject {
+function aliasAt(alias: Input<messages.IdentityListAlias>): JsonObject {
   return {
-    id: shown.id,
-    name: shown.name,
-    mount_accessor: shown.mountAccessor,
-    mount_path: `${String(shown.mountPath)}/`,
-    mount_type: shown.mountType,
+    id: alias.id,
+    name: alias.name,
+    mount_accessor: alias.mountAccessor,
+    mount_path: `${String(alias.mountPath)}/`,
+    mount_type: alias.mountType,
   };
 }

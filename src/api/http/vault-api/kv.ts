@@ -16,7 +16,7 @@ const DETAILED_MAX = 1000;
 const routes: readonly Route[] = [
   route('read', DATA, async (c) => {
     const version = c.query.count('version') ?? 0;
-    const answer = await c.ask('kv.get', { ...place(c), version });
+    const answer = await c.invoke('kv.get', { ...secretOf(c), version });
     const { data } = answer;
     const metadata = versionOf(answer);
     // A deleted version has the status 404 and its time of deletion. Clients read the body anyway.
@@ -25,7 +25,7 @@ const routes: readonly Route[] = [
   }),
   route('read', '{mount}/subkeys/{path}', async (c) => {
     const [version, depth] = [c.query.count('version') ?? 0, c.query.count('depth') ?? 0];
-    const answer = await c.ask('kv.getSubkeys', { ...place(c), version, depth });
+    const answer = await c.invoke('kv.getSubkeys', { ...secretOf(c), version, depth });
     const { data } = answer;
     const metadata = versionOf(answer);
     if (!(data instanceof Uint8Array)) return { status: 404, data: { subkeys: null, metadata } };
@@ -42,12 +42,12 @@ const routes: readonly Route[] = [
     ),
   ),
   route('read', METADATA, async (c) => ({
-    data: metadataOf(await c.ask('kv.getMetadata', place(c))),
+    data: metadataOf(await c.invoke('kv.getMetadata', secretOf(c))),
   })),
   route('write', METADATA, (c) => writeMetadata(c, 'kv.putMetadata')),
   route('patch', METADATA, (c) => writeMetadata(c, 'kv.patchMetadata')),
   route('read', '{mount}/config', async (c) => ({
-    data: settingsOf(await c.ask('kv.getConfig', { mount: c.path['mount'] })),
+    data: settingsOf(await c.invoke('kv.getConfig', { mount: c.path['mount'] })),
   })),
   route('write', '{mount}/config', async (c) => {
     const isNever = c.fields.isNegative('delete_version_after');
@@ -55,7 +55,7 @@ const routes: readonly Route[] = [
       c.fields,
       isNever ? SWITCHED_OFF_MS : c.fields.duration('delete_version_after'),
     );
-    await c.ask('kv.putConfig', { mount: c.path['mount'], ...settings });
+    await c.invoke('kv.putConfig', { mount: c.path['mount'], ...settings });
     return undefined;
   }),
 ];
@@ -63,19 +63,19 @@ const routes: readonly Route[] = [
 /** Versioned secrets: the paths that Vault has for KV version 2. */
 export const kvRoutes = routes.map((one) => ({ ...one, type: 'kv' }));
 
-function place(c: RouteCall) {
+function secretOf(c: RouteCall) {
   return { mount: c.path['mount'], path: c.path['path'] ?? '' };
 }
 
 async function write(c: RouteCall, operation: 'kv.put' | 'kv.patch'): Promise<Reply> {
-  const given = c.fields.json('data');
-  if (given === undefined) throw new StrongroomError('request.invalid', 'no data provided');
+  const json = c.fields.json('data');
+  if (json === undefined) throw new StrongroomError('request.invalid', 'no data provided');
   // The secret may arrive as a JSON string, because command lines send every value as text.
-  const data = given.startsWith('"') ? (c.fields.text('data') ?? '') : given;
+  const data = json.startsWith('"') ? (c.fields.text('data') ?? '') : json;
   const options = c.fields.json('options');
   const cas = options === undefined ? undefined : casOf(options);
-  const answer = await c.ask(operation, {
-    ...place(c),
+  const answer = await c.invoke(operation, {
+    ...secretOf(c),
     data: utf8Bytes(data),
     ...(cas === undefined ? {} : { cas }),
   });
@@ -98,12 +98,12 @@ async function onVersions(
   const versions = (c.fields.list('versions') ?? []).map(Number);
   if (versions.length === 0 || !versions.every(Number.isSafeInteger))
     throw new StrongroomError('request.invalid', 'No version number provided');
-  await c.ask(operation, { ...place(c), versions });
+  await c.invoke(operation, { ...secretOf(c), versions });
 }
 
 /** Lists secrets with their metadata. Those that the caller may not read appear only by name. */
 async function detailed(c: RouteCall, verb: 'list' | 'scan'): Promise<Reply> {
-  const keys = await allNames(c, `kv.${verb}`, { ...place(c), ...pageIn(c.query) }, 'names');
+  const keys = await allNames(c, `kv.${verb}`, { ...secretOf(c), ...pageIn(c.query) }, 'names');
   const secrets = keys.filter((key) => !key.endsWith('/'));
   if (secrets.length > DETAILED_MAX)
     throw new StrongroomError(
@@ -111,16 +111,16 @@ async function detailed(c: RouteCall, verb: 'list' | 'scan'): Promise<Reply> {
       `Cannot list details of over ${DETAILED_MAX} secrets at once: ask with limit, and after`,
       { details: { max: DETAILED_MAX } },
     );
-  const { mount, path } = place(c);
+  const { mount, path } = secretOf(c);
   const folder = path === '' ? '' : `${path}/`;
   const info: [string, Json][] = [];
   for (const key of secrets) {
     try {
-      const found = await c.ask('kv.getMetadata', { mount, path: `${folder}${key}` });
+      const found = await c.invoke('kv.getMetadata', { mount, path: `${folder}${key}` });
       info.push([key, metadataOf(found)]);
     } catch (error) {
-      const isUntold = hasCode(error, 'auth.permission-denied') || hasCode(error, 'kv.not-found');
-      if (!isUntold) throw error;
+      const isHidden = hasCode(error, 'auth.permission-denied') || hasCode(error, 'kv.not-found');
+      if (!isHidden) throw error;
     }
   }
   return { data: { keys, key_info: Object.fromEntries(info) } };
@@ -143,19 +143,19 @@ async function writeMetadata(
   c: RouteCall,
   operation: 'kv.putMetadata' | 'kv.patchMetadata',
 ): Promise<Reply | undefined> {
-  const given = c.fields.value('custom_metadata');
+  const sent = c.fields.value('custom_metadata');
   // In a merge patch, null removes a key (RFC 7396).
   const dropped =
-    operation === 'kv.patchMetadata' && typeof given === 'object' && given !== null
-      ? Object.entries(given).flatMap(([key, value]) => (value === null ? [key] : []))
+    operation === 'kv.patchMetadata' && typeof sent === 'object' && sent !== null
+      ? Object.entries(sent).flatMap(([key, value]) => (value === null ? [key] : []))
       : [];
   const entries = c.fields.map('custom_metadata', dropped);
-  const shown = await c.ask(operation, {
-    ...place(c),
+  const response = await c.invoke(operation, {
+    ...secretOf(c),
     ...settingsFrom(c.fields, c.fields.duration('delete_version_after')),
     ...(entries === undefined ? {} : { customMetadata: { entries, remove: dropped } }),
   });
-  const warnings = shown.warnings ?? [];
+  const warnings = response.warnings ?? [];
   return warnings.length === 0 ? undefined : { warnings };
 }
 

@@ -5,9 +5,11 @@ import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../ro
 
 /** Routes that look up, renew and revoke leases. */
 export const leaseRoutes: readonly Route[] = [
-  route('write', 'sys/leases/lookup', async (c) => lookup(await c.ask('lease.lookup', named(c)))),
+  route('write', 'sys/leases/lookup', async (c) =>
+    lookup(await c.invoke('lease.lookup', named(c))),
+  ),
   route('read', 'sys/leases/count', async (c) => {
-    const { leases, mounts } = await c.ask('lease.count', { stuck: isOfStuck(c) });
+    const { leases, mounts } = await c.invoke('lease.count', { stuck: isOfStuck(c) });
     const counts = (mounts ?? []).map((one): [string, number] => [
       `${String(one.mount)}/`,
       one.leases ?? 0,
@@ -15,7 +17,7 @@ export const leaseRoutes: readonly Route[] = [
     return { data: { lease_count: leases, counts: Object.fromEntries(counts) } };
   }),
   route('read', 'sys/leases', async (c) => {
-    const { leases } = await c.ask('lease.listStuck', { limit: c.fields.count('limit') ?? 0 });
+    const { leases } = await c.invoke('lease.listStuck', { limit: c.fields.count('limit') ?? 0 });
     const found = (leases ?? []).map((one) => ({
       lease_id: one.leaseId,
       error: one.why,
@@ -30,8 +32,8 @@ export const leaseRoutes: readonly Route[] = [
     aliasRoute('lease.revoke', 'write', `${base}/revoke/{id}`, revoke),
     aliasRoute('lease.revokePrefix', 'write', `${base}/revoke-prefix/{prefix}`, async (c) => {
       const inBackground = isInBackground(c);
-      const shown = await c.ask('lease.revokePrefix', { ...below(c), inBackground });
-      return warned(shown) ?? revoked(inBackground);
+      const response = await c.invoke('lease.revokePrefix', { ...below(c), inBackground });
+      return warned(response) ?? revoked(inBackground);
     }),
   ]),
 ];
@@ -39,7 +41,7 @@ export const leaseRoutes: readonly Route[] = [
 async function renew(c: RouteCall): Promise<Reply> {
   const incrementMs = c.fields.duration('increment') ?? 0;
   const renewed = await c
-    .ask('lease.renew', { ...named(c), incrementMs })
+    .invoke('lease.renew', { ...named(c), incrementMs })
     .catch((error: unknown) => {
       if (!hasCode(error, 'lease.not-found')) throw error;
       throw invalidRequest('lease not found');
@@ -54,11 +56,11 @@ async function renew(c: RouteCall): Promise<Reply> {
 
 async function revoke(c: RouteCall): Promise<Reply | undefined> {
   const inBackground = isInBackground(c);
-  await c.ask('lease.revoke', { ...named(c), inBackground });
+  await c.invoke('lease.revoke', { ...named(c), inBackground });
   return revoked(inBackground);
 }
 
-/** By default, clients wait until the revocation has finished. */
+/** Whether a lease is revoked in the background. By default, clients wait until the revocation has finished. */
 function isInBackground(c: RouteCall): boolean {
   return c.fields.flag('sync') === false;
 }
@@ -68,8 +70,8 @@ function revoked(inBackground: boolean): Reply | undefined {
 }
 
 function warned({ warnings }: HandlerResponseOf<'lease.revokePrefix'>): Reply | undefined {
-  const shown = warnings ?? [];
-  return shown.length === 0 ? undefined : { asides: shown };
+  const messages = warnings ?? [];
+  return messages.length === 0 ? undefined : { headerWarnings: messages };
 }
 
 function named(c: RouteCall) {

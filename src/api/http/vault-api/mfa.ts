@@ -9,7 +9,7 @@ export const mfaRoutes: readonly Route[] = [
   route('write', `${METHOD}/admin-generate`, (c) => newKey(c, 'mfa.adminGenerate')),
   route('write', 'sys/mfa/validate', async (c) =>
     auth(
-      await c.ask('mfa.validate', {
+      await c.invoke('mfa.validate', {
         requestId: c.fields.text('mfa_request_id') ?? '',
         codes: codesOf(c.fields.value('mfa_payload')) ?? c.fields.map('mfa_payload') ?? {},
       }),
@@ -23,7 +23,7 @@ async function newKey(
 ): Promise<Reply> {
   const methodId = c.fields.text('method_id') ?? '';
   const whose = operation === 'mfa.generate' ? {} : { entityId: c.fields.text('entity_id') ?? '' };
-  const { url } = await c.ask(operation, { methodId, ...whose });
+  const { url } = await c.invoke(operation, { methodId, ...whose });
   if (url !== '') return { data: { url, barcode: '' } };
   return {
     warnings: ['There is a key for this method already: only an administrator replaces it'],
@@ -33,8 +33,8 @@ async function newKey(
 /** Clients send a list for each method, with its code in it. */
 function codesOf(payload: unknown): Readonly<Record<string, string>> | undefined {
   if (typeof payload !== 'object' || payload === null || Array.isArray(payload)) return undefined;
-  const entries = Object.entries(payload).map(([id, given]): [string, string] => {
-    const [code] = Array.isArray(given) ? (given as readonly unknown[]) : [given as unknown];
+  const entries = Object.entries(payload).map(([id, sent]): [string, string] => {
+    const [code] = Array.isArray(sent) ? (sent as readonly unknown[]) : [sent as unknown];
     return [id, typeof code === 'string' || typeof code === 'number' ? String(code) : ''];
   });
   return Object.fromEntries(entries);

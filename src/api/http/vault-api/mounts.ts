@@ -30,7 +30,11 @@ const FIXED: FixedSettings = {
   force_no_cache: { is: false, or: [true], why: 'no answer comes from an old cache' },
   plugin_version: { is: '', why: EXTERNAL },
   delegated_auth_accessors: { is: [], why: 'no engine hands logins on' },
-  identity_token_key: { is: '', or: ['default'], why: 'no engine shows who it is elsewhere' },
+  identity_token_key: {
+    is: '',
+    or: ['default'],
+    why: 'no engine authenticates to other services with an identity token',
+  },
 };
 
 export type Mount = HandlerResponseOf<'namespace.getMount'>;
@@ -80,7 +84,7 @@ export const mountRoutes: readonly Route[] = [
   ...routesOf(methods),
   route('write', 'sys/remount', async (c) => {
     const [from, to] = [c.fields.text('from') ?? '', c.fields.text('to') ?? ''];
-    const { id } = await c.ask('namespace.remount', { from, to }).catch((error: unknown) => {
+    const { id } = await c.invoke('namespace.remount', { from, to }).catch((error: unknown) => {
       if (!hasCode(error, 'mount.not-found')) throw error;
       throw invalidRequest(`no matching mount at "${from.replace(/\/$/, '')}/"`);
     });
@@ -88,7 +92,7 @@ export const mountRoutes: readonly Route[] = [
   }),
   route('read', 'sys/remount/status/{id}', async (c) => {
     const id = c.path['id'] ?? '';
-    const { from, to } = await c.ask('namespace.remounted', { id: id.replaceAll('-', '') });
+    const { from, to } = await c.invoke('namespace.remounted', { id: id.replaceAll('-', '') });
     const info = {
       source_mount: `${String(from)}/`,
       target_mount: `${String(to)}/`,
@@ -102,12 +106,12 @@ function routesOf(kind: MountKind): readonly Route[] {
   const { base, own } = kind;
   return [
     route('read', base, async (c) => {
-      const { mounts } = await c.ask(kind.list);
-      const shown = (mounts ?? []).map((one): [string, JsonObject] => {
+      const { mounts } = await c.invoke(kind.list);
+      const entries = (mounts ?? []).map((one): [string, JsonObject] => {
         const name = `${one.path}/`;
         return [name, { ...mountOf(one), local: own[name]?.local ?? false }];
       });
-      return { data: { ...own, ...Object.fromEntries(shown) }, isDoubled: true };
+      return { data: { ...own, ...Object.fromEntries(entries) }, isDoubled: true };
     }),
     route('read', `${base}/{path}`, (c) => read(c, kind, kind.get, mountOf)),
     route('read', `${base}/{path}/tune`, (c) => read(c, kind, kind.tuning, tuningOf)),
@@ -117,7 +121,7 @@ function routesOf(kind: MountKind): readonly Route[] {
       const path = c.path['path'] ?? '';
       if (`${path}/` in own) throw invalidRequest(`cannot unmount "${path}/"`);
       try {
-        await c.ask(kind.disable, { path });
+        await c.invoke(kind.disable, { path });
       } catch (error) {
         // Disabling a missing mount succeeds, because cleanup scripts rely on that.
         if (!hasCode(error, 'mount.not-found')) throw error;
@@ -133,7 +137,7 @@ async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined>
   const type = c.fields.text('type') ?? '';
   if (type === '') throw invalidRequest('backend type must be specified as a string');
   const wanted = newMount(c.fields, type);
-  const made = await c.ask(kind.enable, { path, ...wanted }).catch((error: unknown) => {
+  const made = await c.invoke(kind.enable, { path, ...wanted }).catch((error: unknown) => {
     if (!hasCode(error, 'mount.unknown-type')) throw error;
     const known = error.message.replace(/^.*known are: /, '');
     const text = `plugin not found in the catalog: ${type}; there are ${known}`;
@@ -148,14 +152,14 @@ async function enable(c: RouteCall, kind: MountKind): Promise<Reply | undefined>
 
 function ignoredOptions({ type, options }: ReturnType<typeof newMount>): Reply | undefined {
   const isUsed = type === 'kv' || type === 'kv1' || Object.keys(options ?? {}).length === 0;
-  return isUsed ? undefined : { asides: [`The options have no effect: ${type} has none`] };
+  return isUsed ? undefined : { headerWarnings: [`The options have no effect: ${type} has none`] };
 }
 
 async function tune(c: RouteCall, kind: MountKind): Promise<undefined> {
   const { path = '' } = c.path;
   refuseOthers(FIXED, c.fields);
   if (c.fields.value('seal_wrap') !== undefined) {
-    const { sealWrap = false } = await c.ask(kind.get, { path });
+    const { sealWrap = false } = await c.invoke(kind.get, { path });
     const why = 'it is decided when the mount is made';
     refuseOthers({ seal_wrap: { is: sealWrap, why } }, c.fields);
   }
@@ -169,7 +173,7 @@ async function tune(c: RouteCall, kind: MountKind): Promise<undefined> {
 /** As in Vault, the path may continue below the mount: Terraform names `auth/gcp/config` to change a description. */
 async function tuneAbove(c: RouteCall, kind: MountKind, path: string): Promise<void> {
   try {
-    await c.ask(kind.tune, { path, ...settings(c.fields) });
+    await c.invoke(kind.tune, { path, ...settings(c.fields) });
   } catch (error) {
     const above = path.slice(0, Math.max(0, path.lastIndexOf('/')));
     const isLast = above === '' || above === 'auth';
@@ -182,19 +186,19 @@ async function read(
   c: RouteCall,
   kind: MountKind,
   operation: MountKind['get'] | MountKind['tuning'],
-  shaped: (shown: Mount) => JsonObject,
+  shaped: (mount: Mount) => JsonObject,
 ): Promise<Reply> {
   const path = c.path['path'] ?? '';
   const own = ownAt(kind, `${path}/`);
   try {
-    const shown = await c.ask(operation, { path });
+    const mount = await c.invoke(operation, { path });
     if (own === undefined) {
-      const warning = idleWarning(shown.type);
+      const warning = idleWarning(mount.type);
       const warnings = warning === undefined ? [] : [warning];
-      return { data: shaped(shown), isDoubled: true, warnings };
+      return { data: shaped(mount), isDoubled: true, warnings };
     }
     const { accessor, uuid, local } = own;
-    const data = shaped({ ...shown, id: uuid, accessor });
+    const data = shaped({ ...mount, id: uuid, accessor });
     return { data: 'local' in data ? { ...data, local } : data, isDoubled: true };
   } catch (error) {
     if (own !== undefined || !hasCode(error, 'mount.not-found')) throw error;
@@ -210,27 +214,27 @@ function ownAt({ base, own }: MountKind, path: string): MountJson | undefined {
 }
 
 /** A mount in the form of `sys/mounts`, where unset values are 0. */
-export function mountOf(shown: Mount): MountJson {
-  const { type = '', options } = shown;
+export function mountOf(mount: Mount): MountJson {
+  const { type = '', options } = mount;
   // Vault's clients call both KV engines "kv", and recognise the versioned one by this option.
   const all = { ...(type === 'kv' ? { version: '2' } : {}), ...options };
   // The id of a built-in mount is its type.
-  const isOwn = shown.id === type;
-  const lockout = shownLockout(shown);
+  const isOwn = mount.id === type;
+  const lockout = shownLockout(mount);
   return {
     type: vaultTypeOf(type),
-    description: textOf(shown.description),
-    accessor: textOf(shown.accessor),
-    uuid: uuidOf(textOf(shown.id)),
+    description: textOf(mount.description),
+    accessor: textOf(mount.accessor),
+    uuid: uuidOf(textOf(mount.id)),
     local: type === 'cubbyhole',
-    seal_wrap: shown.sealWrap === true,
+    seal_wrap: mount.sealWrap === true,
     external_entropy_access: false,
     options: isOwn && Object.keys(all).length === 0 ? null : all,
     config: {
-      default_lease_ttl: seconds(shown.defaultTtlMs ?? 0),
-      max_lease_ttl: seconds(shown.maxTtlMs ?? 0),
+      default_lease_ttl: seconds(mount.defaultTtlMs ?? 0),
+      max_lease_ttl: seconds(mount.maxTtlMs ?? 0),
       force_no_cache: false,
-      ...givenSettings(shown),
+      ...explicitSettings(mount),
       ...(lockout === undefined ? {} : { user_lockout_config: lockout }),
     },
     plugin_version: '',
@@ -241,24 +245,24 @@ export function mountOf(shown: Mount): MountJson {
 }
 
 /** A mount in the form of `tune`: with the values in force, wherever they were set. */
-function tuningOf(shown: Mount): JsonObject {
-  const { options = {}, defaultInForceMs, maxInForceMs } = shown;
+function tuningOf(mount: Mount): JsonObject {
+  const { options = {}, defaultInForceMs, maxInForceMs } = mount;
   return {
-    description: textOf(shown.description),
+    description: textOf(mount.description),
     default_lease_ttl: seconds(defaultInForceMs),
     max_lease_ttl: seconds(maxInForceMs),
     force_no_cache: false,
-    ...givenSettings(shown),
-    ...shownLockout(shown),
+    ...explicitSettings(mount),
+    ...shownLockout(mount),
     ...(Object.keys(options).length === 0 ? {} : { options }),
   };
 }
 
-function givenSettings(shown: Mount): JsonObject {
-  const { accessor, listingVisibility, tokenType } = shown;
+function explicitSettings(mount: Mount): JsonObject {
+  const { accessor, listingVisibility, tokenType } = mount;
   const isAuth = /^(?:auth_|token_own$)/.test(textOf(accessor));
   const lists = Object.entries(LISTS).flatMap(([name, field]) => {
-    const items = shown[field] ?? [];
+    const items = mount[field] ?? [];
     return items.length === 0 ? [] : [[name, items]];
   });
   return {
@@ -269,8 +273,8 @@ function givenSettings(shown: Mount): JsonObject {
 }
 
 /** Returns a mount's lockout settings under Vault's names, or undefined if none is set. */
-function shownLockout(shown: Mount): JsonObject | undefined {
-  const { lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff } = shown;
+function shownLockout(mount: Mount): JsonObject | undefined {
+  const { lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff } = mount;
   if (![lockoutFailures, lockoutMs, lockoutForgottenMs, lockoutOff].some(Boolean)) return undefined;
   return {
     user_lockout_threshold: lockoutFailures ?? 0,
@@ -280,7 +284,7 @@ function shownLockout(shown: Mount): JsonObject | undefined {
   };
 }
 
-function givenLockout(fields: Fields) {
+function requestedLockout(fields: Fields) {
   const config = Fields.ofObject(fields.map('user_lockout_config') ?? {});
   return {
     lockoutFailures: config.count('lockout_threshold'),
@@ -292,18 +296,18 @@ function givenLockout(fields: Fields) {
   };
 }
 
-function newMount(fields: Fields, given: string) {
-  const first = given === 'kv-v1' ? { version: '1' } : {};
+function newMount(fields: Fields, requestedType: string) {
+  const first = requestedType === 'kv-v1' ? { version: '1' } : {};
   const options = { ...first, ...fields.map('options') };
   const config = Fields.ofObject((fields.value('config') ?? {}) as object);
   refuseOthers(FIXED, config);
   // As in Vault, "kv" means the engine without versions unless the client requests version 2.
   const isFirst =
-    given === 'kv-v1' ||
-    given === 'generic' ||
-    (given === 'kv' && (options['version'] || '1') === '1');
+    requestedType === 'kv-v1' ||
+    requestedType === 'generic' ||
+    (requestedType === 'kv' && (options['version'] || '1') === '1');
   return {
-    type: isFirst ? 'kv1' : given === 'kv-v2' ? 'kv' : given,
+    type: isFirst ? 'kv1' : requestedType === 'kv-v2' ? 'kv' : requestedType,
     description: fields.text('description') ?? '',
     options,
     sealWrap: fields.flag('seal_wrap') === true,
@@ -323,7 +327,7 @@ function settings(fields: Fields): RequestOf<'namespace.tuneMount'> {
     maxTtlMs: ttl(fields, 'max_lease_ttl'),
     listingVisibility: fields.text('listing_visibility'),
     tokenType: fields.text('token_type'),
-    ...givenLockout(fields),
+    ...requestedLockout(fields),
     ...(Object.fromEntries(lists) as Pick<RequestOf<'namespace.tuneMount'>, ListField>),
   };
   return Object.fromEntries(Object.entries(wanted).filter(([, value]) => value !== undefined));

@@ -6,29 +6,29 @@ import { type Route, type RouteCall, route } from '../route.ts';
 const ONE = 'sys/namespaces/{path}';
 
 /** Routes for namespaces. Creating an existing one merges its metadata, and deleting a missing one succeeds. */
-export const namespaceRoutes = (tell: AnswerFormatter): readonly Route[] => [
+export const namespaceRoutes = (format: AnswerFormatter): readonly Route[] => [
   route('write', ONE, async (c) => {
     const customMetadata = c.fields.changedMap('custom_metadata');
-    const asked = { path: pathOf(c), customMetadata: customMetadata ?? {} };
-    const made = await c.ask('namespace.create', asked).catch(async (error: unknown) => {
+    const request = { path: pathOf(c), customMetadata: customMetadata ?? {} };
+    const made = await c.invoke('namespace.create', request).catch(async (error: unknown) => {
       if (hasCode(error, 'namespace.exists')) return await renoted(c, customMetadata, error);
       throw error;
     });
-    return { data: tell('namespace.create', made) };
+    return { data: format('namespace.create', made) };
   }),
   route('patch', ONE, async (c) => {
-    const given = c.fields.value('custom_metadata');
+    const sent = c.fields.value('custom_metadata');
     // In a merge patch, null removes a name (RFC 7396).
-    const remove = Object.entries((given ?? {}) as object)
+    const remove = Object.entries((sent ?? {}) as object)
       .filter(([, value]) => value === null)
       .map(([name]) => name);
     const customMetadata = c.fields.map('custom_metadata', remove) ?? {};
-    const asked = { path: pathOf(c), customMetadata, remove };
-    return { data: tell('namespace.patch', await c.ask('namespace.patch', asked)) };
+    const request = { path: pathOf(c), customMetadata, remove };
+    return { data: format('namespace.patch', await c.invoke('namespace.patch', request)) };
   }),
   route('delete', ONE, async (c) => {
     try {
-      await c.ask('namespace.delete', { path: pathOf(c) });
+      await c.invoke('namespace.delete', { path: pathOf(c) });
       // Clients of OpenBao read the state of the deletion, and fail without a body.
       return { data: { status: 'in-progress' } };
     } catch (error) {
@@ -46,14 +46,16 @@ async function renoted(
   inUse: unknown,
 ): Promise<HandlerResponseOf<'namespace.get'>> {
   const path = pathOf(c);
-  const found = await c.ask('namespace.get', { path }).catch(() => {
+  const found = await c.invoke('namespace.get', { path }).catch(() => {
     throw inUse;
   });
-  const former = found.customMetadata ?? {};
-  const remove = Object.keys(former).filter((name) => !(name in (customMetadata ?? former)));
-  const isNew = Object.entries(customMetadata ?? {}).some(([name, text]) => former[name] !== text);
+  const previous = found.customMetadata ?? {};
+  const remove = Object.keys(previous).filter((name) => !(name in (customMetadata ?? previous)));
+  const isNew = Object.entries(customMetadata ?? {}).some(
+    ([name, text]) => previous[name] !== text,
+  );
   if (remove.length === 0 && !isNew) return found;
-  return await c.ask('namespace.patch', { path, customMetadata: customMetadata ?? {}, remove });
+  return await c.invoke('namespace.patch', { path, customMetadata: customMetadata ?? {}, remove });
 }
 
 function pathOf({ path }: RouteCall): string {

@@ -7,39 +7,42 @@ export const nodeSettingRoutes: readonly Route[] = [
   // The path with `{part}` applies to the logger of one part of the node.
   ...['sys/loggers', 'sys/loggers/{part}'].map((path) =>
     route('read', path, async (c) => {
-      const { loggers } = await c.ask('cluster.loggers', { part: c.path['part'] ?? '' });
+      const { loggers } = await c.invoke('cluster.loggers', { part: c.path['part'] ?? '' });
       const found = loggers ?? [];
       return { data: Object.fromEntries(found.map(({ part, level }) => [part, level])) };
     }),
   ),
   route('read', 'sys/config/state/sanitized', async (c) => ({
-    data: configOf(await c.ask('cluster.configuration')),
+    data: configOf(await c.invoke('cluster.configuration')),
   })),
 ];
 
 /**
  * Formats the node's configuration as Vault does. Settings that Vault lacks are in `settings`, under their own names.
  */
-function configOf(shown: HandlerResponseOf<'cluster.configuration'>): {
+function configOf(configuration: HandlerResponseOf<'cluster.configuration'>): {
   readonly [name: string]: Json;
 } {
-  const scheme = shown.apiPlaintext === true ? 'http' : 'https';
-  const slots = shown.slots ?? [];
+  const scheme = configuration.apiPlaintext === true ? 'http' : 'https';
+  const slots = configuration.slots ?? [];
   return {
-    api_addr: `${scheme}://${shown.apiAddress ?? ''}`,
-    cluster_addr: `https://${shown.peerAddress ?? ''}`,
+    api_addr: `${scheme}://${configuration.apiAddress ?? ''}`,
+    cluster_addr: `https://${configuration.peerAddress ?? ''}`,
     listeners: [
       {
         type: 'tcp',
-        config: { address: shown.apiListen ?? '', tls_disable: shown.apiPlaintext === true },
+        config: {
+          address: configuration.apiListen ?? '',
+          tls_disable: configuration.apiPlaintext === true,
+        },
       },
     ],
-    log_level: shown.logLevel ?? '',
+    log_level: configuration.logLevel ?? '',
     seals: slots.map(({ name, kind }) => ({ type: kind, name, disabled: false })),
-    storage: { type: 'raft', node_id: shown.name ?? '' },
-    node: { kind: shown.kind ?? '', region: shown.region ?? '' },
-    metrics_addr: shown.metricsListen ?? '',
-    profile: shown.profile ?? '',
-    settings: shown.settings ?? {},
+    storage: { type: 'raft', node_id: configuration.name ?? '' },
+    node: { kind: configuration.kind ?? '', region: configuration.region ?? '' },
+    metrics_addr: configuration.metricsListen ?? '',
+    profile: configuration.profile ?? '',
+    settings: configuration.settings ?? {},
   };
 }

@@ -10,26 +10,26 @@ const OWN = 'cubbyhole/{path}';
 /** Routes whose body is the secret itself: KV version 1, and the calling token's own storage. */
 export const plainSecretRoutes: readonly Route[] = [
   {
-    ...route('read', SECRET, async (c) => replyOf(await c.ask('kv1.get', mounted(c)))),
+    ...route('read', SECRET, async (c) => replyOf(await c.invoke('kv1.get', mounted(c)))),
     type: 'kv1',
   },
   {
     ...route('write', SECRET, async (c) => {
-      await c.ask('kv1.put', { ...mounted(c), data: dataIn(c) });
+      await c.invoke('kv1.put', { ...mounted(c), data: dataIn(c) });
       return undefined;
     }),
     type: 'kv1',
   },
   route('read', OWN, (c) => readOwn(c, c.path['path'] ?? '')),
   route('write', OWN, async (c) => {
-    await c.ask('cubbyhole.put', { path: c.path['path'], data: dataIn(c) });
+    await c.invoke('cubbyhole.put', { path: c.path['path'], data: dataIn(c) });
     return undefined;
   }),
 ];
 
 /** Reads a secret from the calling token's own storage. */
 export async function readOwn(c: RouteCall, path: string): Promise<Reply> {
-  return replyOf(await c.ask('cubbyhole.get', { path }));
+  return replyOf(await c.invoke('cubbyhole.get', { path }));
 }
 
 function mounted({ path: { mount, path } }: RouteCall) {
@@ -55,8 +55,6 @@ function dataIn({ fields }: RouteCall): Uint8Array {
 /** When a client should read the secret again. Its writer can set this in the secret itself. */
 function refreshIntervalIn(text: string): number | undefined {
   const fields = new Fields(jsonMembers(text) ?? new Map());
-  const said = fields.value('ttl') ?? fields.value('lease');
-  return typeof said === 'string' || typeof said === 'number'
-    ? durationMs(String(said))
-    : undefined;
+  const ttl = fields.value('ttl') ?? fields.value('lease');
+  return typeof ttl === 'string' || typeof ttl === 'number' ? durationMs(String(ttl)) : undefined;
 }

@@ -15,7 +15,7 @@ export const pluginRoutes: readonly Route[] = [
   route('read', 'sys/plugins/catalog', async (c) => {
     const known = await all(c);
     const names = (Object.keys(KINDS) as Kind[]).map((kind) => [kind, namesOf(known, kind)]);
-    const detailed = known.map(({ kind, type = '' }) => shown(kind, type));
+    const detailed = known.map(({ kind, type = '' }) => catalogueEntry(kind, type));
     return { data: { ...(Object.fromEntries(names) as { [name: string]: Json }), detailed } };
   }),
   aliasRoute('namespace.listPlugins', 'list', 'sys/plugins/catalog/{kind}', async (c) => ({
@@ -24,12 +24,14 @@ export const pluginRoutes: readonly Route[] = [
   aliasRoute('namespace.listPlugins', 'read', 'sys/plugins/catalog/{kind}/{name}', async (c) => {
     const { kind = '', name = '' } = c.path;
     if (!namesOf(await all(c), kind).includes(name)) return undefined;
-    return { data: { ...shown(KINDS[kind as Kind], name), args: null, command: '', sha256: '' } };
+    return {
+      data: { ...catalogueEntry(KINDS[kind as Kind], name), args: null, command: '', sha256: '' },
+    };
   }),
 ];
 
 async function all(c: RouteCall): Promise<readonly PluginName[]> {
-  return (await c.ask('namespace.listPlugins')).plugins ?? [];
+  return (await c.invoke('namespace.listPlugins')).plugins ?? [];
 }
 
 function namesOf(known: readonly PluginName[], kind: string): readonly string[] {
@@ -38,7 +40,7 @@ function namesOf(known: readonly PluginName[], kind: string): readonly string[] 
   return known.filter((one) => one.kind === KINDS[kind as Kind]).map(({ type = '' }) => type);
 }
 
-function shown(kind: string | undefined, name: string): { readonly [name: string]: Json } {
+function catalogueEntry(kind: string | undefined, name: string): { readonly [name: string]: Json } {
   return {
     type: kind === 'auth' ? 'auth' : 'secret',
     name,

@@ -11,9 +11,9 @@ const PATH = `${PROVIDERS}/{name}`;
 const CLIENTS = 'identity/oidc/client';
 
 /** Routes of the OpenID Connect provider. They answer as the standards require, without Vault's envelope. */
-export const providerRoutes = (tell: AnswerFormatter): readonly Route[] => [
+export const providerRoutes = (format: AnswerFormatter): readonly Route[] => [
   route('read', `${PATH}/.well-known/openid-configuration`, async (c) => {
-    const { issuer, scopesSupported } = await c.ask('provider.discovery', nameIn(c));
+    const { issuer, scopesSupported } = await c.invoke('provider.discovery', nameIn(c));
     const at = String(issuer);
     return {
       bare: {
@@ -40,10 +40,10 @@ export const providerRoutes = (tell: AnswerFormatter): readonly Route[] => [
     };
   }),
   route('read', `${PATH}/.well-known/keys`, async (c) =>
-    keysReply(await c.ask('provider.keys', nameIn(c))),
+    keysReply(await c.invoke('provider.keys', nameIn(c))),
   ),
   route('read', 'identity/oidc/.well-known/keys', async (c) =>
-    keysReply(await c.ask('issuer.keys')),
+    keysReply(await c.invoke('issuer.keys')),
   ),
   ...(['read', 'write'] as const).flatMap((verb) => [
     route(verb, `${PATH}/authorize`, authorize),
@@ -55,11 +55,11 @@ export const providerRoutes = (tell: AnswerFormatter): readonly Route[] => [
     const mayUse = ({ allowedClientIds }: Input<messages.ProviderListItem>) =>
       id === '' || [id, '*'].some((one) => (allowedClientIds ?? []).includes(one));
     const found = (await allItems(c, 'provider.listProviders', {}, 'items', nameOf)).filter(mayUse);
-    return listed(found, (one) => tell('provider.getProvider', one));
+    return listed(found, (one) => format('provider.getProvider', one));
   }),
   route('list', CLIENTS, async (c) =>
     listed(await allItems(c, 'provider.listClients', {}, 'items', nameOf), (one) =>
-      tell('provider.getClient', one),
+      format('provider.getClient', one),
     ),
   ),
 ];
@@ -70,8 +70,11 @@ interface Named {
 
 const nameOf = ({ name = '' }: Named) => name;
 
-function listed<Item extends Named>(items: readonly Item[], shown: (one: Item) => Json): Reply {
-  const info = items.map((one): [string, Json] => [nameOf(one), shown(one)]);
+function listed<Item extends Named>(
+  items: readonly Item[],
+  formatItem: (one: Item) => Json,
+): Reply {
+  const info = items.map((one): [string, Json] => [nameOf(one), formatItem(one)]);
   return { data: { keys: items.map(nameOf), key_info: Object.fromEntries(info) } };
 }
 
@@ -85,7 +88,7 @@ const nameIn = ({ path }: RouteCall) => ({ name: path['name'] });
 async function authorize(c: RouteCall): Promise<Reply> {
   const { fields } = c;
   const maxAgeMs = fields.duration('max_age');
-  const answer = await c.ask('provider.authorize', {
+  const answer = await c.invoke('provider.authorize', {
     ...nameIn(c),
     ...loginTerms((name) => fields.text(name) ?? ''),
     ...(maxAgeMs === undefined ? {} : { maxAgeMs }),
@@ -113,7 +116,7 @@ export function loginTerms(text: (name: string) => string) {
 async function token(c: RouteCall): Promise<Reply> {
   const text = (name: string) => c.fields.text(name) ?? '';
   const [clientId, clientSecret] = c.basic ?? [text('client_id'), text('client_secret')];
-  const answer = await c.ask('provider.redeem', {
+  const answer = await c.invoke('provider.redeem', {
     ...nameIn(c),
     grantType: text('grant_type'),
     code: text('code'),
@@ -138,7 +141,7 @@ async function token(c: RouteCall): Promise<Reply> {
 }
 
 async function userInfo(c: RouteCall): Promise<Reply> {
-  const answer = await c.ask('provider.userInfo', { ...nameIn(c), accessToken: c.token ?? '' });
+  const answer = await c.invoke('provider.userInfo', { ...nameIn(c), accessToken: c.token ?? '' });
   const refused = failureIn(answer);
   if (refused === undefined) return { bare: new JsonText(answer.claims ?? '') };
   // A refused access token is reported in `WWW-Authenticate` (RFC 6750 3).

@@ -45,11 +45,11 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
   });
   return [
     route('read', 'sys/init', async (c) => ({
-      bare: { initialized: (await c.ask('seal.status')).initialized === true },
+      bare: { initialized: (await c.invoke('seal.status')).initialized === true },
     })),
     route('write', 'sys/init', init),
     route('read', 'sys/seal-status', async (c) => ({
-      bare: statusOf(await c.ask('seal.status')),
+      bare: statusOf(await c.invoke('seal.status')),
     })),
     route('write', 'sys/unseal', async (c) => ({ bare: statusOf(await unsealed(c)) })),
     route('read', 'sys/health', (c) => health(c, facts(), wallMs())),
@@ -60,7 +60,7 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
 
 async function init(c: RouteCall): Promise<Reply> {
   const { fields } = c;
-  const status = await c.ask('seal.status');
+  const status = await c.invoke('seal.status');
   const isShamir = status.sealType === 'shamir';
   if (status.initialized !== true && !isShamir && fields.count('secret_shares') !== undefined) {
     const type = String(status.sealType);
@@ -73,7 +73,7 @@ async function init(c: RouteCall): Promise<Reply> {
   const [shares, threshold] = [fields.count(names[0]) ?? 0, fields.count(names[1]) ?? 0];
   const holders = pgpKeys(c, names[2]);
   const owner = pgpKey(fields.text('root_token_pgp_key') ?? '');
-  const made = await c.ask('seal.init', {
+  const made = await c.invoke('seal.init', {
     shares,
     threshold,
     pgpKeys: holders,
@@ -82,10 +82,10 @@ async function init(c: RouteCall): Promise<Reply> {
     sealAgain: isShamir,
   });
   const { keys, keys_base64 } = shownShares(made.shares ?? [], holders.length > 0);
-  const shown = isShamir
+  const encoded = isShamir
     ? { keys, keys_base64 }
     : { keys: [], keys_base64: [], recovery_keys: keys, recovery_keys_base64: keys_base64 };
-  return { bare: { ...shown, root_token: made.rootToken } };
+  return { bare: { ...encoded, root_token: made.rootToken } };
 }
 
 /** The nonce of an attempt to unseal this node, which stays the same from the first share on. */
@@ -109,8 +109,8 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
     throw invalidRequest("'key' must be specified in request body as JSON, or 'reset' set to true");
   }
   const share = shareIn(key);
-  const before = await c.ask('seal.status');
-  if (before.sealed === true) return await c.ask('seal.unseal', { share, reset });
+  const before = await c.invoke('seal.status');
+  if (before.sealed === true) return await c.invoke('seal.unseal', { share, reset });
   // If somebody else has unsealed the node by now, a mistyped share is still reported.
   if (reset || isShare(share)) return before;
   throw new StrongroomError(
@@ -159,7 +159,7 @@ function leaderOf(facts: NodeFacts): JsonObject {
 
 /** Answers `sys/health`. Load balancers read only the HTTP status, which the query can choose for each state. */
 async function health(c: RouteCall, facts: NodeFacts, wallMs: number): Promise<Reply> {
-  const status = await c.ask('seal.status');
+  const status = await c.invoke('seal.status');
   const initialized = status.initialized === true;
   const sealed = status.sealed === true;
   const standby = !facts.isLeader;

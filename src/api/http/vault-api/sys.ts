@@ -16,7 +16,7 @@ import { pageHeaderRoutes } from './page-headers.ts';
 import { pluginRoutes } from './plugins.ts';
 
 /** Routes for mounts, policies, namespaces and the audit log. */
-export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly Route[] => [
+export const sysRoutes = (wallMs: () => number, format: AnswerFormatter): readonly Route[] => [
   ...policyRoutes('sys/policies/acl', (policy) => policy),
   // `sys/policy` is the older path for policies, with other names for the same fields.
   ...policyRoutes('sys/policy', ({ policy, ...rest }) => ({ ...rest, rules: policy })),
@@ -31,23 +31,23 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
   // Vault's command line requests this before each of its `kv` commands.
   route('read', 'sys/internal/ui/mounts/{path}', async (c) => {
     const path = (c.path['path'] ?? '').replace(/\/$/, '');
-    const found = await c.ask('namespace.findMount', { path });
+    const found = await c.invoke('namespace.findMount', { path });
     return { data: { ...mountOf(found), path: `${String(found.path)}/` } };
   }),
   route('read', 'sys/internal/ui/mounts', async (c) => {
-    const isStranger = c.token === undefined;
-    const { secrets, auth } = await c.ask(
-      isStranger ? 'namespace.listedMounts' : 'namespace.reachableMounts',
+    const isAnonymous = c.token === undefined;
+    const { secrets, auth } = await c.invoke(
+      isAnonymous ? 'namespace.listedMounts' : 'namespace.reachableMounts',
     );
-    const told = (mounts: readonly Mount[] = []) =>
+    const byPath = (mounts: readonly Mount[] = []) =>
       Object.fromEntries(
         mounts.map((one) => {
           const { type, description, options, ...rest } = mountOf(one);
-          const shown: JsonObject = { type, description, options };
-          return [`${String(one.path)}/`, isStranger ? shown : { ...shown, ...rest }];
+          const body: JsonObject = { type, description, options };
+          return [`${String(one.path)}/`, isAnonymous ? body : { ...body, ...rest }];
         }),
       );
-    return { data: { secret: told(secrets), auth: told(auth) } };
+    return { data: { secret: byPath(secrets), auth: byPath(auth) } };
   }),
   ...(['read', 'list'] as const).map((verb) =>
     route(verb, 'sys/internal/ui/namespaces', async (c) => {
@@ -56,7 +56,7 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
     }),
   ),
   route('read', 'sys/metrics', async (c) => {
-    const { contentType, text = '' } = await c.ask('cluster.metrics');
+    const { contentType, text = '' } = await c.invoke('cluster.metrics');
     // Prometheus is recognised by its `Accept` header, because its configuration may not name the format.
     const isPrometheus = /^application\/openmetrics-text|version=0\.0\.4/.test(c.accept);
     if ((c.query.text('format') ?? (isPrometheus ? 'prometheus' : '')) === 'prometheus')
@@ -64,18 +64,18 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
     return { bare: metricsAsJson(text, wallMs()) };
   }),
   route('read', 'sys/internal/ui/resultant-acl', async (c) => {
-    const { root, rules } = await c.ask('namespace.ownRules');
-    const told = rules ?? [];
+    const { root, rules } = await c.invoke('namespace.ownRules');
+    const ownRules = rules ?? [];
     const of = (isGlob: boolean) =>
       Object.fromEntries(
-        told
+        ownRules
           .filter(({ path = '' }) => path.endsWith('*') === isGlob)
           .map(({ path = '', capabilities }) => [path.replace(/\*$/, ''), { capabilities }]),
       );
     return { data: { root: root === true, exact_paths: of(false), glob_paths: of(true) } };
   }),
   route('read', 'sys/audit', async (c) => {
-    const { sinks } = await c.ask('audit.list');
+    const { sinks } = await c.invoke('audit.list');
     const found = sinks ?? [];
     const entries = found.map(({ name, kind, target, description, sync }) => [
       `${String(name)}/`,
@@ -91,7 +91,7 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
   }),
   route('write', 'sys/audit/{name}', async (c) => {
     const options = Fields.ofObject(c.fields.map('options') ?? {});
-    await c.ask('audit.enable', {
+    await c.invoke('audit.enable', {
       name: c.path['name']?.replace(/\/$/, ''),
       type: c.fields.text('type') ?? '',
       path: options.text('file_path') ?? options.text('path') ?? '',
@@ -102,9 +102,9 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
   }),
   route('delete', 'sys/audit/{name}', async (c) => {
     const name = c.path['name'] ?? '';
-    await c.ask('audit.disable', { name }).catch(async (error: unknown) => {
+    await c.invoke('audit.disable', { name }).catch(async (error: unknown) => {
       // Disabling a missing audit device succeeds, because cleanup scripts rely on that.
-      const { sinks } = await c.ask('audit.list');
+      const { sinks } = await c.invoke('audit.list');
       const isThere = (sinks ?? []).some((one) => one.name === name);
       if (isThere) throw error;
     });
@@ -112,7 +112,7 @@ export const sysRoutes = (wallMs: () => number, tell: AnswerFormatter): readonly
   }),
   ...auditedHeaderRoutes,
   ...pageHeaderRoutes,
-  ...namespaceRoutes(tell),
+  ...namespaceRoutes(format),
 ];
 
 const ENDLESS = 'a policy counts until somebody changes it';
@@ -136,7 +136,7 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
     }),
     aliasRoute('policy.get', 'read', `${base}/{name}`, async (c) => {
       const { name, policy } = await c
-        .ask('policy.get', { name: c.path['name'] })
+        .invoke('policy.get', { name: c.path['name'] })
         .catch((error: unknown) => {
           // The root policy is returned as empty, because scripts that back up all policies read it, too.
           if (hasCode(error, 'policy.protected')) return { name: 'root', policy: '' };
@@ -147,17 +147,17 @@ function policyRoutes(base: string, shaped: (policy: JsonObject) => JsonObject):
     aliasRoute('policy.put', 'write', `${base}/{name}`, async (c) => {
       refuseOthers(FIXED, c.fields);
       const text = c.fields.text('policy') ?? c.fields.text('rules') ?? '';
-      const { warnings } = await c.ask('policy.put', {
+      const { warnings } = await c.invoke('policy.put', {
         name: c.path['name'],
         policy: plainPolicy(text),
       });
       // Warnings about missing mounts are dropped, because programs write policies first and treat any body as a
       // failure.
-      const told = (warnings ?? []).filter((warning) => !warning.endsWith(NOTHING_MOUNTED));
-      return told.length === 0 ? undefined : { asides: told };
+      const relevant = (warnings ?? []).filter((warning) => !warning.endsWith(NOTHING_MOUNTED));
+      return relevant.length === 0 ? undefined : { headerWarnings: relevant };
     }),
     aliasRoute('policy.delete', 'delete', `${base}/{name}`, async (c) => {
-      await c.ask('policy.delete', { name: c.path['name'] });
+      await c.invoke('policy.delete', { name: c.path['name'] });
       return undefined;
     }),
   ];

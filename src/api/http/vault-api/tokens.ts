@@ -12,34 +12,34 @@ export const tokenRoutes = (read: RequestReader): readonly Route[] => [
   route('write', 'auth/token/create-orphan', (c) => create(c, read, { asOrphan: true })),
   route('write', 'auth/token/create/{role}', (c) => create(c, read, { role: c.path['role'] })),
   route('read', 'auth/token/lookup-self', async (c) =>
-    lookup(await c.ask('token.lookupSelf'), c.token),
+    lookup(await c.invoke('token.lookupSelf'), c.token),
   ),
   route('write', 'auth/token/lookup-self', async (c) =>
-    lookup(await c.ask('token.lookupSelf'), c.token),
+    lookup(await c.invoke('token.lookupSelf'), c.token),
   ),
   ...(['read', 'write'] as const).map((verb) =>
     route(verb, 'auth/token/lookup', async (c) => {
       // Without a token in the request, the caller's own is meant.
       const token = c.fields.text('token') || c.token || '';
-      return lookup(await c.ask('token.lookup', { token }), token);
+      return lookup(await c.invoke('token.lookup', { token }), token);
     }),
   ),
   route('write', 'auth/token/lookup-accessor', async (c) =>
-    lookup(await c.ask('token.lookup', accessor(c)).catch(unknownAccessor)),
+    lookup(await c.invoke('token.lookup', accessor(c)).catch(unknownAccessor)),
   ),
   route('write', 'auth/token/renew-self', async (c) =>
-    auth(await c.ask('token.renewSelf', increment(c)), c.token),
+    auth(await c.invoke('token.renewSelf', increment(c)), c.token),
   ),
   route('write', 'auth/token/renew', async (c) =>
     auth(
       await c
-        .ask('token.renew', { ...named(c), ...increment(c) })
+        .invoke('token.renew', { ...named(c), ...increment(c) })
         .catch(unknown('token not found')),
       c.fields.text('token'),
     ),
   ),
   route('write', 'auth/token/renew-accessor', async (c) =>
-    auth(await c.ask('token.renew', { ...accessor(c), ...increment(c) }).catch(unknownAccessor)),
+    auth(await c.invoke('token.renew', { ...accessor(c), ...increment(c) }).catch(unknownAccessor)),
   ),
   route('write', 'auth/token/revoke', async (c) => {
     await revoke(c, 'token.revoke');
@@ -50,7 +50,7 @@ export const tokenRoutes = (read: RequestReader): readonly Route[] => [
     throw invalidRequest('token to revoke not found');
   }),
   route('write', 'auth/token/revoke-accessor', async (c) => {
-    const { hadEnded } = await c.ask('token.revoke', accessor(c));
+    const { hadEnded } = await c.invoke('token.revoke', accessor(c));
     return hadEnded === true ? { warnings: ['No token found with this accessor'] } : undefined;
   }),
   ...['sys/capabilities', 'sys/capabilities-self', 'sys/capabilities-accessor'].map((template) =>
@@ -63,9 +63,9 @@ async function create(
   read: RequestReader,
   forced: RequestOf<'token.create'>,
 ): Promise<Reply> {
-  const asked = { ...read('token.create', c.fields), ...forced };
+  const request = { ...read('token.create', c.fields), ...forced };
   return auth(
-    await c.ask('token.create', asked).catch((error: unknown) => {
+    await c.invoke('token.create', request).catch((error: unknown) => {
       if (!hasCode(error, 'token.role-not-found')) throw error;
       throw invalidRequest(`unknown role ${c.path['role'] ?? ''}`);
     }),
@@ -81,13 +81,13 @@ async function revoke(
   operation: 'token.revoke' | 'token.revokeOrphan',
 ): Promise<boolean> {
   try {
-    const { hadEnded } = await c.ask(operation, named(c));
+    const { hadEnded } = await c.invoke(operation, named(c));
     return hadEnded === true;
   } catch (error) {
     const wasOwn = hasCode(error, 'auth.bad-token');
     if (!wasOwn) throw error;
     // Looks up the caller's own token, so that a client without a valid one learns nothing here.
-    await c.ask('token.lookupSelf');
+    await c.invoke('token.lookupSelf');
     return true;
   }
 }
@@ -95,12 +95,12 @@ async function revoke(
 async function capabilities(c: RouteCall, isOwn: boolean): Promise<Reply> {
   const paths = c.fields.list('paths') ?? c.fields.list('path') ?? [];
   if (paths.length === 0) throw invalidRequest('paths must be supplied');
-  const requiredText = c.fields.text('token');
+  const sent = c.fields.text('token');
   // Go's client sends the caller's own token in the body, too, which then names no other token.
-  const token = isOwn && isSameSecret(requiredText ?? '', c.token ?? '') ? undefined : requiredText;
+  const token = isOwn && isSameSecret(sent ?? '', c.token ?? '') ? undefined : sent;
   const isByAccessor = c.fields.text('accessor') !== undefined;
   const answer = await c
-    .ask('token.capabilities', {
+    .invoke('token.capabilities', {
       paths,
       ...(token === undefined ? {} : { token }),
       ...(isByAccessor ? accessor(c) : {}),
@@ -116,15 +116,15 @@ async function capabilities(c: RouteCall, isOwn: boolean): Promise<Reply> {
 }
 
 function named(c: RouteCall) {
-  return { token: requiredText(c, 'token', 'missing token ID') };
+  return { token: sent(c, 'token', 'missing token ID') };
 }
 
 function accessor(c: RouteCall) {
-  return { accessor: requiredText(c, 'accessor', 'missing accessor') };
+  return { accessor: sent(c, 'accessor', 'missing accessor') };
 }
 
 /** @throws StrongroomError `request.invalid` */
-function requiredText(c: RouteCall, name: string, otherwise: string): string {
+function sent(c: RouteCall, name: string, otherwise: string): string {
   const text = c.fields.text(name) ?? '';
   if (text !== '') return text;
   throw invalidRequest(otherwise);
@@ -166,16 +166,16 @@ export function auth(answer: HandlerResponseOf<'token.create'>, token = ''): Rep
       mfa_requirement: mfaRequirement(answer),
       num_uses: answer.numUses ?? 0,
     },
-    warnings: (answer.warnings ?? []).map(inOtherWords),
+    warnings: (answer.warnings ?? []).map(inVaultsWords),
   };
 }
 
 /** Rewords the warning about a shortened TTL as Vault does, because clients search for that text. */
-export function inOtherWords(warning: string): string {
-  const [, wanted, requiredText] =
+export function inVaultsWords(warning: string): string {
+  const [, wanted, maximum] =
     /^The TTL was cut from (\S+) s to the most allowed, (\S+) s$/.exec(warning) ?? [];
   if (wanted === undefined) return warning;
-  const [ttl, most] = [wanted, requiredText].map((one) => goDuration(Number(one) * 1000));
+  const [ttl, most] = [wanted, maximum].map((one) => goDuration(Number(one) * 1000));
   return `TTL of "${ttl}" exceeded the effective max_ttl of "${most}"; TTL value is capped accordingly`;
 }
 

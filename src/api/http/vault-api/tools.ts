@@ -5,7 +5,7 @@ import { aliasRoute, type Reply, type Route, type RouteCall, route } from '../ro
 export const toolsRoutes: readonly Route[] = [
   ...['sys/tools/hash', 'sys/tools/hash/{algorithm}'].map((template) =>
     route('write', template, async (c) => {
-      const { sum } = await c.ask('tools.hash', {
+      const { sum } = await c.invoke('tools.hash', {
         input: inputOf(c),
         algorithm: c.path['algorithm'] ?? c.fields.text('algorithm') ?? '',
         format: c.fields.text('format') ?? '',
@@ -36,12 +36,12 @@ async function random(c: RouteCall): Promise<Reply> {
   const inPath = c.path['bytes'];
   if (inPath !== undefined && !/^\d{1,9}$/.test(inPath))
     // The path names only a source of randomness, so the number of bytes is in the body.
-    return await ask(c, c.fields.count('bytes'));
-  return await ask(c, inPath === undefined ? c.fields.count('bytes') : Number(inPath));
+    return await randomReply(c, c.fields.count('bytes'));
+  return await randomReply(c, inPath === undefined ? c.fields.count('bytes') : Number(inPath));
 }
 
-async function ask(c: RouteCall, bytes: number | undefined): Promise<Reply> {
-  const { randomBytes } = await c.ask('tools.random', {
+async function randomReply(c: RouteCall, bytes: number | undefined): Promise<Reply> {
+  const { randomBytes } = await c.invoke('tools.random', {
     ...(bytes === undefined ? {} : { bytes }),
     format: c.fields.text('format') ?? '',
   });

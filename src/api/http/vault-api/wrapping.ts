@@ -22,12 +22,12 @@ export const wrappingRoutes: readonly Route[] = [
     route(verb, 'sys/wrapping/lookup', async (c) => {
       // A read without any token is denied, as in Vault.
       if (tokenOf(c) === '' && verb === 'read') throw new HttpFault(403, 'permission denied');
-      const shown = await c.ask('wrapping.lookup', { token: tokenOf(c) });
+      const wrapped = await c.invoke('wrapping.lookup', { token: tokenOf(c) });
       return {
         data: {
-          creation_path: shown.path,
-          creation_time: timeText(shown.createdAtMs),
-          creation_ttl: seconds(shown.ttlMs),
+          creation_path: wrapped.path,
+          creation_time: timeText(wrapped.createdAtMs),
+          creation_ttl: seconds(wrapped.ttlMs),
         },
       };
     }),
@@ -37,7 +37,7 @@ export const wrappingRoutes: readonly Route[] = [
   ),
   // Older clients unwrap by reading `cubbyhole/response` with the wrapping token as their own.
   route('read', 'cubbyhole/response', async (c) => {
-    const isWrapping = await c.ask('wrapping.lookup', { token: tokenOf(c) }).then(
+    const isWrapping = await c.invoke('wrapping.lookup', { token: tokenOf(c) }).then(
       () => true,
       () => false,
     );
@@ -48,14 +48,14 @@ export const wrappingRoutes: readonly Route[] = [
     }));
   }),
   route('write', 'sys/wrapping/rewrap', async (c) => ({
-    wrapInfo: wrapInfoOf(await c.ask('wrapping.rewrap', { token: tokenOf(c) })),
+    wrapInfo: wrapInfoOf(await c.invoke('wrapping.rewrap', { token: tokenOf(c) })),
   })),
 ];
 
-async function unwrapped(c: RouteCall, shown: (body: string) => Reply): Promise<Reply> {
-  const answer = await c.ask('wrapping.unwrap', { token: tokenOf(c) });
+async function unwrapped(c: RouteCall, replyOf: (body: string) => Reply): Promise<Reply> {
+  const answer = await c.invoke('wrapping.unwrap', { token: tokenOf(c) });
   const [body, operation] = [textOf(answer.body), textOf(answer.operation)];
-  if (operation === '') return shown(body.trimEnd());
+  if (operation === '') return replyOf(body.trimEnd());
   const [request, form] = [textOf(answer.request), textOf(answer.form)];
   return { approved: { operation, request, form, answer: body } };
 }
@@ -105,15 +105,15 @@ function tokenInJwt(text: string): string | undefined {
  * @param accessor of a token or secret id in that answer.
  */
 export function wrapInfoOf(
-  shown: HandlerResponseOf<'wrapping.wrap'>,
+  wrapped: HandlerResponseOf<'wrapping.wrap'>,
   accessor = '',
 ): http.WrapInfo {
   return {
-    token: shown.token ?? '',
-    accessor: shown.accessor ?? '',
-    ttl: seconds(shown.ttlMs),
-    creation_time: timeText(shown.createdAtMs),
-    creation_path: shown.path ?? '',
+    token: wrapped.token ?? '',
+    accessor: wrapped.accessor ?? '',
+    ttl: seconds(wrapped.ttlMs),
+    creation_time: timeText(wrapped.createdAtMs),
+    creation_path: wrapped.path ?? '',
     ...(accessor === '' ? {} : { wrapped_accessor: accessor }),
   };
 }

@@ -179,8 +179,8 @@ export class HttpConnection {
     this.#isAnswering = true;
     this.#isOld = request.isOld;
     const body = { isRead: !request.isOpen };
-    const asked = request.isOpen ? this.#open(request, body) : request;
-    const answer = await this.#answer(asked, this.#gone);
+    const readable = request.isOpen ? this.#open(request, body) : request;
+    const answer = await this.#answer(readable, this.#gone);
     // A connection with an unread body is closed, because the rest would be taken for the next request.
     if (!request.keepsAlive || !body.isRead) this.#isLast = true;
     const isTaken =
@@ -237,8 +237,8 @@ export class HttpConnection {
   ): Promise<boolean> {
     const socket = this.#socket;
     if (isOld) this.#isLast = true;
-    const shown = isOld ? headers : { ...headers, 'transfer-encoding': 'chunked' };
-    socket.write(this.#head(status, shown), 'latin1');
+    const allHeaders = isOld ? headers : { ...headers, 'transfer-encoding': 'chunked' };
+    socket.write(this.#head(status, allHeaders), 'latin1');
     try {
       for await (const piece of pieces) {
         if (socket.destroyed) break;

@@ -63,8 +63,8 @@ export class RequestReader {
   /** The previous request's parsed headers, cached because programs send the same ones each time. */
   #fields: ReadFields | undefined;
   /** The part of the body that has arrived. */
-  #kept: Buffer[] = [];
-  #keptBytes = 0;
+  #body: Buffer[] = [];
+  #bodyBytes = 0;
   /** The next expected part of a chunked body. A number is the bytes that are left of the current chunk. */
   #chunk: 'size' | 'trailers' | 'done' | number = 'size';
   /** Bytes that were already searched for the end of the head. */
@@ -93,7 +93,7 @@ export class RequestReader {
 
   /** The size of an incomplete request, and the number of its pieces. */
   get held(): { readonly bytes: number; readonly pieces: number } {
-    return { bytes: this.#bytes.length + this.#keptBytes, pieces: this.#kept.length };
+    return { bytes: this.#bytes.length + this.#bodyBytes, pieces: this.#body.length };
   }
 
   push(bytes: Buffer): void {
@@ -119,7 +119,7 @@ export class RequestReader {
     const passed = this.#passed ?? 0;
     if (body === 'chunked') {
       while (this.#chunk !== 'done') if (!this.#readChunk()) break;
-    } else if (this.#bytes.length > 0) this.#keep(this.#take(body - passed));
+    } else if (this.#bytes.length > 0) this.#addToBody(this.#take(body - passed));
     const bytes = this.#joined();
     const isLast = body === 'chunked' ? this.#chunk === 'done' : passed + bytes.length === body;
     this.#passed = isLast ? undefined : passed + bytes.length;
@@ -161,9 +161,9 @@ export class RequestReader {
       return this.#joined();
     }
     // The pieces of a body are joined only once it is complete, to avoid copying them repeatedly.
-    if (this.#bytes.length > 0 && this.#keptBytes < body)
-      this.#keep(this.#take(body - this.#keptBytes));
-    return this.#keptBytes === body ? this.#joined() : undefined;
+    if (this.#bytes.length > 0 && this.#bodyBytes < body)
+      this.#addToBody(this.#take(body - this.#bodyBytes));
+    return this.#bodyBytes === body ? this.#joined() : undefined;
   }
 
   /**
@@ -177,7 +177,7 @@ export class RequestReader {
       const [, digits] = CHUNK_SIZE.exec(line) ?? [];
       if (digits === undefined) throw new HttpFault(400, 'a chunk has no size');
       const size = Number.parseInt(digits, 16);
-      if (this.#passed === undefined && this.#keptBytes + size > this.#bounds.bodyBytesMax)
+      if (this.#passed === undefined && this.#bodyBytes + size > this.#bounds.bodyBytesMax)
         throw this.#tooLarge();
       this.#chunk = size === 0 ? 'trailers' : size;
     } else if (this.#chunk === 'trailers') {
@@ -193,23 +193,23 @@ export class RequestReader {
     } else if (typeof this.#chunk === 'number') {
       if (this.#bytes.length === 0) return false;
       const piece = this.#take(this.#chunk);
-      this.#keep(piece);
+      this.#addToBody(piece);
       this.#chunk -= piece.length;
     }
     return true;
   }
 
-  #keep(piece: Buffer): void {
-    this.#kept.push(piece);
-    this.#keptBytes += piece.length;
+  #addToBody(piece: Buffer): void {
+    this.#body.push(piece);
+    this.#bodyBytes += piece.length;
   }
 
   #joined(): Buffer {
-    if (this.#kept.length === 0) return NO_BYTES;
-    const [first = NO_BYTES] = this.#kept;
-    const body = this.#kept.length < 2 ? first : Buffer.concat(this.#kept);
-    this.#kept = [];
-    this.#keptBytes = 0;
+    if (this.#body.length === 0) return NO_BYTES;
+    const [first = NO_BYTES] = this.#body;
+    const body = this.#body.length < 2 ? first : Buffer.concat(this.#body);
+    this.#body = [];
+    this.#bodyBytes = 0;
     return body;
   }
 
@@ -241,9 +241,9 @@ export class RequestReader {
 
 /**
  * Parses the request line and headers.
- * @param former the previous request's headers. The same text doesn't have to be parsed again.
+ * @param previous the previous request's headers. The same text doesn't have to be parsed again.
  */
-function parseHead(text: string, bounds: ReaderBounds, former: ReadFields | undefined): Head {
+function parseHead(text: string, bounds: ReaderBounds, previous: ReadFields | undefined): Head {
   const lineEnd = text.indexOf('\r\n');
   const first = lineEnd < 0 ? text : text.slice(0, lineEnd);
   const below = lineEnd < 0 ? '' : text.slice(lineEnd);
@@ -251,8 +251,8 @@ function parseHead(text: string, bounds: ReaderBounds, former: ReadFields | unde
   if (method === '') throw new HttpFault(400, 'the first line is no request line of HTTP/1.1');
   if (major !== '1') throw new HttpFault(505, `HTTP/${major}.${minor} is not spoken here`);
   const isOld = minor === '0';
-  const isSame = former?.text === below && former.isOld === isOld;
-  const fields = isSame ? former : parseFields(below, isOld, bounds);
+  const isSame = previous?.text === below && previous.isOld === isOld;
+  const fields = isSame ? previous : parseFields(below, isOld, bounds);
   return { method: method.toUpperCase(), target: originForm(target), fields, isSame };
 }
 

@@ -103,7 +103,7 @@ async function answerOf(
     const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'a signal';
     throw new StrongroomError(
       'ceremony.stopped',
-      `Cannot go on: ${program}, which has another machine sign, ended with ${code}`,
+      `Cannot continue: the signing command ${program} ended with ${code}`,
       { cause },
     );
   }
@@ -121,4 +121,4 @@ function read(file: string): Written {
 }
 
 const unusable = (file: string, why: string) =>
-  new StrongroomError('cli.usage', `Cannot take the answers from ${file}: ${why}`);
+  new StrongroomError('cli.usage', `Cannot use the answers from ${file}: ${why}`);

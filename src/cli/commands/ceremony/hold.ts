@@ -31,22 +31,23 @@ export async function rehearse(cli: Cli, which: string): Promise<void> {
   const named = cli.options.text('folder');
   const folder = named === undefined ? folderForRehearsal(script) : new CeremonyFolder(named);
   folder.clearRehearsal();
-  await using ground = await rehearsalEnvironment(io, script);
-  const parts = partsOf(cli, folder, ground, true);
-  await keeping(parts, () =>
+  await using environment = await rehearsalEnvironment(io, script);
+  const parts = partsOf(cli, folder, environment, true);
+  await withResumeHint(parts, () =>
     beginCeremony(parts, { script: text, source, rehearsal: true, rehearsed: undefined }),
   );
 }
 
 export async function run(cli: Cli, which: string): Promise<void> {
   const { text, source } = scriptFrom(which);
-  const shown = cli.options.text('rehearsal');
-  const rehearsed = shown === undefined ? rehearsalOf(text) : transcriptIn(shown);
+  const rehearsalFolder = cli.options.text('rehearsal');
+  const rehearsed =
+    rehearsalFolder === undefined ? rehearsalOf(text) : transcriptIn(rehearsalFolder);
   const named = cli.options.text('folder');
   const folder = named === undefined ? folderForCeremony() : new CeremonyFolder(named);
-  await using ground = await realGround(cli);
-  const parts = partsOf(cli, folder, ground, false);
-  await keeping(parts, () =>
+  await using environment = await realEnvironment(cli);
+  const parts = partsOf(cli, folder, environment, false);
+  await withResumeHint(parts, () =>
     beginCeremony(parts, { script: text, source, rehearsal: false, rehearsed }),
   );
 }
@@ -61,15 +62,15 @@ export async function resume(cli: Cli, path: string): Promise<void> {
   if (folder.records().some((record) => record.rehearsal)) {
     throw new StrongroomError(
       'cli.usage',
-      'Cannot go on with a rehearsal: its cluster went when it stopped; begin another one',
+      'Cannot continue a rehearsal: its cluster was removed when it stopped; begin another one',
     );
   }
-  await using ground = await realGround(cli);
-  const parts = partsOf(cli, folder, ground, false);
-  await keeping(parts, () => resumeCeremony(parts));
+  await using environment = await realEnvironment(cli);
+  const parts = partsOf(cli, folder, environment, false);
+  await withResumeHint(parts, () => resumeCeremony(parts));
 }
 
-async function realGround(cli: Cli) {
+async function realEnvironment(cli: Cli) {
   const { io, options } = cli;
   const config = options.text('config') ?? '';
   const target = resolveTarget(io, options);
@@ -81,11 +82,11 @@ async function realGround(cli: Cli) {
 function partsOf(
   cli: Cli,
   folder: CeremonyFolder,
-  ground: CeremonyParts['ground'],
+  environment: CeremonyParts['ground'],
   isRehearsal: boolean,
 ): CeremonyParts {
   const table = tableOf(cli, folder, isRehearsal);
-  return { folder, ground, table, clock: systemClock, random: new SystemRandom() };
+  return { folder, ground: environment, table, clock: systemClock, random: new SystemRandom() };
 }
 
 function tableOf({ io, options }: Cli, folder: CeremonyFolder, isRehearsal: boolean): Table {
@@ -94,8 +95,8 @@ function tableOf({ io, options }: Cli, folder: CeremonyFolder, isRehearsal: bool
   return terminalTable(io, folder.path, isRehearsal);
 }
 
-/** Runs a step of a ceremony, and prints how to continue whether it succeeded or not. */
-async function keeping({ folder, table }: CeremonyParts, hold: () => Promise<unknown>) {
+/** Runs a ceremony. If it fails after its first record, this prints how to continue. */
+async function withResumeHint({ folder, table }: CeremonyParts, hold: () => Promise<unknown>) {
   try {
     await hold();
   } catch (error) {

@@ -10,11 +10,11 @@ export async function tokensOfConfig(
   // The server's code is loaded on demand, because it is large.
   const { engineHsmOf, slotConfigOf } = await import('../../../server/index.ts');
   const config = readNodeConfig(file);
-  const ask = (question: string) => io.askHidden(question);
+  const prompt = (question: string) => io.askHidden(question);
   return {
-    slots: config.seal.slots.map((slot) => slotConfigOf(slot, config, ask)),
+    slots: config.seal.slots.map((slot) => slotConfigOf(slot, config, prompt)),
     hsms: config.hsms.map((hsm) => ({
-      ...engineHsmOf(hsm, ask),
+      ...engineHsmOf(hsm, prompt),
       name: `${ENGINE_HSM}${hsm.name}`,
     })),
   };

@@ -101,7 +101,7 @@ export async function verify(cli: Cli, file: string): Promise<number> {
     ...attestations.flatMap(({ slot, faults: found }) =>
       found
         // The attestation's content was checked with the transcript. Only faults of its signature are new here.
-        .filter((fault) => !verdict.faults.some((shown) => shown.endsWith(fault)))
+        .filter((fault) => !verdict.faults.some((reported) => reported.endsWith(fault)))
         .map((fault) => `Attestation of slot "${slot}": ${fault}`),
     ),
     ...faultsOfUse(verdict, options.flag('rehearsal')),

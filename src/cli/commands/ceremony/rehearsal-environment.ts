@@ -39,11 +39,11 @@ export async function rehearsalEnvironment(
       officerPin: async (slot: string) =>
         SecretBytes.take(readFileSync(officerPinFile(node.folder, slot))),
     };
-    const ground = clusterEnvironment(await tokensOfConfig(io, node.configFile), open, duties);
+    const environment = clusterEnvironment(await tokensOfConfig(io, node.configFile), open, duties);
     return {
-      ...ground,
+      ...environment,
       async [Symbol.asyncDispose]() {
-        await ground[Symbol.asyncDispose]();
+        await environment[Symbol.asyncDispose]();
         await node[Symbol.asyncDispose]();
       },
     };

@@ -14,7 +14,7 @@ export class RemoteQuestions {
   readonly #screen: Screen;
   readonly #folder: string;
   /** The USB stick or shared folder that each person named last. */
-  readonly #carried = new Map<string, string>();
+  readonly #folders = new Map<string, string>();
   /** The code of the latest question, cached because all participants get the same one in a round. */
   #code = '';
 
@@ -25,20 +25,20 @@ export class RemoteQuestions {
   }
 
   /** Passes a question to one participant. @returns their answer, or undefined if they have left. */
-  async send(errand: Errand, fault: string | undefined): Promise<Uint8Array | undefined> {
-    const isSame = errand.lines.join('') === this.#code;
-    if (fault === undefined) this.#show(errand, isSame);
+  async send(task: Errand, fault: string | undefined): Promise<Uint8Array | undefined> {
+    const isSame = task.lines.join('') === this.#code;
+    if (fault === undefined) this.#show(task, isSame);
     else this.#screen.line(`${fault}. Nothing is lost, try again.`);
-    const answer = await this.#answerTo(errand);
-    if (answer !== undefined) this.#screen.line(`The answer of ${errand.who.name} is here.`);
+    const answer = await this.#answerTo(task);
+    if (answer !== undefined) this.#screen.line(`The answer of ${task.who.name} is here.`);
     rmSync(join(this.#folder, QUESTION_FILE), { force: true });
     return answer;
   }
 
   #show({ who, question, lines, document }: Errand, isSame = false): void {
     this.#code = lines.join('');
-    const carried = this.#carried.get(who.key);
-    const isThere = carried !== undefined && this.#put(carried, document);
+    const lastFolder = this.#folders.get(who.key);
+    const isThere = lastFolder !== undefined && this.#put(lastFolder, document);
     const file = this.#put(this.#folder, document) ? join(this.#folder, QUESTION_FILE) : undefined;
     if (isSame) {
       this.#screen.line(`${who.name}, on your own machine: you are asked the same as shown above.`);
@@ -49,7 +49,7 @@ export class RemoteQuestions {
       this.#screen.code(lines);
       this.#screen.facts([['It has to show these words', spoken(question.matter.over)]]);
     }
-    if (isThere) this.#screen.line(`It is in ${carried}, too, with the transcript.`);
+    if (isThere) this.#screen.line(`It is in ${lastFolder}, too, with the transcript.`);
     else if (file !== undefined) {
       this.#screen.line(
         `Or carry the file ${file} over, which holds the transcript, too: your machine then reads what you sign.`,
@@ -57,23 +57,23 @@ export class RemoteQuestions {
     }
   }
 
-  async #answerTo(errand: Errand): Promise<Uint8Array | undefined> {
-    const { who } = errand;
+  async #answerTo(task: Errand): Promise<Uint8Array | undefined> {
+    const { who } = task;
     for (;;) {
-      const carried = this.#carried.get(who.key);
+      const lastFolder = this.#folders.get(who.key);
       const typed = await this.#ask(
-        carried === undefined
+        lastFolder === undefined
           ? `${who.name}: type or paste the answer, or name its file or your stick. "left" if you have left`
-          : `${who.name}: Enter when the answer is in ${carried}; or type or paste it. "left" if you have left`,
+          : `${who.name}: Enter when the answer is in ${lastFolder}; or type or paste it. "left" if you have left`,
       );
       if (typed instanceof Uint8Array) return typed;
       if (typed.toLowerCase() === 'left') return undefined;
-      const path = typed === '' ? carried : homePath(typed);
+      const path = typed === '' ? lastFolder : homePath(typed);
       if (path === undefined) {
-        this.#show(errand);
+        this.#show(task);
         continue;
       }
-      const answer = this.#from(path, errand);
+      const answer = this.#from(path, task);
       if (answer !== undefined) return answer;
     }
   }
@@ -89,7 +89,7 @@ export class RemoteQuestions {
       if (text === '') {
         reader = new CodeReader();
         hasBegun = false;
-        return '  Begun anew. Line 1 > ';
+        return '  Starting again. Line 1 > ';
       }
       hasBegun = true;
       const taken = reader.take(text);
@@ -107,7 +107,7 @@ export class RemoteQuestions {
   #from(path: string, { who, document }: Errand): Uint8Array | undefined {
     let file = path;
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) {
-      this.#carried.set(who.key, path);
+      this.#folders.set(who.key, path);
       file = join(path, answerFile(who));
       if (!existsSync(file)) {
         if (this.#put(path, document)) {
@@ -155,7 +155,7 @@ function nextLine(taken: Taken): string | undefined {
   if (taken.kind === 'whole') return undefined;
   return taken.kind === 'more'
     ? `  Line ${taken.line} > `
-    : `  Line ${taken.line} has a slip, or is of another answer: type it again. Enter alone begins anew > `;
+    : `  Line ${taken.line} has a typo, or belongs to another answer: type it again. An empty line starts again > `;
 }
 
 const faultOf = (taken: Exclude<Taken, { readonly kind: 'whole' }>): string =>

@@ -60,12 +60,12 @@ export class Screen {
 }
 
 function wrapped(text: string, columns: number, indent = 2): string {
-  const room = columns - indent;
+  const width = columns - indent;
   const lines: string[] = [];
   for (const paragraph of text.split(/\n{2,}/)) {
     let line = '';
     for (const word of paragraph.split(/\s+/)) {
-      if (line !== '' && line.length + word.length + 1 > room) {
+      if (line !== '' && line.length + word.length + 1 > width) {
         lines.push(line);
         line = '';
       }

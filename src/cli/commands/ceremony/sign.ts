@@ -20,11 +20,11 @@ import { Screen } from './screen.ts';
 import { unlockByPassphrase } from './typed-passphrase.ts';
 
 /** Signs on the signer's own machine. The identity stays there, and only the answer leaves. */
-export async function sign(cli: Cli, asked: string | undefined): Promise<void> {
+export async function sign(cli: Cli, source: string | undefined): Promise<void> {
   const { io, options } = cli;
   const file = options.text('identity') ?? '';
   const locked = parseIdentity(readTextFile(file), file);
-  const { read, folder } = await questionFrom(cli, asked);
+  const { read, folder } = await questionFrom(cli, source);
   const screen = new Screen(io, read.question.matter.rehearsal);
   screen.facts(explainQuestion(read, locked));
   using identity = await unlocked(cli, screen, locked);
@@ -62,13 +62,13 @@ interface OpenQuestion {
   readonly folder: string | undefined;
 }
 
-async function questionFrom(cli: Cli, asked: string | undefined): Promise<OpenQuestion> {
-  if (asked === undefined) return { read: await typedQuestion(cli), folder: undefined };
-  if (asked === '-') {
+async function questionFrom(cli: Cli, source: string | undefined): Promise<OpenQuestion> {
+  if (source === undefined) return { read: await typedQuestion(cli), folder: undefined };
+  if (source === '-') {
     const text = await cli.io.readStdin();
     return { read: readQuestion(text, 'on standard input'), folder: undefined };
   }
-  const path = homePath(asked);
+  const path = homePath(source);
   const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   const file = isFolder ? join(path, QUESTION_FILE) : path;
   return { read: readQuestion(readTextFile(file), file), folder: dirname(file) };

@@ -41,9 +41,9 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
     if (['stop', 'quit', 'exit'].includes(answer.toLowerCase())) throw stopped();
     return answer;
   };
-  const elsewhere = (card: Card): Attendee => {
+  const remote = (card: Card): Attendee => {
     apart.add(card.key);
-    return remoteAttendee(card, (errand, fault) => desk.send(errand, fault));
+    return remoteAttendee(card, (task, fault) => desk.send(task, fault));
   };
   const here = async (locked: LockedIdentity, file: string, why: string): Promise<Attendee> => {
     const identity = await unlockByPassphrase(io, locked, why, (text) => screen.line(text));
@@ -53,7 +53,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
   const seated = async (who: LockedIdentity | Card, file: string, why: string): Promise<Seat> =>
     'sealed' in who
       ? { attendee: await here(who, file, why), made: who.made }
-      : { attendee: elsewhere(who) };
+      : { attendee: remote(who) };
   return {
     isAttended: true,
     show: (scene) => screen.scene(scene),
@@ -86,8 +86,8 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
       return reason === '' ? undefined : reason;
     },
     async seat(role: Role, number: number) {
-      const place = role.people === 1 ? '' : ` ${number} of ${role.people}`;
-      screen.line(`${titled(role.name)}${place}: ${role.task}.`);
+      const position = role.people === 1 ? '' : ` ${number} of ${role.people}`;
+      screen.line(`${titled(role.name)}${position}: ${role.task}.`);
       for (;;) {
         const typed = await ask(
           'The file of your identity; or of your card, to sign on a machine of your own',
@@ -102,7 +102,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
     },
     async call(person: Person, why: string) {
       for (;;) {
-        if (apart.has(person.key)) return elsewhere(person);
+        if (apart.has(person.key)) return remote(person);
         const file = known.get(person.key);
         try {
           const typed =

@@ -49,7 +49,7 @@ async function recover(cli: Cli): Promise<void> {
   cli.print({
     document: { voters },
     table: () =>
-      `The cluster goes on with node ${voters.join(' and node ')}.\n` +
+      `The cluster continues with node ${voters.join(' and node ')}.\n` +
       'Now have three voters or more again: "strongroom operator members promote" makes one of a read\n' +
       'replica, "members join-token" lets a new node in. Empty the disks of the lost ones before they come back.\n',
   });
@@ -104,7 +104,9 @@ async function confirm(
   lost: readonly messages.RecoverySurveyed[],
 ): Promise<void> {
   if (options.flag('yes')) return;
-  const typed = await io.ask(`Type the names of those that are gone for good (${namesOf(lost)}): `);
+  const typed = await io.ask(
+    `Type the names of those that are lost permanently (${namesOf(lost)}): `,
+  );
   const named = new Set((typed ?? '').split(/[\s,]+/).filter((name) => name !== ''));
   if (named.size === lost.length && lost.every((voter) => named.has(voter.name))) return;
   throw new StrongroomError(
@@ -143,7 +145,7 @@ function whatIsAtStake(
   return [
     `Cluster ${found.clusterId} has lost ${lost.length} of ${voters.length} voters: ${namesOf(lost)}.`,
     stored,
-    'Go on only if these machines or their disks are gone for good. If they still run somewhere else, cut off from here,',
+    'Continue only if these machines or their disks are lost permanently. If they still run somewhere else, cut off from here,',
     'there would be two clusters: bring them back instead, and nothing is lost.',
   ].join('\n');
 }

@@ -150,7 +150,7 @@ async function rotateKek(cli: Cli, request: Sharing & { readonly slot: string })
   try {
     return await cli.makeKeys('seal.rotateKek', request);
   } catch (error) {
-    if (hasCode(error, 'seal.shares-needed')) return await askHolders(cli, request, error);
+    if (hasCode(error, 'seal.shares-needed')) return await collectShares(cli, request, error);
     throw error;
   }
 }
@@ -159,7 +159,7 @@ async function rotateKek(cli: Cli, request: Sharing & { readonly slot: string })
  * Asks the holders for their shares at this terminal or from files, because new shares invalidate all old ones.
  * @param refusal the failure if nobody can be asked.
  */
-async function askHolders(
+async function collectShares(
   cli: Cli,
   request: RequestOf<'seal.startRekey'>,
   refusal: StrongroomError,
@@ -181,7 +181,7 @@ async function askHolders(
           'seal.share-wrong',
         );
         if (byFiles || !isSlip) throw error;
-        io.err(`${error.message}. The others are kept, go on.\n`);
+        io.err(`${error.message}. The other shares still count, so continue.\n`);
         return undefined;
       });
       if (answer?.complete !== true) continue;

@@ -7,7 +7,7 @@ const stages: Readonly<Record<string, string>> = {
   none: 'the first one',
   trust: 'replaced: give clients both certificates (ca.pem of any node), then --finish',
   use: 'replaced: nodes get certificates of the new one',
-  done: 'replaced, and the former one is forgotten',
+  done: 'replaced, and the previous one is no longer trusted',
 };
 
 /** Prints the progress of the CA's replacement, and how much data each epoch of the keyring encrypts. */

@@ -99,7 +99,7 @@ export async function printOnce(
 async function unsealing({ io, options }: Cli, from?: string) {
   const [auto, reset] = [options.flag('auto'), options.flag('reset')];
   if (auto && from !== undefined) {
-    throw new StrongroomError('cli.usage', 'Cannot take a share with --auto');
+    throw new StrongroomError('cli.usage', 'Cannot use a share with --auto');
   }
   const isBare = auto || (reset && from === undefined);
   return { share: isBare ? '' : await readSecretText(io, from, 'share'), reset, auto };

@@ -95,14 +95,14 @@ async function restore(cli: Cli, file: string): Promise<void> {
 async function save(cli: Cli, path: string): Promise<void> {
   const to = fileOrPipe(cli, path);
   const client = await cli.client();
-  await keep(cli, client.saveSnapshot(cli.io.signal), path, to);
+  await saveTo(cli, client.saveSnapshot(cli.io.signal), path, to);
 }
 
 /** Copies a snapshot and checks it on the way, because its recipient has nothing to compare it with. */
 async function copy(cli: Cli, from: string, path: string): Promise<void> {
   const to = fileOrPipe(cli, path);
   const { checkedSnapshot } = await snapshotTools();
-  await keep(cli, checkedSnapshot(snapshotAt(cli.io, from)), path, to);
+  await saveTo(cli, checkedSnapshot(snapshotAt(cli.io, from)), path, to);
 }
 
 function fileOrPipe({ io }: Cli, path: string): Destination {
@@ -114,7 +114,7 @@ function fileOrPipe({ io }: Cli, path: string): Destination {
   );
 }
 
-async function keep(
+async function saveTo(
   cli: Cli,
   snapshot: AsyncIterable<Uint8Array>,
   path: string,

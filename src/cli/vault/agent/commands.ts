@@ -7,22 +7,22 @@ import { connection, count, duration, isSwitch, list, text } from '../flags.ts';
 const ROTATED = 'have logrotate keep the log file short';
 
 const agentFlags = {
-  config: list('a configuration, HCL or JSON, or a folder of such', {
+  config: list('a configuration file (HCL or JSON), or a folder of them', {
     variable: 'VAULT_AGENT_CONFIG_PATH',
   }),
-  check: isSwitch('only say what would happen, and what is wrong'),
+  check: isSwitch('only check the configuration, and print what would happen'),
   'exit-after-auth': isSwitch('end once everything is written'),
-  'log-level': text('from which level on to log', {
+  'log-level': text('the lowest level to log', {
     choices: ['trace', 'debug', 'info', 'warn', 'error'],
     variable: 'VAULT_LOG_LEVEL',
   }),
-  'log-format': text('how a line looks', {
+  'log-format': text('the log format', {
     choices: ['standard', 'json'],
     variable: 'VAULT_LOG_FORMAT',
   }),
   'log-file': text('a file to log to'),
   'log-rotate-bytes': count('when to begin a new log file', { refused: ROTATED }),
-  'log-rotate-duration': duration('the same', { refused: ROTATED }),
+  'log-rotate-duration': duration('the age at which a new log file begins', { refused: ROTATED }),
   'log-rotate-max-files': count('how many to keep', { refused: ROTATED }),
   address: connection.address,
   'ca-cert': connection['ca-cert'],
@@ -49,8 +49,9 @@ async function run(
   { io, flags }: CommandCall<keyof typeof agentFlags>,
 ): Promise<number> {
   const variable = `${name.toUpperCase()}_CONFIG_PATH`;
-  const shown = io.env[`BAO_${variable}`] || io.env[`VAULT_${variable}`];
-  const configs = flags.all('config') ?? (shown === undefined ? [] : shown.split(','));
+  const fromVariable = io.env[`BAO_${variable}`] || io.env[`VAULT_${variable}`];
+  const configs =
+    flags.all('config') ?? (fromVariable === undefined ? [] : fromVariable.split(','));
   if (configs.length === 0)
     throw new CommandEnd(1, 'Must specify exactly at least one config path using -config');
   return await runAgentCommand(

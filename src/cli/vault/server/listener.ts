@@ -30,8 +30,8 @@ const REFUSED: Readonly<Record<string, string>> = {
 
 export function listenerOf(settings: Settings): Listener {
   for (const [name, why] of Object.entries(REFUSED)) {
-    const shown = settings.text(name);
-    if (shown !== undefined && shown !== 'false') throw refused(`${settings.nameOf(name)}: ${why}`);
+    const value = settings.text(name);
+    if (value !== undefined && value !== 'false') throw refused(`${settings.nameOf(name)}: ${why}`);
   }
   const listen = whole(settings.text('address') ?? ADDRESS);
   const { host, port } = splitAddress(listen);

@@ -36,21 +36,24 @@ const TAKEN_FOR_GRANTED = ['disable_mlock', 'disable_cache', 'cache_size', 'disa
 export function nodeConfigOf(settings: Settings, around: Surroundings): Translated {
   const notes: string[] = [];
   const { env } = around;
-  const given = (variable: string, ...names: readonly string[]) =>
+  const setting = (variable: string, ...names: readonly string[]) =>
     env[variable] || settings.text(...names);
   const listener = listenersOf(settings, notes);
   const storage = storageOf(settings, around);
   refuseSeals(settings);
   refuseLockouts(settings);
   const isOpen = listener.isOpenToAll ?? listener.isLoopback;
-  const api = advertised(given('VAULT_API_ADDR', 'api_addr', 'redirect_addr'), listener.api.listen);
+  const api = advertised(
+    setting('VAULT_API_ADDR', 'api_addr', 'redirect_addr'),
+    listener.api.listen,
+  );
   if (isOpen && listener.isOpenToAll === undefined && isReachedByOthers(listener.api, api))
     notes.push(OPEN_BEHIND_PROXY);
   const file = settings.text('log_file');
   if (settings.flag('ui') === true)
     notes.push('There are no pages for browsers: "ui" has no effect');
   for (const name of TAKEN_FOR_GRANTED) settings.text(name);
-  const peer = advertised(given('VAULT_CLUSTER_ADDR', 'cluster_addr'), listener.peerListen);
+  const peer = advertised(setting('VAULT_CLUSTER_ADDR', 'cluster_addr'), listener.peerListen);
   const config: NodeConfigInput = {
     name: storage.name,
     dataDir: storage.folder,
@@ -64,7 +67,7 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
     seal: { slots: [{ name: 'main', kind: 'shamir' }] },
     audit: auditOf(settings, storage.folder, isOpen),
     log: {
-      level: logLevelOf(given('VAULT_LOG_LEVEL', 'log_level')),
+      level: logLevelOf(setting('VAULT_LOG_LEVEL', 'log_level')),
       ...(file === undefined ? {} : { file: resolve(file) }),
     },
     ...(isOpen
@@ -142,7 +145,7 @@ function refuseForeign(folder: string): void {
   const found = FOREIGN.find((name) => names.includes(name));
   if (found === undefined) return;
   throw refused(
-    `${folder} holds the data of another vault ("${found}"), which only that one can read: name an empty folder, and carry the secrets over as docs/from-vault.md tells`,
+    `${folder} holds the data of another vault ("${found}"), which only that one can read: name an empty folder, and import the secrets as docs/from-vault.md describes`,
   );
 }
 
@@ -150,7 +153,7 @@ function refuseForeign(folder: string): void {
 function refuseLockouts(settings: Settings): void {
   if (settings.kinds('user_lockout').length === 0) return;
   throw refused(
-    'user_lockout is said for each mount: leave it out, and use "vault auth tune -user-lockout-threshold=..." once the server runs. Without that, five wrong passwords lock somebody out for 15 minutes',
+    'user_lockout is set for each mount: leave it out, and use "vault auth tune -user-lockout-threshold=..." once the server runs. Without that, five wrong passwords lock somebody out for 15 minutes',
   );
 }
 
@@ -168,14 +171,15 @@ function refuseSeals(settings: Settings): void {
  * Returns the address that other servers use: the configured one, or an address of this machine if the server listens
  * on all.
  */
-function advertised(shown: string | undefined, listen: string): string {
+function advertised(configured: string | undefined, listen: string): string {
   const { host, port } = splitAddress(listen);
-  if (shown === undefined) {
+  if (configured === undefined) {
     const isAll = host === '0.0.0.0' || /^[:0]+$/.test(host);
     return isAll ? `${bracketed(ownAddress())}:${port}` : listen;
   }
-  if (!URL.canParse(shown)) throw refused(`${shown} is no address: write https://HOST:PORT`);
-  const { hostname, port: named, protocol } = new URL(shown);
+  if (!URL.canParse(configured))
+    throw refused(`${configured} is no address: write https://HOST:PORT`);
+  const { hostname, port: named, protocol } = new URL(configured);
   return `${hostname}:${named || (protocol === 'http:' ? 80 : 443)}`;
 }
 

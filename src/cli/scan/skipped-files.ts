@@ -4,8 +4,8 @@ import type { LeftOut, LeftOutReason } from '../../leaks/index.ts';
 const NAMED_MAX = 5;
 
 const WARNINGS: Readonly<Record<LeftOutReason, string>> = {
-  unreadable: 'You may not read these, so nobody looked into them',
-  binary: 'These are no texts, so nobody looked into them',
+  unreadable: 'You may not read these, so they were not scanned',
+  binary: 'These are not text files, so they were not scanned',
   history: 'No commit adds anything here, so nothing was read',
   'older-commits':
     'Older commits are missing, because these clones are shallow ("git fetch --unshallow" gets them)',
@@ -15,7 +15,7 @@ const WARNINGS: Readonly<Record<LeftOutReason, string>> = {
 const reasons = Object.keys(WARNINGS) as readonly LeftOutReason[];
 
 /** Collects the files that a scan did not read, so that nobody assumes they are clean. */
-export function notLookedAt() {
+export function skippedFiles() {
   const paths = new Map<LeftOutReason, string[]>(reasons.map((why) => [why, []]));
   const note: LeftOut = (path, why) => paths.get(why)?.push(path);
   return {

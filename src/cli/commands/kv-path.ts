@@ -9,14 +9,14 @@ export const mountFlag = {
 };
 
 /** Returns the mount and path of the secret. */
-export function placeOf({ options }: Cli, path: string): SecretPath {
+export function secretOf({ options }: Cli, path: string): SecretPath {
   return secretPath(path, options.text('mount'));
 }
 
 /** Returns the HTTP request that reads a secret. Its path depends on whether the mount keeps versions. */
 export async function pathOfVersion(cli: Cli, typed: string): Promise<PathRequest> {
-  const place = placeOf(cli, typed);
-  const whole = `${place.mount}/${place.path}`;
+  const secret = secretOf(cli, typed);
+  const whole = `${secret.mount}/${secret.path}`;
   const { path, type } = await cli.call('namespace.findMount', { path: whole });
   const mount = path.replace(/\/$/, '');
   const inside = whole.slice(mount.length + 1);

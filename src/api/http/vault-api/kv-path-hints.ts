@@ -15,13 +15,13 @@ const ROOTS: ReadonlySet<string> = new Set(['data', 'metadata', 'delete', 'undel
  * Answers requests for `secret/db` instead of `secret/data/db` as Vault does: with 404 and a warning, which
  * its command line shows. These routes come after all others of the engine.
  */
-export const kvStrays: readonly Route[] = (
+export const kvPathHints: readonly Route[] = (
   ['read', 'list', 'scan', 'write', 'delete'] as const
 ).flatMap((verb) =>
   ['{mount}/{path}', '{mount}'].map((template) => ({
     ...route(verb, template, (c) => Promise.reject(stray(verb, c.path['path'] ?? ''))),
     type: 'kv',
-    isStray: true,
+    isHint: true,
   })),
 );
 

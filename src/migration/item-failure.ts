@@ -1,7 +1,7 @@
 import { hasCode, StrongroomError } from '../lib/index.ts';
 
 /** Whether a failure affects only one item, so that the others can still be imported. */
-export function isAboutOne(error: unknown): error is StrongroomError {
+export function isItemFailure(error: unknown): error is StrongroomError {
   if (!(error instanceof StrongroomError) || hasCode(error, 'auth.bad-token')) return false;
   if (hasCode(error, 'store.conflict')) return true;
   // A status 500 counts as one item's failure, because Vault also returns it for unsupported requests.

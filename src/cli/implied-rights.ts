@@ -11,10 +11,10 @@ export interface Needed extends RehearsedRequest {
  * Returns the requests whose rights a command needs. Moving or copying also needs the rights to read and write each
  * secret.
  */
-export function withCarriedRights(asked: RehearsedRequest): readonly Needed[] {
-  const { operation, payload } = asked;
+export function withImpliedRights(request: RehearsedRequest): readonly Needed[] {
+  const { operation, payload } = request;
   if (operation === 'inventory.list') return ofSecretsBelow(textOf(payload['below']));
-  if (operation !== 'kv.move' && operation !== 'kv.copy') return [asked];
+  if (operation !== 'kv.move' && operation !== 'kv.copy') return [request];
   const from = { ...payload, path: allIn(String(payload['path'])) };
   const to = folderPath(String(payload['to']), undefined);
   const there = { ...to, path: allIn(to.path) };

@@ -11,7 +11,7 @@ const args = {
 };
 
 /** Moves and copies secrets inside the vault. Their values never reach this machine. */
-export const kvCarryCommands: CommandTable = {
+export const kvMoveCommands: CommandTable = {
   'kv move': carrying('move', 'Moved', 'move or rename a secret or a folder, with all versions'),
   'kv rename': carrying('move', 'Renamed', 'the same as "kv move"'),
   'kv copy': carrying('copy', 'Copied', 'copy a secret or a folder, with all versions'),
@@ -22,7 +22,7 @@ function carrying(how: 'move' | 'copy', done: string, about: string): Row {
     about,
     args,
     run: async (cli, from: string, to: string) => {
-      const total = await carryAll(cli, `kv.${how}`, from, to);
+      const total = await moveOrCopyAll(cli, `kv.${how}`, from, to);
       cli.printDone(`${done}: ${total.carried}`, total);
       if (total.passedOver.length === 0) return exitStatus.ok;
       for (const { path, code } of total.passedOver) {
@@ -36,16 +36,16 @@ function carrying(how: 'move' | 'copy', done: string, about: string): Row {
 }
 
 /** Moves or copies a folder in steps. After an interruption, the same command continues. */
-async function carryAll(cli: Cli, operation: 'kv.move' | 'kv.copy', from: string, to: string) {
-  const place = folderPath(from, undefined);
+async function moveOrCopyAll(cli: Cli, operation: 'kv.move' | 'kv.copy', from: string, to: string) {
+  const source = folderPath(from, undefined);
   const passedOver: messages.KvPassedOver[] = [];
-  let carried = 0;
+  let count = 0;
   let after = '';
   for (;;) {
-    const answer = await cli.call(operation, { ...place, to, after });
-    carried += answer.carried;
+    const answer = await cli.call(operation, { ...source, to, after });
+    count += answer.carried;
     passedOver.push(...answer.passedOver);
-    if (!answer.more) return { carried, passedOver };
+    if (!answer.more) return { carried: count, passedOver };
     after = answer.after;
   }
 }
