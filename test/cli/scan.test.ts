@@ -257,12 +257,12 @@ it('says what it could not look into, and does not call it clean if nothing else
   writeFileSync(picture, `${PICTURE}PASSWORD=${randomText()}`);
   writeFileSync(join(folder, 'text'), 'clean');
   const named = await run(['scan', picture]);
-  expect(named).toMatchObject({ status: 1, err: expect.stringMatching(/no texts.*picture/) });
+  expect(named).toMatchObject({ status: 1, err: expect.stringMatching(/not text files.*picture/) });
   expect(named.out).toMatch(/^Nothing was read/);
   expect(await run(['scan', picture, join(folder, 'text')])).toMatchObject({ status: 0 });
   expect(await run(['scan', folder])).toMatchObject({ status: 0, err: '' });
   const stdin = await run(['scan', '-'], {}, { stdin: '\0\0\0' });
-  expect(stdin).toMatchObject({ status: 1, err: expect.stringMatching(/no texts.*: -/) });
+  expect(stdin).toMatchObject({ status: 1, err: expect.stringMatching(/not text files.*: -/) });
 });
 
 it('reads a log with zero bytes in it', async () => {
