@@ -27,7 +27,7 @@ export async function requireAccess(call: HttpCall): Promise<void> {
     const { caller, location, content, runner } = call.parts;
     const { verb } = content;
     const capability = CAPABILITIES[verb === 'help' || verb === 'options' ? 'read' : verb];
-    const refused = { ...caller, operation: 'http', location: { path: location.path, capability } };
+    const refused = { ...caller, operation: 'http', place: { path: location.path, capability } };
     throw await runner.parts.vault.refused(refused, error);
   }
 }

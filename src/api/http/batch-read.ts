@@ -111,7 +111,7 @@ class Batch {
    * The headers of reads with a new token. A stored token is only known from the revision at which it was created. The
    * state there is newer than the client's request, so it satisfies every consistency.
    */
-  headersOf({ client_token = '', token_type }: http.Auth, { headers = {} }: HttpAnswer): Headers {
+  headersOf({ client_token, token_type }: http.Auth, { headers = {} }: HttpAnswer): Headers {
     const token = { 'x-vault-token': client_token };
     const index = headers['x-vault-index'];
     return token_type === 'batch' || index === undefined

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { userpass } from '../../../src/auth/index.ts';
+import type { HandlerResponseOf } from '../../../src/wire/index.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
 let v: VaultFixture;
@@ -20,11 +21,14 @@ async function holders(path: string, capability = 'read'): Promise<string[]> {
   const found: string[] = [];
   let after = '';
   do {
-    const { holders = [], next = '' } = await v.call('why.whoCan', {
-      path,
-      capability,
-      after,
-    });
+    const { holders = [], next = '' }: HandlerResponseOf<'why.whoCan'> = await v.call(
+      'why.whoCan',
+      {
+        path,
+        capability,
+        after,
+      },
+    );
     found.push(...holders.map(({ kind, name }) => `${kind} ${name}`));
     after = next;
   } while (after !== '');
