@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { userpass } from '../../../src/auth/index.ts';
-import type { HandlerResponseOf } from '../../../src/wire/index.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
 let v: VaultFixture;
@@ -21,16 +20,9 @@ async function holders(path: string, capability = 'read'): Promise<string[]> {
   const found: string[] = [];
   let after = '';
   do {
-    const { holders = [], next = '' }: HandlerResponseOf<'why.whoCan'> = await v.call(
-      'why.whoCan',
-      {
-        path,
-        capability,
-        after,
-      },
-    );
-    found.push(...holders.map(({ kind, name }) => `${kind} ${name}`));
-    after = next;
+    const page = await v.call('why.whoCan', { path, capability, after });
+    found.push(...(page.holders ?? []).map(({ kind, name }) => `${kind} ${name}`));
+    after = page.next ?? '';
   } while (after !== '');
   return found.sort();
 }
