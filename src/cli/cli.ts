@@ -31,7 +31,7 @@ export class Cli {
   readonly format: Format;
   readonly #render: Render;
   #client: Promise<ApiClient> | undefined;
-  /** The namespace of its calls. Undefined: the one that the command line chose. */
+  /** The namespace of this object's calls, if it differs from the one on the command line. */
   #namespace: string | undefined;
 
   private constructor(io: CliIo, options: Options, format: Format, render: Render) {
@@ -60,7 +60,7 @@ export class Cli {
     return new Cli(io, options, format, await rendererOf(format));
   }
 
-  /** Connected on first use, so that a usage error never waits for the network. */
+  /** Returns the API client. It connects on first use, so that a usage error never waits for the network. */
   client(): Promise<ApiClient> {
     this.#client ??= this.io.connect(resolveTarget(this.io, this.options));
     return this.#client;
@@ -74,12 +74,12 @@ export class Cli {
     return inner;
   }
 
-  /** "" is the root. */
+  /** The namespace of the command's calls. "" is the root namespace. */
   get namespace(): string {
     return this.#namespace ?? resolveTarget(this.io, this.options).namespace;
   }
 
-  /** @param assumed see `CallOptions`. */
+  /** Runs an operation. @param assumed the response that `--show-policy` uses instead of calling the cluster. */
   async call<Name extends string>(
     operation: Name & KnownName<Name>,
     request: RequestOf<Name>,
@@ -91,19 +91,19 @@ export class Cli {
       ...(assumed === undefined ? {} : { assumed }),
       ...(this.#namespace === undefined ? {} : { namespace: this.#namespace }),
     };
-    return callEitherKv((name, asked) => client.call(name, asked, options), operation, request);
+    return callEitherKv((name, payload) => client.call(name, payload, options), operation, request);
   }
 
-  /** Like `call`, with a longer timeout unless the user has set one. */
+  /** Runs an operation that creates keys, with a longer timeout unless the user has set one. */
   async makeKeys<Name extends string>(
     operation: Name & KnownName<Name>,
     request: RequestOf<Name>,
   ): Promise<ResponseOf<Name>> {
     const { io, options } = this;
-    const isTold = options.has('timeout') || (io.env['STRONGROOM_TIMEOUT'] ?? '') !== '';
+    const hasTimeout = options.has('timeout') || (io.env['STRONGROOM_TIMEOUT'] ?? '') !== '';
     const client = await this.client();
-    const patience = isTold ? {} : { timeoutMs: KEYS_MS };
-    return client.call(operation, request, { signal: io.signal, ...patience });
+    const timeout = hasTimeout ? {} : { timeoutMs: KEYS_MS };
+    return client.call(operation, request, { signal: io.signal, ...timeout });
   }
 
   print(view: View): void {
@@ -121,8 +121,8 @@ export class Cli {
   }
 
   /** Prints the warnings of a response to standard error. Formats for programs include them already. */
-  warn({ warnings }: { readonly warnings?: unknown }): void {
-    for (const one of (warnings ?? []) as readonly string[]) {
+  warn({ warnings }: { readonly warnings?: readonly string[] | null }): void {
+    for (const one of warnings ?? []) {
       this.io.err(`Warning: ${safeForTerminal(one)}\n`);
     }
   }

@@ -1,11 +1,11 @@
 import { Command, Option } from 'commander';
 import { invariant, type Payload, StrongroomError } from '../lib/index.ts';
 import type { RequestOf, ResponseOf, UnaryName } from '../wire/index.ts';
-import { askAtPath, printAnswerOf } from './ask-at-path.ts';
 import type { Act, Cli, Handler } from './cli.ts';
 import type { PathRequest } from './io.ts';
 import { type ListIn, listAll } from './list-all.ts';
 import { allowCsv } from './output/csv.ts';
+import { printEnvelope, sendPathRequest } from './path-request.ts';
 import { wrapFlag } from './wrap-flag.ts';
 
 /**
@@ -15,12 +15,12 @@ import { wrapFlag } from './wrap-flag.ts';
  */
 export type CommandTable = Readonly<Record<string, Row | Command>>;
 
-export type Row = Typed | Question | Errand;
-/** The name of the operation gives the functions of a row their types. */
-type Question = { [Name in UnaryName]: QuestionFor<Name> }[UnaryName];
+export type Row = Usage | AnyOperationRow | ProcedureRow;
+/** A row for any one operation, whose name determines the types of the row's functions. */
+type AnyOperationRow = { [Name in UnaryName]: OperationRow<Name> }[UnaryName];
 
 /** How a command is typed. A row with only these fields is a group, and precedes its commands. */
-interface Typed {
+interface Usage {
   /** The description in the help. */
   readonly about: string;
   /** Arguments as the help writes them (`<path>`, `[data...]`), each with its description. */
@@ -29,31 +29,31 @@ interface Typed {
   readonly flags?: Flags;
   /** Another name of the command. */
   readonly alias?: string;
-  /** Runs if only the name of its group is typed. */
+  /** Whether the command runs if only the name of its group is typed. */
   readonly isDefault?: true;
-  /** Whether it can also print CSV. */
+  /** Whether the command can also print CSV. */
   readonly csv?: true;
 }
 
 /** A command that makes one request and prints the response. */
-interface QuestionFor<Name extends string> extends Typed {
+interface OperationRow<Name extends string> extends Usage {
   readonly operation: Name;
-  /** Default: the arguments by their names. */
+  /** Builds the operation's request. By default, each argument becomes the field of its name. */
   readonly request?: (cli: Cli, ...args: string[]) => RequestOf<Name> | Promise<RequestOf<Name>>;
-  /** For responses that are secrets: the same request by its path, so that the vault can wrap the response. */
+  /** Builds the same request for the HTTP API, which is used if the user wants the response wrapped. */
   wrapped?(cli: Cli, ...args: string[]): PathRequest | Promise<PathRequest>;
   /** The field of the response that holds a list, which is read page by page. */
   readonly pages?: ListIn<ResponseOf<Name>>;
-  /** Explains what would be lost. Without `--yes`, the command only prints this. */
+  /** Explains what the command would destroy. Without `--yes`, the command only prints this. */
   refusal?(...args: string[]): string;
-  /** The sentence that is printed for people. */
+  /** The sentence that is printed for people when the command succeeds. */
   done?(...args: string[]): string;
   /** Prints the response. Without this and `done`, all fields are printed. */
   readonly print?: (cli: Cli, answer: ResponseOf<Name>, ...args: string[]) => void;
 }
 
 /** A command with several requests, or with work on this machine. */
-interface Errand extends Typed {
+interface ProcedureRow extends Usage {
   readonly run: Handler;
 }
 
@@ -61,10 +61,10 @@ type Flags = Readonly<Record<string, string | Flag>>;
 
 interface Flag {
   readonly about?: string;
-  /** @param before the value of the same flag earlier on the command line. */
+  /** Parses the flag's value. @param before the value of the same flag earlier on the command line. */
   parse?(text: string, before: unknown): unknown;
   readonly choices?: readonly string[];
-  /** The default, as it would be typed. */
+  /** The flag's default value, as it would be typed. */
   readonly preset?: string;
   readonly isRequired?: true;
 }
@@ -95,7 +95,9 @@ function commandOf(name: string, row: Row, act: Act): Command {
   }
   if ('run' in row) command.action(act(row.run));
   if ('operation' in row)
-    command.action(act((cli, ...args) => ask(row as unknown as QuestionFor<string>, cli, args)));
+    command.action(
+      act((cli, ...args) => runOperation(row as unknown as OperationRow<string>, cli, args)),
+    );
   if ('refusal' in row) command.option('--yes', "confirm; this can't be undone");
   return command;
 }
@@ -112,14 +114,18 @@ function optionOf(typed: string, flag: Flag): Option {
   return option.makeOptionMandatory(flag.isRequired === true);
 }
 
-async function ask(row: QuestionFor<string>, cli: Cli, args: readonly string[]): Promise<void> {
+async function runOperation(
+  row: OperationRow<string>,
+  cli: Cli,
+  args: readonly string[],
+): Promise<void> {
   if (row.refusal !== undefined && !cli.options.flag('yes')) {
     throw new StrongroomError('cli.usage', row.refusal(...args));
   }
   if (row.wrapped !== undefined && cli.options.has('wrapTtl')) {
     if (!cli.options.flag('showPolicy')) {
-      const answer = await askAtPath(cli, await row.wrapped(cli, ...args));
-      return printAnswerOf(cli, answer, 'Done.');
+      const answer = await sendPathRequest(cli, await row.wrapped(cli, ...args));
+      return printEnvelope(cli, answer, 'Done.');
     }
     await cli.call('wrapping.wrap', {}, {});
   }
@@ -138,7 +144,7 @@ async function ask(row: QuestionFor<string>, cli: Cli, args: readonly string[]):
   }
 }
 
-function byName({ args = {} }: Typed, given: readonly string[]): Payload {
+function byName({ args = {} }: Usage, values: readonly string[]): Payload {
   const names = Object.keys(args).map((arg) => arg.replace(/[<>]/g, ''));
-  return Object.fromEntries(names.map((name, at) => [name, given[at]]));
+  return Object.fromEntries(names.map((name, at) => [name, values[at]]));
 }

@@ -33,14 +33,14 @@ export async function listAll<Name extends string>(
   request: RequestOf<Name>,
   field: ListIn<ResponseOf<Name>>,
 ): Promise<ResponseOf<Name>> {
-  // 0 means no limit here, as in the API. There, however, a request with 0 returns only one page.
+  // `--limit 0` means no limit. It is not sent to the API, which would return only one page for 0.
   const limit = cli.options.number('limit') || undefined;
   const items: (string | Payload)[] = [];
   let after = cli.options.text('after') ?? '';
   for (;;) {
     const page = Math.min(PAGE, (limit ?? Number.POSITIVE_INFINITY) - items.length);
-    const asked = { ...(request as Payload), after, limit: page };
-    const answer = await cli.call<string>(operation, asked);
+    const pageRequest = { ...(request as Payload), after, limit: page };
+    const answer = await cli.call<string>(operation, pageRequest);
     const found = answer[String(field)] as typeof items;
     items.push(...found);
     const isDone = answer['more'] !== true || found.length === 0;

@@ -5,6 +5,7 @@ import {
   StrongroomError,
   stringifyExactly,
 } from '../lib/index.ts';
+import type { http } from '../wire/index.ts';
 import { CLOUD_FIELDS, cloudIdentity } from './cloud-identity.ts';
 import { readKeyValues } from './input/key-values.ts';
 import { readSecretText } from './input/secret-text.ts';
@@ -50,9 +51,9 @@ export const isNamedInPath = (method: string) => table[method]?.inPath !== undef
 
 export interface Login {
   readonly method: string;
-  /** The path below "auth/". */
+  /** The auth method's mount path below "auth/". */
   readonly path: string;
-  /** Fields, such as "username=ana". */
+  /** The typed login fields, such as "username=ana". */
   readonly given: readonly string[];
 }
 
@@ -63,36 +64,36 @@ export async function loginWith(
   { method, path, given }: Login,
 ): Promise<{ readonly token: string; readonly answer: Payload }> {
   const wanted = table[method];
-  const ask = async (asked: PathRequest) =>
-    parseExactly(await io.request(target, asked)) as Payload;
-  let shown: Payload;
+  const send = async (request: PathRequest) =>
+    parseExactly(await io.request(target, request)) as http.Envelope;
+  let response: http.Envelope;
   if (wanted === undefined) {
     const body = stringifyExactly(await readKeyValues(given, io));
-    const login = ask({ method: 'PUT', path: `auth/${path}/login`, body });
-    shown = await login.catch((error: unknown) => {
+    const login = send({ method: 'PUT', path: `auth/${path}/login`, body });
+    response = await login.catch((error: unknown) => {
       throw orMistyped(error, method);
     });
   } else if (method === 'oidc') {
     const { loginWithBrowser } = await import('./browser-login.ts');
-    shown = await loginWithBrowser(io, path, fieldsOf(wanted, given), ask);
+    response = await loginWithBrowser(io, path, fieldsOf(wanted, given), send);
   } else {
-    shown = await loginByTable(io, path, { wanted, given, method }, ask);
+    response = await loginByTable(io, path, { wanted, given, method }, send);
   }
-  const letIn = await withSecondFactor(io, shown, (body) =>
-    ask({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
+  const letIn = await withSecondFactor(io, response, (body) =>
+    send({ method: 'PUT', path: 'sys/mfa/validate', body: stringifyExactly(body) }),
   );
-  if (letIn === undefined) throw noCode(shown);
-  const { client_token: token, ...answer } = (letIn['auth'] ?? {}) as Payload;
+  if (letIn === undefined) throw noCode(response);
+  const { client_token: token, ...answer } = letIn.auth ?? {};
   if (typeof token === 'string' && token !== '') return { token, answer };
-  throw new StrongroomError('node.internal', 'The cluster gave no token');
+  throw new StrongroomError('node.internal', 'The cluster returned no token');
 }
 
 async function loginByTable(
   io: CliIo,
   path: string,
   { wanted, given, method }: { readonly wanted: Wanted } & Pick<Login, 'given' | 'method'>,
-  ask: (asked: PathRequest) => Promise<Payload>,
-): Promise<Payload> {
+  send: (request: PathRequest) => Promise<http.Envelope>,
+): Promise<http.Envelope> {
   const { audience, ...typed } = fieldsOf(wanted, given);
   const fields = await cloudIdentity(io, method, typed);
   const { secret, secretFile, inPath } = wanted;
@@ -108,7 +109,7 @@ async function loginByTable(
   const name = inPath === undefined ? '' : `/${fields[inPath] ?? ''}`;
   if (name === '/') throw new StrongroomError('cli.usage', `Say who you are: ${inPath}=NAME`);
   const at = `auth/${path}/login${name}`;
-  return await ask({ method: 'PUT', path: at, body: stringifyExactly(body) });
+  return await send({ method: 'PUT', path: at, body: stringifyExactly(body) });
 }
 
 /** Returns the signed identity of the current CI job, if the service issues one. */
@@ -117,7 +118,10 @@ async function identityOfJob(io: CliIo, audience?: string): Promise<string | und
   return await jobIdentity(io.env, audience);
 }
 
-/** Adds that the method may be mistyped, because the refusal does not say that nothing is mounted there. */
+/**
+ * Adds to a failed login that the method may be mistyped, because the refusal does not say that nothing is mounted
+ * there.
+ */
 function orMistyped(error: unknown, method: string): unknown {
   if (!(error instanceof StrongroomError) || error.traits.http >= 500) return error;
   return new StrongroomError(
@@ -127,8 +131,8 @@ function orMistyped(error: unknown, method: string): unknown {
   );
 }
 
-function noCode(shown: Payload): StrongroomError {
-  const { id = '', factors = [] } = waitingLogin(shown) ?? {};
+function noCode(response: http.Envelope): StrongroomError {
+  const { id = '', factors = [] } = waitingLogin(response) ?? {};
   const codes = factors.map(([first]) => `${first?.id}=CODE`).join();
   return new StrongroomError(
     'cli.usage',
@@ -136,7 +140,7 @@ function noCode(shown: Payload): StrongroomError {
   );
 }
 
-/** @throws StrongroomError `cli.usage`. The message repeats no value. */
+/** Parses the typed login fields. @throws StrongroomError `cli.usage`, without repeating a value. */
 function fieldsOf(
   { fields, secret }: Wanted,
   given: readonly string[],
@@ -147,7 +151,7 @@ function fieldsOf(
     if (names.includes(name)) return [name, value];
     throw new StrongroomError(
       'cli.usage',
-      `Cannot take that: this method wants ${names.map((field) => `${field}=...`).join(' ')}`,
+      `Invalid login fields: this method takes ${names.map((field) => `${field}=...`).join(' ')}`,
     );
   });
   return Object.fromEntries(entries);

@@ -6,7 +6,7 @@ export interface RehearsedRequest {
   readonly payload: Payload;
 }
 
-/** Ends a command before its first change. */
+/** Thrown to end a command under `--show-policy` before its first change. */
 class Rehearsed extends Error {}
 
 /** Returns the requests that a command would send to the cluster. Nothing is sent, read, written or printed. */
@@ -14,15 +14,15 @@ export async function rehearse(
   io: CliIo,
   run: (io: CliIo) => Promise<unknown>,
 ): Promise<readonly RehearsedRequest[]> {
-  const asked: RehearsedRequest[] = [];
+  const requests: RehearsedRequest[] = [];
   const end = (operation: string, payload: Payload): never => {
-    asked.push({ operation, payload });
+    requests.push({ operation, payload });
     throw new Rehearsed();
   };
   const { anyMethods, withDefaults } = await import('../wire/index.ts');
   const call = async (operation: string, payload: Payload, { assumed }: CallOptions = {}) => {
     if (assumed === undefined) return end(operation, payload);
-    asked.push({ operation, payload });
+    requests.push({ operation, payload });
     const method = anyMethods.get(operation);
     return method === undefined ? assumed : withDefaults(method.response, assumed);
   };
@@ -39,7 +39,7 @@ export async function rehearse(
       end('cluster.restoreSnapshot', { ...options }),
     async [Symbol.asyncDispose]() {},
   };
-  // Valid as a JSON object and as a non-empty text, so any command can read it.
+  // The stand-in for all input under `--show-policy`. It is valid both as JSON and as a non-empty text.
   const anything = async () => '{}';
   try {
     await run({
@@ -56,5 +56,5 @@ export async function rehearse(
   } catch (error) {
     if (!(error instanceof Rehearsed)) throw error;
   }
-  return asked;
+  return requests;
 }

@@ -1,27 +1,23 @@
 import type { Payload } from '../lib/index.ts';
+import type { http } from '../wire/index.ts';
 import type { CliIo } from './io.ts';
 
-/** After a mistyped code, the password need not be entered again. */
+/** The number of tries for a second factor's code, so that a typo doesn't require the password again. */
 const TRIES_MAX = 3;
-
-interface Method {
-  readonly id: string;
-  readonly name: string;
-}
 
 /**
  * Completes a login that requires a second factor, with a code from the terminal.
- * @param shown the response to the login: a token, or the required factors.
+ * @param response the response to the login: a token, or the required factors.
  * @param validate sends a request to `sys/mfa/validate`.
- * @returns the final response, which is `shown` if no factor is required. Undefined without a terminal.
+ * @returns the final response, which is `response` if no factor is required. Undefined without a terminal.
  */
-export async function withSecondFactor<Told extends Payload>(
+export async function withSecondFactor(
   io: Pick<CliIo, 'askHidden' | 'err' | 'signal'>,
-  shown: Told,
-  validate: (body: Payload) => Promise<Told>,
-): Promise<Told | undefined> {
-  const waiting = waitingLogin(shown);
-  if (waiting === undefined) return shown;
+  response: http.Envelope,
+  validate: (body: Payload) => Promise<http.Envelope>,
+): Promise<http.Envelope | undefined> {
+  const waiting = waitingLogin(response);
+  if (waiting === undefined) return response;
   for (let tries = 1; ; tries++) {
     const codes = await typedCodes(io, waiting.factors);
     if (codes === undefined) return undefined;
@@ -36,21 +32,18 @@ export async function withSecondFactor<Told extends Payload>(
 
 /** Returns the required factors of a login with a correct password. Undefined if none are required. */
 export function waitingLogin(
-  shown: Payload,
-): { readonly id: string; readonly factors: readonly (readonly Method[])[] } | undefined {
-  const wanted = (shown['auth'] as Payload | null | undefined)?.['mfa_requirement'];
-  if (wanted === undefined || wanted === null) return undefined;
-  const { mfa_request_id: id, mfa_constraints: factors } = wanted as {
-    readonly mfa_request_id: string;
-    readonly mfa_constraints: Readonly<Record<string, { readonly any: readonly Method[] }>>;
-  };
+  response: http.Envelope,
+): { readonly id: string; readonly factors: readonly (readonly http.MfaMethod[])[] } | undefined {
+  const requirement = response.auth?.mfa_requirement;
+  if (requirement == null) return undefined;
+  const { mfa_request_id: id, mfa_constraints: factors } = requirement;
   return { id, factors: Object.values(factors).map(({ any }) => any) };
 }
 
 /** Asks for one code for each factor. Any of its methods will do, and one method can serve several factors. */
 async function typedCodes(
   io: Pick<CliIo, 'askHidden'>,
-  factors: readonly (readonly Method[])[],
+  factors: readonly (readonly http.MfaMethod[])[],
 ): Promise<Readonly<Record<string, readonly string[]>> | undefined> {
   const codes = new Map<string, readonly string[]>();
   for (const methods of factors) {

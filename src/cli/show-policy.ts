@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { StrongroomError } from '../lib/index.ts';
-import { type Needed, withCarriedRights } from './carried-rights.ts';
+import { type Needed, withImpliedRights } from './implied-rights.ts';
 import { atItsMount } from './input/mounts.ts';
 import type { CliIo } from './io.ts';
 import { Options } from './options.ts';
@@ -12,7 +12,7 @@ import { resolveTarget } from './target.ts';
 /** Timeout for the list of mounts. It is short, because the policy can be printed without the cluster. */
 const MOUNTS_MS = 3_000;
 
-/** The first words of commands that work on this machine, because a rehearsal would carry them out. */
+/** The commands that work on this machine. `--show-policy` refuses them, because it would really run them. */
 const LOCAL = [
   'server',
   'up',
@@ -32,7 +32,9 @@ const LOCAL = [
 /** Commands whose argument is the path that the policy needs. */
 const PATHS = ['read', 'write', 'patch', 'list', 'delete'];
 const OF_PATHS = 'it needs the capability of that name at the very path that it is given';
-/** Other commands whose capability does not depend on the command alone. */
+/**
+ * Commands for which `--show-policy` can't print a rule, because it depends on more than the command, with the reason.
+ */
 const OTHERS: Readonly<Record<string, string>> = {
   'approval ask': 'it needs the rule that has others approve the request',
   'import vault':
@@ -75,18 +77,18 @@ export async function showPolicy(
   format: Format,
   run: (io: CliIo) => Promise<unknown>,
 ): Promise<void> {
-  // Nothing is changed, so no confirmation is needed.
+  // `--show-policy` changes nothing, so destructive commands need no `--yes`.
   command.setOptionValue('yes', true);
   const rehearsed = await rehearse(io, run);
-  const asked = await placed(io, command, rehearsed.flatMap(withCarriedRights));
+  const requests = await withMounts(io, command, rehearsed.flatMap(withImpliedRights));
   const policyRuleFor = await policyRules();
   // Before `seal.init` there are no tokens that could have a policy.
-  const isFirst = asked.some(({ operation }) => operation === 'seal.init');
+  const isFirst = requests.some(({ operation }) => operation === 'seal.init');
   const rules = new Map<string, Set<string>>();
-  for (const { operation, payload, only } of asked) {
+  for (const { operation, payload, only } of requests) {
     const rule = policyRuleFor(operation, payload) ?? (isFirst ? undefined : shownMore[operation]);
     if (rule === undefined) continue;
-    // A list needs the path of a folder, but "*" covers all folders.
+    // The final "/" of a list's rule is dropped after "*", which already covers all folders.
     const path = rule.path.replace(/\*\/$/, '*');
     const before = rules.get(path) ?? [];
     const needed = rule.capabilities.filter((one) => only === undefined || one === only);
@@ -99,9 +101,7 @@ export async function showPolicy(
   io.out(render({ document: { path }, table: () => hclOf(path) }));
 }
 
-/**
- * Returns the function that knows which rule a request needs. It is loaded on demand, because it includes a whole node.
- */
+/** Loads the function that returns the policy rule for a request. It is large, so it is loaded on demand. */
 export async function policyRules() {
   return (await import('../server/index.ts')).policyRuleFor;
 }
@@ -120,10 +120,10 @@ export async function policyWarningsOf(mounts: ReadonlyMap<string, string>) {
  * Splits the paths of requests into mount and path, like a node does. The cluster's list of mounts is read only if a
  * path can be split in several ways. If it cannot be read, a warning names the assumed mount.
  */
-async function placed(
+async function withMounts(
   io: CliIo,
   command: Command,
-  asked: readonly Needed[],
+  requests: readonly Needed[],
 ): Promise<readonly Needed[]> {
   const { namespace, ...target } = resolveTarget(io, new Options(command.optsWithGlobals()));
   if (namespace !== '') {
@@ -131,7 +131,7 @@ async function placed(
       `This is for a policy of the namespace ${namespace}; one of the root namespace has "${namespace}/" before each path\n`,
     );
   }
-  if (!asked.some(isAmbiguous)) return asked;
+  if (!requests.some(isAmbiguous)) return requests;
   let mounts: readonly string[];
   try {
     const deadlineMs = Math.min(target.deadlineMs, MOUNTS_MS);
@@ -140,13 +140,13 @@ async function placed(
     mounts = found.mounts.map(({ path }) => path);
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
-    const [first] = asked.filter(isAmbiguous);
+    const [first] = requests.filter(isAmbiguous);
     io.err(
       `Taken for the mount: ${safeForTerminal(String(first?.payload['mount']))}. What is mounted cannot be read (${error.code}); name another one with --mount\n`,
     );
-    return asked;
+    return requests;
   }
-  return asked.map((one) => {
+  return requests.map((one) => {
     if (!isAmbiguous(one)) return one;
     const payload = atItsMount(one.payload, mounts);
     if (payload !== undefined) return { ...one, payload };

@@ -1,29 +1,30 @@
 import { hasCode, type Payload, type RequestPace, StrongroomError } from '../lib/index.ts';
 import { requireAnswer, type VaultAnswer, type VaultHttp } from '../vault-http/index.ts';
+import type { http } from '../wire/index.ts';
 import type { SourceWindow } from './source-window.ts';
 
 type Query = Readonly<Record<string, string>>;
 
 export interface ListedName {
   readonly name: string;
-  /** Details in the list besides the name, if there are any. */
+  /** The details that the list has about this name, if any. */
   readonly info: Payload | undefined;
 }
 
-/** Names in one page, if the server supports pages. */
+/** The number of names in one page, if the server supports pages. */
 const PAGE_NAMES = 1_000;
-/** Fewer, because the server has to read each item. */
+/** The number of names in one page with details. It is lower, because the server has to read each item. */
 const DETAILED_NAMES = 200;
 
 export interface SourcePace {
   readonly window: SourceWindow;
-  /** The limit that the user has set. */
+  /** The rate limit that the user has set. */
   readonly limit: RequestPace;
 }
 
 /** The vault to import from. It is only read, and no faster than it can answer or the user allows. */
 export class SourceVault {
-  /** The path from the root, without slashes at the ends. */
+  /** The namespace that this object reads, without slashes at the ends. */
   readonly namespace: string;
   readonly #http: VaultHttp;
   readonly #pace: SourcePace;
@@ -49,9 +50,9 @@ export class SourceVault {
     return new SourceVault(this.#http, this.#pace, this.#signal, namespace, this.#home);
   }
 
-  /** @returns the response, even if it is a refusal. */
-  async ask(path: string, query: Query = {}): Promise<VaultAnswer> {
-    const answer = await this.#ask(path, query, this.namespace);
+  /** Sends a GET request. @returns the response, even if it is a refusal. */
+  async get(path: string, query: Query = {}): Promise<VaultAnswer> {
+    const answer = await this.#send(path, query, this.namespace);
     // An expired token ends the import here. Otherwise all remaining requests would be refused one by one.
     if (answer.status === 403) await this.requireToken();
     return answer;
@@ -59,20 +60,19 @@ export class SourceVault {
 
   /** @throws StrongroomError `auth.bad-token` */
   async requireToken(): Promise<void> {
-    const { status } = await this.#ask('auth/token/lookup-self', {}, this.#home);
+    const { status } = await this.#send('auth/token/lookup-self', {}, this.#home);
     if (status === 200) return;
     throw new StrongroomError(
       'auth.bad-token',
-      'The token for the old vault is unknown there, or has ended: make a new one, and run this again to go on',
+      'The token for the old vault is unknown there, or has ended: make a new one, and run this again to continue',
     );
   }
 
-  async clusterId(): Promise<unknown> {
-    const { body } = await this.#ask('sys/seal-status', {}, '');
-    return (body as Payload | undefined)?.['cluster_id'];
+  async clusterId(): Promise<string | undefined> {
+    return bodyOf<http.SealStatus>(await this.#send('sys/seal-status', {}, '')).cluster_id;
   }
 
-  async #ask(path: string, query: Query, namespace: string): Promise<VaultAnswer> {
+  async #send(path: string, query: Query, namespace: string): Promise<VaultAnswer> {
     const { window, limit } = this.#pace;
     await limit.turn(this.#signal);
     return await window.run(async () => {
@@ -81,9 +81,9 @@ export class SourceVault {
     });
   }
 
-  /** @returns undefined if there is nothing at the path. @throws StrongroomError the server's refusal. */
-  async read(path: string, query?: Query): Promise<Payload | undefined> {
-    const answer = await this.ask(path, query);
+  /** Reads the data at a path. @returns undefined if there is none. @throws StrongroomError the server's refusal. */
+  async read<Data = Payload>(path: string, query?: Query): Promise<Data | undefined> {
+    const answer = await this.get(path, query);
     if (answer.status === 404) return undefined;
     return dataOf(requireAnswer(answer, `Cannot read ${path}`));
   }
@@ -109,19 +109,18 @@ export class SourceVault {
   async *#pages(path: string, limit: number): AsyncGenerator<ListedName> {
     let [first, after] = ['', ''];
     for (;;) {
-      // A query parameter, because some proxies do not support the method LIST.
+      // The list is requested with a query parameter, because some proxies do not support the method LIST.
       const page = { list: 'true', limit: String(limit), ...(after === '' ? {} : { after }) };
-      const answer = await this.ask(path, page);
+      const answer = await this.get(path, page);
       if (answer.status === 404) {
         if (isEmptyList(answer)) return;
         throw new StrongroomError('request.unknown-operation', `Cannot list ${path}: ${NO_LIST}`);
       }
-      const shown = dataOf(requireAnswer(answer, `Cannot list ${path}`));
-      const keys = (shown?.['keys'] ?? []) as readonly string[];
-      const info = (shown?.['key_info'] ?? {}) as Readonly<Record<string, Payload>>;
-      // A server without pages returns all names each time.
+      const list = dataOf<http.List>(requireAnswer(answer, `Cannot list ${path}`));
+      const keys = list?.keys ?? [];
+      // A server without pages returns all names each time, so the list ends when the first name repeats.
       if (after !== '' && keys[0] === first) return;
-      for (const name of keys) yield { name, info: info[name] };
+      for (const name of keys) yield { name, info: list?.key_info?.[name] };
       if (keys.length !== limit) return;
       [first = '', after = ''] = [keys[0], keys.at(-1)];
     }
@@ -130,13 +129,17 @@ export class SourceVault {
 
 const NO_LIST = 'the server has no such list';
 
-export function dataOf({ body }: VaultAnswer): Payload | undefined {
-  const { data } = (body ?? {}) as { readonly data?: Payload | null };
-  return data ?? undefined;
+/** Returns the JSON body of a response, or an empty object if it has none. */
+export function bodyOf<Body>({ body }: VaultAnswer): Partial<Body> {
+  return body ?? {};
+}
+
+export function dataOf<Data = Payload>(response: VaultAnswer): Data | undefined {
+  return bodyOf<http.Envelope<Data>>(response).data ?? undefined;
 }
 
 /** A 404 without errors means an empty folder. With errors, the path is invalid. */
-function isEmptyList({ body }: VaultAnswer): boolean {
-  const { errors } = (body ?? {}) as { readonly errors?: readonly unknown[] };
+function isEmptyList(response: VaultAnswer): boolean {
+  const { errors } = bodyOf<http.Envelope>(response);
   return Array.isArray(errors) && errors.length === 0;
 }

@@ -1,6 +1,7 @@
 import type { Payload } from '../lib/index.ts';
 import { requireAnswer, type VaultHttp } from '../vault-http/index.ts';
-import { dataOf } from './source-vault.ts';
+import type { http } from '../wire/index.ts';
+import { bodyOf, dataOf } from './source-vault.ts';
 
 /** The HTTP API of the target cluster, for settings, which have the same format on both sides. */
 export class TargetVault {
@@ -14,24 +15,23 @@ export class TargetVault {
     this.#signal = signal;
   }
 
-  async clusterId(): Promise<unknown> {
-    const { body } = await this.#ask('GET', 'sys/seal-status');
-    return (body as Payload | undefined)?.['cluster_id'];
+  async clusterId(): Promise<string | undefined> {
+    return bodyOf<http.SealStatus>(await this.#send('GET', 'sys/seal-status')).cluster_id;
   }
 
-  /** @returns undefined if there is nothing at the path. */
-  async read(path: string): Promise<Payload | undefined> {
-    const answer = await this.#ask('GET', path);
+  /** Reads the data at a path. @returns undefined if there is none. */
+  async read<Data = Payload>(path: string): Promise<Data | undefined> {
+    const answer = await this.#send('GET', path);
     if (answer.status === 404) return undefined;
     return dataOf(requireAnswer(answer, `Cannot read ${path} here`));
   }
 
   async write(path: string, body: Payload): Promise<Payload> {
-    const answer = requireAnswer(await this.#ask('POST', path, body), `Cannot write ${path}`);
+    const answer = requireAnswer(await this.#send('POST', path, body), `Cannot write ${path}`);
     return dataOf(answer) ?? {};
   }
 
-  #ask(method: 'GET' | 'POST', path: string, body?: Payload) {
+  #send(method: 'GET' | 'POST', path: string, body?: Payload) {
     return this.#http.ask({
       method,
       path,

@@ -25,7 +25,7 @@ import {
 } from '../lib/index.ts';
 
 export interface VaultHttpOptions {
-  /** `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */
+  /** The servers, as `https://host:port`, `http://host:port` or `unix:///path`. The first one that answers is used. */
   readonly addresses: readonly string[];
   /** The CA certificates (PEM) to trust instead of the system's. */
   readonly ca?: string | readonly string[] | undefined;
@@ -37,7 +37,7 @@ export interface VaultHttpOptions {
   readonly skipsVerification?: boolean | undefined;
   readonly token?: string | undefined;
   readonly namespace?: string | undefined;
-  /** The name of this program, which shows people who has which version of a secret. */
+  /** The name of this program, under which the vault records the versions of secrets that it has read. */
   readonly consumer?: string | undefined;
   /** Timeout of one attempt. */
   readonly timeoutMs?: number | undefined;
@@ -53,15 +53,15 @@ export interface VaultQuestion {
   /** The path below `/v1/`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
-  /** Sent as JSON, except for bytes, which are sent unchanged. */
+  /** The request's body. It is sent as JSON, except for bytes, which are sent unchanged. */
   readonly body?: unknown;
-  /** Replace the values in the options. `""` sends none. */
+  /** Token, namespace and consumer for this request, instead of the client's. `""` sends none. */
   readonly token?: string | undefined;
   readonly namespace?: string | undefined;
   readonly consumer?: string | undefined;
   readonly headers?: OutgoingHttpHeaders;
   readonly answerBytesMax?: number;
-  /** Replace the values in the options, for callers with an alternative. */
+  /** Timeout and retries for this request, instead of the client's. */
   readonly timeoutMs?: number | undefined;
   readonly retriesMax?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -70,7 +70,7 @@ export interface VaultQuestion {
 export interface VaultAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  /** The unchanged body. */
+  /** The response's body, exactly as it was received. */
   readonly bytes: Buffer;
   /** The parsed JSON body, see `parseExactly`. Undefined if the body is missing or not JSON. */
   readonly body: unknown;
@@ -84,7 +84,7 @@ const PAUSE: Backoff = { minMs: 1_000, maxMs: 15_000 };
 /** Connects to servers with Vault's HTTP API: our own nodes, or other programs. */
 export class VaultHttp implements Disposable {
   readonly #options: VaultHttpOptions;
-  readonly #places: readonly URL[];
+  readonly #servers: readonly URL[];
   readonly #plain: PlainAgent;
   readonly #secure: SecureAgent;
   readonly #clock: Clock;
@@ -93,8 +93,8 @@ export class VaultHttp implements Disposable {
   /** @throws StrongroomError `request.invalid` for an invalid address. */
   constructor(options: VaultHttpOptions) {
     this.#options = options;
-    this.#places = options.addresses.map(placeOf);
-    if (this.#places.length === 0) throw invalidRequest('Name at least one address');
+    this.#servers = options.addresses.map(parseAddress);
+    if (this.#servers.length === 0) throw invalidRequest('Name at least one address');
     const sockets = { keepAlive: true, maxSockets: options.socketsMax ?? SOCKETS_MAX };
     const { ca, certificate, privateKey, serverName } = options;
     this.#plain = new PlainAgent(sockets);
@@ -111,23 +111,24 @@ export class VaultHttp implements Disposable {
   }
 
   /**
+   * Sends a request.
    * @returns every response, including refusals. `requireAnswer` throws for those.
    * @throws StrongroomError `client.unreachable` if the request certainly did nothing, or else
-   *   `request.deadline-exceeded`
+   * `request.deadline-exceeded`
    */
-  async ask(question: VaultQuestion): Promise<VaultAnswer> {
-    const retriesMax = question.retriesMax ?? this.#options.retriesMax ?? 0;
+  async ask(request: VaultQuestion): Promise<VaultAnswer> {
+    const retriesMax = request.retriesMax ?? this.#options.retriesMax ?? 0;
     for (let failures = 1; ; failures++) {
       const isLast = failures > retriesMax;
       try {
-        const answer = await this.#askAny(question);
+        const answer = await this.#sendToAny(request);
         if (isLast || !isPassing(answer.status)) return answer;
       } catch (error) {
-        question.signal?.throwIfAborted();
-        if (isLast || !mayAskAgain(question, error)) throw error;
+        request.signal?.throwIfAborted();
+        if (isLast || !mayRetry(request, error)) throw error;
       }
-      await sleep(this.#clock, spreadBackoffMs(PAUSE, failures, this.#random), question.signal);
-      question.signal?.throwIfAborted();
+      await sleep(this.#clock, spreadBackoffMs(PAUSE, failures, this.#random), request.signal);
+      request.signal?.throwIfAborted();
     }
   }
 
@@ -137,35 +138,35 @@ export class VaultHttp implements Disposable {
     this.#secure.destroy();
   }
 
-  async #askAny(question: VaultQuestion): Promise<VaultAnswer> {
+  async #sendToAny(request: VaultQuestion): Promise<VaultAnswer> {
     let failure: unknown;
-    for (const place of this.#places) {
+    for (const server of this.#servers) {
       try {
-        return await this.#askAt(place, question);
+        return await this.#sendTo(server, request);
       } catch (error) {
-        question.signal?.throwIfAborted();
-        if (!mayAskAgain(question, error)) throw error;
+        request.signal?.throwIfAborted();
+        if (!mayRetry(request, error)) throw error;
         failure = error;
       }
     }
     throw failure;
   }
 
-  #askAt(place: URL, question: VaultQuestion): Promise<VaultAnswer> {
-    const { method, answerBytesMax = ANSWER_BYTES_MAX } = question;
-    const isSocket = place.protocol === 'unix:';
-    const isSecure = place.protocol === 'https:';
-    const url = urlOf(isSocket ? new URL('http://localhost') : place, question);
-    const body = bodyOf(question.body);
-    const { signal } = question;
-    const timeoutMs = question.timeoutMs ?? this.#options.timeoutMs ?? TIMEOUT_MS;
+  #sendTo(server: URL, request: VaultQuestion): Promise<VaultAnswer> {
+    const { method, answerBytesMax = ANSWER_BYTES_MAX } = request;
+    const isSocket = server.protocol === 'unix:';
+    const isSecure = server.protocol === 'https:';
+    const url = urlOf(isSocket ? new URL('http://localhost') : server, request);
+    const body = bodyOf(request.body);
+    const { signal } = request;
+    const timeoutMs = request.timeoutMs ?? this.#options.timeoutMs ?? TIMEOUT_MS;
     const options: RequestOptions = {
       method,
       agent: isSecure ? this.#secure : this.#plain,
-      headers: { ...this.#headersOf(question, body), ...question.headers },
-      ...(isSocket ? { socketPath: decodeURIComponent(place.pathname) } : {}),
+      headers: { ...this.#headersOf(request, body), ...request.headers },
+      ...(isSocket ? { socketPath: decodeURIComponent(server.pathname) } : {}),
     };
-    const name = isSocket ? place.href : place.host;
+    const name = isSocket ? server.href : server.host;
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       let isSent = false;
@@ -192,15 +193,15 @@ export class VaultHttp implements Disposable {
         else socket.once(isSecure ? 'secureConnect' : 'connect', connected);
       });
       sent.on('error', (error) =>
-        reject(isSent ? lost(name, error, place.protocol === 'http:') : unreachable(name, error)),
+        reject(isSent ? lost(name, error, server.protocol === 'http:') : unreachable(name, error)),
       );
-      // Without `AbortSignal.any`, because a combined signal costs more than the request itself and stays in memory as
-      // long as its sources.
-      const giveUp = (why: string) => sent.destroy(new Error(why));
-      const timer = setTimeout(() => giveUp(`no answer within ${timeoutMs} ms`), timeoutMs);
-      const cancel = () => giveUp('nobody waits for it any more');
+      // The timeout doesn't use `AbortSignal.any`, because a combined signal costs more than the request and stays in
+      // memory as long as its sources.
+      const abort = (why: string) => sent.destroy(new Error(why));
+      const timer = setTimeout(() => abort(`no answer within ${timeoutMs} ms`), timeoutMs);
+      const cancel = () => abort('nobody waits for it any more');
       if (signal !== undefined) {
-        // The signal may belong to a whole program, with many parallel requests.
+        // The signal's limit of listeners is lifted, because a whole program with many parallel requests may share it.
         setMaxListeners(0, signal);
         signal.addEventListener('abort', cancel, { once: true });
       }
@@ -212,23 +213,23 @@ export class VaultHttp implements Disposable {
     });
   }
 
-  #headersOf(question: VaultQuestion, body: Uint8Array | undefined): OutgoingHttpHeaders {
-    const token = question.token ?? this.#options.token ?? '';
-    const namespace = question.namespace ?? this.#options.namespace ?? '';
-    const consumer = question.consumer ?? this.#options.consumer ?? '';
-    const type = question.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  #headersOf(request: VaultQuestion, body: Uint8Array | undefined): OutgoingHttpHeaders {
+    const token = request.token ?? this.#options.token ?? '';
+    const namespace = request.namespace ?? this.#options.namespace ?? '';
+    const consumer = request.consumer ?? this.#options.consumer ?? '';
+    const type = request.method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     return {
       'x-vault-request': 'true',
       ...(token === '' ? {} : { 'x-vault-token': token }),
       ...(namespace === '' ? {} : { 'x-vault-namespace': namespace }),
       ...(consumer === '' ? {} : { 'x-strongroom-consumer': consumer }),
-      // Set explicitly, because Node sends the body of a DELETE without its length, and the server would ignore it.
+      // The length is set explicitly, because Node would omit it for a DELETE, and the server would ignore the body.
       ...(body === undefined ? {} : { 'content-type': type, 'content-length': body.length }),
     };
   }
 }
 
-function placeOf(address: string): URL {
+function parseAddress(address: string): URL {
   const isKnown = /^(?:https?|unix):\/\//i.test(address) && URL.canParse(address);
   if (isKnown) return new URL(address);
   throw invalidRequest(
@@ -236,8 +237,8 @@ function placeOf(address: string): URL {
   );
 }
 
-function urlOf(place: URL, { path, query = {} }: VaultQuestion): URL {
-  const url = new URL(place);
+function urlOf(server: URL, { path, query = {} }: VaultQuestion): URL {
+  const url = new URL(server);
   url.pathname += `${url.pathname.endsWith('/') ? '' : '/'}v1/${path.split('/').map(encodeURIComponent).join('/')}`;
   for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
   return url;
@@ -262,24 +263,24 @@ function isPassing(status: number): boolean {
   return status === 412 || status === 429 || (status >= 500 && status !== 501);
 }
 
-/** A read can always be repeated. A write is repeated only if it certainly did nothing. */
-function mayAskAgain({ method }: VaultQuestion, error: unknown): boolean {
+/** Whether a failed request may be repeated. A read always may, and a write only if it certainly did nothing. */
+function mayRetry({ method }: VaultQuestion, error: unknown): boolean {
   if (hasCode(error, 'client.unreachable')) return true;
   const isRead = method === 'GET' || method === 'LIST' || method === 'SCAN' || method === 'HEAD';
   return isRead && hasCode(error, 'request.deadline-exceeded');
 }
 
-export function unreachable(place: string, cause: Error): StrongroomError {
+function unreachable(server: string, cause: Error): StrongroomError {
   const code = 'code' in cause ? String(cause.code) : '';
   const why = connectFailureIn(`${code} ${cause.message}`)?.why ?? cause.message.trim();
-  return new StrongroomError('client.unreachable', `Cannot reach ${place}: ${why}`, { cause });
+  return new StrongroomError('client.unreachable', `Cannot reach ${server}: ${why}`, { cause });
 }
 
 /** The error for a request that may have been carried out. Only the caller can decide whether to retry. */
-export function lost(place: string, cause: Error, isPlaintext = false): StrongroomError {
+function lost(server: string, cause: Error, isPlaintext = false): StrongroomError {
   return new StrongroomError(
     'request.deadline-exceeded',
-    `${place} did not answer, and may have done what was asked: ${whyLost(cause, isPlaintext)}`,
+    `${server} did not answer, and may have carried out the request: ${whyLost(cause, isPlaintext)}`,
     { cause },
   );
 }

@@ -49,7 +49,7 @@ interface DecodedMethod<Shape> {
 }
 
 type AuditedCaller = Pick<CallHeaders, 'token' | 'namespace' | 'correlationId' | 'remoteAddress'>;
-/** For requests whose headers can't be read. */
+/** The caller that is recorded for requests whose headers can't be read. */
 const NOBODY = { token: undefined, namespace: '', correlationId: '' };
 
 /**
@@ -95,6 +95,7 @@ export class CallRunner {
   }
 
   /**
+   * Runs an encoded gRPC request.
    * @param request the operation's encoded request message.
    * @returns the encoded response, or that of `wrapping.wrap` if the caller wants it wrapped.
    * @throws StrongroomError and nothing else.
@@ -121,12 +122,8 @@ export class CallRunner {
     }
   }
 
-  /**
-   * The same for a request that is already decoded.
-   *
-   * @throws StrongroomError and nothing else.
-   */
-  async ask<Name extends string>(
+  /** Runs a request that is already decoded. @throws StrongroomError and nothing else. */
+  async invoke<Name extends string>(
     operation: Name & KnownName<Name>,
     payload: RequestOf<Name>,
     caller: CallHeaders,
@@ -151,10 +148,10 @@ export class CallRunner {
     const payload = wrappable(answer, { path, ttlMs: caller.wrapMs ?? 0 });
     // After a login, the only token is the one in the answer.
     const token = caller.token ?? tokenIn(answer);
-    const asked = { ...caller, token, requestId: undefined };
-    const request = this.#requestOf(asked, 'wrapping.wrap', payload, scope.signal);
-    const shown = await scope.until(vault.handle(request));
-    return encodeMessage(methods['wrapping.wrap'].response, shown.payload);
+    const wrapping = { ...caller, token, requestId: undefined };
+    const request = this.#requestOf(wrapping, 'wrapping.wrap', payload, scope.signal);
+    const response = await scope.until(vault.handle(request));
+    return encodeMessage(methods['wrapping.wrap'].response, response.payload);
   }
 
   /** Applies the limits and passes the call to the vault. */
@@ -182,7 +179,10 @@ export class CallRunner {
     return scope.until(vault.handle(request), leave);
   }
 
-  /** @throws StrongroomError `request.invalid`, which is on record then. */
+  /**
+   * Reads the caller from a call's headers.
+   * @throws StrongroomError `request.invalid`, after recording it in the audit log.
+   */
   callerOf(headers: OutgoingHttpHeaders, peer: string, operation: string): CallHeaders {
     // `cluster.locate` comes from members that have lost each other, never through a proxy. Their address doesn't
     // matter.
@@ -193,7 +193,7 @@ export class CallRunner {
       const auditedHeaders = this.auditedHeaders(headers);
       return auditedHeaders === undefined ? caller : { ...caller, auditedHeaders };
     } catch (error) {
-      this.tellRefused(operation, { ...NOBODY, remoteAddress: peer }, error);
+      this.recordRefusal(operation, { ...NOBODY, remoteAddress: peer }, error);
       throw error;
     }
   }
@@ -206,18 +206,18 @@ export class CallRunner {
     });
   }
 
-  /** @throws StrongroomError `request.invalid`, which is on record then. */
+  /** Decodes a request. @throws StrongroomError `request.invalid`, after recording it in the audit log. */
   decode<Shape>(method: DecodedMethod<Shape>, bytes: Uint8Array, caller: AuditedCaller): Shape {
     try {
       return decodeRequest(method, bytes);
     } catch (error) {
-      this.tellRefused(method.operation, caller, error);
+      this.recordRefusal(method.operation, caller, error);
       throw error;
     }
   }
 
   /** Records a refused request. Nobody waits for that, because the request is refused anyway. */
-  tellRefused(operation: string, caller: AuditedCaller, error: unknown): void {
+  recordRefusal(operation: string, caller: AuditedCaller, error: unknown): void {
     if (!(error instanceof StrongroomError)) return;
     const { vault, log } = this.parts;
     const { token, namespace, correlationId, remoteAddress } = caller;
@@ -228,7 +228,7 @@ export class CallRunner {
       });
   }
 
-  /** Written out, because a spread with additional fields needs twenty times the memory. */
+  /** Builds the vault's request field by field, because an object spread needs twenty times the memory. */
   #requestOf(
     caller: CallHeaders,
     operation: string,

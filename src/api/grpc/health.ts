@@ -9,7 +9,7 @@ import type { StreamingCall } from './streaming-call.ts';
 /** Whether this node can serve requests now. */
 export interface HealthSource {
   healthy(): boolean;
-  /** @returns a function that removes the listener. */
+  /** Calls a listener when the node's health changes. @returns a function that removes the listener. */
   onChange(listener: () => void): () => void;
 }
 
@@ -23,7 +23,7 @@ export class HealthService {
   readonly #source: HealthSource;
   readonly #services: ReadonlySet<string>;
   readonly #runner: CallRunner;
-  /** Each watch, with whether its service exists. */
+  /** The open health watches, each with whether the service that it watches exists. */
   readonly #watches = new Map<StreamingCall, boolean>();
   readonly #unlisten: () => void;
   #stopping = false;

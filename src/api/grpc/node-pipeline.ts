@@ -21,7 +21,7 @@ const open = methods['pipeline.open'];
 /** Header with the challenge for the `keyProof` of all calls on a stream. */
 export const CHALLENGE_HEADER = 'x-strongroom-challenge';
 
-/** Client details that this version accepts and older nodes reject. */
+/** The header that announces which details of a forwarded client this version accepts. Older nodes reject them. */
 const BEHALF_ACCEPTS = { 'x-strongroom-accepts-behalf': 'consumer' } as const;
 
 /** Another node with a pipeline to this one, and its rights. */
@@ -33,7 +33,7 @@ export interface RequestingNode {
    * @throws StrongroomError if the node is no longer a member.
    */
   requireMember(): void;
-  /** Whether it may say who its clients are, and where. */
+  /** Whether the other node is trusted to report its client's address and certificate. */
   knowsClients(call: messages.PipelineCall): boolean;
   /** Answers the requests of the node's clients. */
   readonly vault: Pick<Vault, 'handle'>;
@@ -41,11 +41,11 @@ export interface RequestingNode {
   answer(call: messages.PipelineCall, signal: Cancellation): Promise<Uint8Array>;
 }
 
-/** Requests that one node may have in work here. */
+/** Maximum number of requests that one other node may have running here. */
 const IN_FLIGHT_MAX = 8192;
 const bounds = {
   ...defaultApiBounds,
-  // The node that has the client enforces its time limit.
+  // Forwarded calls get the longest time limit, because the forwarding node enforces the client's own.
   callMsDefault: defaultApiBounds.callMsMax,
   pipelineInFlightMax: IN_FLIGHT_MAX,
   pipelineFrameItemsMax: IN_FLIGHT_MAX,
@@ -57,25 +57,25 @@ const bounds = {
  */
 export function openNodePipeline(
   call: StreamingCall,
-  asking: RequestingNode,
+  requester: RequestingNode,
   parts: { readonly clock: Clock; readonly log: Logger },
 ): void {
-  call.begin({ ...ACCEPTS, ...BEHALF_ACCEPTS, [CHALLENGE_HEADER]: asking.challenge });
-  new Pipeline(new NodeCalls(asking, parts), call, () => {});
+  call.begin({ ...ACCEPTS, ...BEHALF_ACCEPTS, [CHALLENGE_HEADER]: requester.challenge });
+  new Pipeline(new NodeCalls(requester, parts), call, () => {});
 }
 
-/** @returns the encoded response. */
+/** Runs a call that another node has sent. @returns the encoded response. */
 export async function answerNode(
-  asking: RequestingNode,
+  requester: RequestingNode,
   call: messages.PipelineCall,
   signal: Cancellation,
 ): Promise<Uint8Array> {
   const { operation, behalf } = call;
-  if (behalf === undefined) return asking.answer(call, signal);
+  if (behalf === undefined) return requester.answer(call, signal);
   const request = { ...requestOnBehalf(call, behalf), signal };
-  const answer = asking.knowsClients(call)
-    ? await asking.vault.handle(request)
-    : await answerUnseen(asking, request);
+  const answer = requester.knowsClients(call)
+    ? await requester.vault.handle(request)
+    : await answerUnseen(requester, request);
   return encodeAnswer(operation, answer);
 }
 
@@ -85,14 +85,14 @@ export async function answerNode(
  */
 async function answerUnseen(
   { node, vault }: Pick<RequestingNode, 'node' | 'vault'>,
-  asked: VaultRequest,
+  vaultRequest: VaultRequest,
 ) {
-  const { wrapMs, clientCertificates: _, ...request } = asked;
+  const { wrapMs, clientCertificates: _, ...request } = vaultRequest;
   const remoteAddress = shownAddress(node, request.remoteAddress);
   try {
     return await vault.handle({ ...request, remoteAddress });
   } catch (error) {
-    // Its policies may only allow a wrapped answer.
+    // The client's policies may allow the request only if its response is wrapped.
     if (wrapMs !== undefined && hasCode(error, 'auth.permission-denied'))
       requireSeen(remoteAddress);
     throw error;
@@ -102,28 +102,31 @@ async function answerUnseen(
 class NodeCalls implements PipelineCalls {
   readonly clock: Clock;
   readonly bounds = bounds;
-  /** It is served until the port is closed, because a node that hands leadership over still needs its answers. */
+  /**
+   * A node's pipeline is served until the port closes, because a node that hands over leadership still needs its
+   * responses.
+   */
   readonly stopping = false;
   readonly isKnown = true;
-  /** Its unread answers are limited by the number of its calls in flight. */
+  /** A node's unread responses need no limit, because the number of its running calls has one. */
   readonly limits = { hold: () => () => {} };
-  readonly #asking: RequestingNode;
+  readonly #requester: RequestingNode;
   readonly #log: Logger;
 
-  constructor(asking: RequestingNode, { clock, log }: Parameters<typeof openNodePipeline>[2]) {
+  constructor(requester: RequestingNode, { clock, log }: Parameters<typeof openNodePipeline>[2]) {
     this.clock = clock;
-    this.#asking = asking;
+    this.#requester = requester;
     this.#log = log;
   }
 
-  /** Leniently: a later version may say more. */
+  /** Decodes a frame and ignores unknown fields, because a newer node may send more. */
   decode(frame: Buffer): messages.PipelineFrame {
-    this.#asking.requireMember();
+    this.#requester.requireMember();
     return decodeMessage(open.request, frame);
   }
 
   setDefaults(): never {
-    throw invalid('A node says with each call on whose behalf it is');
+    throw invalid('A forwarded call must name its client');
   }
 
   isRead(): boolean {
@@ -131,7 +134,7 @@ class NodeCalls implements PipelineCalls {
   }
 
   run(one: messages.PipelineCall, scope: CallScope): Promise<Uint8Array> {
-    return scope.until(answerNode(this.#asking, one, scope.signal));
+    return scope.until(answerNode(this.#requester, one, scope.signal));
   }
 
   failureOf(error: unknown): StrongroomError {

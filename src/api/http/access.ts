@@ -14,7 +14,8 @@ const CAPABILITIES = {
 } as const satisfies Record<Verb, string>;
 
 /**
- * A caller without any permission at a path must not learn what exists there, or what was wrong with the request.
+ * Refuses a caller without any permission at a path, because they must not learn what exists there, or what was wrong
+ * with the request.
  * @throws StrongroomError `auth.permission-denied`, `seal.sealed`, `namespace.not-found`
  */
 export async function requireAccess(call: HttpCall): Promise<void> {
@@ -23,10 +24,10 @@ export async function requireAccess(call: HttpCall): Promise<void> {
   } catch (error) {
     if (!hasCode(error, 'auth.permission-denied') || error.details['because'] !== 'no-rule')
       throw error;
-    const { caller, place, content, runner } = call.parts;
+    const { caller, location, content, runner } = call.parts;
     const { verb } = content;
     const capability = CAPABILITIES[verb === 'help' || verb === 'options' ? 'read' : verb];
-    const refused = { ...caller, operation: 'http', place: { path: place.path, capability } };
+    const refused = { ...caller, operation: 'http', place: { path: location.path, capability } };
     throw await runner.parts.vault.refused(refused, error);
   }
 }
@@ -39,7 +40,10 @@ export async function requireReadable(call: HttpCall): Promise<void> {
   if (vault.knows(token)) return;
   if (call.isOpen) requireShort(request.body);
   // Checking the capabilities of a token would use it up if its uses are limited.
-  else if (token === '' || !(await vault.learnsOf(token, call.signal, call.parts.place.namespace)))
+  else if (
+    token === '' ||
+    !(await vault.learnsOf(token, call.signal, call.parts.location.namespace))
+  )
     await requireAccess(call);
 }
 
@@ -57,11 +61,11 @@ export async function refuseFolder(call: HttpCall): Promise<never> {
   throw new HttpFault(400, `cannot ${doing} a path ending in '/'`);
 }
 
-/** @throws StrongroomError `auth.permission-denied` where nothing may be done at the path */
+/** @throws StrongroomError `auth.permission-denied` if the caller has no capability at the path. */
 async function requireCapability(call: HttpCall): Promise<void> {
-  const { runner, caller, place } = call.parts;
-  const asked = { paths: [place.path] };
-  const { paths } = await runner.ask('token.capabilities', asked, caller, call.scope);
+  const { runner, caller, location } = call.parts;
+  const request = { paths: [location.path] };
+  const { paths } = await runner.invoke('token.capabilities', request, caller, call.scope);
   if (paths?.[0]?.capabilities?.includes('deny') === true)
     throw new StrongroomError('auth.permission-denied', 'Nothing may be done at this path', {
       details: { because: 'no-rule' },

@@ -10,7 +10,10 @@ import { wrapInfoOf } from './vault-api/wrapping.ts';
 
 type Routes = RouteTable<Route | DirectRoute>;
 
-/** A request as it was sent. It is stored with the operation, because the form of the answer depends on it. */
+/**
+ * An HTTP request that waits for approval. It is stored with its operation, because the form of the answer depends on
+ * it.
+ */
 interface Form {
   readonly method: string;
   readonly target: string;
@@ -23,7 +26,7 @@ interface Form {
  * Stores a request in the vault until others approve it. As in Vault, the client gets a token that opens the
  * answer later, and an accessor for the approvers.
  */
-export async function askForApproval(
+export async function requestApproval(
   call: HttpCall,
   { operation, payload }: OperationCall,
 ): Promise<Reply> {
@@ -35,20 +38,23 @@ export async function askForApproval(
     body: utf8Text(request.body),
     namespace: caller.namespace,
   };
-  const shown = await call.ask('approval.ask', {
+  const pending = await call.invoke('approval.ask', {
     operation,
     request: JSON.stringify(messageJson(payload)),
     reason: reasonOf(request),
     form: JSON.stringify(form),
   });
-  return { wrapInfo: wrapInfoOf(shown) };
+  return { wrapInfo: wrapInfoOf(pending) };
 }
 
-/** Headers hold no more than Latin-1, so clients write other letters as in an address, or send them as they are. */
+/**
+ * Reads the reason for an approval from its header. Clients send letters beyond Latin-1 percent-encoded or as raw
+ * UTF-8.
+ */
 function reasonOf(request: HttpRequest): string {
-  const given = onlyHeader(request, 'x-strongroom-reason') ?? '';
-  const bytes = Buffer.from(given, 'latin1');
-  const text = isUtf8(bytes) && !/[^\0-\xff]/.test(given) ? bytes.toString() : given;
+  const header = onlyHeader(request, 'x-strongroom-reason') ?? '';
+  const bytes = Buffer.from(header, 'latin1');
+  const text = isUtf8(bytes) && !/[^\0-\xff]/.test(header) ? bytes.toString() : header;
   try {
     return decodeURIComponent(text);
   } catch {
@@ -66,16 +72,18 @@ export async function approvedReply(
   { vault, routes }: { readonly vault: Vault; readonly routes: Routes },
 ): Promise<{ readonly reply: Reply | undefined; readonly verb: Verb }> {
   const operation = vault.operations.get(ran.operation);
-  let isTold = false;
-  const ask = (name: string, payload: Payload = {}): Promise<Payload> => {
+  let isUsed = false;
+  const invoke = (name: string, payload: Payload = {}): Promise<Payload> => {
     const isSame =
       operation?.name === name && requestText(operation.request, payload) === ran.request;
-    if (!isSame || isTold) return Promise.reject(notApproved(name));
-    isTold = true;
+    if (!isSame || isUsed) return Promise.reject(notApproved(name));
+    isUsed = true;
     const { data } = JSON.parse(ran.answer) as { readonly data: unknown };
-    const shown = messageOfJson(operation.response, data);
-    // The stored list is complete.
-    return Promise.resolve(shown['more'] === undefined ? shown : { ...shown, more: false });
+    const response = messageOfJson(operation.response, data);
+    // An approved list has no further pages, because only the stored response may be returned.
+    return Promise.resolve(
+      response['more'] === undefined ? response : { ...response, more: false },
+    );
   };
   try {
     const requested = requestedRoute(ran.form, vault, routes);
@@ -88,13 +96,13 @@ export async function approvedReply(
       token: undefined,
       accept: '',
       wrapMs: undefined,
-      ask: ask as RouteCall['ask'],
+      invoke: invoke as RouteCall['invoke'],
     });
-    if (requested !== undefined && isTold) return { reply, verb: requested.route.verb };
+    if (requested !== undefined && isUsed) return { reply, verb: requested.route.verb };
   } catch (error) {
-    if (isTold) throw error;
+    if (isUsed) throw error;
   }
-  // The form belongs to another request or program, so the answer has the same form as over gRPC.
+  // The stored HTTP request doesn't match the approved operation, so the response has the same form as over gRPC.
   return { reply: { bare: new JsonText(ran.answer) }, verb: 'read' };
 }
 
@@ -116,8 +124,8 @@ function requestedRoute(text: string, vault: Vault, routes: Routes) {
   const content = new RequestContent({ ...form, headers, body }, target.query);
   const { verb } = content;
   if (verb === 'help' || verb === 'options' || !target.isOfApi) return undefined;
-  const place = vault.placeOf(form.namespace, target.path);
-  const found = routes.find(verb, place.path, place.mounted);
+  const location = vault.placeOf(form.namespace, target.path);
+  const found = routes.find(verb, location.path, location.mounted);
   if (found === undefined || 'respond' in found.route) return undefined;
   return { method: form.method, route: found.route, path: found.path, content };
 }

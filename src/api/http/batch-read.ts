@@ -1,7 +1,8 @@
 import { LinkedCancel, StrongroomError, utf8Bytes, utf8Text } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { requireAccess } from './access.ts';
-import { shownReply } from './envelope.ts';
-import { encodeJson, type Json, JsonText } from './fields/json.ts';
+import { envelopeAnswer } from './envelope.ts';
+import { encodeJson, JsonText } from './fields/json.ts';
 import type { DirectRoute, HttpCall } from './http-call.ts';
 import { type HttpAnswer, type HttpAnswerer, HttpFault, type HttpRequest } from './message.ts';
 
@@ -9,7 +10,7 @@ const PATHS_MAX = 64;
 const LOGIN = /^(?:[^?]+\/)?auth\/[^?]+\/login(?:\/[^/?]+)?$/;
 const JSON_TYPE = 'application/json';
 const OF_TOKEN = ['x-vault-token', 'x-strongroom-token', 'authorization'];
-/** Headers that are only about the whole request. */
+/** Headers that apply only to the batch as a whole, and are not copied to its reads. */
 const OF_BATCH = [
   'content-type',
   'content-length',
@@ -20,14 +21,9 @@ const OF_BATCH = [
 
 type Headers = HttpRequest['headers'];
 
-interface Auth {
-  readonly client_token?: string;
-  readonly token_type?: string;
-}
-
 interface BatchRequest {
   readonly login: { readonly path: string; readonly body: Uint8Array } | undefined;
-  /** Each as it would follow "/v1/" in a URL. */
+  /** The paths to read, each as it would follow "/v1/" in a URL. */
   readonly paths: readonly string[];
   readonly wantsToken: boolean;
 }
@@ -54,7 +50,7 @@ export function batchReadRoute(answer: HttpAnswerer['answer']): DirectRoute {
       if (login === undefined) return batch.reply(await batch.read(paths, batch.headers), null);
       const entered = await batch.logIn(login);
       const auth = authIn(entered);
-      // A refusal, or a login that needs a second factor.
+      // Without a token, the login was refused or needs a second factor, so its response is returned.
       if (!auth?.client_token) return entered;
       const headers = batch.headersOf(auth, entered);
       const answers = await batch.read(paths, headers);
@@ -81,11 +77,11 @@ function requestIn({ fields }: HttpCall): BatchRequest {
   return { ...named, login: { path, body: utf8Bytes(JSON.stringify(data)) } };
 }
 
-/** One request with everything that it leads to. */
+/** One batch request, with the login and the reads that it causes. */
 class Batch {
   readonly #call: HttpCall;
   readonly #answer: HttpAnswerer['answer'];
-  /** Those of the client. */
+  /** The client's headers, which each request of the batch gets. */
   readonly headers: Headers;
 
   constructor(call: HttpCall, answer: HttpAnswerer['answer']) {
@@ -93,7 +89,7 @@ class Batch {
     this.#call = call;
     this.#answer = answer;
     this.headers = changed(request.headers, OF_BATCH, {
-      // The path may have named a namespace, too.
+      // The namespace is passed on explicitly, because the client may have named it in the path.
       'x-vault-namespace': caller.namespace,
       'x-strongroom-correlation-id': caller.correlationId,
     });
@@ -102,7 +98,7 @@ class Batch {
   async logIn({ path, body }: NonNullable<BatchRequest['login']>): Promise<HttpAnswer> {
     const { headers } = this.#call.parts.request;
     const added: Record<string, string> = { 'content-type': JSON_TYPE };
-    // So that a client that repeats its request gets the same token.
+    // The login keeps the request id, so that a client that repeats its batch gets the same token.
     for (const name of ['x-strongroom-request-id', 'x-strongroom-request-age-ms']) {
       const [value] = headers.get(name) ?? [];
       if (value !== undefined) added[name] = value;
@@ -115,7 +111,7 @@ class Batch {
    * The headers of reads with a new token. A stored token is only known from the revision at which it was created. The
    * state there is newer than the client's request, so it satisfies every consistency.
    */
-  headersOf({ client_token = '', token_type }: Auth, { headers = {} }: HttpAnswer): Headers {
+  headersOf({ client_token, token_type }: http.Auth, { headers = {} }: HttpAnswer): Headers {
     const token = { 'x-vault-token': client_token };
     const index = headers['x-vault-index'];
     return token_type === 'batch' || index === undefined
@@ -147,7 +143,7 @@ class Batch {
 
   /** Revokes a stored token that the client doesn't want, unless leases depend on it. */
   async endToken(
-    { token_type }: Auth,
+    { token_type }: http.Auth,
     answers: ReadonlyMap<string, HttpAnswer>,
     headers: Headers,
   ): Promise<void> {
@@ -156,13 +152,13 @@ class Batch {
     await this.#send({ method: 'POST', target: '/v1/auth/token/revoke-self', headers, body });
   }
 
-  reply(answers: ReadonlyMap<string, HttpAnswer>, auth: Auth | null): HttpAnswer {
+  reply(answers: ReadonlyMap<string, HttpAnswer>, auth: http.Auth | null): HttpAnswer {
     this.#call.signal.throwIfAborted();
     const members = [...answers].map(
       ([path, answer]) => `${JSON.stringify(path)}:${itemOf(answer)}`,
     );
     const data = new JsonText(`{"answers":{${members.join()}}}`);
-    return shownReply({ data, auth: auth as Json }, 'write', this.#call.parts.requestId);
+    return envelopeAnswer({ data, auth }, 'write', this.#call.parts.requestId);
   }
 
   async #send(request: HttpRequest): Promise<HttpAnswer> {
@@ -191,26 +187,27 @@ function isJson({ headers = {}, body }: HttpAnswer): boolean {
   return headers['content-type'] === JSON_TYPE && body !== undefined && body.length > 0;
 }
 
-function authIn(answer: HttpAnswer): Auth | undefined {
-  if (answer.status !== 200 || !isJson(answer)) return undefined;
-  const { auth } = JSON.parse(utf8Text(answer.body ?? new Uint8Array())) as { auth?: Auth | null };
-  return auth ?? undefined;
+function authIn(answer: HttpAnswer): http.Auth | undefined {
+  return answer.status === 200 ? (envelopeOf(answer).auth ?? undefined) : undefined;
 }
 
 function hasLease(answer: HttpAnswer): boolean {
-  if (!isJson(answer)) return false;
-  const { lease_id } = JSON.parse(utf8Text(answer.body ?? new Uint8Array())) as {
-    readonly lease_id?: string;
-  };
-  return (lease_id ?? '') !== '';
+  return (envelopeOf(answer).lease_id ?? '') !== '';
 }
 
-/** The answer is inserted as it is, so that numbers keep all their digits. A body that isn't JSON becomes a text. */
+function envelopeOf(answer: HttpAnswer): http.Envelope {
+  return isJson(answer) ? JSON.parse(utf8Text(answer.body ?? new Uint8Array())) : {};
+}
+
+/**
+ * Formats one result of a batch. Its body is inserted unparsed, so that numbers keep all their digits. A body that
+ * isn't JSON becomes a text.
+ */
 function itemOf(answer: HttpAnswer): string {
   const { status, headers = {}, body } = answer;
   const text = utf8Text(body ?? new Uint8Array());
-  const shown = isJson(answer) ? text : encodeJson(text === '' ? null : text);
+  const json = isJson(answer) ? text : encodeJson(text === '' ? null : text);
   const code = headers['x-strongroom-error'] ?? '';
   const error = code === '' ? '' : `"code":${JSON.stringify(code)},`;
-  return `{"status":${status},${error}"body":${shown}}`;
+  return `{"status":${status},${error}"body":${json}}`;
 }

@@ -1,12 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { type Cancellation, invalidRequest } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { asFailure } from '../calls/as-failure.ts';
 import type { CallHeaders } from '../calls/call-headers.ts';
 import type { CallRunner } from '../calls/call-runner.ts';
 import type { CallScope } from '../calls/call-scope.ts';
 import { consoleFolder } from '../console-folder.ts';
 import { refuseFolder, requireAccess, requireReadable } from './access.ts';
-import { approvedReply, askForApproval } from './approvals.ts';
+import { approvedReply, requestApproval } from './approvals.ts';
 import { Base64Paths } from './base64-paths.ts';
 import { batchReadRoute } from './batch-read.ts';
 import { consoleRoutes, TO_CONSOLE } from './console/console.ts';
@@ -14,7 +15,7 @@ import { consoleCaller } from './console/session-cookie.ts';
 import { NO_PAGE, type OfPage, ofPage } from './cors.ts';
 import { estRoutes } from './devices/est.ts';
 import { scepRoutes } from './devices/scep.ts';
-import { answerOf, isWrappable, shownReply, withState, wrappedAnswer } from './envelope.ts';
+import { answerOf, envelopeAnswer, isWrappable, withState, wrappedAnswer } from './envelope.ts';
 import { noPath, noRoute, type Refusal, refusalOf, unsupported } from './failure.ts';
 import { warningHeaders, withWarnings } from './fields/warnings.ts';
 import { callerOf, namespaceHeader, stateHeader } from './headers.ts';
@@ -51,7 +52,7 @@ import { allRoutes } from './vault-api/all-routes.ts';
 import { idleWarning } from './vault-api/idle-methods.ts';
 import { mountTypeAt } from './vault-api/mount-type.ts';
 import type { NodeFacts } from './vault-api/seal.ts';
-import { asJwt, type WrapInfo } from './vault-api/wrapping.ts';
+import { asJwt } from './vault-api/wrapping.ts';
 
 export interface HttpParts {
   readonly runner: CallRunner;
@@ -81,7 +82,7 @@ export class HttpDispatcher implements HttpAnswerer {
   readonly #base64Paths: Base64Paths;
   /** Paths whose routes read the body while it arrives. */
   readonly #streamed: readonly RegExp[];
-  /** Cached, because it never changes and the other facts are expensive. */
+  /** The cluster's id is cached, because it never changes and reading the node's facts is expensive. */
   #clusterId: string | undefined;
 
   constructor(parts: HttpParts) {
@@ -111,7 +112,7 @@ export class HttpDispatcher implements HttpAnswerer {
   readonly readsAsItComes = ({ method, target }: RequestHead): boolean =>
     (method === 'POST' || method === 'PUT') && this.#streamed.some((one) => one.test(target));
 
-  /** Never rejects. @param gone fires when the client has disconnected. */
+  /** Answers an HTTP request. The promise never rejects. @param gone fires when the client has disconnected. */
   async answer(request: HttpRequest, peer: string, gone: Cancellation): Promise<HttpAnswer> {
     const requestId = randomUUID();
     let page = NO_PAGE;
@@ -124,7 +125,7 @@ export class HttpDispatcher implements HttpAnswerer {
     }
   }
 
-  /** The answer to something that isn't HTTP. */
+  /** Returns the response to a request that is not valid HTTP. */
   fault(fault: HttpFault): HttpAnswer {
     return answerOf(refusalOf(fault, ''));
   }
@@ -139,28 +140,28 @@ export class HttpDispatcher implements HttpAnswerer {
     const { runner, facts, streams } = this.#parts;
     runner.refuseWhenStopping();
     const sent = this.#base64Paths.plain(request.target, (path) => this.#mountedAt(request, path));
-    const location = withoutEmptySegments(sent);
-    if (location !== undefined) return { status: 307, headers: { location } };
+    const cleaned = withoutEmptySegments(sent);
+    if (cleaned !== undefined) return { status: 307, headers: { location: cleaned } };
     const target = readTarget(sent);
     const content = new RequestContent(request, target.query);
     if (content.verb === 'options') return { status: 204, headers: { allow: METHODS } };
     const named = callerOf(request, peer, requestId, runner.parts);
     const sender = consoleCaller(request, target.path, named);
-    const { place, found } = await this.#whereIs(target, content, sender, gone);
+    const { location, found } = await this.#whereIs(target, content, sender, gone);
     if (found === undefined && !target.isOfApi) return this.#greeting(request);
-    if (place.namespace !== '' && isOfCluster(place.path))
+    if (location.namespace !== '' && isOfCluster(location.path))
       throw new HttpFault(400, 'operation unavailable in namespaces');
     const direct = found !== undefined && 'respond' in found.route ? found.route : undefined;
-    const redirect = redirectOf({ request, content, place }, direct?.isOfLeader === true, facts);
+    const redirect = redirectOf({ request, content, location }, direct?.isOfLeader === true, facts);
     if (redirect !== undefined) return redirect;
     const call = new HttpCall({
       request,
       requestId,
       content,
       isFolder: target.isFolder,
-      place,
+      location,
       route: found?.route,
-      caller: inNamespace(sender, place.namespace),
+      caller: inNamespace(sender, location.namespace),
       runner,
       streams: direct?.isStream === true ? streams : undefined,
       gone,
@@ -168,7 +169,7 @@ export class HttpDispatcher implements HttpAnswerer {
     try {
       const refusal = await this.#refusalOf(call, found);
       if (refusal !== undefined || found === undefined)
-        return answerOf(refusal ?? noRoute(place.path));
+        return answerOf(refusal ?? noRoute(location.path));
       call.path = found.path;
       if ('respond' in found.route) return call.sending(await found.route.respond(call));
       return await this.#respond(call, await run(call, found.route));
@@ -183,35 +184,35 @@ export class HttpDispatcher implements HttpAnswerer {
   /** The mount at exactly this path. */
   #mountedAt(request: HttpRequest, path: string): Mounted | undefined {
     const [namespace = ''] = request.headers.get('x-vault-namespace') ?? [];
-    const place = this.#parts.runner.parts.vault.placeOf(namespace, path);
-    return place.mounted?.mount === place.path ? place.mounted : undefined;
+    const location = this.#parts.runner.parts.vault.placeOf(namespace, path);
+    return location.mounted?.mount === location.path ? location.mounted : undefined;
   }
 
   /** The namespace and mount of the path, as far as this node knows. */
-  #placeOf({ namespace }: CallHeaders, { path, isOfApi }: Target): HttpCallParts['place'] {
+  #locate({ namespace }: CallHeaders, { path, isOfApi }: Target): HttpCallParts['location'] {
     return isOfApi
       ? this.#parts.runner.parts.vault.placeOf(namespace, path)
       : { namespace, path, mounted: undefined };
   }
 
-  /** Finds the route of a request. Before it is refused, this process catches up. */
+  /** Finds the route of a request. If there is none, this process first catches up, because the mount may be new. */
   async #whereIs(target: Target, content: RequestContent, sender: CallHeaders, gone: Cancellation) {
     const look = () => {
-      const place = this.#placeOf(sender, target);
+      const location = this.#locate(sender, target);
       return {
-        place,
-        found: this.#find(content, place) ?? this.#findLogin(content, place, sender),
+        location,
+        found: this.#find(content, location) ?? this.#findLogin(content, location, sender),
       };
     };
     const first = look();
     const { catchUp } = this.#parts;
     if (catchUp === undefined || !target.isOfApi || isKnown(first)) return first;
-    // Without a leader, the answer is what this process knows.
+    // If catching up fails, such as without a leader, this process answers from the state that it has.
     await catchUp(gone).catch(() => undefined);
     return look();
   }
 
-  #find({ verb }: RequestContent, { path, mounted }: HttpCallParts['place']) {
+  #find({ verb }: RequestContent, { path, mounted }: HttpCallParts['location']) {
     if (verb === 'options') return undefined;
     if (verb !== 'help') return this.#routes.find(verb, path, mounted);
     const help = route('read', path, (c) => this.#catalogue.help(path, mounted, c));
@@ -224,7 +225,7 @@ export class HttpDispatcher implements HttpAnswerer {
    */
   #findLogin(
     { verb }: RequestContent,
-    { path, mounted }: HttpCallParts['place'],
+    { path, mounted }: HttpCallParts['location'],
     caller: CallHeaders,
   ) {
     const isLogin = mounted !== undefined && path.startsWith('auth/') && isOpen(path);
@@ -238,25 +239,25 @@ export class HttpDispatcher implements HttpAnswerer {
     call: HttpCall,
     found: FoundRoute<AnyRoute> | undefined,
   ): Promise<Refusal | undefined> {
-    const { request, content, place, isFolder, runner } = call.parts;
-    const { path, mounted } = place;
+    const { request, content, location, isFolder, runner } = call.parts;
+    const { path, mounted } = location;
     const { verb, hasBody } = content;
-    // Help is for anybody with a token.
+    // Any valid token may read the help of a path.
     if (verb === 'help' && !runner.parts.vault.knows(call.token ?? '')) await requireAccess(call);
     const route = found?.route ?? {};
     if (isFolder && hasBody && !('respond' in route)) await refuseFolder(call);
-    // A stream can't be answered without its body.
+    // A streaming route doesn't support HEAD, because it can't answer without producing its body.
     const isHeadAlone = request.method === 'HEAD' && 'isStream' in route && route.isStream === true;
     if (found === undefined || isHeadAlone) {
       if (!call.isOpen) await requireAccess(call);
       return this.#missing(path, mounted);
     }
     if (hasBody && request.body.length > 0) await requireReadable(call);
-    if ('isStray' in route && route.isStray === true && mounted === undefined) {
+    if ('isHint' in route && route.isHint === true && mounted === undefined) {
       await requireAccess(call);
       return noRoute(path);
     }
-    // There may be a secret with the same name as the folder.
+    // A KV path with a final "/" is ambiguous, because a secret may have the same name as the folder.
     const isSecret = mounted !== undefined || path.startsWith('cubbyhole/');
     if (isFolder && verb === 'delete' && isSecret && found.path['path'] !== undefined)
       await refuseFolder(call);
@@ -264,25 +265,25 @@ export class HttpDispatcher implements HttpAnswerer {
   }
 
   /** Puts a route's reply into the form of all answers of the API. */
-  async #respond(call: HttpCall, given: Reply | undefined): Promise<HttpAnswer> {
-    const { request, requestId, content, place } = call.parts;
-    const reply = given?.asides === undefined ? given : undefined;
+  async #respond(call: HttpCall, routeReply: Reply | undefined): Promise<HttpAnswer> {
+    const { request, requestId, content, location } = call.parts;
+    const reply = routeReply?.headerWarnings === undefined ? routeReply : undefined;
     let answer: HttpAnswer;
     if (reply?.approved !== undefined) {
       const { vault } = this.#parts.runner.parts;
       const approved = await approvedReply(reply.approved, { vault, routes: this.#routes });
-      answer = shownReply(approved.reply, approved.verb, requestId);
+      answer = envelopeAnswer(approved.reply, approved.verb, requestId);
     } else {
-      const shown = reply && withWarnings(reply, content.fields, call.path);
-      // As in Vault, paths that need no token have none.
-      const mountType = call.isOpen ? '' : mountTypeAt(place.path, place.mounted);
-      answer = shownReply(shown, content.verb, requestId, mountType);
-      if (shown !== undefined && call.wrapMs !== undefined)
-        answer = await this.#wrapped(call, call.wrapMs, shown, answer);
+      const warned = reply && withWarnings(reply, content.fields, call.path);
+      // As in Vault, responses of paths that need no token have no `mount_type`.
+      const mountType = call.isOpen ? '' : mountTypeAt(location.path, location.mounted);
+      answer = envelopeAnswer(warned, content.verb, requestId, mountType);
+      if (warned !== undefined && call.wrapMs !== undefined)
+        answer = await this.#wrapped(call, call.wrapMs, warned, answer);
     }
     const added = namespaceHeader(request);
     if (reply === undefined)
-      Object.assign(added, warningHeaders(content.fields, call.path, given?.asides));
+      Object.assign(added, warningHeaders(content.fields, call.path, routeReply?.headerWarnings));
     return withState(answer, call.revision > 0 ? this.#stateAt(call.revision) : '', added);
   }
 
@@ -295,34 +296,33 @@ export class HttpDispatcher implements HttpAnswerer {
     if (reply.raw !== undefined)
       throw new HttpFault(400, 'an answer that is no JSON cannot be wrapped');
     if (!isWrappable(reply, plain)) return plain;
-    const { caller, place } = call.parts;
-    const { client_token } = (reply.auth ?? {}) as { readonly client_token?: string };
+    const { caller, location } = call.parts;
     // After a login, the only token is the one in the answer.
-    const owner = { ...caller, token: caller.token ?? client_token };
+    const owner = { ...caller, token: caller.token ?? reply.auth?.client_token };
     return await wrappedAnswer(
       reply,
       plain,
-      { ttlMs, path: place.path },
-      (payload) => call.ask('wrapping.wrap', payload, owner),
+      { ttlMs, path: location.path },
+      (payload) => call.invoke('wrapping.wrap', payload, owner),
       (info) => this.#formed(info, call),
     );
   }
 
   /**
-   * Signs the token if the client wants that. Data that a client has wrapped itself is never signed, because
-   * it would look like an answer.
+   * Converts a wrapping token to a signed JWT if the client requests that. Data that a client has wrapped itself is
+   * never signed, because it would look like an answer.
    */
-  #formed(info: WrapInfo, { parts }: HttpCall): WrapInfo {
+  #formed(info: http.WrapInfo, { parts }: HttpCall): http.WrapInfo {
     const isSigned = onlyHeader(parts.request, 'x-vault-wrap-format')?.toLowerCase() === 'jwt';
-    if (!isSigned || parts.place.path === 'sys/wrapping/wrap') return info;
+    if (!isSigned || parts.location.path === 'sys/wrapping/wrap') return info;
     const { facts, runner } = this.#parts;
     const { vault } = runner.parts;
     return asJwt(info, facts().leaderAddress ?? '', (claims) => vault.signWrapped(claims));
   }
 
   /**
-   * The revision that this node has applied, which includes everything in the answer. Writes that were committed
-   * together get the same header, so its keyed hash is computed only once.
+   * Returns the `X-Vault-Index` header with the revision that this node has applied, which includes everything in the
+   * answer. Writes that were committed together get the same header, so its keyed hash is computed only once.
    */
   #stateAt(revision: number): string {
     const { facts, runner, revision: applied } = this.#parts;
@@ -338,9 +338,9 @@ export class HttpDispatcher implements HttpAnswerer {
     return noPath(path, mounted);
   }
 
-  /** Explains to people what they have opened in their browser. */
-  #greeting({ target, headers: given }: HttpRequest): HttpAnswer {
-    const isBrowser = given.get('accept')?.some((one) => one.includes('text/html')) === true;
+  /** Explains what this server is to people who open its root URL in a browser. */
+  #greeting({ target, headers: sent }: HttpRequest): HttpAnswer {
+    const isBrowser = sent.get('accept')?.some((one) => one.includes('text/html')) === true;
     if (target === '/' && isBrowser) return TO_CONSOLE;
     const isGrpc = this.#parts.isGrpcMethod(target);
     const sentence = isGrpc
@@ -360,31 +360,33 @@ export class HttpDispatcher implements HttpAnswerer {
     // Malformed requests are recorded in the audit log, as with gRPC.
     const token = headers.get('x-vault-token')?.[0];
     const caller = { token, namespace: '', correlationId: requestId, remoteAddress: peer };
-    runner.tellRefused('http', caller, invalidRequest(error.message));
+    runner.recordRefusal('http', caller, invalidRequest(error.message));
     return answerOf(refusalOf(error, ''));
   }
 }
 
 /** Whether there is a route, and the mount that it is for. */
 function isKnown({
-  place,
+  location,
   found,
 }: {
-  readonly place: HttpCallParts['place'];
+  readonly location: HttpCallParts['location'];
   readonly found: FoundRoute<AnyRoute> | undefined;
 }): boolean {
   if (found === undefined) return false;
-  return place.mounted !== undefined || !('isStray' in found.route && found.route.isStray === true);
+  return (
+    location.mounted !== undefined || !('isHint' in found.route && found.route.isHint === true)
+  );
 }
 
-/** @throws StrongroomError, HttpFault */
+/** Runs a route, and checks the caller's access before any failure is reported. @throws StrongroomError, HttpFault */
 async function run(call: HttpCall, found: Route): Promise<Reply | undefined> {
   try {
     return await found.handle(call);
   } catch (error) {
-    if (call.unapproved !== undefined) return await askForApproval(call, call.unapproved);
-    // A caller without access only learns that, and not what was wrong with the request.
-    if (!call.isJudged && !call.isOpen) await requireAccess(call);
+    if (call.unapproved !== undefined) return await requestApproval(call, call.unapproved);
+    // A caller without access gets "permission denied", and not the reason why the request failed.
+    if (!call.isAccessChecked && !call.isOpen) await requireAccess(call);
     throw error;
   }
 }

@@ -14,7 +14,7 @@ export async function answerStream(
   const gone = new CancelSource();
   stream.once('close', () => gone.abort(undefined));
   const { ':method': method = 'GET', ':path': target = '/' } = headers;
-  // This client waits for permission before it sends its body (RFC 9110 10.1.1).
+  // A client that sends "Expect: 100-continue" waits for permission before it sends its body (RFC 9110 10.1.1).
   if (headers.expect?.toLowerCase() === '100-continue')
     stream.additionalHeaders({ ':status': 100 });
   const isOpen = http.readsAsItComes?.({ method, target }) === true;
@@ -32,21 +32,21 @@ export async function answerStream(
           gone,
         );
   if (stream.destroyed) return;
-  const { status, headers: shown, body: text } = answer;
+  const { status, headers: responseHeaders, body: text } = answer;
   if (answer.pieces !== undefined) {
-    stream.respond({ ':status': status, ...shown });
+    stream.respond({ ':status': status, ...responseHeaders });
     // If the body fails, the stream ends with an error, so that the client doesn't treat it as complete.
     pipeline(Readable.from(answer.pieces, { objectMode: false }), stream, () => {});
     return;
   }
-  const isTold = text !== undefined && !BODILESS.has(status);
-  const length = isTold ? { 'content-length': text.length } : {};
-  const hasBody = isTold && text.length > 0 && method !== 'HEAD';
-  stream.respond({ ':status': status, ...shown, ...length }, { endStream: !hasBody });
+  const sendsBody = text !== undefined && !BODILESS.has(status);
+  const length = sendsBody ? { 'content-length': text.length } : {};
+  const hasBody = sendsBody && text.length > 0 && method !== 'HEAD';
+  stream.respond({ ':status': status, ...responseHeaders, ...length }, { endStream: !hasBody });
   if (hasBody) stream.end(text);
 }
 
-/** @returns undefined if it is too long. */
+/** Reads the body of an HTTP/2 request. @returns undefined if it is too long. */
 function bodyOf(
   stream: ServerHttp2Stream,
   bytesMax: number,
@@ -70,8 +70,8 @@ function bodyOf(
 }
 
 /**
- * The headers by name, without HTTP/2's pseudo-headers. Only the host is kept, because it is a normal header
- * in HTTP/1.1 (RFC 9113 8.3.1). Node has joined repeated headers with commas.
+ * Returns the headers by name, without HTTP/2's pseudo-headers. Only the host is kept, because it is a normal header in
+ * HTTP/1.1 (RFC 9113 8.3.1). Node has joined repeated headers with commas.
  */
 function listed(headers: IncomingHttpHeaders): ReadonlyMap<string, readonly string[]> {
   const { ':authority': host, ...all } = headers;

@@ -3,7 +3,7 @@ import { renderTable } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
 import { findAudits } from '../search-audits.ts';
 
-/** The fields of the audit records that this reads. */
+/** The fields that `broker log` reads from an audit record. */
 interface UseRecord {
   readonly request?: Readonly<Record<'service' | 'method' | 'host' | 'path', string>>;
   readonly response?: { readonly useId?: string };
@@ -29,7 +29,7 @@ interface Use {
 /** Prints the requests of programs to services, with their results. */
 export async function showBrokerLog(cli: Cli, service = ''): Promise<void> {
   const at = service === '' ? '' : `sys/broker/use/${service}`;
-  const asked = await findAudits(cli, { operation: 'broker.use', path: at });
+  const searching = await findAudits(cli, { operation: 'broker.use', path: at });
   const finished = await findAudits(cli, { operation: 'broker.finish' });
   const statuses = new Map(
     finished.flatMap(({ record }) =>
@@ -38,7 +38,7 @@ export async function showBrokerLog(cli: Cli, service = ''): Promise<void> {
       ),
     ),
   );
-  const uses = asked.map(({ record, timeMs, node, name, displayName, error }): Use => {
+  const uses = searching.map(({ record, timeMs, node, name, displayName, error }): Use => {
     const { request, response } = JSON.parse(record) as UseRecord;
     const status = statuses.get(response?.useId ?? '');
     return {

@@ -1,17 +1,17 @@
 import { type Payload, parseExactly } from '../../lib/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
-import { askAtPath, printAnswerOf } from '../ask-at-path.ts';
 import type { Cli } from '../cli.ts';
 import type { CommandTable } from '../command-table.ts';
 import { listRequests } from '../list-requests.ts';
 import { textOf } from '../output/table.ts';
 import { timeText } from '../output/times.ts';
+import { printEnvelope, sendPathRequest } from '../path-request.ts';
 import { printItems } from '../print-items.ts';
 import { unwrap } from './path.ts';
 
 const ofRequest = { '<accessor>': 'of the request' };
 
-/** Requests that need the approval of others because a policy says so. */
+/** Commands for requests that need the approval of others because a policy says so. */
 export const approvalCommands: CommandTable = {
   approval: { about: 'request secrets that need approval, approve and review requests' },
   'approval ask': {
@@ -21,10 +21,10 @@ export const approvalCommands: CommandTable = {
       '<reason>': 'what it is needed for',
     },
     async run(cli, path: string, reason: string) {
-      const answer = await askAtPath(cli, { method: 'GET', path, reason });
-      const wrapped = answer?.['wrap_info'] as Payload | null | undefined;
+      const answer = await sendPathRequest(cli, { method: 'GET', path, reason });
+      const wrapped = answer?.wrap_info;
       // The request was allowed without approval.
-      if (wrapped == null) return printAnswerOf(cli, answer, 'Nothing.');
+      if (wrapped == null) return printEnvelope(cli, answer, 'Nothing.');
       const { token, accessor, ttl } = wrapped;
       cli.printAnswer({ token, accessor, ttl });
     },
@@ -96,7 +96,7 @@ function shownRequest(answer: ResponseOf<'approval.get'>): Payload {
     asked_at: timeText(asked?.atMs),
     reason,
     request: `${capability} ${path} (${operation})`,
-    // In a row of their own, because the requester chooses their names.
+    // The request's fields get a row of their own, so that the requester can't imitate other rows with their names.
     fields: details === '' ? '' : parseExactly(details),
     needs: needs.join('; '),
     approved_by: answer.approved.map(({ name }) => name).join(', '),
@@ -107,7 +107,7 @@ function shownRequest(answer: ResponseOf<'approval.get'>): Payload {
   };
 }
 
-/** Factors that still need approvals. */
+/** Returns the approval factors of a request that still lack approvals. */
 function unmetOf({ factors }: Pick<messages.ApprovalAsked, 'factors'>): string {
   const unmet = factors.filter(({ isMet }) => !isMet);
   return unmet.map(({ name }) => name).join(', ');

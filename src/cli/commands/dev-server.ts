@@ -6,7 +6,7 @@ import type { NodeConfigInput } from '../../server/config/index.ts';
 import { readTextFile } from '../input/secret-text.ts';
 import type { CliIo, Target } from '../io.ts';
 import { deviceFolders, isOwnMachine } from '../own-machine.ts';
-import { forgetToken, keepToken, storedToken } from '../vault/token-file.ts';
+import { forgetToken, storedToken, storeToken } from '../vault/token-file.ts';
 
 export interface DevFlags {
   readonly dev?: boolean;
@@ -31,23 +31,26 @@ export interface DevNode extends Disposable {
   greet(): Promise<void>;
 }
 
-/** Prefix of the temporary folders of these servers. */
+/** Prefix of the temporary folders of development servers. */
 const PASSING = 'strongroom-dev-';
 const LISTEN = '127.0.0.1:8200';
-/** Short, because a single node waits for no votes. */
+/** The Raft tick of a development server. It is short, because a single node waits for no votes. */
 const TICK_MS = 5;
 
-/** Works like `vault server -dev`, with the flags, variables and output that scripts expect. */
+/**
+ * Configures a development server like `vault server -dev`, with the flags, variables and output that scripts expect.
+ */
 export function devNode(io: CliIo, flags: DevFlags): DevNode {
-  const given = (flag: string | undefined, name: string) => {
+  const setting = (flag: string | undefined, name: string) => {
     const value = flag ?? io.env[`STRONGROOM_DEV_${name}`] ?? io.env[`VAULT_DEV_${name}`];
     return value === '' ? undefined : value;
   };
-  const listen = given(flags.devListenAddress, 'LISTEN_ADDRESS') ?? LISTEN;
-  const rootToken = given(flags.devRootTokenId, 'ROOT_TOKEN_ID');
+  const listen = setting(flags.devListenAddress, 'LISTEN_ADDRESS') ?? LISTEN;
+  const rootToken = setting(flags.devRootTokenId, 'ROOT_TOKEN_ID');
   const { host, port } = splitAddress(listen);
-  // On other addresses only through a variable. It is meant for tests of clients, so it is not a flag.
-  const isCompat = isOwnMachine(host) || given(undefined, 'VAULT_COMPAT') !== undefined;
+  // Imitates Vault's test server on loopback addresses, and on others only with a variable, because that is meant for
+  // tests.
+  const isCompat = isOwnMachine(host) || setting(undefined, 'VAULT_COMPAT') !== undefined;
   const isSecure = flags.devTls === true;
   const folder = mkdtempSync(join(tmpdir(), PASSING));
   let takeBack = () => {};
@@ -58,7 +61,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
     config: {
       name: 'dev',
       dataDir: join(folder, 'data'),
-      // Clients that are tested with this node may not support a newer version.
+      // A development server accepts TLS 1.2, because clients that are tested with it may not support 1.3.
       api: { listen, insecurePlaintext: !isSecure, tlsMin: '1.2' },
       peer: { listen: `${host.includes(':') ? `[${host}]` : host}:${port + 1}` },
       bootstrap: true,
@@ -76,7 +79,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
       raft: { tickMs: TICK_MS },
       seal: { slots: [{ name: 'main', kind: 'shamir' }] },
       audit: {
-        // Clients may enable audit devices and expect the name "file" to be free.
+        // The audit file has another name than "file", because clients may enable a device of that name.
         files: [
           {
             name: isCompat ? 'own' : 'file',
@@ -106,7 +109,7 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
         const caFile =
           target.caPem === undefined
             ? undefined
-            : keepCa(target.caPem, flags.devTlsCertDir ?? folder);
+            : writeCa(target.caPem, flags.devTlsCertDir ?? folder);
         greetingText = greeting({ address, caFile, share, token });
       } finally {
         await client[Symbol.asyncDispose]();
@@ -127,21 +130,21 @@ export function devNode(io: CliIo, flags: DevFlags): DevNode {
 function lendToken(io: CliIo, token: string): () => void {
   const before = storedToken(io);
   try {
-    keepToken(io, token);
+    storeToken(io, token);
   } catch (error) {
     io.err(`Warning: the root token is not kept for "vault": ${(error as Error).message}\n`);
     return () => {};
   }
   return () => {
-    // Somebody has logged in since, so their token stays.
+    // The previous token is not restored if somebody has logged in since.
     if (storedToken(io) !== token) return;
     if (before === undefined) forgetToken(io);
-    else keepToken(io, before);
+    else storeToken(io, before);
   };
 }
 
 /** Writes the CA under the file name that scripts expect. @returns its path. */
-function keepCa(pem: string, folder: string): string {
+function writeCa(pem: string, folder: string): string {
   const file = resolve(folder, 'vault-ca.pem');
   mkdirSync(folder, { recursive: true });
   writeFileSync(file, pem);
@@ -161,7 +164,7 @@ async function dropVersions(io: CliIo, target: Target): Promise<void> {
 
 interface Greeting {
   readonly address: string;
-  /** Undefined without TLS. */
+  /** The file with the server's CA. Undefined without TLS. */
   readonly caFile: string | undefined;
   readonly share: string;
   readonly token: string;

@@ -36,7 +36,7 @@ async function sign(cli: Cli, role: string, file: string): Promise<void> {
   const { options } = cli;
   const publicKey = readTextFile(file === '-' ? '/dev/stdin' : file);
   const out = options.text('out') ?? (file === '-' ? '-' : certificateOf(file));
-  // Checks the path before the request, so that nothing is signed in vain.
+  // Checks the output file before the request, so that nothing is signed in vain.
   const to = destinationOf(out);
   const answer = await cli.call('ssh.sign', {
     mount: bare(options.text('mount') ?? 'ssh'),
@@ -47,16 +47,16 @@ async function sign(cli: Cli, role: string, file: string): Promise<void> {
     ttlMs: options.number('ttl') ?? 0,
   });
   await writeTo(cli.io, to, [utf8Bytes(answer.signedKey)]);
-  if (out !== '-') cli.printDone(shown(out, answer), answer);
+  if (out !== '-') cli.printDone(certificateText(out, answer), answer);
   cli.warn(answer);
 }
 
-/** "id_ed25519-cert.pub" for "id_ed25519.pub". */
+/** Returns the file name of a public key's certificate, such as "id_ed25519-cert.pub" for "id_ed25519.pub". */
 function certificateOf(file: string): string {
   return `${file.replace(/\.pub$/, '')}-cert.pub`;
 }
 
-function shown(out: string, { principals, endsAtMs }: ResponseOf<'ssh.sign'>): string {
+function certificateText(out: string, { principals, endsAtMs }: ResponseOf<'ssh.sign'>): string {
   const whom = principals.length === 0 ? 'anybody' : principals.join(', ');
   return `Wrote ${out}: it is for ${whom}, and ends at ${timeText(endsAtMs)}`;
 }

@@ -11,22 +11,22 @@ import type { Remedy } from './remedy.ts';
 import { reportLeak } from './report-leak.ts';
 
 /**
- * Replaces a secret without versions. No schedule changes it, and the vault cannot tell when it was replaced, so the
- * person who does it reports that.
+ * Replaces a leaked secret without versions, and reports that itself, because the vault can't see when such a secret
+ * changed.
  */
 export async function changePlainSecret(
   cli: Cli,
-  place: { readonly mount: string; readonly path: string },
-  given: readonly string[],
+  secret: { readonly mount: string; readonly path: string },
+  values: readonly string[],
 ): Promise<Remedy> {
-  const path = `${place.mount}/${place.path}`;
-  if (given.length === 0) throw changeByHand(path, 'it keeps no versions');
+  const path = `${secret.mount}/${secret.path}`;
+  if (values.length === 0) throw changeByHand(path, 'it keeps no versions');
   const sinceMs = cli.io.nowMs();
-  const changed = await readKeyValues(given, cli.io);
-  const { data } = await cli.call('kv1.get', { ...place }, { data: utf8Bytes('{}') });
+  const changed = await readKeyValues(values, cli.io);
+  const { data } = await cli.call('kv1.get', { ...secret }, { data: utf8Bytes('{}') });
   const before = parseExactly(Buffer.from(data).toString('utf8')) as object;
   const all = utf8Bytes(stringifyExactly({ ...before, ...changed }));
-  await cli.call('kv1.put', { ...place, data: all });
+  await cli.call('kv1.put', { ...secret, data: all });
   await reportLeak(cli, { path, sinceMs, ended: true });
   return { done: 'Changed the secret' };
 }

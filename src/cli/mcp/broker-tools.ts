@@ -14,7 +14,7 @@ If you lack a service, call how_to_get_access.`;
 
 const text = (description: string) => ({ type: 'string', description });
 
-/** The tools of an agent. None of them returns a credential. */
+/** Returns the MCP tools for an AI agent. None of them returns a credential. */
 export function brokerTools(accesses: AgentAccesses, call: CallOperation): readonly McpTool[] {
   return [
     {
@@ -137,8 +137,8 @@ function described(
   };
 }
 
-function headersIn(given: unknown): Readonly<Record<string, string>> {
-  const entries = typeof given === 'object' && given !== null ? Object.entries(given) : [];
+function headersIn(input: unknown): Readonly<Record<string, string>> {
+  const entries = typeof input === 'object' && input !== null ? Object.entries(input) : [];
   for (const [name, value] of entries)
     if (typeof value !== 'string')
       throw new StrongroomError('request.invalid', `The header "${name}" must be a string`);

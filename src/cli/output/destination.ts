@@ -4,10 +4,10 @@ import { homePath, StrongroomError } from '../../lib/index.ts';
 import { unwritable } from '../errors/file-trouble.ts';
 
 const STANDARD_OUTPUT = 1;
-/** The same limit as the system's. */
+/** Maximum length of a chain of symbolic links, the same as on Linux. */
 const LINKS_MAX = 40;
 
-/** The output of a command. All commands resolve paths by the same rules. */
+/** Where a command writes its output file. All commands resolve paths by the same rules. */
 export type Destination =
   /** "-", or another name of standard output. */
   | { readonly kind: 'standard-output' }
@@ -17,9 +17,9 @@ export type Destination =
   | { readonly kind: 'file'; readonly path: string; readonly before: Stats | undefined };
 
 /** @throws StrongroomError `cli.file-unwritable` for a folder or an invalid path. */
-export function destinationOf(asked: string): Destination {
-  if (asked === '-') return { kind: 'standard-output' };
-  const path = homePath(asked);
+export function destinationOf(typed: string): Destination {
+  if (typed === '-') return { kind: 'standard-output' };
+  const path = homePath(typed);
   const found = statOf(path);
   if (found === undefined) return { kind: 'file', path: linkEnd(path), before: undefined };
   if (found.isDirectory()) {
@@ -48,7 +48,7 @@ function isStandardOutput(found: Stats): boolean {
     const own = fstatSync(STANDARD_OUTPUT);
     return own.dev === found.dev && own.ino === found.ino;
   } catch {
-    // Standard output is closed.
+    // If standard output is closed, no file can be the same as it.
     return false;
   }
 }

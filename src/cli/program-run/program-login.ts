@@ -9,21 +9,21 @@ import type { OwnLogin } from './program-session.ts';
  * Returns how a program gets its own token. Undefined if it has one already. A login in the project's file is meant for
  * machines, so people who logged in by hand keep their token unless the credentials for that login are available.
  *
- * @param isAsked the login was named for this command.
+ * @param isExplicit the login was named for this command.
  */
 export function ownLogin(
   io: CliIo,
   target: Target,
   login: LoginSettings | undefined,
-  isAsked: boolean,
+  isExplicit: boolean,
 ): (() => Promise<OwnLogin>) | undefined {
   if (login === undefined) return undefined;
-  const isGiven = (io.env['STRONGROOM_TOKEN'] ?? '') !== '';
-  if (!isAsked && (isGiven || (target.token !== undefined && !hasProof(io, login)))) {
+  const hasToken = (io.env['STRONGROOM_TOKEN'] ?? '') !== '';
+  if (!isExplicit && (hasToken || (target.token !== undefined && !hasProof(io, login)))) {
     return undefined;
   }
   return async () => {
-    // The program will use the terminal, so nothing is asked there.
+    // The login never prompts, because the terminal belongs to the program.
     const silent = { ...io, askHidden: async () => undefined };
     const { token, answer } = await loginWith(silent, { ...target, token: undefined }, login);
     const { lease_duration: seconds, renewable } = answer;
@@ -37,7 +37,7 @@ function hasProof(io: CliIo, { method, given }: LoginSettings): boolean {
   if (kind === '@') return existsSync(homePath(name));
   if (kind === 'env:') return (io.env[name] ?? '') !== '';
   if (method === 'kubernetes') return existsSync(POD_TOKEN);
-  // Not the variables with a key: people also have one on their own machine.
+  // AWS keys in variables don't count as a machine's identity, because people have them on their own machines, too.
   if (method === 'aws')
     return [
       'AWS_CONTAINER_CREDENTIALS_FULL_URI',

@@ -13,12 +13,12 @@ import { type ProgramPlan, programPlan, settingsOf } from './program-plan.ts';
 /** The settings of `strongroom run` for a program that gets secrets, from its flags and the project's file. */
 export interface RunPlan extends ProgramPlan {
   readonly wanted: WantedSecrets;
-  /** How long copies may be used. 0: no copies. */
+  /** How long stored copies of the secrets may be used while the vault is unreachable. 0: none are stored. */
   readonly offlineMs: number;
   readonly offlineKeyFile: string | undefined;
 }
 
-/** @throws StrongroomError before any request is sent or any program is started. */
+/** Reads the settings of `run`. @throws StrongroomError before any request is sent or any program is started. */
 export function runPlan(cli: Cli, words: readonly string[]): RunPlan {
   const { io, options } = cli;
   const file = settingsOf(io, options);
@@ -30,7 +30,7 @@ export function runPlan(cli: Cli, words: readonly string[]): RunPlan {
   if (wanted.secrets.length === 0 && Object.keys(wanted.variables).length === 0) {
     throw new StrongroomError(
       'cli.usage',
-      'Cannot tell which secrets to pass: there is no .strongroom.yaml here or above that names some; write one, or give --from MOUNT/PATH',
+      'No secrets are named: there is no .strongroom.yaml here or above that names some; write one, or give --from MOUNT/PATH',
     );
   }
   const offline = options.text('offline') ?? file?.offline;
@@ -47,8 +47,8 @@ function namedSecrets(options: Options): WantedSecrets {
   const prefix = options.text('prefix') ?? '';
   return {
     secrets: options.list('from').map((text) => {
-      const place = parseFieldsPlace(text);
-      if (place !== undefined) return { ...place, prefix, isUpperCase };
+      const secret = parseFieldsPlace(text);
+      if (secret !== undefined) return { ...secret, prefix, isUpperCase };
       throw new StrongroomError(
         'cli.usage',
         `Cannot use ${JSON.stringify(text)} as a secret: write MOUNT/PATH, such as secret/shop/db`,
@@ -57,8 +57,8 @@ function namedSecrets(options: Options): WantedSecrets {
     variables: Object.fromEntries(
       options.list('variable').map((text) => {
         const [, name = '', written = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? [];
-        const place = parseFieldPlace(written);
-        if (place !== undefined && isVariableName(name)) return [name, place];
+        const secret = parseFieldPlace(written);
+        if (secret !== undefined && isVariableName(name)) return [name, secret];
         // The message does not repeat the text, because it may contain the value itself.
         throw new StrongroomError(
           'cli.usage',

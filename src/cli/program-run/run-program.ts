@@ -35,7 +35,7 @@ import { startFailure } from './start-failure.ts';
 
 type Values = Readonly<Record<string, string>>;
 
-/** Timeout of requests if there are copies to fall back on. */
+/** Timeout of requests to the vault if stored copies of the secrets can be used instead. */
 const AWAY_AFTER_MS = 5_000;
 const STANDARD_ERROR = 2;
 
@@ -45,7 +45,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   requireNoBroker(options);
   const plan = runPlan(cli, words);
   if (options.flag('showPolicy')) return await rehearseReads(cli, plan);
-  const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginAsked);
+  const logIn = ownLogin(io, plan.target, plan.login, plan.isLoginExplicit);
   await using session = await ProgramSession.open(io, plan.target, logIn);
   await using logins = new ProgramLogins(session, (path) =>
     say(
@@ -104,13 +104,13 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
         );
       })
     : undefined;
-  // The logins that the vault has issued for the program end with the token, so it is renewed.
+  // The token is renewed while the program runs, because its database and cloud logins end with it.
   if (!logins.isEmpty)
     void session.stayLoggedIn(troubleOf(io), async () => {
       if (isWatching) await logins.replace();
     });
   else if (isWatching) void session.stayLoggedIn(troubleOf(io));
-  // Without further reads, the token is no longer needed.
+  // The token is revoked right after the start, because no more secrets will be read.
   else if (!options.flag('passToken')) void session.logOut();
   const ending = await program.ended;
   await lastWords(masked, last);
@@ -118,19 +118,19 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   return statusOf(ending);
 }
 
-/** GitHub stores the output of this process, so it gets the values to mask. */
+/** Has GitHub Actions mask the secret values in its log, because it stores this process's output. */
 function hideInLog(io: CliIo, values: Values): void {
   if (io.env['GITHUB_ACTIONS'] === 'true' && isReadByRunner(STANDARD_ERROR))
     io.err(masksForGitHub(Object.values(values)));
 }
 
-/** Makes the requests of `--show-policy`. */
+/** Makes the reads of `run` without starting the program, for `--show-policy`. */
 async function rehearseReads(cli: Cli, { wanted }: RunPlan): Promise<number> {
-  const places = placesOf(wanted);
+  const locations = placesOf(wanted);
   const assumed = { data: utf8Bytes('{}'), version: {} };
-  for (const place of places) {
-    const login = likelyLogin(`${place.mount}/${place.path}`);
-    if (login === undefined) await cli.call('kv.get', { ...place, version: 0 }, assumed);
+  for (const location of locations) {
+    const login = likelyLogin(`${location.mount}/${location.path}`);
+    if (login === undefined) await cli.call('kv.get', { ...location, version: 0 }, assumed);
     else await cli.call(login.operation, { mount: login.mount, name: login.name }, {});
   }
   return 0;
@@ -167,8 +167,8 @@ function sourceOf(
   options: Parameters<ProgramSession['call']>[2] = {},
 ): SecretSource {
   return {
-    call: (...asked) => session.call(...asked, options),
-    login: (place) => logins.read(place),
+    call: (...call) => session.call(...call, options),
+    login: (location) => logins.read(location),
   };
 }
 
@@ -186,7 +186,7 @@ async function firstSecrets(
   const options = { signal: io.signal, timeoutMs };
   try {
     const read = await readSecrets(sourceOf(sources, options), placesOf(wanted));
-    keepCopies(io, copies, read);
+    storeCopies(io, copies, read);
     return read;
   } catch (error) {
     if (io.signal.aborted || !(error instanceof StrongroomError)) throw error;
@@ -214,12 +214,12 @@ function copiesFor(io: CliIo, plan: RunPlan): SealedCopies | undefined {
     say(io, `Copies for when the vault is away can't be kept: there is ${why}`);
     return undefined;
   }
-  const places = placesOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
-  const identity = [...target.addresses, target.namespace, ...places];
+  const locations = placesOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
+  const identity = [...target.addresses, target.namespace, ...locations];
   return new SealedCopies(join(cache, 'strongroom'), identity, key, offlineMs);
 }
 
-function keepCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecrets): void {
+function storeCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecrets): void {
   try {
     const forbidden = copies?.keep(read, io.nowMs()) ?? [];
     if (forbidden.length === 0) return;
@@ -239,7 +239,7 @@ function keepCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecr
   }
 }
 
-/** Reports values that really changed, until it is disposed of. */
+/** Watches the program's secrets, and reports those whose value has really changed. */
 function follow(
   io: CliIo,
   sources: Sources,
@@ -258,8 +258,8 @@ function follow(
     async read() {
       const read = await readSecrets(sourceOf(sources), placesOf(plan.wanted));
       const { values } = variablesIn(plan, read);
-      // Without messages, because a failure to store copies was already reported at the start.
-      keepCopies({ ...io, err: () => {} }, start.copies, read);
+      // A failure to store the copies is not printed again, because it was reported at the start.
+      storeCopies({ ...io, err: () => {} }, start.copies, read);
       return values;
     },
   });

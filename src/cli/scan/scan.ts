@@ -18,9 +18,9 @@ import { readTextFile } from '../input/secret-text.ts';
 import { destinationOf } from '../output/destination.ts';
 import { writeTo } from '../output/write-file.ts';
 import { answerFindings } from './answer-findings.ts';
-import { notLookedAt } from './not-looked-at.ts';
 import { countOf, FOUND_MAX, printFindings } from './print-findings.ts';
 import { folderOf, requestedTexts } from './requested-texts.ts';
+import { skippedFiles } from './skipped-files.ts';
 import { type AnyFinding, type StoredFinding, StoredSecrets } from './stored-secrets.ts';
 
 const TEAM_RULES = '.gitleaks.toml';
@@ -31,7 +31,7 @@ const IGNORED = '.gitleaksignore';
 export async function scan(cli: Cli, paths: readonly string[]): Promise<number> {
   const beganMs = performance.now();
   const top = repositoryOf(folderOf(paths[0])) ?? process.cwd();
-  const left = notLookedAt();
+  const left = skippedFiles();
   const { all, bytes } = await findAll(cli, paths, top, left.note);
   if (cli.io.signal.aborted) return exitStatus.interrupted;
   cli.warn({ warnings: left.warnings() });
@@ -42,7 +42,7 @@ export async function scan(cli: Cli, paths: readonly string[]): Promise<number> 
     return exitStatus.ok;
   }
   const known = [baselineOf(cli, top), ignoredOf(cli, top)];
-  // A secret that is still in use is always reported.
+  // A secret that is still in use is reported even if the baseline lists it.
   const fresh = all.filter((one) => isStoredAndUsed(one) || !known.some((by) => by?.has(one)));
   const answers = cli.options.flag('answer') ? await answerFindings(cli, fresh) : [];
   const tookMs = Math.round(performance.now() - beganMs);
@@ -71,8 +71,8 @@ async function findAll(cli: Cli, paths: readonly string[], top: string, leftOut:
       : { without: rules.disabled, more: rules, allows: (found) => rules.allows(found) }),
   });
   const isPassedOver = (path: string) => rules?.passesOver(path) === true;
-  const asksVault = cli.options.flag('stored') || cli.options.flag('answer');
-  const stored = asksVault ? await StoredSecrets.open(cli) : undefined;
+  const usesVault = cli.options.flag('stored') || cli.options.flag('answer');
+  const stored = usesVault ? await StoredSecrets.open(cli) : undefined;
   const findings = new Map<string, Finding>();
   let bytes = 0;
   for await (const text of requestedTexts(cli, paths, { top, isPassedOver, leftOut })) {
@@ -88,27 +88,24 @@ async function findAll(cli: Cli, paths: readonly string[], top: string, leftOut:
   return { all: withStored([...findings.values()], stored?.found ?? []), bytes };
 }
 
-/**
- * Replaces findings by those of the vault, which knows more than the pattern shows. One value may be stored in several
- * places.
- */
+/** Replaces findings of patterns by the vault's own matches, which also say where each value is stored. */
 function withStored(
   findings: readonly Finding[],
   stored: readonly StoredFinding[],
 ): readonly AnyFinding[] {
   const secrets = new Map<string, Set<string>>();
-  const shown = new Map<string, StoredFinding>();
+  const byKey = new Map<string, StoredFinding>();
   for (const one of stored) {
     secrets.set(one.path, (secrets.get(one.path) ?? new Set()).add(one.secret));
     const key = JSON.stringify([one.path, one.commit, one.line, one.storedAt, one.version]);
-    if (!shown.has(key) && shown.size < FOUND_MAX) shown.set(key, one);
+    if (!byKey.has(key) && byKey.size < FOUND_MAX) byKey.set(key, one);
   }
-  const isTold = ({ path, secret }: Finding) =>
+  const isReported = ({ path, secret }: Finding) =>
     [...(secrets.get(path) ?? [])].some((known) => secret.includes(known));
-  return [...findings.filter((one) => !isTold(one)), ...shown.values()];
+  return [...findings.filter((one) => !isReported(one)), ...byKey.values()];
 }
 
-/** A history is read from its beginning, so the commit that added a secret counts, not one that moved it. */
+/** Identifies a finding. In a Git history, only the first commit with the secret counts, and not one that moved it. */
 function keyOf({ path, rule, secret, commit, line }: Finding): string {
   return JSON.stringify([path, rule, secret, commit === undefined ? line : 0]);
 }

@@ -19,7 +19,7 @@ const REMEMBERED_DIGESTS_MAX = 2_000_000;
 
 /** A stored secret, as the vault reports it. */
 interface StoredAt {
-  /** Empty if the caller may not list it. */
+  /** The path of the secret in the vault. Empty if the caller may not list it. */
   readonly storedAt: string;
   readonly version: number;
   readonly inUse: boolean;
@@ -37,7 +37,7 @@ interface Seen extends ScannedText {
 /** A part of a text that may be a secret. */
 interface Candidate {
   readonly secret: string;
-  /** As it is written in the text, perhaps encoded. */
+  /** The candidate as it appears in the text, perhaps encoded. */
   readonly written: string;
   readonly seen: Seen;
 }
@@ -49,11 +49,13 @@ interface Candidate {
 export class StoredSecrets {
   readonly #cli: Cli;
   readonly #key: Uint8Array;
-  /** Digests instead of texts, because a substring would keep its whole text in memory. */
-  readonly #asked = new Set<string>();
+  /**
+   * The digests that were already sent. The texts are not stored, because a substring keeps its whole file in memory.
+   */
+  readonly #sent = new Set<string>();
   readonly #known = new Map<string, StoredAt[]>();
   readonly #warned = new Set<string>();
-  /** By digest. */
+  /** The candidates that were not sent yet, by digest. */
   #waiting = new Map<string, Candidate[]>();
   #waitingBytes = 0;
   readonly found: StoredFinding[] = [];
@@ -81,7 +83,7 @@ export class StoredSecrets {
     }
     this.#waitingBytes += bytes.length;
     if (this.#waiting.size >= DIGESTS_MAX || this.#waitingBytes >= WAITING_BYTES_MAX)
-      await this.ask();
+      await this.flush();
   }
 
   /**
@@ -89,17 +91,17 @@ export class StoredSecrets {
    * @throws StrongroomError if the vault's key has changed, because it may then have recognised nothing.
    */
   async finish(): Promise<void> {
-    await this.ask();
+    await this.flush();
     const { key } = await this.#cli.call('leak.getKey', {}, { key: this.#key });
     if (Buffer.from(key).equals(this.#key)) return;
     throw new StrongroomError(
       'cli.usage',
-      'Cannot tell which texts are stored: the vault changed the key of its scanners meanwhile. Scan again',
+      'Cannot finish the scan: the vault changed the key of its scanners meanwhile. Scan again',
     );
   }
 
   /** Sends all waiting digests. */
-  async ask(): Promise<void> {
+  async flush(): Promise<void> {
     const waiting = [...this.#waiting];
     this.#waiting = new Map();
     this.#waitingBytes = 0;
@@ -135,14 +137,14 @@ export class StoredSecrets {
       .toString('latin1');
     const waiting = this.#waiting.get(digest);
     if (waiting !== undefined) {
-      // Each text is listed once, because people will find further occurrences in it.
+      // Each file is listed once for a secret, because people can find further occurrences in it themselves.
       if (waiting.at(-1)?.seen !== candidate.seen) waiting.push(candidate);
-    } else if (this.#asked.has(digest)) {
+    } else if (this.#sent.has(digest)) {
       for (const stored of this.#known.get(digest) ?? [])
         this.found.push(foundAt(candidate, stored));
     } else {
-      if (this.#asked.size >= REMEMBERED_DIGESTS_MAX) this.#asked.clear();
-      this.#asked.add(digest);
+      if (this.#sent.size >= REMEMBERED_DIGESTS_MAX) this.#sent.clear();
+      this.#sent.add(digest);
       this.#waiting.set(digest, [candidate]);
     }
   }

@@ -57,7 +57,7 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
       `Cannot restore into ${options.data}: a cluster is there already; name another folder with --data`,
     );
   }
-  // The program as it was called.
+  // The path by which this program was called.
   const script = process.argv[1] ?? '';
   const stop = stopSignal(io);
   const parts = { program: nodeProgram(script), say, signal: stop };
@@ -83,9 +83,9 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
   {
     await using client = await clientOf(cluster);
     using reader = new MemberReader(client, cluster);
-    // With another format, the table goes to standard error, so that standard output has only the document.
+    // With JSON or YAML output, the table goes to standard error, so that standard output has only the document.
     const out = format === 'table' ? process.stdout : process.stderr;
-    // Read each time, because a restarted node has a new process id.
+    // The process ids are read each time, because a restarted node has a new one.
     const processes = {
       pidOf(name: string) {
         const node = cluster.nodes.find((one) => one.name === name);
@@ -104,9 +104,9 @@ export async function up(io: CliIo, flags: UpFlags): Promise<void> {
   await Promise.all([stopCluster(cluster.nodes), stopLocalPostgres(options.data)]);
 }
 
-/** @throws StrongroomError `cli.usage` if there is no cluster in `data`. */
-export async function down(io: CliIo, asked: string): Promise<void> {
-  const data = resolve(homePath(asked));
+/** Stops a local cluster. @throws StrongroomError `cli.usage` if there is none in the folder. */
+export async function down(io: CliIo, folder: string): Promise<void> {
+  const data = resolve(homePath(folder));
   const cluster = readLocalCluster(data);
   if (cluster === undefined) {
     throw new StrongroomError('cli.usage', `There is no local cluster in ${data}`);
@@ -178,7 +178,7 @@ function sealInWords(seal: LocalOptions['seal']): string {
   }
 }
 
-/** The cluster in a folder, unless its first start was interrupted before anybody could use it. */
+/** Returns the cluster in a folder, unless its first start was interrupted before anybody could use it. */
 function foundedCluster(data: string): LocalCluster | undefined {
   const cluster = readLocalCluster(data);
   return cluster !== undefined && isFounded(cluster) ? cluster : undefined;
@@ -186,23 +186,23 @@ function foundedCluster(data: string): LocalCluster | undefined {
 
 function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions {
   const data = resolve(homePath(flags.data));
-  const asked = optionsOfFlags(flags);
+  const requested = optionsOfFlags(flags);
   const before = readLocalCluster(data);
   const options: LocalOptions =
     before === undefined
       ? {
-          voters: asked.voters ?? 3,
-          replicas: asked.replicas ?? ['eu-west', 'us-east'],
-          basePort: asked.basePort ?? BASE_PORT,
+          voters: requested.voters ?? 3,
+          replicas: requested.replicas ?? ['eu-west', 'us-east'],
+          basePort: requested.basePort ?? BASE_PORT,
           data,
-          seal: asked.seal ?? defaultSeal(say),
-          insecurePlaintext: asked.insecurePlaintext ?? false,
-          tickMs: asked.tickMs,
+          seal: requested.seal ?? defaultSeal(say),
+          insecurePlaintext: requested.insecurePlaintext ?? false,
+          tickMs: requested.tickMs,
         }
       : isFounded(before)
-        ? mergeOptions({ ...before.options, data }, asked)
+        ? mergeOptions({ ...before.options, data }, requested)
         : // The cluster is still empty, so every flag can be applied.
-          { ...before.options, data, ...asked };
+          { ...before.options, data, ...requested };
   if (options.voters + options.replicas.length > NODES_MAX) {
     throw new StrongroomError('cli.usage', `A local cluster has at most ${NODES_MAX} nodes`);
   }
@@ -212,10 +212,10 @@ function localOptions(flags: UpFlags, say: (text: string) => void): LocalOptions
 function optionsOfFlags(flags: UpFlags): FlagOptions {
   const { voters, replica, replicas, basePort, seal, insecurePlaintext, tickMs } = flags;
   const regions = replica === false || replicas === false ? [] : (replica ?? []).flatMap(regionsOf);
-  const isReplicaAsked = replica !== undefined || replicas === false;
+  const wantsReplica = replica !== undefined || replicas === false;
   return {
     ...(voters === undefined ? {} : { voters }),
-    ...(isReplicaAsked ? { replicas: regions } : {}),
+    ...(wantsReplica ? { replicas: regions } : {}),
     ...(basePort === undefined ? {} : { basePort }),
     ...(seal === undefined ? {} : { seal: sealOf(seal) }),
     ...(insecurePlaintext === undefined ? {} : { insecurePlaintext }),
@@ -231,15 +231,15 @@ function defaultSeal(say: (text: string) => void): LocalOptions['seal'] {
   return 'dev';
 }
 
-function sealOf(asked: string): LocalOptions['seal'] {
-  if (asked === 'pkcs11' || asked === 'shamir' || asked === 'dev') return asked;
+function sealOf(typed: string): LocalOptions['seal'] {
+  if (typed === 'pkcs11' || typed === 'shamir' || typed === 'dev') return typed;
   throw new StrongroomError(
     'cli.usage',
-    `Cannot seal with "${asked}": choose pkcs11, shamir or dev`,
+    `Cannot seal with "${typed}": choose pkcs11, shamir or dev`,
   );
 }
 
-/** "eu-west=2" returns that region twice. */
+/** Parses the regions of replicas. "eu-west=2" returns that region twice. */
 function regionsOf(text: string): readonly string[] {
   const [, region = '', number = ''] = /^([a-z0-9][a-z0-9.-]{0,31})=(\d{1,2})$/.exec(text) ?? [];
   if (region === '') {

@@ -2,28 +2,30 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { homePath, randomLetters, SystemRandom } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import { unreadable } from '../errors/file-trouble.ts';
-import { readTyped } from '../input/secret-text.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { newDestination, writeTo } from '../output/write-file.ts';
-import type { Json } from './api.ts';
-import { bare, type CommandCall, present, type VaultCommands, word } from './command.ts';
+import { required } from './api.ts';
+import { type CommandCall, command, type VaultCommands } from './command.ts';
 import { CommandEnd } from './command-end.ts';
 import { count, duration, isSwitch, printed, text } from './flags.ts';
+import { hiddenArgument } from './hidden-argument.ts';
 import { pgpKey, pgpKeyIn, pgpKeys, pgpKeysIn } from './pgp-keys.ts';
 import { keyValues } from './printer.ts';
 
 const RAFT = 'sys/storage/raft';
 const OTP_LENGTH = 28;
 
-const nonce = text('which attempt it is for');
+const nonce = text('the nonce of the attempt');
 const rootFlags = {
   ...printed,
-  init: isSwitch('begin'),
-  status: isSwitch('say how far it is'),
-  cancel: isSwitch('give it up'),
+  init: isSwitch('start an attempt'),
+  status: isSwitch('show the progress'),
+  cancel: isSwitch('cancel the attempt'),
   'generate-otp': isSwitch('make a one-time password'),
-  decode: text('uncover a token that came covered by one'),
-  otp: text('that password'),
+  decode: text('decode a token with its one-time password'),
+  otp: text('the one-time password'),
   'pgp-key': pgpKey,
   'recovery-token': isSwitch('a token for a server in recovery mode', {
     refused: 'no server has such a mode: see "strongroom operator recover"',
@@ -32,23 +34,23 @@ const rootFlags = {
 };
 const rekeyFlags = {
   ...printed,
-  init: isSwitch('begin'),
-  status: isSwitch('say how far it is'),
-  cancel: isSwitch('give it up'),
-  'key-shares': count('into how many shares; 5', { short: 'n' }),
-  'key-threshold': count('how many of them open the vault; 3', { short: 't' }),
-  verify: isSwitch('the new shares count once they have been given, as a proof'),
+  init: isSwitch('start an attempt'),
+  status: isSwitch('show the progress'),
+  cancel: isSwitch('cancel the attempt'),
+  'key-shares': count('the number of new shares; default: 5', { short: 'n' }),
+  'key-threshold': count('the number of shares needed to unseal; default: 3', { short: 't' }),
+  verify: isSwitch('the new shares take effect only after their holders have entered them'),
   target: text('which key shares: those that unseal the vault, or those in addition to an HSM', {
     choices: ['barrier', 'recovery', 'hsm'],
   }),
   'pgp-keys': pgpKeys,
-  backup: isSwitch('keep the encrypted shares with the server, too'),
-  'backup-retrieve': isSwitch('show what is kept'),
-  'backup-delete': isSwitch('delete what is kept'),
+  backup: isSwitch('store a backup of the encrypted shares on the server'),
+  'backup-retrieve': isSwitch('show that backup'),
+  'backup-delete': isSwitch('delete that backup'),
   nonce,
 };
 
-const newShares = word({
+const newShares = command({
   about: 'create new key shares, with enough of the old ones',
   args: ['[share]'],
   flags: rekeyFlags,
@@ -63,15 +65,14 @@ const newShares = word({
   run: rekey,
 });
 
-/** Commands for nodes, snapshots, namespaces, and everything that needs key shares. */
-export const clusterWords: VaultCommands = {
-  'operator raft list-peers': word({
+/** Commands for nodes, snapshots, audit devices, and the ceremonies that need key shares. */
+export const clusterCommands: VaultCommands = {
+  'operator raft list-peers': command({
     about: 'list the nodes',
-    args: [],
     flags: { format: printed.format },
-    async run(c) {
-      const { body } = await c.api.ask('GET', `${RAFT}/configuration`);
-      const rows = (body.data.config.servers as readonly Json[]).map((one) => [
+    request: () => ['GET', `${RAFT}/configuration`],
+    async print(c, body: http.Envelope<http.RaftConfiguration>) {
+      const rows = required(body.data).config.servers.map((one) => [
         one.node_id,
         one.address,
         one.leader ? 'leader' : 'follower',
@@ -80,111 +81,85 @@ export const clusterWords: VaultCommands = {
       await c.out.rows(body, ['Node', 'Address', 'State', 'Voter'], rows);
     },
   }),
-  'operator raft remove-peer': word({
-    about: 'remove a node permanently',
-    args: ['node'],
-    flags: { format: printed.format },
-    async run(c) {
-      const [server_id = ''] = c.args.map(bare);
-      await c.api.ask('POST', `${RAFT}/remove-peer`, { server_id });
-      c.out.done('Peer removed successfully!');
-    },
-  }),
-  'operator raft promote': word({
-    about: 'have a node vote',
-    args: ['node'],
-    flags: { format: printed.format },
-    async run(c) {
-      const [server_id = ''] = c.args.map(bare);
-      await c.api.ask('POST', `${RAFT}/promote`, { server_id });
-      c.out.done('Server promoted successfully!');
-    },
-  }),
-  'operator raft demote': word({
-    about: 'make a node a non-voter',
-    args: ['node'],
-    flags: { format: printed.format },
-    async run(c) {
-      const [server_id = ''] = c.args.map(bare);
-      await c.api.ask('POST', `${RAFT}/demote`, { server_id });
-      c.out.done('Server demoted successfully!');
-    },
-  }),
-  'operator raft autopilot set-config': word({
-    about: 'change this; nodes are never removed automatically',
-    args: [],
+  'operator raft remove-peer': memberCommand(
+    'remove-peer',
+    'remove a node permanently',
+    'Peer removed',
+  ),
+  'operator raft promote': memberCommand('promote', 'make a node a voter', 'Server promoted'),
+  'operator raft demote': memberCommand('demote', 'make a node a non-voter', 'Server demoted'),
+  'operator raft autopilot set-config': command({
+    about: 'change the autopilot settings; nodes are never removed automatically',
     flags: {
       format: printed.format,
-      'cleanup-dead-servers': isSwitch('take out nodes that are gone'),
-      'last-contact-threshold': duration('after which silence a node is not well'),
-      'dead-server-last-contact-threshold': duration('after which silence it is gone'),
-      'max-trailing-logs': count('how far behind a node that is well may be'),
-      'min-quorum': count('how many nodes stay at least'),
+      'cleanup-dead-servers': isSwitch('remove dead nodes'),
+      'last-contact-threshold': duration(
+        'the time without contact after which a node is unhealthy',
+      ),
+      'dead-server-last-contact-threshold': duration(
+        'the time without contact after which a node is dead',
+      ),
+      'max-trailing-logs': count('the number of log entries that a healthy node may lag'),
+      'min-quorum': count('the minimum number of nodes'),
       'server-stabilization-time': duration('how long a new node is watched'),
     },
     async run(c) {
-      const { given } = c;
-      const asked = present({
-        cleanup_dead_servers: given.flag('cleanup-dead-servers'),
-        last_contact_threshold: given.text('last-contact-threshold'),
-        dead_server_last_contact_threshold: given.text('dead-server-last-contact-threshold'),
-        max_trailing_logs: given.count('max-trailing-logs'),
-        min_quorum: given.count('min-quorum'),
-        server_stabilization_time: given.text('server-stabilization-time'),
-      });
-      const { body } = await c.api.ask('POST', `${RAFT}/autopilot/configuration`, asked);
-      if (body !== undefined) await c.out.answer(body);
+      const { flags } = c;
+      const request = {
+        cleanup_dead_servers: flags.flag('cleanup-dead-servers'),
+        last_contact_threshold: flags.text('last-contact-threshold'),
+        dead_server_last_contact_threshold: flags.text('dead-server-last-contact-threshold'),
+        max_trailing_logs: flags.count('max-trailing-logs'),
+        min_quorum: flags.count('min-quorum'),
+        server_stabilization_time: flags.text('server-stabilization-time'),
+      };
+      const { body } = await c.api.send('POST', `${RAFT}/autopilot/configuration`, request);
+      if (body !== undefined) await c.out.envelope(body);
     },
   }),
-  'operator raft autopilot state': word({
+  'operator raft autopilot state': command({
     about: 'show the health of the nodes',
-    args: [],
     flags: printed,
-    async run(c) {
-      await c.out.answer((await c.api.ask('GET', `${RAFT}/autopilot/state`)).body);
-    },
+    request: () => ['GET', `${RAFT}/autopilot/state`],
   }),
-  'operator raft autopilot get-config': word({
+  'operator raft autopilot get-config': command({
     about: 'show when nodes count as healthy',
-    args: [],
     flags: printed,
-    async run(c) {
-      await c.out.answer((await c.api.ask('GET', `${RAFT}/autopilot/configuration`)).body);
-    },
+    request: () => ['GET', `${RAFT}/autopilot/configuration`],
   }),
-  'operator raft snapshot save': word({
+  'operator raft snapshot save': command({
     about: 'save the whole state to a file, encrypted',
     args: ['file'],
-    flags: {},
     async run(c) {
       const [file = ''] = c.args;
       const to = newDestination(file);
-      await writeTo(c.io, to, await c.api.read(`${RAFT}/snapshot`));
+      await writeTo(c.io, to, await c.api.download(`${RAFT}/snapshot`));
     },
   }),
-  'operator raft snapshot restore': word({
+  'operator raft snapshot restore': command({
     about: 'replace the whole state with that of a file',
     args: ['file'],
-    flags: { force: isSwitch('also that of another vault, or with other keys', { short: 'f' }) },
+    flags: {
+      force: isSwitch('accept a snapshot of another vault, or with other keys', { short: 'f' }),
+    },
     async run(c) {
       const [file = ''] = c.args;
-      const isForced = c.given.flag('force') === true;
-      // Checked before the server waits for a file that does not exist.
+      const isForced = c.flags.flag('force') === true;
+      // The file is checked first, so that the server doesn't wait for one that does not exist.
       await requireReadable(file);
       // Reads the file again for each server, because a node that does not lead may have received a part before it
       // redirects.
-      await c.api.write(`${RAFT}/snapshot${isForced ? '-force' : ''}`, file, (sent) =>
+      await c.api.upload(`${RAFT}/snapshot${isForced ? '-force' : ''}`, file, (sent) =>
         pipeline(createReadStream(homePath(file)), sent),
       );
     },
   }),
-  'operator members': word({
+  'operator members': command({
     about: 'list the nodes with their addresses',
-    args: [],
     flags: { format: printed.format },
-    async run(c) {
-      const { body } = await c.api.ask('GET', 'sys/ha-status');
-      const rows = (body.data.nodes as readonly Json[]).map((one) => [
+    request: () => ['GET', 'sys/ha-status'],
+    async print(c, body: http.Envelope<http.HaStatus>) {
+      const rows = required(body.data).nodes.map((one) => [
         one.hostname,
         one.api_address,
         one.cluster_address,
@@ -195,7 +170,7 @@ export const clusterWords: VaultCommands = {
       await c.out.rows(body, head, rows);
     },
   }),
-  'operator generate-root': word({
+  'operator generate-root': command({
     about: 'create a root token, with enough key shares',
     args: ['[share]'],
     flags: rootFlags,
@@ -210,17 +185,15 @@ export const clusterWords: VaultCommands = {
     run: generateRoot,
   }),
   'operator rekey': newShares,
-  // The name in newer versions of OpenBao.
+  // Newer versions of OpenBao call `operator rekey` by this name.
   'operator rotate-keys': newShares,
-  'audit list': word({
+  'audit list': command({
     about: 'list the audit devices',
-    args: [],
-    flags: { format: printed.format, detailed: isSwitch('with how each is set') },
-    async run(c) {
-      const { data } = (await c.api.ask('GET', 'sys/audit')).body;
-      const isDetailed = c.given.flag('detailed') === true;
-      const rows = Object.entries(data as Json).map(([path, one]) => {
-        const { type, description, options } = one as Json;
+    flags: { format: printed.format, detailed: isSwitch('include the options of each') },
+    request: () => ['GET', 'sys/audit'],
+    async print(c, { data }: http.Envelope<Readonly<Record<string, http.Mount>>>) {
+      const isDetailed = c.flags.flag('detailed') === true;
+      const rows = Object.entries(required(data)).map(([path, { type, description, options }]) => {
         const more = isDetailed ? [JSON.stringify(options)] : [];
         return [path, type, description || 'n/a', ...more];
       });
@@ -228,68 +201,68 @@ export const clusterWords: VaultCommands = {
       await c.out.rows(data, ['Path', 'Type', 'Description', ...more], rows);
     },
   }),
-  'audit enable': word({
-    about: 'write the audit log to another place',
+  'audit enable': command({
+    about: 'enable an audit device',
     args: ['type', 'data...'],
     flags: {
-      path: text('its name; the type when absent'),
-      description: text('what it is for'),
+      path: text('its name; default: the type'),
+      description: text('a description for people'),
       local: isSwitch('not on the nodes of other regions'),
     },
     async run(c) {
-      const [type = '', ...given] = c.args;
-      const path = bare(c.given.text('path') || type);
+      const [type = '', ...pairs] = c.args;
+      const path = trimSlashes(c.flags.text('path') || type);
       const options = Object.fromEntries(
-        given.map((pair) => [pair.split('=')[0], pair.slice(pair.indexOf('=') + 1)]),
+        pairs.map((pair) => [pair.split('=')[0], pair.slice(pair.indexOf('=') + 1)]),
       );
-      const description = c.given.text('description') ?? '';
-      await c.api.ask('PUT', `sys/audit/${path}`, {
-        type,
-        description,
-        options,
-        ...present({ local: c.given.flag('local') }),
-      });
+      const [description, local] = [c.flags.text('description') ?? '', c.flags.flag('local')];
+      await c.api.send('PUT', `sys/audit/${path}`, { type, description, options, local });
       c.out.line(`Success! Enabled the ${type} audit device at: ${path}/`);
     },
   }),
-  'audit disable': word({
-    about: 'end an audit device',
+  'audit disable': command({
+    about: 'disable an audit device',
     args: ['path'],
-    flags: {},
-    async run(c) {
-      const [path = ''] = c.args.map(bare);
-      await c.api.ask('DELETE', `sys/audit/${path}`);
-      c.out.line(`Success! Disabled audit device (if it was enabled) at: ${path}/`);
-    },
+    request: (_, path) => ['DELETE', `sys/audit/${path}`],
+    done: (path) => `Success! Disabled audit device (if it was enabled) at: ${path}/`,
   }),
-  monitor: word({
+  monitor: command({
     about: 'show the log of the server until Ctrl-C',
-    args: [],
     flags: {
-      'log-format': text('how a line looks', { choices: ['standard', 'json'] }),
-      'log-level': text('from which level on; info', {
+      'log-format': text('the log format', { choices: ['standard', 'json'] }),
+      'log-level': text('the lowest level to show; default: info', {
         choices: ['trace', 'debug', 'info', 'warn', 'error'],
       }),
     },
     async run(c) {
-      const level = c.given.text('log-level') ?? 'info';
-      const format = c.given.text('log-format');
+      const level = c.flags.text('log-level') ?? 'info';
+      const format = c.flags.text('log-format');
       const query = new URLSearchParams({
         log_level: level,
         ...(format === undefined ? {} : { log_format: format }),
       });
       try {
-        const lines = await c.api.read(`sys/monitor?${query.toString()}`);
+        const lines = await c.api.download(`sys/monitor?${query.toString()}`);
         for await (const piece of lines) c.io.out(Buffer.from(piece).toString());
       } catch (error) {
-        // Only Ctrl-C ends this command.
+        // Ctrl-C is the normal end of `monitor`, so it is no failure.
         if (!c.io.signal.aborted) throw error;
       }
     },
   }),
 };
 
-/** Reads a byte, because a folder can be opened but not read. */
+function memberCommand(action: string, about: string, done: string) {
+  return command({
+    about,
+    args: ['node'],
+    flags: { format: printed.format },
+    request: (_, server_id) => ['POST', `${RAFT}/${action}`, { server_id }],
+    done: () => `${done} successfully!`,
+  });
+}
+
+/** Checks that a file can be read. Opening it isn't enough, because that also works for a folder. */
 async function requireReadable(file: string): Promise<void> {
   const bytes = createReadStream(homePath(file));
   try {
@@ -306,106 +279,100 @@ async function requireReadable(file: string): Promise<void> {
  * the token, encrypted with the OTP.
  */
 async function generateRoot(c: CommandCall<keyof typeof rootFlags>): Promise<void> {
-  const { given, api, out } = c;
+  const { flags, api, out } = c;
   const at = 'sys/generate-root';
-  if (given.flag('generate-otp') === true) {
+  if (flags.flag('generate-otp') === true) {
     const otp = randomLetters(new SystemRandom(), OTP_LENGTH);
     return await out.print({ otp, otp_length: OTP_LENGTH }, () => `${otp}\n`);
   }
-  const encoded = given.text('decode');
+  const encoded = flags.text('decode');
   if (encoded !== undefined) {
-    const token = uncovered(encoded, given.text('otp') ?? '');
+    const token = uncovered(encoded, flags.text('otp') ?? '');
     return await out.print({ token }, () => `${token}\n`);
   }
-  if (given.flag('cancel') === true) {
-    await api.ask('DELETE', `${at}/attempt`, present({ nonce: given.text('nonce') }));
+  if (flags.flag('cancel') === true) {
+    await api.send('DELETE', `${at}/attempt`, { nonce: flags.text('nonce') });
     return out.done('Success! Root token generation canceled (if it was started)');
   }
-  const isBegun = given.flag('init') === true;
-  if (isBegun || given.flag('status') === true) {
-    const holder = given.text('pgp-key');
+  const isBegun = flags.flag('init') === true;
+  if (isBegun || flags.flag('status') === true) {
+    const holder = flags.text('pgp-key');
     const pgp_key = holder === undefined ? undefined : pgpKeyIn(holder);
-    const asked = isBegun ? present({ otp: given.text('otp'), pgp_key }) : undefined;
-    return showRoot(c, (await api.ask(isBegun ? 'PUT' : 'GET', `${at}/attempt`, asked)).body);
+    const request = isBegun ? { otp: flags.text('otp'), pgp_key } : undefined;
+    return showRoot(c, await api.fetch(isBegun ? 'PUT' : 'GET', `${at}/attempt`, request));
   }
-  await showRoot(c, (await api.ask('PUT', `${at}/update`, await share(c, `${at}/attempt`))).body);
+  await showRoot(c, await api.fetch('PUT', `${at}/update`, await share(c, `${at}/attempt`)));
 }
 
-async function showRoot(c: CommandCall<never>, shown: Json): Promise<void> {
-  if (await c.out.field(shown)) return;
-  await c.out.print(shown, () =>
+async function showRoot(c: CommandCall<never>, status: http.Ceremony): Promise<void> {
+  if (await c.out.field(status)) return;
+  await c.out.print(status, () =>
     keyValues({
-      Nonce: shown.nonce,
-      Started: shown.started,
-      Progress: `${shown.progress}/${shown.required}`,
-      Complete: shown.complete,
-      ...(shown.encoded_token ? { 'Encoded Token': shown.encoded_token } : {}),
-      ...(shown.otp ? { OTP: shown.otp } : {}),
-      'OTP Length': shown.otp_length,
+      Nonce: status.nonce,
+      Started: status.started,
+      Progress: `${status.progress}/${status.required}`,
+      Complete: status.complete,
+      ...(status.encoded_token ? { 'Encoded Token': status.encoded_token } : {}),
+      ...(status.otp ? { OTP: status.otp } : {}),
+      'OTP Length': status.otp_length,
     }),
   );
 }
 
-/** The same for new key shares. */
+/** Runs `operator rekey`, which starts the creation of new key shares and submits old ones until there are enough. */
 async function rekey(c: CommandCall<keyof typeof rekeyFlags>): Promise<void> {
-  const { given, api, out } = c;
-  const isBeside = ['recovery', 'hsm'].includes(given.text('target') ?? '');
+  const { flags, api, out } = c;
+  const isBeside = ['recovery', 'hsm'].includes(flags.text('target') ?? '');
   const at = isBeside ? 'sys/rekey-recovery-key' : 'sys/rekey';
   const backup = isBeside ? 'sys/rekey/recovery-key-backup' : 'sys/rekey/backup';
-  if (given.flag('backup-retrieve') === true)
-    return await out.answer((await api.ask('GET', backup)).body);
-  if (given.flag('backup-delete') === true) {
-    await api.ask('DELETE', backup);
+  if (flags.flag('backup-retrieve') === true)
+    return await out.envelope(await api.fetch('GET', backup));
+  if (flags.flag('backup-delete') === true) {
+    await api.send('DELETE', backup);
     return out.done('Success! Delete backup keys (if they existed)');
   }
-  const nonce = given.text('nonce');
-  const isProof = given.flag('verify') === true;
-  if (given.flag('cancel') === true) {
-    await api.ask('DELETE', `${at}/${isProof ? 'verify' : 'init'}`, present({ nonce }));
+  const nonce = flags.text('nonce');
+  const isProof = flags.flag('verify') === true;
+  if (flags.flag('cancel') === true) {
+    await api.send('DELETE', `${at}/${isProof ? 'verify' : 'init'}`, { nonce });
     return out.done('Success! Canceled rekeying (if it was started)');
   }
-  if (given.flag('init') === true) {
-    const asked = {
-      secret_shares: given.count('key-shares') || 5,
-      secret_threshold: given.count('key-threshold') || 3,
+  if (flags.flag('init') === true) {
+    const request = {
+      secret_shares: flags.count('key-shares') || 5,
+      secret_threshold: flags.count('key-threshold') || 3,
       require_verification: isProof,
-      ...present({ pgp_keys: pgpKeysIn(given.all('pgp-keys')), backup: given.flag('backup') }),
+      pgp_keys: pgpKeysIn(flags.all('pgp-keys')),
+      backup: flags.flag('backup'),
     };
-    return showRekey(c, (await api.ask('PUT', `${at}/init`, asked)).body);
+    return showRekey(c, await api.fetch('PUT', `${at}/init`, request));
   }
   const status = `${at}/${isProof ? 'verify' : 'init'}`;
-  if (given.flag('status') === true) return showRekey(c, (await api.ask('GET', status)).body);
-  const place = `${at}/${isProof ? 'verify' : 'update'}`;
-  await showRekey(c, (await api.ask('PUT', place, await share(c, status))).body);
+  if (flags.flag('status') === true) return showRekey(c, await api.fetch('GET', status));
+  const path = `${at}/${isProof ? 'verify' : 'update'}`;
+  await showRekey(c, await api.fetch('PUT', path, await share(c, status)));
 }
 
-async function showRekey(c: CommandCall<never>, shown: Json): Promise<void> {
-  if (await c.out.field(shown)) return;
-  await c.out.print(shown, () => {
-    const keys = (shown.keys_base64 ?? []) as readonly string[];
+async function showRekey(c: CommandCall<never>, status: http.Ceremony): Promise<void> {
+  if (await c.out.field(status)) return;
+  await c.out.print(status, () => {
+    const keys = status.keys_base64 ?? [];
     if (keys.length > 0) return keys.map((key, at) => `Key ${at + 1}: ${key}\n`).join('');
     return keyValues({
-      Nonce: shown.nonce,
-      Started: shown.started,
-      Complete: shown.complete ?? false,
-      'Rekey Progress': `${shown.progress}/${shown.required ?? shown.t}`,
-      'New Shares': shown.n,
-      'New Threshold': shown.t,
+      Nonce: status.nonce,
+      Started: status.started,
+      Complete: status.complete ?? false,
+      'Rekey Progress': `${status.progress}/${status.required ?? status.t}`,
+      'New Shares': status.n,
+      'New Threshold': status.t,
     });
   });
 }
 
 /** Reads a share, and the nonce of the operation that it belongs to. */
-async function share(
-  { given, api, args, io }: CommandCall<'nonce'>,
-  status: string,
-): Promise<object> {
-  const nonce = given.text('nonce') ?? (await api.look(status)).body.nonce;
-  const [typed] = args;
-  const question = 'Unseal Key (will be hidden): ';
-  const text = typed === '-' ? await readTyped(io, question) : typed;
-  const key = text ?? (await io.askHidden(question)) ?? '';
-  return { key: key.trim(), nonce };
+async function share(c: CommandCall<'nonce'>, status: string): Promise<object> {
+  const nonce = c.flags.text('nonce') ?? required(await c.api.get<http.Ceremony>(status)).nonce;
+  return { key: (await hiddenArgument(c, 'Unseal Key')).trim(), nonce };
 }
 
 function uncovered(encoded: string, otp: string): string {

@@ -1,18 +1,19 @@
 import { type Payload, plainNumber, stringifyExactly } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
+import { leaseFields, wrappingFields } from '../envelope-fields.ts';
 import type { CliIo } from '../io.ts';
 import { renderSection, renderTable } from '../output/table.ts';
-import type { Json } from './api.ts';
 import { CommandEnd } from './command-end.ts';
 import type { FlagValues } from './typed-command.ts';
 
 /** Prints responses like `vault`: a table for people, the whole response for programs, or one field. */
 export class Printer {
   readonly #io: CliIo;
-  readonly #given: FlagValues;
+  readonly #flags: FlagValues;
 
-  constructor(io: CliIo, given: FlagValues) {
+  constructor(io: CliIo, flags: FlagValues) {
     this.#io = io;
-    this.#given = given;
+    this.#flags = flags;
   }
 
   get isTable(): boolean {
@@ -20,20 +21,20 @@ export class Printer {
   }
 
   get #format(): string {
-    return (this.#given.text('format') ?? (this.#io.env['VAULT_FORMAT'] || 'table')).toLowerCase();
+    return (this.#flags.text('format') ?? (this.#io.env['VAULT_FORMAT'] || 'table')).toLowerCase();
   }
 
   line(text: string): void {
     this.#io.out(`${text}\n`);
   }
 
-  /** Prints that a command succeeded. Programs see that from the exit status. */
+  /** Prints a success message, except in JSON or YAML, where the exit status is enough. */
   done(text: string): void {
     if (this.isTable) this.line(text);
   }
 
   /** Prints the document for programs, or the text of `table` for people. */
-  async print(document: Json, table: () => string): Promise<void> {
+  async print(document: unknown, table: () => string): Promise<void> {
     if (this.isTable) return this.#io.out(table());
     if (this.#format === 'json') return this.line(stringifyExactly(document ?? null, 2));
     if (this.#format !== 'yaml') throw new CommandEnd(1, `Invalid output format: ${this.#format}`);
@@ -41,69 +42,76 @@ export class Printer {
     this.#io.out(yamlOf(document));
   }
 
-  /** Prints a whole response. @param data the part that people see, and that `-field` searches. */
-  async answer(answer: Json, data: Json = dataOf(answer)): Promise<void> {
-    if (await this.field(data)) return;
-    // For programs, the warnings are part of the document.
-    if (this.isTable) this.warn(answer.warnings);
-    const isOwnOrder = answer.auth || answer.wrap_info;
-    const shown = {
-      ...leaseOf(answer),
-      ...(answer.auth ? quoted(data) : isOwnOrder ? data : sorted(data)),
+  /** Prints a response, or only the field that `-field` names. */
+  async envelope(response: http.Envelope): Promise<void> {
+    const fields = fieldsOf(response);
+    if (await this.field(fields)) return;
+    // In JSON and YAML, the warnings are part of the document.
+    if (this.isTable) this.warn(response.warnings);
+    const { auth, wrap_info, lease_duration: seconds = 0 } = response;
+    const refresh = seconds > 0 ? { refresh_interval: duration(seconds) } : {};
+    const rows = {
+      ...(leaseFields(response, duration) ?? refresh),
+      ...(auth ? quoted(fields) : wrap_info ? fields : sorted(fields)),
     };
-    await this.print(withoutEmpty(answer), () =>
-      Object.keys(shown).length === 0 ? '' : keyValues(shown),
+    await this.print(withoutEmpty(response), () =>
+      Object.keys(rows).length === 0 ? '' : keyValues(rows),
     );
   }
 
   warn(warnings: readonly string[] | null | undefined): void {
     if (!warnings || warnings.length === 0) return;
-    const told = warnings.map((warning) => `  * ${warning}\n\n`).join('');
-    this.#io.err(`WARNING! The following warnings were returned from Vault:\n\n${told}`);
+    const lines = warnings.map((warning) => `  * ${warning}\n\n`).join('');
+    this.#io.err(`WARNING! The following warnings were returned from Vault:\n\n${lines}`);
   }
 
   /** Prints only the requested field, for programs without a line break. @returns false if no field was requested. */
-  async field(data: Json): Promise<boolean> {
-    const name = this.#given.text('field');
+  async field(data: Payload | null | undefined): Promise<boolean> {
+    const name = this.#flags.text('field');
     if (name === undefined) return false;
     const value = plainNumber(data?.[name]);
     if (value === undefined || value === null)
       throw new CommandEnd(1, `Field "${name}" not present in secret`);
     if (this.isTable) {
-      const text = typeof value === 'object' ? shown(value) : String(value as string);
+      const text = typeof value === 'object' ? goText(value) : String(value as string);
       this.#io.out(this.#io.isTerminal ? `${text}\n` : text);
     } else await this.print(value, () => '');
     return true;
   }
 
-  /** @param known details of each name. */
-  async names(keys: readonly string[], known?: Json): Promise<void> {
-    const told = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
-    const head = [...new Set(told)].sort();
+  /** Prints a list of names. @param known details of each name, for further columns. */
+  async names(keys: readonly string[], known?: http.List['key_info']): Promise<void> {
+    const columns = keys.flatMap((key) => Object.keys(known?.[key] ?? {}));
+    const head = [...new Set(columns)].sort();
     await this.print(known ?? keys, () =>
       renderTable(
         ['Keys', ...head],
-        keys.map((key) => [key, ...head.map((name) => shown(known[key]?.[name] ?? ''))]),
+        keys.map((key) => [key, ...head.map((name) => goText(known?.[key]?.[name] ?? ''))]),
       ),
     );
   }
 
-  async rows(document: Json, head: readonly string[], rows: readonly (readonly string[])[]) {
+  async rows(document: unknown, head: readonly string[], rows: readonly (readonly string[])[]) {
     await this.print(document, () => renderTable(head, rows));
   }
 
-  sections(parts: readonly (readonly [string, string])[]): string {
-    return parts.map(([title, body]) => renderSection(title, body)).join('\n');
+  /** Prints a response for programs, or sections with titles for people. */
+  async sections(response: http.Envelope, sections: Readonly<Record<string, string>>) {
+    await this.print(withoutEmpty(response), () =>
+      Object.entries(sections)
+        .map(([title, body]) => renderSection(title, body))
+        .join('\n'),
+    );
   }
 }
 
-/** Sorted by name, so that scripts find fields in the same order. */
-export function sorted(data: Json): Json {
+/** Sorts fields by name, so that scripts find them in the same order as with Vault. */
+export function sorted(data: Payload): Payload {
   return Object.fromEntries(Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** The policies of a login are quoted as in Go. */
-export function quoted(data: Json): Json {
+/** Quotes the items of lists as Go does, for the policies of a login. */
+export function quoted(data: Payload): Payload {
   const entries = Object.entries(data).map(([name, value]) => [
     name,
     Array.isArray(value) ? `[${value.map((one) => JSON.stringify(one)).join(' ')}]` : value,
@@ -112,11 +120,11 @@ export function quoted(data: Json): Json {
 }
 
 export function keyValues(entries: Payload): string {
-  const rows = Object.entries(entries).map(([name, given]) => {
-    const value = plainNumber(given);
+  const rows = Object.entries(entries).map(([name, input]) => {
+    const value = plainNumber(input);
     return [
       name,
-      DURATION.test(name) && typeof value === 'number' ? duration(value) : shown(given),
+      DURATION.test(name) && typeof value === 'number' ? duration(value) : goText(input),
     ];
   });
   return renderTable(['Key', 'Value'], rows, 'kept');
@@ -126,8 +134,8 @@ export function keyValues(entries: Payload): string {
 const DURATION = /^(?:.+_)?(?:ttl|period|duration)$|^(?:lease|ttl)_max$/;
 
 /** Formats a value like Go does for an unknown type. */
-function shown(given: unknown): string {
-  const value = plainNumber(given);
+function goText(input: unknown): string {
+  const value = plainNumber(input);
   if (value === null || value === undefined) return '<nil>';
   if (value === '') return 'n/a';
   if (Array.isArray(value)) return `[${value.map(inner).join(' ')}]`;
@@ -137,28 +145,19 @@ function shown(given: unknown): string {
 }
 
 function inner(value: unknown): string {
-  return value === '' ? '' : shown(value);
+  return value === '' ? '' : goText(value);
 }
 
 /** Returns the part of a response that people read: the fields of a token, of a wrapped response, or the data. */
-export function dataOf({ auth, wrap_info: wrap, data }: Json): Json {
-  if (wrap) {
-    return {
-      wrapping_token: wrap.token,
-      wrapping_accessor: wrap.accessor,
-      wrapping_token_ttl: duration(wrap.ttl),
-      wrapping_token_creation_time: wrap.creation_time,
-      wrapping_token_creation_path: wrap.creation_path,
-      ...(wrap.wrapped_accessor ? { wrapped_accessor: wrap.wrapped_accessor } : {}),
-    };
-  }
+export function fieldsOf({ auth, wrap_info: wrap, data }: http.Envelope): Payload {
+  if (wrap) return wrappingFields(wrap, duration);
   if (!auth) return data ?? {};
   if (auth.mfa_requirement) return factorsOf(auth.mfa_requirement);
   const meta = Object.entries(auth.metadata ?? {});
   return {
     token: auth.client_token,
     token_accessor: auth.accessor,
-    token_duration: auth.lease_duration === 0 ? '∞' : duration(auth.lease_duration),
+    token_duration: auth.lease_duration === 0 ? '∞' : duration(auth.lease_duration ?? 0),
     token_renewable: auth.renewable,
     token_policies: auth.token_policies ?? auth.policies,
     identity_policies: auth.identity_policies ?? [],
@@ -168,9 +167,9 @@ export function dataOf({ auth, wrap_info: wrap, data }: Json): Json {
 }
 
 /** Returns the second factors that a login with a correct password still needs. */
-function factorsOf({ mfa_request_id, mfa_constraints }: Json): Json {
-  const factors = Object.entries<Json>(mfa_constraints ?? {}).flatMap(([rule, { any }]) =>
-    (any as Json[]).flatMap(({ type, id, uses_passcode, name }) => [
+function factorsOf({ mfa_request_id, mfa_constraints }: http.MfaRequirement): Payload {
+  const factors = Object.entries(mfa_constraints ?? {}).flatMap(([rule, { any }]) =>
+    any.flatMap(({ type, id, uses_passcode, name }) => [
       [`mfa_constraint_${rule}_${type}_id`, id],
       [`mfa_constraint_${rule}_${type}_uses_passcode`, uses_passcode],
       ...(name ? [[`mfa_constraint_${rule}_${type}_name`, name]] : []),
@@ -179,13 +178,8 @@ function factorsOf({ mfa_request_id, mfa_constraints }: Json): Json {
   return { mfa_request_id, ...Object.fromEntries(factors) };
 }
 
-function leaseOf({ lease_id: id, lease_duration: seconds, renewable }: Json): Json {
-  if (id) return { lease_id: id, lease_duration: duration(seconds), lease_renewable: renewable };
-  return seconds > 0 ? { refresh_interval: duration(seconds) } : {};
-}
-
-/** Removes empty members, like `vault` does for programs. */
-export function withoutEmpty(answer: Json): Json {
+/** Returns the envelope's members that `vault` prints as JSON, without an empty `auth` or `wrap_info`. */
+function withoutEmpty(answer: http.Envelope): Payload {
   const { request_id, lease_id, lease_duration, renewable, data, warnings, auth, wrap_info } =
     answer;
   return {
@@ -200,7 +194,7 @@ export function withoutEmpty(answer: Json): Json {
   };
 }
 
-/** "768h", "1h30m", "45s". */
+/** Formats seconds like `vault`: "768h", "1h30m", "45s". */
 export function duration(seconds: number): string {
   const parts = [
     [Math.floor(seconds / 3600), 'h'],

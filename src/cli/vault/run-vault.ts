@@ -1,5 +1,6 @@
 import { nearestWord } from '../../lib/index.ts';
 import { exitStatus } from '../errors/exit-status.ts';
+import { trimSlashes } from '../input/secret-path.ts';
 import { plainWords } from '../input/wanted-help.ts';
 import type { CliIo } from '../io.ts';
 import { Api, Wrapped } from './api.ts';
@@ -20,7 +21,7 @@ import { FlagValues, readTyped, type TypedCommand } from './typed-command.ts';
 import { ShownInstead } from './unsent-request.ts';
 
 const WORDS_MAX = 4;
-/** The same status as in shells. */
+/** The exit status for an unknown command, the same as in shells. */
 const NO_COMMAND = 127;
 const allFlags: Flags = Object.assign(
   { ...connection, ...help },
@@ -44,52 +45,53 @@ export async function runVault(args: readonly string[], io: CliIo): Promise<numb
   const typed = readTyped(
     plainWords(args),
     allFlags,
-    (said) => said.length === 2 && vaultCommands[said[0] ?? '']?.passesOn === true,
+    (start) => start.length === 2 && vaultCommands[start[0] ?? '']?.passesOn === true,
   );
   const { words } = typed;
   const length = [...Array(WORDS_MAX + 1).keys()]
     .reverse()
     .find((one) => Object.hasOwn(vaultCommands, words.slice(0, one).join(' ')));
   const name = words.slice(0, length ?? 0).join(' ');
-  const word = vaultCommands[name];
+  const command = vaultCommands[name];
   if (typed.flags.some((flag) => ['help', 'h'].includes(flag.name))) {
-    io.out(word === undefined ? listOf(words) : helpOf(name, word));
+    io.out(command === undefined ? listOf(words) : helpOf(name, command));
     return 0;
   }
-  if (word === undefined) {
+  if (command === undefined) {
     io.err(`${unknownCommandMessage(words)}${listOf(words)}`);
     const isGroup = Object.keys(vaultCommands).some((one) => one.startsWith(`${words[0]} `));
     return isGroup ? 1 : NO_COMMAND;
   }
-  return await runWord(name, word, { flags: typed.flags, words: words.slice(length) }, io);
+  return await runCommand(name, command, { flags: typed.flags, words: words.slice(length) }, io);
 }
 
-async function runWord(
+async function runCommand(
   name: string,
-  word: VaultCommand,
+  command: VaultCommand,
   typed: TypedCommand,
   io: CliIo,
 ): Promise<number> {
   const { words: args } = typed;
   try {
-    const flags = word.isAbsent === true ? [] : typed.flags;
-    const given = new FlagValues(name, flags, { ...word.flags, ...sharedFlags(word) });
-    checkModes(word, given);
-    checkArgs(word, args);
-    const out = new Printer(io, given);
+    const typedFlags = command.isAbsent === true ? [] : typed.flags;
+    const flags = new FlagValues(name, typedFlags, { ...command.flags, ...sharedFlags(command) });
+    checkModes(command, flags);
+    checkArgs(command, args);
+    const out = new Printer(io, flags);
     let api: Api | undefined;
     const call: CommandCall = {
-      io: given.flag('non-interactive') === true ? withoutUser(io) : io,
-      given,
+      io: flags.flag('non-interactive') === true ? withoutUser(io) : io,
+      flags,
       out,
       args,
-      // Created on demand, because not every command needs a server, and the settings for it may be invalid.
+      // The HTTP client is created on demand, because not every command needs a server, and the settings for it may be
+      // invalid.
       get api() {
-        api ??= new Api(io, given);
+        api ??= new Api(io, flags);
         return api;
       },
     };
-    return await ended(call, word.run(call));
+    return await ended(call, command.run(call, ...args.map(trimSlashes)));
   } catch (error) {
     if (io.signal.aborted) return exitStatus.interrupted;
     const [text, status] = failureOf(error, name, args);
@@ -105,14 +107,14 @@ async function ended({ io, out }: CommandCall, run: Promise<number | void>): Pro
   try {
     return (await run) ?? 0;
   } catch (error) {
-    if (error instanceof Wrapped) await out.answer(error.answer);
+    if (error instanceof Wrapped) await out.envelope(error.response);
     else if (error instanceof ShownInstead) io.out(`${error.text}\n`);
     else throw error;
     return 0;
   }
 }
 
-/** Behaves as if there were no terminal and no input. */
+/** Returns an environment without a terminal or input, for `-non-interactive`. */
 function withoutUser(io: CliIo): CliIo {
   const nobody = () => Promise.resolve(undefined);
   return { ...io, readStdin: () => Promise.resolve(''), askHidden: nobody, ask: nobody };
@@ -125,9 +127,9 @@ function unknownCommandMessage(words: readonly string[]): string {
   if (names.some((name) => name === whole || name.startsWith(`${whole} `)) || whole === '')
     return '';
   const [near] = [...Array(WORDS_MAX).keys()].flatMap((length) => {
-    // The words after the mistyped command are its arguments.
-    const said = words.slice(0, WORDS_MAX - length).join(' ');
-    return nearestWord(said, names) ?? [];
+    // Shorter beginnings are compared, too, because the words after a mistyped command are its arguments.
+    const start = words.slice(0, WORDS_MAX - length).join(' ');
+    return nearestWord(start, names) ?? [];
   });
   return `There is no command "vault ${whole}".${near === undefined ? '' : ` Did you mean "${near}"?`}\n\n`;
 }

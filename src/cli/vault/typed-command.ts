@@ -15,11 +15,12 @@ export interface TypedCommand {
 
 interface TypedFlag {
   readonly name: string;
-  /** Undefined if the flag has no value. */
+  /** The flag's value. Undefined if none was typed. */
   readonly value: string | undefined;
 }
 
 /**
+ * Splits the arguments into words and flags.
  * @param all every known flag, which decides whether the next argument is a flag's value.
  * @param isWhole whether everything after these words is for another program.
  */
@@ -49,16 +50,16 @@ export function readTyped(
 /** The checked flags of one command. Only flags that the command declares can be read. */
 export class FlagValues<in Name extends string = string> {
   readonly #values: ReadonlyMap<string, readonly string[]>;
-  /** The flags that have an effect. "-self=false" does not count. */
+  /** The names of the flags that have an effect. A switch such as "-self=false" has none. */
   readonly names: readonly string[];
 
   /** @throws CommandEnd for an unknown flag or an invalid value. No flag is ignored. */
-  constructor(word: string, typed: readonly TypedFlag[], flags: Flags) {
+  constructor(command: string, typed: readonly TypedFlag[], flags: Flags) {
     const values = new Map<string, string[]>();
     for (const { name: typedName, value } of typed) {
-      const [name, flag] = flagOf(typedName, flags) ?? unknown(word, typedName, flags);
+      const [name, flag] = flagOf(typedName, flags) ?? unknown(command, typedName, flags);
       if (flag.refused !== undefined)
-        throw new CommandEnd(1, `Cannot do "vault ${word}" with -${typedName}: ${flag.refused}`);
+        throw new CommandEnd(1, `Cannot do "vault ${command}" with -${typedName}: ${flag.refused}`);
       values.set(name, [...(values.get(name) ?? []), checked(typedName, flag, value)]);
     }
     this.#values = values;
@@ -81,7 +82,7 @@ export class FlagValues<in Name extends string = string> {
     return text === undefined ? undefined : Number(text);
   }
 
-  /** Undefined if the flag is not set. */
+  /** Returns the value of a switch. Undefined if it is not set. */
   flag(name: Name): boolean | undefined {
     const text = this.text(name);
     return text === undefined ? undefined : isTrue(text);
@@ -93,15 +94,18 @@ export class FlagValues<in Name extends string = string> {
 
   /** The pairs "a=b" of a flag that can be repeated. */
   pairs(name: Name): Readonly<Record<string, string>> | undefined {
-    const pairs = this.#values.get(name)?.map((pair): [string, string] => {
-      const at = pair.indexOf('=');
-      return [pair.slice(0, at), pair.slice(at + 1)];
-    });
-    return pairs === undefined ? undefined : Object.fromEntries(pairs);
+    const pairs = this.#values.get(name);
+    return pairs && Object.fromEntries(pairs.map(splitPair));
   }
 }
 
-/** The same values as in Go. */
+/** Splits "key=value" at the first "=". */
+export function splitPair(pair: string): [key: string, value: string] {
+  const at = pair.indexOf('=');
+  return [pair.slice(0, at), pair.slice(at + 1)];
+}
+
+/** Whether a text means true, by the rules of Go's `ParseBool`. */
 export function isTrue(text: string | undefined): boolean {
   return /^(?:1|t|true)$/i.test(text ?? '');
 }
@@ -112,15 +116,15 @@ function flagOf(name: string, flags: Flags): readonly [string, Flag] | undefined
   return Object.entries(flags).find(([, { short }]) => short === name);
 }
 
-function unknown(word: string, name: string, flags: Flags): never {
+function unknown(command: string, name: string, flags: Flags): never {
   const names = Object.keys(flags);
-  // Compares the beginnings, too, because "-policies" differs from "-policy" by more than a typo.
+  // The beginnings of flags are compared, too, because "-policies" differs from "-policy" by more than a typo.
   const alike = names.find((one) => one.slice(0, ALIKE) === name.slice(0, ALIKE));
   const near = nearestWord(name, names) ?? alike;
   const hint = near === undefined ? '' : ` Did you mean -${near}?`;
   throw new CommandEnd(
     1,
-    `"vault ${word}" has no flag -${name}.${hint} "vault ${word} -help" lists them; what is no flag stands after "--"`,
+    `"vault ${command}" has no flag -${name}.${hint} "vault ${command} -help" lists them; put arguments that begin with a dash after "--"`,
   );
 }
 
@@ -131,7 +135,7 @@ function checked(name: string, flag: Flag, value: string | undefined): string {
   }
   const fault = faultOf(flag, value);
   if (fault === undefined) return value;
-  throw new CommandEnd(1, `Cannot take ${JSON.stringify(value)} for -${name}: ${fault}`);
+  throw new CommandEnd(1, `Cannot use ${JSON.stringify(value)} for -${name}: ${fault}`);
 }
 
 function faultOf({ takes, choices }: Flag, value: string): string | undefined {
@@ -152,7 +156,7 @@ function faultOf({ takes, choices }: Flag, value: string): string | undefined {
 }
 
 function isDuration(text: string): boolean {
-  // "system" means the server's default.
+  // Besides durations, Vault accepts "system" for the server's default, "-1" and an empty text.
   if (['', 'system', '-1'].includes(text)) return true;
   try {
     parseDuration(text);

@@ -31,30 +31,33 @@ export class ShownInstead extends Error {
 }
 
 /** Returns how a request is printed, if the user does not want it sent. */
-export function insteadOf(given: FlagValues<Connection>): Instead | undefined {
-  if (given.flag('output-curl-string') === true)
-    return (unsent) => Promise.resolve(curlOf(given, unsent));
-  return given.flag('output-policy') === true ? policyOf : undefined;
+export function insteadOf(flags: FlagValues<Connection>): Instead | undefined {
+  if (flags.flag('output-curl-string') === true)
+    return (unsent) => Promise.resolve(curlOf(flags, unsent));
+  return flags.flag('output-policy') === true ? policyOf : undefined;
 }
 
 /** Returns a command line with `curl`. It does not contain the stored token. */
-function curlOf(given: FlagValues<Connection>, unsent: Unsent): string {
+function curlOf(flags: FlagValues<Connection>, unsent: Unsent): string {
   const { method, url, headers, isOwnToken, body, file } = unsent;
   const named = (flag: Connection, option: string) => {
-    const value = given.text(flag);
+    const value = flags.text(flag);
     return value === undefined ? [] : [option, shellWord(value)];
   };
   const sent = Object.entries(headers).flatMap(([name, value]) =>
     [value].flat().flatMap((one) => {
       if (one === '') return [];
       const isOwn = name === 'x-vault-token' && isOwnToken;
-      const shown = name.replace(/\b[a-z]/g, (first) => first.toUpperCase());
-      return ['-H', isOwn ? `"${shown}: $(vault print token)"` : shellWord(`${shown}: ${one}`)];
+      const capitalised = name.replace(/\b[a-z]/g, (first) => first.toUpperCase());
+      return [
+        '-H',
+        isOwn ? `"${capitalised}: $(vault print token)"` : shellWord(`${capitalised}: ${one}`),
+      ];
     }),
   );
   return [
     'curl',
-    ...(given.flag('tls-skip-verify') === true ? ['--insecure'] : []),
+    ...(flags.flag('tls-skip-verify') === true ? ['--insecure'] : []),
     ...(method === 'GET' ? [] : ['-X', method]),
     ...named('ca-cert', '--cacert'),
     ...named('ca-path', '--capath'),
@@ -76,8 +79,8 @@ const CAPABILITIES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the policy rule that the request needs. */
-async function policyOf({ method, path: asked }: Unsent): Promise<string> {
-  const [path = '', query = ''] = asked.split('?');
+async function policyOf({ method, path: target }: Unsent): Promise<string> {
+  const [path = '', query = ''] = target.split('?');
   const isList = new URLSearchParams(query).get('list') === 'true';
   const capabilities = isList ? ['list'] : (CAPABILITIES[method] ?? []);
   const needsSudoAt = await sudoRules();

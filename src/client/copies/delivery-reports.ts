@@ -15,7 +15,7 @@ export interface PassedOn {
   readonly path: string;
   /** The version in the vault's response. For a static role, its `lastRotationAtMs`. */
   readonly version: number;
-  /** The name that the program calls itself. */
+  /** The name that the receiving program has given itself. */
   readonly consumer: string;
 }
 
@@ -39,7 +39,7 @@ const GATHER_MS = 1_000;
 const RETRY_MS = 10_000;
 /** How often a delivery is reported again while the program still has the same version. */
 const AGAIN_MS = 6 * 3_600_000;
-/** Deliveries in one message. */
+/** Maximum number of deliveries in one report. */
 const NAMES_MAX = 1_000;
 const KNOWN_MAX = 65_536;
 
@@ -51,7 +51,7 @@ export class DeliveryReports implements AsyncDisposable {
   readonly #client: ReportClient;
   readonly #options: DeliveryReportsOptions;
   readonly #clock: Clock;
-  readonly #told = new Map<string, { readonly version: number; readonly atMs: number }>();
+  readonly #reported = new Map<string, { readonly version: number; readonly atMs: number }>();
   readonly #waiting = new Map<string, PassedOn>();
   #timer: Timer | undefined;
   #reporting: Promise<void> | undefined;
@@ -68,16 +68,16 @@ export class DeliveryReports implements AsyncDisposable {
     const fault = faultOfConsumer(one.consumer);
     if (fault !== undefined) throw invalidRequest(`The name of the consumer ${fault}`);
     const key = `${one.path}\n${one.consumer}`;
-    const shown = this.#told.get(key);
+    const last = this.#reported.get(key);
     const nowMs = this.#clock.wallMs();
-    if (shown?.version === one.version && nowMs - shown.atMs < AGAIN_MS) return;
+    if (last?.version === one.version && nowMs - last.atMs < AGAIN_MS) return;
     // If the queue is full, the delivery is reported the next time the secret is passed on.
     if (this.#isClosed || (this.#waiting.size >= KNOWN_MAX && !this.#waiting.has(key))) return;
-    this.#told.delete(key);
-    this.#told.set(key, { version: one.version, atMs: nowMs });
-    if (this.#told.size > KNOWN_MAX)
-      for (const oldest of this.#told.keys()) {
-        this.#told.delete(oldest);
+    this.#reported.delete(key);
+    this.#reported.set(key, { version: one.version, atMs: nowMs });
+    if (this.#reported.size > KNOWN_MAX)
+      for (const oldest of this.#reported.keys()) {
+        this.#reported.delete(oldest);
         break;
       }
     this.#waiting.set(key, one);
@@ -103,7 +103,7 @@ export class DeliveryReports implements AsyncDisposable {
     });
   }
 
-  /** Never rejects. */
+  /** Sends the queued reports. The promise never rejects. */
   async #report(): Promise<void> {
     while (this.#waiting.size > 0) {
       const some = [...this.#waiting].slice(0, NAMES_MAX);
@@ -119,7 +119,7 @@ export class DeliveryReports implements AsyncDisposable {
           },
         );
       } catch (error) {
-        // The vault refused the report or runs an older version, so it would refuse a retry as well.
+        // A report that the vault has refused is dropped, because it would refuse a retry as well.
         if (!isUnanswered(error) || this.#isClosed) continue;
         for (const [key, one] of some) if (!this.#waiting.has(key)) this.#waiting.set(key, one);
         this.#scheduleReport(RETRY_MS);

@@ -12,10 +12,10 @@ import type { ChangeSettings, ChangeSource } from './secret-change.ts';
 
 /** Followers that are added within this time share one stream. Later ones wait for the next stream. */
 const GATHER_MS = 10;
-/** If followers are added and removed all the time, the stream is replaced less often. */
+/** The longer delays before a watch stream is replaced, if subscribers are added and removed all the time. */
 const GATHER_LATER = { minMs: 300, maxMs: 10_000 };
 const SETTLED_MS = 30_000;
-/** Paths that one stream can name. */
+/** Maximum number of paths in one watch stream. */
 const PATHS_MAX = 1_000;
 const PAUSE = { minMs: 50, maxMs: 2_000 };
 /**
@@ -33,24 +33,24 @@ interface WatchedMount {
 /** Watches one mount for all followers of its secrets. */
 export class MountWatch {
   readonly #client: ChangeSource;
-  readonly #place: WatchedMount;
+  readonly #target: WatchedMount;
   readonly #settings: ChangeSettings;
   readonly #onClosed: () => void;
-  /** By path. */
+  /** The subscribers by the path of their secret. */
   readonly #followers = new Map<string, Set<Follower>>();
-  /** Followers that may have to be notified of changes before `#notified`. */
+  /** New subscribers, which may have missed changes that the others were already notified of. */
   readonly #fresh = new Set<Follower>();
   /** The paths that the stream names. Undefined: the whole mount, because the node cannot watch single secrets yet. */
   #watched: ReadonlySet<string> | undefined = new Set();
   #knowsPaths = true;
-  /** All other followers were notified of every change up to this revision. 0: no changes were reported yet. */
+  /** The revision up to which the established subscribers were notified of every change. 0 before the first one. */
   #notified = 0;
   /** Fires when the stream has to be replaced. */
-  #turn = new AbortController();
+  #streamEnd = new AbortController();
   #gathering: Timer | undefined;
-  /** How many streams in a row were soon replaced. */
+  /** How many watch streams in a row were replaced soon after they were opened. */
   #replaced = 0;
-  /** Monotonic. */
+  /** When the current stream was opened, on the monotonic clock. */
   #openedAtMs = 0;
   #isRunning = false;
   #isClosed = false;
@@ -59,23 +59,23 @@ export class MountWatch {
   #confirmedAtMs = 0;
   /** When the stream was opened, or when the node last sent a message. */
   #lastAtMs = 0;
-  /** Monotonic time at which all followers compare next. 0: the watch works. */
+  /** While the watch fails, the monotonic time at which all subscribers next get a `compare`. Otherwise 0. */
   #compareAtMs = 0;
 
   constructor(
     client: ChangeSource,
-    place: WatchedMount,
+    target: WatchedMount,
     settings: ChangeSettings,
     onClosed: () => void,
   ) {
     this.#client = client;
-    this.#place = place;
+    this.#target = target;
     this.#settings = settings;
     this.#onClosed = onClosed;
   }
 
-  /** Whether it can take a follower of this path. */
-  hasRoomFor(path: string): boolean {
+  /** Whether this watch can take another subscriber for a path. */
+  hasCapacityFor(path: string): boolean {
     return this.#followers.size < PATHS_MAX || this.#followers.has(path);
   }
 
@@ -86,7 +86,7 @@ export class MountWatch {
     else others.add(follower);
     this.#fresh.add(follower);
     if (!this.#isRunning) void this.#run();
-    // The new stream repeats the changes since then, for this follower alone.
+    // The stream is replaced by one that covers the new subscriber's path, and repeats the changes that it has missed.
     else if (!this.#isWatched(path) || (afterRevision > 0 && afterRevision < this.#notified))
       this.#restart();
   }
@@ -101,7 +101,7 @@ export class MountWatch {
     const isSettled = clock.monotonicMs() - this.#openedAtMs > SETTLED_MS;
     this.#replaced = isSettled ? 1 : this.#replaced + 1;
     const waitMs = backoffMs(GATHER_LATER, this.#replaced);
-    this.#gathering = clock.after(waitMs, () => this.#turn.abort());
+    this.#gathering = clock.after(waitMs, () => this.#streamEnd.abort());
   }
 
   remove(follower: Follower): void {
@@ -120,7 +120,7 @@ export class MountWatch {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#gathering?.cancel();
-    this.#turn.abort();
+    this.#streamEnd.abort();
     this.#onClosed();
   }
 
@@ -133,7 +133,7 @@ export class MountWatch {
     const { clock, random } = this.#settings;
     await sleep(clock, GATHER_MS);
     while (!this.#isOver) {
-      this.#turn = new AbortController();
+      this.#streamEnd = new AbortController();
       this.#gathering?.cancel();
       this.#gathering = undefined;
       const token = this.#settings.token();
@@ -151,28 +151,28 @@ export class MountWatch {
     }
   }
 
-  /** Follows the stream of one node. @returns why it ended. Undefined: it has to be replaced. */
+  /** Reads the watch stream of one node. @returns the failure that ended it, or undefined if it has to be replaced. */
   async #watch(token: string | undefined): Promise<StrongroomError | undefined> {
-    const { mount, namespace } = this.#place;
-    const turn = this.#turn;
+    const { mount, namespace } = this.#target;
+    const streamEnd = this.#streamEnd;
     let lost: StrongroomError | undefined;
     const onInterrupted = (failure: StrongroomError) => {
       lost = failure;
-      turn.abort();
+      streamEnd.abort();
     };
-    const options = { namespace, token, signal: turn.signal, onInterrupted };
+    const options = { namespace, token, signal: streamEnd.signal, onInterrupted };
     this.#lastAtMs = this.#settings.clock.wallMs();
     this.#openedAtMs = this.#settings.clock.monotonicMs();
     const paths = this.#knowsPaths ? [...this.#followers.keys()] : [];
     this.#watched = this.#knowsPaths ? new Set(paths) : undefined;
     const request = { mount, path: '', paths, afterRevision: this.#afterRevision() };
     for await (const batch of this.#client.watch(request, options)) {
-      if (turn.signal.aborted || !this.#heard(batch)) break;
+      if (streamEnd.signal.aborted || !this.#onBatch(batch)) break;
     }
     return lost;
   }
 
-  /** The revision to resume after. 0, from now on, if no follower's revision is known. */
+  /** Returns the revision after which a new stream starts. 0, which means now, if no subscriber's revision is known. */
   #afterRevision(): number {
     let least = this.#notified;
     for (const { afterRevision } of this.#fresh)
@@ -180,18 +180,21 @@ export class MountWatch {
     return least;
   }
 
-  /** @returns false if the message does not prove that the copies are current. */
-  #heard({ events, revision: upTo }: WatchBatch): boolean {
+  /**
+   * Passes a batch of changes to the subscribers.
+   * @returns false if the message does not prove that the copies are current.
+   */
+  #onBatch({ events, revision: upTo }: WatchBatch): boolean {
     for (const { kind, path, version, revision } of events) {
-      const shown = { kind: kind === 'purge' ? 'gone' : 'changed', version, revision } as const;
+      const change = { kind: kind === 'purge' ? 'gone' : 'changed', version, revision } as const;
       for (const follower of this.#followers.get(path) ?? []) {
         const knownUpTo = this.#fresh.has(follower) ? follower.afterRevision : this.#notified;
-        if (revision > knownUpTo) follower.tell(shown);
+        if (revision > knownUpTo) follower.notify(change);
       }
     }
     this.#failures = 0;
     this.#compareAtMs = 0;
-    // Otherwise these changes were reported before, and are repeated for a new follower.
+    // New subscribers join the others once the stream has caught up with the changes that those already know.
     if (upTo >= this.#notified) this.#join(upTo);
     const nowMs = this.#settings.clock.wallMs();
     if (nowMs - this.#lastAtMs > SILENCE_MS) return false;
@@ -204,14 +207,14 @@ export class MountWatch {
     this.#notified = upTo;
     for (const follower of this.#fresh) {
       if (follower.afterRevision > upTo || !this.#isWatched(follower.path)) continue;
-      if (follower.afterRevision === 0) follower.tell(COMPARE);
+      if (follower.afterRevision === 0) follower.notify(COMPARE);
       this.#fresh.delete(follower);
     }
   }
 
   /**
-   * The missed changes are no longer available, or the watch was refused. All followers compare, at the latest when a
-   * watch has started.
+   * Handles a watch that was refused or can't resume. All subscribers get a `compare`, at the latest when a watch has
+   * started.
    */
   async #refused(failure: StrongroomError, token: string | undefined): Promise<void> {
     if (this.#isOver) return;
@@ -227,17 +230,17 @@ export class MountWatch {
     }
     const isBehind = hasCode(failure, 'store.compacted', 'replication.unknown-revision');
     if (isBehind || this.#settings.token() !== token) return;
-    // Jitter, because many programs may have been refused at the same moment.
+    // The retry time has jitter, because many programs may have been refused at the same moment.
     const nextAtMs = () =>
       clock.monotonicMs() + compareEveryMs - random.below(Math.ceil(compareEveryMs / 5));
     if (this.#compareAtMs === 0) {
-      onUnwatched(failure, this.#place.mount);
+      onUnwatched(failure, this.#target.mount);
       this.#compareAtMs = nextAtMs();
     }
-    await sleep(clock, this.#compareAtMs - clock.monotonicMs(), this.#turn.signal);
+    await sleep(clock, this.#compareAtMs - clock.monotonicMs(), this.#streamEnd.signal);
     if (clock.monotonicMs() < this.#compareAtMs) return;
     this.#compareAtMs = nextAtMs();
-    for (const follower of this.#all()) follower.tell(COMPARE);
+    for (const follower of this.#all()) follower.notify(COMPARE);
   }
 
   *#all(): Generator<Follower> {

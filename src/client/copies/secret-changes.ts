@@ -20,7 +20,7 @@ export interface Following {
 
 export interface FollowOptions {
   readonly namespace?: string | undefined;
-  /** The revision of your copy. Without it you get one `compare` when the watch has started. */
+  /** The revision of your copy. Without it, you get one `compare` when the watch has started. */
   readonly afterRevision?: number | undefined;
 }
 
@@ -37,7 +37,7 @@ const COMPARE_EVERY_MS = 60_000;
 export class SecretChanges implements Disposable {
   readonly #client: ChangeSource;
   readonly #settings: ChangeSettings;
-  /** By mount. A mount has several watches if one cannot name all followed secrets. */
+  /** The watches by mount. A mount has several if it has more subscribed paths than one stream can name. */
   readonly #watches = new Map<string, Set<MountWatch>>();
   #followers = 0;
   #isClosed = false;
@@ -114,7 +114,7 @@ export class SecretChanges implements Disposable {
     const key = JSON.stringify([namespace, mount]);
     const watches = this.#watches.get(key) ?? new Set();
     this.#watches.set(key, watches);
-    for (const watch of watches) if (watch.hasRoomFor(path)) return watch;
+    for (const watch of watches) if (watch.hasCapacityFor(path)) return watch;
     const onClosed = () => {
       watches.delete(made);
       if (watches.size === 0) this.#watches.delete(key);

@@ -45,11 +45,11 @@ export interface CopyOptions {
   readonly consumer?: string | undefined;
 }
 
-/** A first read may be a few seconds old, because later changes are reported right after it. */
+/** The first read of a secret may be a few seconds old, because later changes are reported right after it. */
 const FIRST: Consistency = { kind: 'bounded', stalenessMs: 5_000 };
 /** Timeout of a read if there is a copy to fall back on. */
 const HURRIED_MS = 2_000;
-/** After such a timeout, copies are used without a request for this long. */
+/** After a read has timed out, copies are used without a request for this long. */
 const AWAY_MS = 5_000;
 const COPIES_MAX = 1_000;
 const BYTES_MAX = 64 * 1024 * 1024;
@@ -67,11 +67,11 @@ export class SecretCopies implements AsyncDisposable {
   readonly #changes: SecretChanges;
   readonly #reports: DeliveryReports;
   readonly #pace: RequestPace;
-  /** By mount and path. The most recently used copy is last. */
+  /** The cached secrets by mount and path, least recently used first. */
   readonly #copies = new Map<string, LiveCopy>();
   readonly #logins = new Map<string, KeptLogin>();
   readonly #closing = new AbortController();
-  /** Wall clock. */
+  /** The wall-clock time at which the vault last failed to answer. */
   #awayAtMs = Number.NEGATIVE_INFINITY;
 
   /** @throws StrongroomError `request.invalid` */
@@ -82,7 +82,7 @@ export class SecretCopies implements AsyncDisposable {
     this.#random = options.random ?? new SystemRandom();
     this.#changes = new SecretChanges(client, options);
     this.#reports = new DeliveryReports(client, options);
-    // Each read and each follower adds a listener to this signal.
+    // The signal's limit of listeners is lifted, because each read and each subscriber adds one.
     setMaxListeners(0, this.#closing.signal);
     const { readsPerSecondMax: perSecondMax = READS_PER_SECOND_MAX } = options;
     this.#pace = new RequestPace({ perSecondMax, savedMs: 1_000 }, this.#clock);
@@ -94,7 +94,7 @@ export class SecretCopies implements AsyncDisposable {
    * @throws StrongroomError the vault's refusal, or why it does not answer if the secret allows no copy to be used.
    */
   async get(path: string, options: CopyOptions = {}): Promise<SecretCopy> {
-    const stored = this.#keptAt(path, options);
+    const stored = this.#cachedCopy(path, options);
     const held = await stored.get();
     this.#report(held, options);
     return held.copy;
@@ -110,7 +110,7 @@ export class SecretCopies implements AsyncDisposable {
     path: string,
     { signal, ...options }: CopyOptions & { readonly signal?: AbortSignal | undefined } = {},
   ): AsyncGenerator<SecretCopy> {
-    const stored = this.#keptAt(path, options);
+    const stored = this.#cachedCopy(path, options);
     let held: ReadSecret | undefined;
     const first = async () => {
       held = await stored.get();
@@ -118,7 +118,7 @@ export class SecretCopies implements AsyncDisposable {
     };
     for await (const copy of newest(
       first,
-      (shown) => stored.listen(shown),
+      (listener) => stored.listen(listener),
       this.#endsWith(signal),
     )) {
       if (held !== undefined) this.#report({ ...held, copy }, options);
@@ -150,7 +150,7 @@ export class SecretCopies implements AsyncDisposable {
     const stored = this.#loginAt(path);
     yield* newest(
       () => stored.get(),
-      (shown) => stored.listen(shown),
+      (listener) => stored.listen(listener),
       this.#endsWith(signal),
     );
   }
@@ -198,7 +198,7 @@ export class SecretCopies implements AsyncDisposable {
     return stored;
   }
 
-  /** Without this, each path that was ever refused or has expired would stay in memory. */
+  /** Removes unused logins. Otherwise each path that was ever refused or has expired would stay in memory. */
   #dropIdleLogins(): void {
     for (const [path, login] of this.#logins) {
       if (!login.isIdle) continue;
@@ -207,7 +207,7 @@ export class SecretCopies implements AsyncDisposable {
     }
   }
 
-  #keptAt(path: string, { mount = this.#options.mount ?? 'secret' }: CopyOptions): LiveCopy {
+  #cachedCopy(path: string, { mount = this.#options.mount ?? 'secret' }: CopyOptions): LiveCopy {
     this.#requireOpen();
     const key = `${mount}/${path}`;
     const stored = this.#copies.get(key) ?? new LiveCopy(this.#partsOf({ mount, path }));
@@ -216,12 +216,12 @@ export class SecretCopies implements AsyncDisposable {
     return stored;
   }
 
-  #partsOf(place: { readonly mount: string; readonly path: string }): CopyParts {
+  #partsOf(secret: { readonly mount: string; readonly path: string }): CopyParts {
     const { namespace } = this.#options;
     return {
       clock: this.#clock,
       random: this.#random,
-      read: (revision, isHurried) => this.#read(place, revision, isHurried),
+      read: (revision, isHurried) => this.#read(secret, revision, isHurried),
       follow: ({ mount, path }, onChange, options) =>
         this.#changes.follow(mount, path, onChange, { ...options, namespace }),
       isAway: () => {
@@ -233,20 +233,20 @@ export class SecretCopies implements AsyncDisposable {
       },
       onRead: () => {
         this.#awayAtMs = Number.NEGATIVE_INFINITY;
-        this.#makeRoom();
+        this.#evict();
       },
     };
   }
 
   async #read(
-    place: { readonly mount: string; readonly path: string },
+    secret: { readonly mount: string; readonly path: string },
     revision: number,
     isHurried: boolean,
   ): Promise<ReadSecret> {
     const { signal } = this.#closing;
     await this.#pace.turn(signal);
-    const askedAtMs = this.#clock.wallMs();
-    const answer = await this.#client.call('kv.get', place, {
+    const requestedAtMs = this.#clock.wallMs();
+    const answer = await this.#client.call('kv.get', secret, {
       namespace: this.#options.namespace,
       token: this.#options.token?.(),
       consistency: revision > 0 ? { kind: 'at-least', revision } : FIRST,
@@ -254,7 +254,7 @@ export class SecretCopies implements AsyncDisposable {
       isPressing: true,
       ...(isHurried ? { timeoutMs: HURRIED_MS } : {}),
     });
-    return readSecretCopy(answer, place, askedAtMs);
+    return readSecretCopy(answer, secret, requestedAtMs);
   }
 
   #report({ mount, path, copy }: ReadSecret, { consumer }: CopyOptions): void {
@@ -262,15 +262,15 @@ export class SecretCopies implements AsyncDisposable {
     this.#reports.note({ path: `${mount}/${path}`, version: copy.version, consumer });
   }
 
-  #makeRoom(): void {
+  #evict(): void {
     const { secretsMax = COPIES_MAX, bytesMax = BYTES_MAX } = this.#options;
     let bytes = 0;
     for (const stored of this.#copies.values()) bytes += stored.bytes;
-    for (const [key, kept] of this.#copies) {
+    for (const [key, cached] of this.#copies) {
       if (this.#copies.size <= secretsMax && bytes <= bytesMax) return;
-      if (kept.isNeeded) continue;
-      bytes -= kept.bytes;
-      kept.close();
+      if (cached.isNeeded) continue;
+      bytes -= cached.bytes;
+      cached.close();
       this.#copies.delete(key);
     }
   }

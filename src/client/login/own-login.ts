@@ -15,15 +15,15 @@ import { loginRequest } from './login-request.ts';
 
 interface Parts {
   call(operation: string, request: Payload, options: CallOptions): Promise<Payload>;
-  /** Its timers must not keep the process alive. */
+  /** A clock whose timers don't keep the process alive. */
   readonly clock: Clock;
   readonly random: Random;
 }
 
-/** One login, with the end of its token. */
+/** One login, with the time at which its token expires. */
 interface Session {
   readonly token: string;
-  /** Wall time, because a function may have been frozen in the meantime. */
+  /** When the token expires. It is wall time, because a serverless function may be frozen in between. */
   endsAtMs: number;
 }
 
@@ -87,11 +87,11 @@ export class OwnLogin {
     const endsAtMs = life.ttlMs === 0 ? Number.POSITIVE_INFINITY : clock.wallMs() + life.ttlMs;
     const session = { token, endsAtMs };
     this.#session = session;
-    if (life.ttlMs > 0) void this.#keep(session, life);
+    if (life.ttlMs > 0) void this.#renewOrReplace(session, life);
   }
 
   /** Renews the token, because leases and streams end with it, and replaces it when that is no longer possible. */
-  async #keep(session: Session, life: Life): Promise<void> {
+  async #renewOrReplace(session: Session, life: Life): Promise<void> {
     const { clock, random } = this.#parts;
     const isOver = () => this.#closing.aborted || this.#session !== session;
     try {

@@ -1,16 +1,17 @@
 import { hasCode, StrongroomError, stringifyExactly, utf8Bytes } from '../../lib/index.ts';
 import { requireAnswer } from '../../vault-http/index.ts';
+import type { http } from '../../wire/index.ts';
 import type { Move } from '../move.ts';
 import { dataOf, type SourceVault } from '../source-vault.ts';
 import type { FoundSecret } from './found-secrets.ts';
 import { type History, historyOf, isReadable, textOfHistory, type Version } from './history.ts';
 
-/** A message can have 2 MiB, and a secret 1 MiB. */
+/** Size of the versions after which an import request is sent, so that it stays below the message limit of 2 MiB. */
 const BYTES_AT_ONCE = 900 * 1024;
 const VALUES_AT_ONCE = 100;
 /** Parallel reads for one secret. Each response is slow, and can have 1 MiB. */
 export const READS_AT_ONCE = 8;
-/** Attempts, because a secret may change while it is read. */
+/** Attempts to copy a secret, which may change at the source while it is read. */
 const ATTEMPTS = 5;
 
 export type Copied = 'same' | 'brought' | 'gone';
@@ -23,9 +24,9 @@ export async function copyVersioned(
 ): Promise<Copied> {
   let info = there?.info;
   for (let attempt = 1; ; attempt++) {
-    const shown = info ?? (await move.source.read(`${mount}/metadata/${path}`));
-    if (shown === undefined) return 'gone';
-    const history = historyOf(shown);
+    const metadata = info ?? (await move.source.read(`${mount}/metadata/${path}`));
+    if (metadata === undefined) return 'gone';
+    const history = historyOf(metadata);
     const here = isHere ? await historyAt(move, mount, path) : undefined;
     if (here !== undefined && textOfHistory(here) === textOfHistory(history)) return 'same';
     try {
@@ -59,16 +60,18 @@ export async function historyAt(
   }
 }
 
-/** @returns undefined for a version that can no longer be read. */
+/** Reads one version of a secret from the source. @returns undefined if it can no longer be read. */
 export async function valueThere(
   source: SourceVault,
   mount: string,
   path: string,
   version: number,
 ): Promise<unknown> {
-  const answer = await source.ask(`${mount}/data/${path}`, { version: String(version) });
+  const answer = await source.get(`${mount}/data/${path}`, { version: String(version) });
   if (answer.status === 404) return undefined;
-  return dataOf(requireAnswer(answer, `Cannot read ${mount}/${path}`))?.['data'] ?? undefined;
+  return (
+    dataOf<http.KvSecret>(requireAnswer(answer, `Cannot read ${mount}/${path}`))?.data ?? undefined
+  );
 }
 
 class ChangedMeanwhile extends Error {}
@@ -79,7 +82,7 @@ class ChangedMeanwhile extends Error {}
  */
 async function bring(
   move: Move,
-  place: { readonly mount: string; readonly path: string },
+  secret: { readonly mount: string; readonly path: string },
   { versions, ...history }: History,
   here: History | undefined,
 ): Promise<void> {
@@ -88,14 +91,14 @@ async function bring(
   let bytes = 0;
   const send = async (upTo: number) => {
     const known = versions.filter((one) => one.version <= upTo || hasValue(here, one, nowMs));
-    const shown = known.map((one) => {
+    const batch = known.map((one) => {
       const data = values.get(one.version);
       return data === undefined ? { ...one } : { ...one, data };
     });
     await move.target.call('kv.import', {
-      ...place,
+      ...secret,
       ...history,
-      versions: shown,
+      versions: batch,
       overwrite: move.overwrites,
     });
     for (const value of values.values()) value.fill(0);
@@ -106,12 +109,12 @@ async function bring(
   for (let from = 0; from < wanted.length; from += READS_AT_ONCE) {
     const some = wanted.slice(from, from + READS_AT_ONCE);
     const read = await Promise.all(
-      some.map(({ version }) => valueThere(move.source, place.mount, place.path, version)),
+      some.map(({ version }) => valueThere(move.source, secret.mount, secret.path, version)),
     );
     for (const [at, { version }] of some.entries()) {
       if (read[at] === undefined) throw new ChangedMeanwhile();
       const data = utf8Bytes(stringifyExactly(read[at]));
-      // The request then includes all versions before this one.
+      // A full batch is sent with all versions before this one.
       if (values.size === VALUES_AT_ONCE || (bytes > 0 && bytes + data.length > BYTES_AT_ONCE))
         await send(version - 1);
       values.set(version, data);
@@ -121,7 +124,7 @@ async function bring(
   await send(versions.at(-1)?.version ?? 0);
 }
 
-/** Whether the version has its value here. It has none if it was deleted when it was imported. */
+/** Whether the target has a version's value. It has none if the version was deleted at the time of its import. */
 function hasValue(
   here: History | undefined,
   { version, createdAtMs }: Version,

@@ -1,17 +1,17 @@
-import { hasCode, type Payload } from '../../lib/index.ts';
+import { hasCode, StrongroomError } from '../../lib/index.ts';
 import { mergedNames } from '../merged-names.ts';
 import type { TargetCalls } from '../move.ts';
 import type { ListedName, SourceVault } from '../source-vault.ts';
 
-export interface SecretsPlace {
-  /** Without a slash at the end. */
+export interface SecretsEngine {
+  /** The engine's mount path, without a final slash. */
   readonly mount: string;
   readonly isVersioned: boolean;
 }
 
 export interface FoundSecret {
   readonly path: string;
-  /** Undefined if the secret exists only here. */
+  /** The secret's entry in the source's list. Undefined if it exists only in the target. */
   readonly there: ListedName | undefined;
   readonly isHere: boolean;
 }
@@ -22,16 +22,16 @@ const PAGE_NAMES = 1_000;
 export class FoundSecrets {
   readonly #source: SourceVault;
   readonly #target: TargetCalls | undefined;
-  readonly #place: SecretsPlace;
+  readonly #engine: SecretsEngine;
   /** Whether the source is an OpenBao server, which returns the metadata of all secrets in a folder at once. */
   #knowsDetails: boolean;
 
-  /** @param target undefined: lists only the secrets of the source. */
-  constructor(source: SourceVault, target: TargetCalls | undefined, place: SecretsPlace) {
+  /** @param target the cluster to compare with. Without it, only the secrets of the source are listed. */
+  constructor(source: SourceVault, target: TargetCalls | undefined, engine: SecretsEngine) {
     this.#source = source;
     this.#target = target;
-    this.#place = place;
-    this.#knowsDetails = place.isVersioned && target !== undefined;
+    this.#engine = engine;
+    this.#knowsDetails = engine.isVersioned && target !== undefined;
   }
 
   all(): AsyncGenerator<FoundSecret> {
@@ -49,13 +49,13 @@ export class FoundSecrets {
   }
 
   async *#there(folder: string): AsyncGenerator<ListedName> {
-    const { mount, isVersioned } = this.#place;
+    const { mount, isVersioned } = this.#engine;
     if (this.#knowsDetails) {
       try {
         yield* this.#source.detailedNames(`${mount}/detailed-metadata/${folder}`);
         return;
       } catch (error) {
-        // Denied, for example, if the policy allows only `metadata`.
+        // If the detailed list is unsupported or denied, the plain list is used instead.
         if (
           !hasCode(error, 'request.unknown-operation', 'auth.permission-denied') &&
           !isDenied(error)
@@ -68,12 +68,12 @@ export class FoundSecrets {
   }
 
   async *#here(folder: string): AsyncGenerator<string> {
-    const { mount, isVersioned } = this.#place;
+    const { mount, isVersioned } = this.#engine;
     const operation = isVersioned ? 'kv.list' : 'kv1.list';
     let after = '';
     for (;;) {
-      const asked = { mount, path: folder, after, limit: PAGE_NAMES };
-      const page = await this.#target?.call(operation, asked);
+      const request = { mount, path: folder, after, limit: PAGE_NAMES };
+      const page = await this.#target?.call(operation, request);
       yield* page?.names ?? [];
       if (page?.more !== true) return;
       after = page.names.at(-1) ?? '';
@@ -84,5 +84,5 @@ export class FoundSecrets {
 async function* none<T>(): AsyncGenerator<T> {}
 
 function isDenied(error: unknown): boolean {
-  return (error as { readonly details?: Payload }).details?.['status'] === 403;
+  return error instanceof StrongroomError && error.details['status'] === 403;
 }

@@ -1,10 +1,8 @@
 import { readDuration } from '../../hcl/index.ts';
-import type { Payload } from '../../lib/index.ts';
-import type { messages, ResponseOf } from '../../wire/index.ts';
+import type { http, messages, ResponseOf } from '../../wire/index.ts';
 
 /**
- * `deletedAtMs` is 0 if it is not deleted. A time in the future: will be deleted then. Another vault does not say who has
- * written it.
+ * A version of a secret, without its author, which Vault doesn't report. `deletedAtMs` is 0 or may be in the future.
  */
 export type Version = Omit<messages.KvVersion, 'writtenBy'>;
 
@@ -19,27 +17,27 @@ export type History = Pick<
   | 'customMetadata'
 > & { readonly versions: readonly Version[] };
 
-/** The limit of versions here. */
+/** The most versions of a secret that the target can keep. */
 const VERSIONS_MAX = 1_000;
 const YEARS_100_MS = 100 * 365 * 86_400_000;
 
 /** Converts the metadata from Vault's API. */
-export function historyOf(shown: Payload): History {
-  const versions = Object.entries((shown['versions'] ?? {}) as Readonly<Record<string, Payload>>)
+export function historyOf(metadata: Partial<http.KvMetadata>): History {
+  const versions = Object.entries(metadata.versions ?? {})
     .map(([version, one]) => ({
       version: Number(version),
-      createdAtMs: timeMs(one['created_time']),
-      deletedAtMs: timeMs(one['deletion_time']),
-      destroyed: one['destroyed'] === true,
+      createdAtMs: timeMs(one.created_time),
+      deletedAtMs: timeMs(one.deletion_time),
+      destroyed: one.destroyed === true,
     }))
     .sort((a, b) => a.version - b.version);
   return {
-    createdAtMs: timeMs(shown['created_time']),
-    updatedAtMs: timeMs(shown['updated_time']),
-    maxVersions: Math.min(Number(shown['max_versions'] ?? 0), VERSIONS_MAX),
-    casRequired: shown['cas_required'] === true,
-    deleteVersionAfterMs: Math.min(readDuration(shown['delete_version_after']) ?? 0, YEARS_100_MS),
-    customMetadata: (shown['custom_metadata'] ?? {}) as History['customMetadata'],
+    createdAtMs: timeMs(metadata.created_time),
+    updatedAtMs: timeMs(metadata.updated_time),
+    maxVersions: Math.min(Number(metadata.max_versions ?? 0), VERSIONS_MAX),
+    casRequired: metadata.cas_required === true,
+    deleteVersionAfterMs: Math.min(readDuration(metadata.delete_version_after) ?? 0, YEARS_100_MS),
+    customMetadata: metadata.custom_metadata ?? {},
     versions: versions.slice(-VERSIONS_MAX),
   };
 }
@@ -64,7 +62,7 @@ export function isReadable({ destroyed, deletedAtMs }: Version, nowMs: number): 
   return !destroyed && (deletedAtMs === 0 || deletedAtMs > nowMs);
 }
 
-/** Times are stored in milliseconds here. "" and the year 1 mean never. */
+/** Parses a time of Vault's API into milliseconds. "" and the year 1 mean never, which becomes 0. */
 function timeMs(text: unknown): number {
   const ms = typeof text === 'string' && text !== '' ? Date.parse(text) : 0;
   return Number.isFinite(ms) ? Math.max(0, ms) : 0;

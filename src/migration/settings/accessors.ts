@@ -1,8 +1,9 @@
-import type { Payload } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import type { SourceVault } from '../source-vault.ts';
 import type { TargetVault } from '../target-vault.ts';
 
 type Pair = readonly [path: string, accessor: string];
+type Methods = Readonly<Record<string, http.Mount | null>>;
 
 /** The accessors of auth methods on both sides, by path. */
 export class Accessors {
@@ -15,7 +16,10 @@ export class Accessors {
   }
 
   static async read(source: SourceVault, settings: TargetVault): Promise<Accessors> {
-    const [there, here] = [await source.read('sys/auth'), await settings.read('sys/auth')];
+    const [there, here] = [
+      await source.read<Methods>('sys/auth'),
+      await settings.read<Methods>('sys/auth'),
+    ];
     return new Accessors(pairsOf(there), pairsOf(here));
   }
 
@@ -24,7 +28,7 @@ export class Accessors {
     return pairs.find(([, one]) => one === accessor)?.[0];
   }
 
-  /** Undefined in a plan, if the method is not mounted yet. */
+  /** Returns the target's accessor of an auth method. Undefined in a plan, if the method is not mounted yet. */
   accessorHere(path: string): string | undefined {
     return this.#here.find(([one]) => one === path)?.[1];
   }
@@ -32,15 +36,16 @@ export class Accessors {
   /** Replaces the accessors in the templates of a policy. */
   translated(text: string): string {
     return this.#there.reduce(
-      (said, [path, accessor]) => said.replaceAll(accessor, this.accessorHere(path) ?? accessor),
+      (result, [path, accessor]) =>
+        result.replaceAll(accessor, this.accessorHere(path) ?? accessor),
       text,
     );
   }
 }
 
-function pairsOf(shown: Payload | undefined): readonly Pair[] {
-  return Object.entries(shown ?? {}).flatMap(([path, one]) => {
-    const accessor = (one as Payload | null)?.['accessor'];
+function pairsOf(methods: Methods | undefined): readonly Pair[] {
+  return Object.entries(methods ?? {}).flatMap(([path, one]) => {
+    const accessor = one?.accessor;
     return typeof accessor === 'string' && accessor !== '' ? [[path, accessor] as const] : [];
   });
 }

@@ -6,7 +6,7 @@ import type { Advice, ItemSet, SettingsItem, Sides } from './settings-item.ts';
 export class CollectionItem implements SettingsItem {
   readonly path: string;
   readonly partOf?: string;
-  /** A person has to supply a part of it. */
+  /** Whether a person has to supply a part of the item, such as a password. */
   isByHand = false;
   readonly obstacle: Advice | undefined;
   readonly #sides: Sides;
@@ -25,16 +25,16 @@ export class CollectionItem implements SettingsItem {
   }
 
   async there(): Promise<Payload | undefined> {
-    const shown = await this.#sides.source.read(this.path);
-    if (shown === undefined) return undefined;
+    const data = await this.#sides.source.read(this.path);
+    if (data === undefined) return undefined;
     const { byHand } = this.#collection;
-    this.isByHand = byHand !== undefined && byHand.of?.(shown) !== false;
-    return this.#written(shown);
+    this.isByHand = byHand !== undefined && byHand.of?.(data) !== false;
+    return this.#written(data);
   }
 
   async here(): Promise<Payload | undefined> {
-    const shown = await this.#sides.settings.read(this.path);
-    return shown && this.#written(shown);
+    const data = await this.#sides.settings.read(this.path);
+    return data && this.#written(data);
   }
 
   async write(wanted: Payload, isNew: boolean): Promise<void> {
@@ -42,20 +42,20 @@ export class CollectionItem implements SettingsItem {
     await this.#sides.settings.write(this.path, { ...wanted, ...first });
   }
 
-  #written(shown: Payload): Payload {
+  #written(data: Payload): Payload {
     const { without = [], written = (same: Payload) => same } = this.#collection;
-    const members = Object.entries(written(shown)).filter(([name]) => !without.includes(name));
+    const members = Object.entries(written(data)).filter(([name]) => !without.includes(name));
     return Object.fromEntries(members);
   }
 }
 
-/** @param at the path of the engine or method, such as "auth/approle". */
+/** Returns the items of one collection. @param at the path of the engine or method, such as "auth/approle". */
 export function setOn(sides: Sides, at: string, collection: Collection): ItemSet {
   const { list, item, byHand } = collection;
   return {
     name: `${at}/${item.replace('{name}', '*')}`,
     byHand: byHand && { ...byHand, next: byHand.next.replace('{at}', () => at) },
-    async *things() {
+    async *items() {
       if (list === undefined) yield new CollectionItem(sides, collection, at);
       else
         for await (const { name } of sides.source.namesIfAny(`${at}/${list}`))

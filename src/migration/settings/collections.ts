@@ -4,29 +4,32 @@ import type { Advice } from './settings-item.ts';
 
 /** One kind of items in an engine or auth method, at paths that both servers have. */
 export interface Collection {
-  /** The path that lists their names. Undefined for a single item. */
+  /** The path that lists the items' names. Undefined for a single item. */
   readonly list?: string;
   /** The path below the mount. `{name}` is a listed name. */
   readonly item: string;
-  /** See `Thing`. */
+  /** The path of the item that creates this one automatically (`SettingsItem.partOf`). */
   readonly partOf?: string;
   /** Response fields that cannot be set, or have no meaning here. */
   readonly without?: readonly string[];
   /** Converts a response to a request, if their formats differ. */
-  readonly written?: (shown: Payload) => Payload;
+  readonly written?: (data: Payload) => Payload;
   /** Additional fields for a new item. */
   readonly first?: () => Payload;
   /** Secrets that no server returns, so a person has to supply them. */
   readonly byHand?: ByHand;
-  /** Why a person has to create them. Until there is one with the same name here, the import and the proof fail. */
+  /**
+   * Why a person has to create these items. Until the target has one of the same name, the import and its verification
+   * fail.
+   */
   readonly obstacle?: Advice;
 }
 
 interface ByHand {
   readonly why: string;
   readonly next: string;
-  /** Only for items that match. */
-  readonly of?: (shown: Payload) => boolean;
+  /** Selects the items to which the advice applies. */
+  readonly of?: (data: Payload) => boolean;
 }
 
 export interface Collections {
@@ -42,20 +45,21 @@ const jwt: Collections = {
     {
       item: CONFIG,
       without: ['status'],
-      // This server always uses that value, and does not return the field.
-      written: ({ oidc_response_types: types, ...told }) =>
-        String(types) === 'code' ? told : { ...told, oidc_response_types: types },
+      // `oidc_response_types` is dropped if it has the value that this server always uses, because the field isn't
+      // returned here.
+      written: ({ oidc_response_types: types, ...rest }) =>
+        String(types) === 'code' ? rest : { ...rest, oidc_response_types: types },
       byHand: {
         why: 'no server reveals its client secret',
         next: 'strongroom write {at}/config oidc_client_secret=-',
-        of: (shown) => (shown['oidc_client_id'] ?? '') !== '',
+        of: (data) => (data['oidc_client_id'] ?? '') !== '',
       },
     },
     { list: 'role', item: 'role/{name}' },
   ],
 };
 
-/** By the type of the auth method. */
+/** The settings to import, by the type of the auth method. */
 export const methodCollections: Readonly<Record<string, Collections>> = {
   token: { collections: [{ list: 'roles', item: 'roles/{name}', without: ['name'] }] },
   approle: {
@@ -66,7 +70,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals secret ids; the role ids stay the same',
           next: 'make new ones: strongroom write {at}/role/NAME/secret-id',
-          of: (shown) => shown['bind_secret_id'] === true,
+          of: (data) => data['bind_secret_id'] === true,
         },
       },
       { list: 'role', item: 'role/{name}/role-id', partOf: 'role/{name}' },
@@ -77,7 +81,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
       {
         list: 'users',
         item: 'users/{name}',
-        // A random password that nobody knows, so that nobody can log in until a new one is set.
+        // An imported user gets a random password, so that nobody can log in until a new one is set.
         first: () => ({ password: randomBytes(48).toString('base64') }),
         byHand: {
           why: 'no server reveals passwords, so these users cannot log in yet',
@@ -92,12 +96,12 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
     collections: [
       {
         item: CONFIG,
-        // Ignored, because this server returns results in one piece.
+        // `max_page_size` is ignored, because this server reads LDAP results in one piece.
         without: ['max_page_size'],
         byHand: {
           why: 'no server reveals the password with which it searches the directory',
           next: 'strongroom write {at}/config bindpass=-',
-          of: (shown) => (shown['binddn'] ?? '') !== '',
+          of: (data) => (data['binddn'] ?? '') !== '',
         },
       },
       { list: 'groups', item: 'groups/{name}' },
@@ -112,7 +116,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the token with which it asks Kubernetes',
           next: 'strongroom write {at}/config token_reviewer_jwt=-',
-          of: (shown) => shown['token_reviewer_jwt_set'] === true,
+          of: (data) => data['token_reviewer_jwt_set'] === true,
         },
       },
       { list: 'role', item: 'role/{name}' },
@@ -126,7 +130,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the secret key with which it asks AWS',
           next: 'strongroom write {at}/config/client access_key=ID secret_key=-',
-          of: (shown) => (shown['access_key'] ?? '') !== '',
+          of: (data) => (data['access_key'] ?? '') !== '',
         },
       },
       { item: 'config/identity' },
@@ -135,12 +139,12 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         list: 'roles',
         item: 'role/{name}',
         without: ['role_id', 'bound_iam_principal_id'],
-        // The ids can't be looked up yet, because there is no key.
-        written: (shown) => ({ ...shown, resolve_aws_unique_ids: false }),
+        // Unique ids are not resolved during the import, because the target has no AWS key yet.
+        written: (data) => ({ ...data, resolve_aws_unique_ids: false }),
         byHand: {
           why: 'they accept a role of AWS that is deleted and created again, until its unique id is known',
           next: 'once the method has its key: strongroom write {at}/role/NAME resolve_aws_unique_ids=true',
-          of: (shown) => shown['resolve_aws_unique_ids'] === true,
+          of: (data) => data['resolve_aws_unique_ids'] === true,
         },
       },
     ],
@@ -153,7 +157,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the key with which it asks Google',
           next: 'strongroom write {at}/config credentials=@FILE, which most roles do not need',
-          of: (shown) => (shown['client_email'] ?? '') !== '',
+          of: (data) => (data['client_email'] ?? '') !== '',
         },
       },
       { list: 'roles', item: 'role/{name}', without: ['role_id'] },
@@ -173,7 +177,7 @@ export const methodCollections: Readonly<Record<string, Collections>> = {
         byHand: {
           why: 'no server reveals the secret with which it asks Azure',
           next: 'strongroom write {at}/config client_secret=-, which most roles do not need',
-          of: (shown) => (shown['client_id'] ?? '') !== '',
+          of: (data) => (data['client_id'] ?? '') !== '',
         },
       },
       { list: 'role', item: 'role/{name}' },
@@ -202,7 +206,7 @@ const OIDC_BY_HAND: Advice = {
   next: 'create it here with the same name, and tell the programs that use it',
 };
 
-/** Below `identity`, in addition to entities and groups. */
+/** The settings to import below `identity`, in addition to entities and groups. */
 export const identityCollections: readonly Collection[] = [
   {
     list: 'mfa/login-enforcement',
@@ -222,7 +226,7 @@ export const identityCollections: readonly Collection[] = [
   })),
 ];
 
-/** Only for KV with versions. Without versions, this is the path of a secret. */
+/** The settings of a KV engine with versions. Without versions, "config" would be the path of a secret. */
 export const versionedCollections: Collections = { collections: [{ item: CONFIG }] };
 
 export const quotaCollections: readonly Collection[] = ['rate-limit', 'lease-count'].map(
@@ -230,12 +234,15 @@ export const quotaCollections: readonly Collection[] = ['rate-limit', 'lease-cou
     list: kind,
     item: `${kind}/{name}`,
     without: ['name', 'type'],
-    // A quota without a path applies everywhere.
+    // A quota without a path applies everywhere, so `inheritable` is left out for it.
     written: ({ inheritable, ...rest }) => (rest['path'] === '' ? rest : { ...rest, inheritable }),
   }),
 );
 
-/** By the type of the secrets engine. Keys of transit and authorities of PKI are imported separately. */
+/**
+ * The settings to import, by the type of the secrets engine. Keys of transit and authorities of PKI are imported
+ * separately.
+ */
 export const engineCollections: Readonly<Record<string, Collections>> = {
   kv: { collections: [] },
   transit: { collections: [{ item: 'config/keys' }] },
@@ -268,7 +275,7 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
           ...rest,
           ...(details as Payload | undefined),
         }),
-        // The connection has no password yet, so its login would fail.
+        // The connection is not verified, because it has no password yet.
         first: () => ({ verify_connection: false }),
         byHand: {
           why: 'no server reveals the password with which it logs in',
@@ -317,7 +324,7 @@ export const engineCollections: Readonly<Record<string, Collections>> = {
     collections: [
       {
         item: CONFIG,
-        // A password is required.
+        // The configuration gets a random password, because one is required and the source doesn't return its own.
         first: () => ({ bindpass: randomBytes(48).toString('base64') }),
         byHand: {
           why: 'no server reveals the password with which it logs in to the directory',

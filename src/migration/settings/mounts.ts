@@ -1,4 +1,5 @@
 import { hasCode, type Payload } from '../../lib/index.ts';
+import type { http } from '../../wire/index.ts';
 import type { SourceVault } from '../source-vault.ts';
 import { engineCollections, methodCollections } from './collections.ts';
 import type { ItemSet, SettingsItem, Sides } from './settings-item.ts';
@@ -7,14 +8,14 @@ export type Base = 'sys/mounts' | 'sys/auth';
 
 /** An engine or auth method that both sides support. */
 export interface Mounted {
-  /** The path as in requests, such as "auth/approle" or "secret". */
+  /** The mount's path as in requests, such as "auth/approle" or "secret". */
   readonly at: string;
   readonly type: string;
-  /** For KV engines. */
+  /** Whether a KV engine keeps versions. */
   readonly isVersioned: boolean;
   readonly accessor: string;
-  /** The source's response. */
-  readonly told: Payload;
+  /** The mount as the source has described it. */
+  readonly inSource: http.Mount;
 }
 
 /** Built-in engines, which exist on every server. */
@@ -30,23 +31,23 @@ const SETTINGS = [
   'token_type',
 ] as const;
 
-/** Returns the engines or methods of the source that can be mounted here. */
+/** Returns the engines or methods of the source except its built-in ones. */
 export async function mountsThere(source: SourceVault, base: Base): Promise<readonly Mounted[]> {
-  const shown = Object.entries((await source.read(base)) ?? {}) as [string, Payload][];
-  return shown
-    .filter(([, one]) => !OWN.test(String(one['type'])))
+  const entries = Object.entries((await source.read<Record<string, http.Mount>>(base)) ?? {});
+  return entries
+    .filter(([, one]) => !OWN.test(one.type))
     .map(([path, one]) => ({
       at: `${base === 'sys/auth' ? 'auth/' : ''}${path.replace(/\/$/, '')}`,
       type: typeOf(one),
       isVersioned: versionOf(one) === '2',
-      accessor: String(one['accessor']),
-      told: one,
+      accessor: one.accessor,
+      inSource: one,
     }));
 }
 
 /** Returns the mounts to create, except those whose path has another engine or method. */
 export function mountSet(sides: Sides, base: Base, mounts: readonly Mounted[]): ItemSet {
-  return { name: `${base}/*`, things: () => mounts.map((one) => mountItem(sides, base, one)) };
+  return { name: `${base}/*`, items: () => mounts.map((one) => mountItem(sides, base, one)) };
 }
 
 /** Whether this server has such an engine or method. */
@@ -54,7 +55,7 @@ export function isKnown(base: Base, { type }: Mounted): boolean {
   return Object.hasOwn(base === 'sys/auth' ? methodCollections : engineCollections, type);
 }
 
-/** Whether the path has the same type here. Somebody may have mounted another engine there. */
+/** Whether the target has the same type at a mount's path. Somebody may have mounted another engine there. */
 export async function isSameHere(sides: Sides, base: Base, { at, type, isVersioned }: Mounted) {
   const here = await readMount(sides, base, at.replace(/^auth\//, ''));
   if (here === undefined || typeOf(here) !== type) return false;
@@ -64,16 +65,16 @@ export async function isSameHere(sides: Sides, base: Base, { at, type, isVersion
 function mountItem(
   { settings }: Sides,
   base: Base,
-  { at: mountedAt, told: toldThere }: Mounted,
+  { at: mountedAt, inSource }: Mounted,
 ): SettingsItem {
   const path = mountedAt.replace(/^auth\//, '');
   const at = `${base}/${path}`;
   return {
     path: at,
-    there: () => Promise.resolve(settingsOf(toldThere)),
+    there: () => Promise.resolve(settingsOf(inSource)),
     async here() {
-      const shown = await readMount({ settings }, base, path);
-      return shown && settingsOf(shown);
+      const mount = await readMount({ settings }, base, path);
+      return mount && settingsOf(mount);
     },
     async write({ type, version, description, seal_wrap, local, lockout, ...config }, isNew) {
       const options = version === undefined ? {} : { options: { version } };
@@ -90,7 +91,7 @@ async function readMount(
   { settings }: Pick<Sides, 'settings'>,
   base: Base,
   path: string,
-): Promise<Payload | undefined> {
+): Promise<http.Mount | undefined> {
   try {
     return await settings.read(`${base}/${path}`);
   } catch (error) {
@@ -99,43 +100,42 @@ async function readMount(
   }
 }
 
-function settingsOf(shown: Payload): Payload {
-  const config = (shown['config'] ?? {}) as Payload;
-  const isKv = typeOf(shown) === 'kv';
+function settingsOf(mount: http.Mount): Payload {
+  const config: Payload = mount.config ?? {};
+  const isKv = typeOf(mount) === 'kv';
   const set = SETTINGS.flatMap((name) => {
     const value = config[name];
-    // "hidden" and "default-service" are the defaults.
+    // The values "hidden" and "default-service" count as unset, because they are the defaults.
     const isSet = value !== undefined && value !== 'hidden' && value !== 'default-service';
     return isSet ? [[name, value]] : [];
   });
   return {
-    type: typeOf(shown),
-    // Kept, because it was set for a reason. If it is not supported here, the mount fails until a person has decided.
-    ...(shown['seal_wrap'] === true ? { seal_wrap: true } : {}),
-    ...(shown['local'] === true ? { local: true } : {}),
-    ...(isKv ? { version: versionOf(shown) } : {}),
-    description: shown['description'] ?? '',
+    type: typeOf(mount),
+    // `seal_wrap` is copied, so if the target doesn't support it, the mount fails until a person has decided.
+    ...(mount.seal_wrap === true ? { seal_wrap: true } : {}),
+    ...(mount.local === true ? { local: true } : {}),
+    ...(isKv ? { version: versionOf(mount) } : {}),
+    description: mount.description ?? '',
     ...Object.fromEntries(set),
     ...lockoutOf(config['user_lockout_config']),
   };
 }
 
 /** Converts the lockout settings, whose fields have other names in requests than in responses. */
-function lockoutOf(shown: unknown): Payload {
-  if (typeof shown !== 'object' || shown === null) return {};
-  const given = Object.entries(shown).map(([name, value]) => [
+function lockoutOf(lockout: unknown): Payload {
+  if (typeof lockout !== 'object' || lockout === null) return {};
+  const entries = Object.entries(lockout).map(([name, value]) => [
     name.replace(/^user_/, '').replace(/_duration$/, (end) => (/reset_/.test(name) ? '' : end)),
     typeof value === 'boolean' ? value : String(value),
   ]);
-  return { lockout: Object.fromEntries(given) as Payload };
+  return { lockout: Object.fromEntries(entries) };
 }
 
-/** Vault has used several names for KV. */
-function typeOf({ type }: Payload): string {
-  return /^(?:kv|kv-v1|kv-v2|generic)$/.test(String(type)) ? 'kv' : String(type);
+/** Returns a mount's type, with "kv" for all the names that Vault has used for that engine. */
+function typeOf({ type }: http.Mount): string {
+  return /^(?:kv|kv-v1|kv-v2|generic)$/.test(type) ? 'kv' : type;
 }
 
-function versionOf({ type, options }: Payload): string {
-  const { version } = (options ?? {}) as { readonly version?: string | number };
-  return type === 'kv-v2' ? '2' : `${version ?? 1}`;
+function versionOf({ type, options }: http.Mount): string {
+  return type === 'kv-v2' ? '2' : `${options?.version ?? 1}`;
 }

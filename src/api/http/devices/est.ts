@@ -13,7 +13,7 @@ const CERT_MOUNT = 'cert';
  */
 export const estRoutes: readonly DirectRoute[] = [
   { verb: 'read', template: at('cacerts'), respond: showAuthorities },
-  // No attributes are required in requests.
+  // Status 204: certificate requests need no particular attributes.
   { verb: 'read', template: at('csrattrs'), respond: async () => ({ status: 204, headers: {} }) },
   { verb: 'write', template: at('simpleenroll'), respond: enroll },
   { verb: 'write', template: at('simplereenroll'), respond: enroll },
@@ -23,8 +23,11 @@ function at(what: string): string {
   return `/.well-known/est/{label}/${what}`;
 }
 
-/** @returns the mount and the role in the label. A label without a colon is a role of the mount "pki". */
-function placeIn({ path: { label = '' } }: HttpCall): {
+/**
+ * Parses an EST label into a mount and a role. A label without a colon is a role of the mount "pki".
+ * @returns the mount and the role in the label. A label without a colon is a role of the mount "pki".
+ */
+function roleInLabel({ path: { label = '' } }: HttpCall): {
   readonly mount: string;
   readonly role: string;
 } {
@@ -35,7 +38,7 @@ function placeIn({ path: { label = '' } }: HttpCall): {
 }
 
 async function showAuthorities(call: HttpCall): Promise<HttpAnswer> {
-  const { bag } = await call.ask('pki.readAuthorities', { mount: placeIn(call).mount });
+  const { bag } = await call.invoke('pki.readAuthorities', { mount: roleInLabel(call).mount });
   return certificatesIn(bag);
 }
 
@@ -45,24 +48,24 @@ async function enroll(call: HttpCall): Promise<HttpAnswer> {
   if (token === undefined)
     return { status: 401, headers: { 'www-authenticate': 'Basic realm="devices"' } };
   const by = { ...call.parts.caller, token, requestId: undefined };
-  const { bag } = await call.ask('pki.enroll', { ...placeIn(call), csr }, by);
+  const { bag } = await call.invoke('pki.enroll', { ...roleInLabel(call), csr }, by);
   return certificatesIn(bag);
 }
 
-/** The token that was sent as a password, such as a code for one use, or that of the device's certificate. */
+/** Returns a device's token: the one that it sent as a password, or one from a login with its client certificate. */
 async function tokenOf(call: HttpCall): Promise<string | undefined> {
   const password = call.basic?.[1] ?? '';
   if (password !== '') return password;
-  const stranger = { ...call.parts.caller, token: undefined, requestId: undefined };
+  const anonymous = { ...call.parts.caller, token: undefined, requestId: undefined };
   try {
-    return (await call.ask('cert.login', { mount: CERT_MOUNT, name: '' }, stranger)).token;
+    return (await call.invoke('cert.login', { mount: CERT_MOUNT, name: '' }, anonymous)).token;
   } catch (error) {
     if (error instanceof StrongroomError && error.traits.retry === 'never') return undefined;
     throw error;
   }
 }
 
-/** Devices send the request in base64 (RFC 7030 4.2.1), and some in DER or PEM. */
+/** Reads a certificate request, which devices send in base64 (RFC 7030 4.2.1), and some in DER or PEM. */
 function requestIn(body: Uint8Array): string {
   const bytes = Buffer.from(body);
   const text = bytes[0] === 0x30 ? bytes.toString('base64') : bytes.toString('latin1');

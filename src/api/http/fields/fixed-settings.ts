@@ -5,7 +5,7 @@ import type { Json, JsonObject } from './json.ts';
 
 export type FixedSettings = NonNullable<NonNullable<OperationFace['http']>['fixed']>;
 
-/** A setting that OpenBao has wherever tokens are issued. Answers don't contain it. */
+/** OpenBao's fixed setting of every operation that issues tokens. Requests may contain it, but responses don't. */
 const ofTokens: FixedSettings = {
   token_strictly_bind_ip: {
     is: false,
@@ -13,7 +13,10 @@ const ofTokens: FixedSettings = {
   },
 };
 
-/** @throws StrongroomError `request.invalid` if a request sets one of them to another value. */
+/**
+ * Returns a check that throws `request.invalid` if a request changes a setting that has only one possible value here.
+ * @throws StrongroomError `request.invalid` if a request sets one of them to another value.
+ */
 export function refuserOfOthers({
   request,
   effect,
@@ -31,24 +34,23 @@ export function refuserOfOthers({
 /** @throws StrongroomError `request.invalid` */
 export function refuseOthers(settings: FixedSettings, fields: Fields): void {
   for (const [name, { is, or = [], why }] of Object.entries(settings)) {
-    const given = fields.value(name);
-    if (given === undefined || given === '') continue;
-    const isSame = [is, ...or].some((one) => sameAs(given, one));
+    const sent = fields.value(name);
+    if (sent === undefined || sent === '') continue;
+    const isSame = [is, ...or].some((one) => sameAs(sent, one));
     if (!isSame) throw invalidRequest(`${name} can only be ${JSON.stringify(is)}: ${why}`);
   }
 }
 
-/** Numbers and booleans may be sent as texts, and a list as a text with commas. */
-function sameAs(given: unknown, wanted: unknown): boolean {
+/** Compares a sent value with a fixed setting. Numbers, booleans and lists may be sent as text. */
+function sameAs(sent: unknown, wanted: unknown): boolean {
   const plain = (value: unknown) =>
     typeof value === 'string' ? value.toLowerCase() : JSON.stringify(value);
   return (
-    plain(given) ===
-    (Array.isArray(wanted) && !Array.isArray(given) ? wanted.join() : plain(wanted))
+    plain(sent) === (Array.isArray(wanted) && !Array.isArray(sent) ? wanted.join() : plain(wanted))
   );
 }
 
-/** The settings in the form of an answer. */
+/** Returns the values of fixed settings, for a response. */
 export function shownSettings(settings: FixedSettings): JsonObject {
   return Object.fromEntries(Object.entries(settings).map(([name, { is }]) => [name, is as Json]));
 }

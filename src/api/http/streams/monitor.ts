@@ -3,7 +3,7 @@ import type { DirectRoute, HttpCall } from '../http-call.ts';
 import { HttpFault } from '../message.ts';
 
 const FORMATS = ['', 'standard', 'json'];
-/** The reader's rights are checked at least this often. */
+/** Longest wait for new log lines, after which the reader's rights are checked again. */
 const WAIT_MS = 10_000;
 
 /** The log of this node, line by line as it is written, as long as its reader has the right to read it. */
@@ -16,7 +16,7 @@ export const monitorRoute: DirectRoute = {
       throw new HttpFault(400, 'unknown log format');
     const level = call.query.text('log_level') ?? '';
     // Reads the first lines before the answer begins, so that a caller without the right gets an error.
-    const first = await call.ask('cluster.readLog', { level });
+    const first = await call.invoke('cluster.readLog', { level });
     const headers = { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' };
     return { status: 200, headers, pieces: lines(call, level, first.next) };
   },
@@ -29,12 +29,12 @@ async function* lines(
 ): AsyncGenerator<Uint8Array> {
   try {
     for (let from = after; !call.signal.aborted; ) {
-      const read = await call.ask('cluster.readLog', { level, after: from, waitMs: WAIT_MS });
+      const read = await call.invoke('cluster.readLog', { level, after: from, waitMs: WAIT_MS });
       const found = read.lines ?? [];
       if (found.length > 0) yield utf8Bytes(`${found.join('\n')}\n`);
       from = read.next;
     }
   } catch {
-    // The reader has disconnected, or their token has expired. Log streams normally end like this.
+    // A log stream normally ends with an error: the reader has disconnected, or their token has expired.
   }
 }

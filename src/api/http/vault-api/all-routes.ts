@@ -9,7 +9,7 @@ import { controlGroupRoutes } from './control-groups.ts';
 import { copyRoutes } from './copies.ts';
 import { identityRoutes } from './identity.ts';
 import { kvRoutes } from './kv.ts';
-import { kvStrays } from './kv-strays.ts';
+import { kvPathHints } from './kv-path-hints.ts';
 import { leaseRoutes } from './leases.ts';
 import { mfaRoutes } from './mfa.ts';
 import { plainSecretRoutes } from './plain-secrets.ts';
@@ -29,7 +29,7 @@ export function allRoutes(
   facts: () => NodeFacts,
   wallMs: () => number,
 ): readonly Route[] {
-  const tell = answerFormatters(operations);
+  const format = answerFormatters(operations);
   const routes = [
     ...plainSecretRoutes,
     ...tokenRoutes(readerOfRequests(operations)),
@@ -37,23 +37,23 @@ export function allRoutes(
     ...toolsRoutes,
     ...sealRoutes(facts, wallMs),
     ...haRoutes(facts),
-    ...sysRoutes(wallMs, tell),
+    ...sysRoutes(wallMs, format),
     ...wrappingRoutes,
     ...controlGroupRoutes,
     ...copyRoutes,
     ...identityRoutes,
-    ...providerRoutes(tell),
+    ...providerRoutes(format),
     ...activityRoutes,
     ...mfaRoutes,
     ...declaredRoutes(operations.values()),
-    ...kvStrays,
+    ...kvPathHints,
   ];
   return [...kvRoutes, ...routes.sort((a, b) => weightOf(b) - weightOf(a))];
 }
 
 /**
- * How much text the template of a route has. Engines and logins come first, because they get most requests.
- * They can't match paths of the vault itself.
+ * Ranks a route by the length of its template's fixed text. Engines and logins come first, because they get most
+ * requests. They can't match paths of the vault itself.
  */
 function weightOf({ template }: Route): number {
   const words = template.replace(/\{\w+\}/g, '').length;

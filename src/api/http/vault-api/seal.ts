@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { invalidRequest, StrongroomError, vaultVersion } from '../../../lib/index.ts';
-import type { HandlerResponseOf } from '../../../wire/index.ts';
-import type { JsonObject } from '../fields/json.ts';
+import type { HandlerResponseOf, http } from '../../../wire/index.ts';
+import type { JsonObject, JsonOf } from '../fields/json.ts';
 import { timeText } from '../fields/vault-time.ts';
 import { HttpFault } from '../message.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
@@ -13,30 +13,30 @@ type SealStatus = HandlerResponseOf<'seal.status'>;
 /** Public facts about a node and its cluster. */
 export interface NodeFacts {
   readonly isLeader: boolean;
-  /** A read replica: it answers reads, and never leads. */
+  /** Whether the node is a read replica, which answers reads and never leads. */
   readonly isReplica: boolean;
   /** Where clients reach the leader; undefined while nobody knows one. */
   readonly leaderAddress: string | undefined;
-  /** Where other nodes reach it. */
+  /** The address at which other nodes reach the leader. */
   readonly leaderPeerAddress?: string | undefined;
   /** Whether the node is meant to run without others. */
   readonly isAlone?: boolean;
-  /** Wall time since when this node leads; 0 when it does not. */
+  /** The wall time at which this node became the leader; 0 if it does not lead. */
   readonly leadsSinceMs?: number;
   readonly committed: number;
   readonly applied: number;
-  /** Where clients reach this node, and the others. */
+  /** The addresses at which clients reach this node and the other nodes. */
   readonly clientAddresses?: ClientAddresses;
 }
 
-/** Addresses such as "vault-1.example.com:8200". */
+/** The clients' addresses of the nodes, each such as "vault-1.example.com:8200". */
 export interface ClientAddresses {
   readonly scheme: 'http' | 'https';
   readonly own: string;
   readonly others: readonly string[];
 }
 
-/** The state of a node (sealed, serving, leading), and how to unseal it. */
+/** Routes that initialise and unseal a node, and report whether it is sealed, serving and leading. */
 export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readonly Route[] {
   const attempt = new Attempt();
   const statusOf = (status: SealStatus) => ({
@@ -45,11 +45,11 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
   });
   return [
     route('read', 'sys/init', async (c) => ({
-      bare: { initialized: (await c.ask('seal.status')).initialized === true },
+      bare: { initialized: (await c.invoke('seal.status')).initialized === true },
     })),
     route('write', 'sys/init', init),
     route('read', 'sys/seal-status', async (c) => ({
-      bare: statusOf(await c.ask('seal.status')),
+      bare: statusOf(await c.invoke('seal.status')),
     })),
     route('write', 'sys/unseal', async (c) => ({ bare: statusOf(await unsealed(c)) })),
     route('read', 'sys/health', (c) => health(c, facts(), wallMs())),
@@ -60,7 +60,7 @@ export function sealRoutes(facts: () => NodeFacts, wallMs: () => number): readon
 
 async function init(c: RouteCall): Promise<Reply> {
   const { fields } = c;
-  const status = await c.ask('seal.status');
+  const status = await c.invoke('seal.status');
   const isShamir = status.sealType === 'shamir';
   if (status.initialized !== true && !isShamir && fields.count('secret_shares') !== undefined) {
     const type = String(status.sealType);
@@ -73,22 +73,22 @@ async function init(c: RouteCall): Promise<Reply> {
   const [shares, threshold] = [fields.count(names[0]) ?? 0, fields.count(names[1]) ?? 0];
   const holders = pgpKeys(c, names[2]);
   const owner = pgpKey(fields.text('root_token_pgp_key') ?? '');
-  const made = await c.ask('seal.init', {
+  const made = await c.invoke('seal.init', {
     shares,
     threshold,
     pgpKeys: holders,
     rootTokenPgpKey: owner,
-    // As in Vault, the node is sealed again. When the share holders unseal it, they know that their shares are right.
+    // As in Vault, a node with key shares is sealed again after `init`, so that unsealing proves that the shares work.
     sealAgain: isShamir,
   });
   const { keys, keys_base64 } = shownShares(made.shares ?? [], holders.length > 0);
-  const shown = isShamir
+  const encoded = isShamir
     ? { keys, keys_base64 }
     : { keys: [], keys_base64: [], recovery_keys: keys, recovery_keys_base64: keys_base64 };
-  return { bare: { ...shown, root_token: made.rootToken } };
+  return { bare: { ...encoded, root_token: made.rootToken } };
 }
 
-/** An attempt to unseal this node keeps its name from the first share on. */
+/** The nonce of an attempt to unseal this node, which stays the same from the first share on. */
 class Attempt {
   #nonce = '';
 
@@ -100,7 +100,7 @@ class Attempt {
 }
 
 async function unsealed(c: RouteCall): Promise<SealStatus> {
-  // Go ignores the case of these names.
+  // Vault, being written in Go, accepts the fields `key` and `reset` in any letter case.
   const named = (wanted: string) =>
     c.fields.names.find((name) => name.toLowerCase() === wanted) ?? wanted;
   const reset = c.fields.flag(named('reset')) ?? false;
@@ -109,8 +109,8 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
     throw invalidRequest("'key' must be specified in request body as JSON, or 'reset' set to true");
   }
   const share = shareIn(key);
-  const before = await c.ask('seal.status');
-  if (before.sealed === true) return await c.ask('seal.unseal', { share, reset });
+  const before = await c.invoke('seal.status');
+  if (before.sealed === true) return await c.invoke('seal.unseal', { share, reset });
   // If somebody else has unsealed the node by now, a mistyped share is still reported.
   if (reset || isShare(share)) return before;
   throw new StrongroomError(
@@ -119,7 +119,7 @@ async function unsealed(c: RouteCall): Promise<SealStatus> {
   );
 }
 
-function shownStatus(status: SealStatus): JsonObject {
+function shownStatus(status: SealStatus): JsonOf<Omit<http.SealStatus, 'nonce'>> {
   const isUnsealed = status.sealed !== true;
   return {
     type: status.sealType,
@@ -157,9 +157,9 @@ function leaderOf(facts: NodeFacts): JsonObject {
   };
 }
 
-/** Load balancers only read the status. The caller may choose another one for each state. */
+/** Answers `sys/health`. Load balancers read only the HTTP status, which the query can choose for each state. */
 async function health(c: RouteCall, facts: NodeFacts, wallMs: number): Promise<Reply> {
-  const status = await c.ask('seal.status');
+  const status = await c.invoke('seal.status');
   const initialized = status.initialized === true;
   const sealed = status.sealed === true;
   const standby = !facts.isLeader;
@@ -188,14 +188,14 @@ async function health(c: RouteCall, facts: NodeFacts, wallMs: number): Promise<R
   };
 }
 
-/** @throws HttpFault if an answer can't have this status. */
+/** Returns the HTTP status that the query chooses for a state. @throws HttpFault if it is no valid status. */
 function requestedStatus({ query }: RouteCall, name: string, usual: number): number {
   const code = query.count(name) ?? usual;
   if (code >= 200 && code <= 599) return code;
   throw new HttpFault(400, `${name} is not a status of HTTP`);
 }
 
-/** Without a value it means yes, as in `?standbyok`. */
+/** Reads a switch of the query. Without a value it is on, as in `?standbyok`. */
 function isOk({ query }: RouteCall, name: string): boolean {
   return query.names.includes(name) && query.flag(name) !== false;
 }

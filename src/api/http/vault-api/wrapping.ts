@@ -1,5 +1,5 @@
 import type { Vault } from '../../../vault/index.ts';
-import type { HandlerResponseOf } from '../../../wire/index.ts';
+import type { HandlerResponseOf, http } from '../../../wire/index.ts';
 import { JsonText } from '../fields/json.ts';
 import { textOf } from '../fields/text-of.ts';
 import { seconds, timeText } from '../fields/vault-time.ts';
@@ -7,7 +7,7 @@ import { HttpFault } from '../message.ts';
 import { type Reply, type Route, type RouteCall, route } from '../route.ts';
 import { readOwn } from './plain-secrets.ts';
 
-/** Wrapped answers can be looked up, unwrapped once, and wrapped again. */
+/** Routes that wrap a response, look it up, unwrap it once, and wrap it again. */
 export const wrappingRoutes: readonly Route[] = [
   route('write', 'sys/wrapping/wrap', async (c) => {
     if (c.wrapMs === undefined)
@@ -20,14 +20,14 @@ export const wrappingRoutes: readonly Route[] = [
   }),
   ...(['read', 'write'] as const).map((verb) =>
     route(verb, 'sys/wrapping/lookup', async (c) => {
-      // The request has no token, neither to look up nor of a caller.
+      // A read without any token is denied, as in Vault.
       if (tokenOf(c) === '' && verb === 'read') throw new HttpFault(403, 'permission denied');
-      const shown = await c.ask('wrapping.lookup', { token: tokenOf(c) });
+      const wrapped = await c.invoke('wrapping.lookup', { token: tokenOf(c) });
       return {
         data: {
-          creation_path: shown.path,
-          creation_time: timeText(shown.createdAtMs),
-          creation_ttl: seconds(shown.ttlMs),
+          creation_path: wrapped.path,
+          creation_time: timeText(wrapped.createdAtMs),
+          creation_ttl: seconds(wrapped.ttlMs),
         },
       };
     }),
@@ -35,9 +35,9 @@ export const wrappingRoutes: readonly Route[] = [
   route('write', 'sys/wrapping/unwrap', (c) =>
     unwrapped(c, (body) => ({ bare: new JsonText(body) })),
   ),
-  // Older clients log in with the wrapping token, and read the answer from its own storage.
+  // Older clients unwrap by reading `cubbyhole/response` with the wrapping token as their own.
   route('read', 'cubbyhole/response', async (c) => {
-    const isWrapping = await c.ask('wrapping.lookup', { token: tokenOf(c) }).then(
+    const isWrapping = await c.invoke('wrapping.lookup', { token: tokenOf(c) }).then(
       () => true,
       () => false,
     );
@@ -48,45 +48,46 @@ export const wrappingRoutes: readonly Route[] = [
     }));
   }),
   route('write', 'sys/wrapping/rewrap', async (c) => ({
-    wrapInfo: wrapInfoOf(await c.ask('wrapping.rewrap', { token: tokenOf(c) })),
+    wrapInfo: wrapInfoOf(await c.invoke('wrapping.rewrap', { token: tokenOf(c) })),
   })),
 ];
 
-async function unwrapped(c: RouteCall, shown: (body: string) => Reply): Promise<Reply> {
-  const answer = await c.ask('wrapping.unwrap', { token: tokenOf(c) });
+async function unwrapped(c: RouteCall, replyOf: (body: string) => Reply): Promise<Reply> {
+  const answer = await c.invoke('wrapping.unwrap', { token: tokenOf(c) });
   const [body, operation] = [textOf(answer.body), textOf(answer.operation)];
-  if (operation === '') return shown(body.trimEnd());
+  if (operation === '') return replyOf(body.trimEnd());
   const [request, form] = [textOf(answer.request), textOf(answer.form)];
   return { approved: { operation, request, form, answer: body } };
 }
 
-/** Clients without another token send the wrapping token as their own. */
+/** Returns the wrapping token: from the body, or else the one with which the client authenticates. */
 function tokenOf(c: RouteCall): string {
   const token = c.fields.text('token') ?? c.token ?? '';
   return tokenInJwt(token) ?? token;
 }
 
-export type WrapInfo = NonNullable<Reply['wrapInfo']>;
-
-/** The same with a signed token that contains its origin. */
-export function asJwt(info: WrapInfo, address: string, sign: Vault['signWrapped']): WrapInfo {
-  const madeAt = Math.floor(Date.parse(info['creation_time'] as string) / 1000);
+/** Replaces a wrapping token by a signed JWT that contains it and names this server. */
+export function asJwt(
+  info: http.WrapInfo,
+  address: string,
+  sign: Vault['signWrapped'],
+): http.WrapInfo {
+  const madeAt = Math.floor(Date.parse(info.creation_time) / 1000);
   const token = sign({
-    jti: info['token'] as string,
+    jti: info.token,
     iat: madeAt,
-    // The recipient's clock may be behind.
+    // The JWT is valid from five seconds ago, because the recipient's clock may be behind.
     nbf: madeAt - 5,
-    exp: madeAt + Number(info['ttl']),
+    exp: madeAt + info.ttl,
     type: 'wrapping',
-    accessor: (info['wrapped_accessor'] ?? '') as string,
+    accessor: info.wrapped_accessor ?? '',
     addr: address,
   });
   return token === undefined ? info : { ...info, token };
 }
 
 /**
- * The signature isn't checked, because the token inside is enough to open the answer. A forged text would
- * need that token.
+ * Extracts the wrapping token from a JWT. The signature isn't checked, because a forger would need that token anyway.
  */
 function tokenInJwt(text: string): string | undefined {
   const [, body] = /^eyJ[\w-]+\.([\w-]+)\.[\w-]+$/.exec(text) ?? [];
@@ -103,13 +104,16 @@ function tokenInJwt(text: string): string | undefined {
  * The details of a wrapped answer, which are sent in its place.
  * @param accessor of a token or secret id in that answer.
  */
-export function wrapInfoOf(shown: HandlerResponseOf<'wrapping.wrap'>, accessor = ''): WrapInfo {
+export function wrapInfoOf(
+  wrapped: HandlerResponseOf<'wrapping.wrap'>,
+  accessor = '',
+): http.WrapInfo {
   return {
-    token: shown.token,
-    accessor: shown.accessor ?? '',
-    ttl: seconds(shown.ttlMs),
-    creation_time: timeText(shown.createdAtMs),
-    creation_path: shown.path,
+    token: wrapped.token ?? '',
+    accessor: wrapped.accessor ?? '',
+    ttl: seconds(wrapped.ttlMs),
+    creation_time: timeText(wrapped.createdAtMs),
+    creation_path: wrapped.path ?? '',
     ...(accessor === '' ? {} : { wrapped_accessor: accessor }),
   };
 }

@@ -1,13 +1,13 @@
 import { HttpFault, type HttpRequest, type RequestHead } from '../../http/message.ts';
 
 export interface ReaderBounds {
-  /** Size of the request line and all headers. */
+  /** Maximum size of the request line and all headers. */
   readonly headBytesMax: number;
   readonly headersMax: number;
   readonly bodyBytesMax: number;
 }
 
-/** Size of the line before a chunk, with its extensions. */
+/** Maximum size of the line before a chunk, with its extensions. */
 const CHUNK_LINE_BYTES_MAX = 256;
 
 const CRLF = Buffer.from('\r\n');
@@ -36,7 +36,7 @@ interface ReadFields {
   readonly headers: ReadonlyMap<string, readonly string[]>;
   readonly body: 'chunked' | number;
   readonly keepsAlive: boolean;
-  /** HTTP/1.0 has no chunks. */
+  /** Whether the client speaks HTTP/1.0, which has no chunked bodies. */
   readonly isOld: boolean;
   readonly wantsContinue: boolean;
 }
@@ -45,7 +45,7 @@ interface ReadFields {
 export interface ReadRequest extends HttpRequest {
   readonly keepsAlive: boolean;
   readonly isOld: boolean;
-  /** Its body hasn't arrived yet. `RequestReader.piece` returns it. */
+  /** Whether the request's body is streamed, so that `RequestReader.piece` returns it later. */
   readonly isOpen: boolean;
 }
 
@@ -60,16 +60,16 @@ export class RequestReader {
   readonly #readsAsItComes: (head: RequestHead) => boolean;
   #bytes: Buffer = NO_BYTES;
   #head: Head | undefined;
-  /** Cached, because programs send the same headers with all their requests. */
+  /** The previous request's parsed headers, cached because programs send the same ones each time. */
   #fields: ReadFields | undefined;
   /** The part of the body that has arrived. */
-  #kept: Buffer[] = [];
-  #keptBytes = 0;
-  /** The next part of a chunked body; a number: bytes that are left of the current chunk. */
+  #body: Buffer[] = [];
+  #bodyBytes = 0;
+  /** The next expected part of a chunked body. A number is the bytes that are left of the current chunk. */
   #chunk: 'size' | 'trailers' | 'done' | number = 'size';
   /** Bytes that were already searched for the end of the head. */
   #searched = 0;
-  /** Bytes of an open body that were already passed on. */
+  /** The number of bytes of a streamed body that were already passed on. */
   #passed: number | undefined;
 
   /**
@@ -93,17 +93,14 @@ export class RequestReader {
 
   /** The size of an incomplete request, and the number of its pieces. */
   get held(): { readonly bytes: number; readonly pieces: number } {
-    return { bytes: this.#bytes.length + this.#keptBytes, pieces: this.#kept.length };
+    return { bytes: this.#bytes.length + this.#bodyBytes, pieces: this.#body.length };
   }
 
   push(bytes: Buffer): void {
     this.#bytes = this.#bytes.length === 0 ? bytes : Buffer.concat([this.#bytes, bytes]);
   }
 
-  /**
-   * The next request, when it has arrived; with an open body, when its head has.
-   * @throws HttpFault
-   */
+  /** Returns the next request once it is complete, or once its head is if its body is streamed. @throws HttpFault */
   next(): ReadRequest | undefined {
     this.#head ??= this.#readHead();
     if (this.#head === undefined) return undefined;
@@ -116,16 +113,13 @@ export class RequestReader {
     return { method, target, headers, hasSameHeaders: isSame, body, keepsAlive, isOld, isOpen };
   }
 
-  /**
-   * The part of an open request's body that has arrived since the last call.
-   * @throws HttpFault
-   */
+  /** Returns the part of a streamed body that has arrived since the last call. @throws HttpFault */
   piece(): { readonly bytes: Uint8Array; readonly isLast: boolean } {
     const { body } = this.#head?.fields ?? { body: 0 };
     const passed = this.#passed ?? 0;
     if (body === 'chunked') {
       while (this.#chunk !== 'done') if (!this.#readChunk()) break;
-    } else if (this.#bytes.length > 0) this.#keep(this.#take(body - passed));
+    } else if (this.#bytes.length > 0) this.#addToBody(this.#take(body - passed));
     const bytes = this.#joined();
     const isLast = body === 'chunked' ? this.#chunk === 'done' : passed + bytes.length === body;
     this.#passed = isLast ? undefined : passed + bytes.length;
@@ -140,7 +134,7 @@ export class RequestReader {
     if ((end < 0 ? this.#bytes.length : end) > this.#bounds.headBytesMax)
       throw new HttpFault(431, `the headers have more than ${this.#bounds.headBytesMax} bytes`);
     if (end < 0) {
-      // With other line ends, the client would wait forever, because the end of the head would never be found.
+      // A line that ends without CR is refused, because the head's end would never be found and the client would hang.
       const feed = this.#bytes.indexOf(LINE_FEED, this.#searched);
       if (feed >= 0 && this.#bytes[feed - 1] !== RETURN)
         throw new HttpFault(400, 'a line ends without a carriage return');
@@ -166,10 +160,10 @@ export class RequestReader {
       this.#chunk = 'size';
       return this.#joined();
     }
-    // Joined only once, even if a large body arrives in many pieces.
-    if (this.#bytes.length > 0 && this.#keptBytes < body)
-      this.#keep(this.#take(body - this.#keptBytes));
-    return this.#keptBytes === body ? this.#joined() : undefined;
+    // The pieces of a body are joined only once it is complete, to avoid copying them repeatedly.
+    if (this.#bytes.length > 0 && this.#bodyBytes < body)
+      this.#addToBody(this.#take(body - this.#bodyBytes));
+    return this.#bodyBytes === body ? this.#joined() : undefined;
   }
 
   /**
@@ -183,11 +177,11 @@ export class RequestReader {
       const [, digits] = CHUNK_SIZE.exec(line) ?? [];
       if (digits === undefined) throw new HttpFault(400, 'a chunk has no size');
       const size = Number.parseInt(digits, 16);
-      if (this.#passed === undefined && this.#keptBytes + size > this.#bounds.bodyBytesMax)
+      if (this.#passed === undefined && this.#bodyBytes + size > this.#bounds.bodyBytesMax)
         throw this.#tooLarge();
       this.#chunk = size === 0 ? 'trailers' : size;
     } else if (this.#chunk === 'trailers') {
-      // Trailers never become headers.
+      // The trailers of a chunked body are skipped, so that they can't act as headers.
       const line = this.#line(this.#bounds.headBytesMax);
       if (line === undefined) return false;
       if (line === '') this.#chunk = 'done';
@@ -199,23 +193,23 @@ export class RequestReader {
     } else if (typeof this.#chunk === 'number') {
       if (this.#bytes.length === 0) return false;
       const piece = this.#take(this.#chunk);
-      this.#keep(piece);
+      this.#addToBody(piece);
       this.#chunk -= piece.length;
     }
     return true;
   }
 
-  #keep(piece: Buffer): void {
-    this.#kept.push(piece);
-    this.#keptBytes += piece.length;
+  #addToBody(piece: Buffer): void {
+    this.#body.push(piece);
+    this.#bodyBytes += piece.length;
   }
 
   #joined(): Buffer {
-    if (this.#kept.length === 0) return NO_BYTES;
-    const [first = NO_BYTES] = this.#kept;
-    const body = this.#kept.length < 2 ? first : Buffer.concat(this.#kept);
-    this.#kept = [];
-    this.#keptBytes = 0;
+    if (this.#body.length === 0) return NO_BYTES;
+    const [first = NO_BYTES] = this.#body;
+    const body = this.#body.length < 2 ? first : Buffer.concat(this.#body);
+    this.#body = [];
+    this.#bodyBytes = 0;
     return body;
   }
 
@@ -229,7 +223,7 @@ export class RequestReader {
     return line;
   }
 
-  /** Takes this many bytes, or all that there are. */
+  /** Removes and returns up to `count` bytes of the received data. */
   #take(count: number): Buffer {
     const bytes = this.#bytes;
     if (count >= bytes.length) {
@@ -245,8 +239,11 @@ export class RequestReader {
   }
 }
 
-/** @param former the previous request's headers. The same text doesn't have to be parsed again. */
-function parseHead(text: string, bounds: ReaderBounds, former: ReadFields | undefined): Head {
+/**
+ * Parses the request line and headers.
+ * @param previous the previous request's headers. The same text doesn't have to be parsed again.
+ */
+function parseHead(text: string, bounds: ReaderBounds, previous: ReadFields | undefined): Head {
   const lineEnd = text.indexOf('\r\n');
   const first = lineEnd < 0 ? text : text.slice(0, lineEnd);
   const below = lineEnd < 0 ? '' : text.slice(lineEnd);
@@ -254,8 +251,8 @@ function parseHead(text: string, bounds: ReaderBounds, former: ReadFields | unde
   if (method === '') throw new HttpFault(400, 'the first line is no request line of HTTP/1.1');
   if (major !== '1') throw new HttpFault(505, `HTTP/${major}.${minor} is not spoken here`);
   const isOld = minor === '0';
-  const isSame = former?.text === below && former.isOld === isOld;
-  const fields = isSame ? former : parseFields(below, isOld, bounds);
+  const isSame = previous?.text === below && previous.isOld === isOld;
+  const fields = isSame ? previous : parseFields(below, isOld, bounds);
   return { method: method.toUpperCase(), target: originForm(target), fields, isSame };
 }
 
@@ -267,7 +264,7 @@ function parseFields(text: string, isOld: boolean, bounds: ReaderBounds): ReadFi
   for (const line of lines) {
     const [name = ''] = FIELD_NAME.exec(line) ?? [];
     const value = withoutBlanks(line, name.length + 1);
-    // Folded lines, and blanks before the colon, are read differently by different programs.
+    // Folded lines and blanks before a header's colon are refused, because programs disagree on what they mean.
     if (name === '' || CONTROL.test(value))
       throw new HttpFault(400, 'a header is malformed: invalid header value');
     const key = name.toLowerCase();
@@ -290,8 +287,8 @@ function parseFields(text: string, isOld: boolean, bounds: ReaderBounds): ReadFi
 }
 
 /**
- * The text after `from`, without blanks around it. A regular expression would be slower, because it tries
- * every character.
+ * Returns a header's value without blanks around it. A regular expression would be slower, because it tries every
+ * character.
  */
 function withoutBlanks(line: string, from: number): string {
   let [start, end] = [from, line.length];
@@ -304,7 +301,7 @@ function isBlank(character: string | undefined): boolean {
   return character === ' ' || character === '\t';
 }
 
-/** The path, even if a client sends the whole address (RFC 9112 3.2.2). */
+/** Returns the path and query of a request, even if the client sends a whole URL (RFC 9112 3.2.2). */
 function originForm(target: string): string {
   if (target.startsWith('/')) return target;
   const [, path] = /^https?:\/\/[^/?#]+(.*)$/i.exec(target) ?? [];
@@ -313,7 +310,7 @@ function originForm(target: string): string {
   throw new HttpFault(400, 'the request names no path');
 }
 
-/** How the end of the body is found (RFC 9112 6.3). There is always exactly one way. */
+/** Determines how the end of a request's body is found, and refuses ambiguous headers (RFC 9112 6.3). */
 function bodyOf(headers: ReadonlyMap<string, readonly string[]>, isOld: boolean) {
   const codings = headers.get('transfer-encoding');
   const lengths = headers.get('content-length');

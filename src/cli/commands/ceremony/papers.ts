@@ -101,7 +101,7 @@ export async function verify(cli: Cli, file: string): Promise<number> {
     ...attestations.flatMap(({ slot, faults: found }) =>
       found
         // The attestation's content was checked with the transcript. Only faults of its signature are new here.
-        .filter((fault) => !verdict.faults.some((shown) => shown.endsWith(fault)))
+        .filter((fault) => !verdict.faults.some((reported) => reported.endsWith(fault)))
         .map((fault) => `Attestation of slot "${slot}": ${fault}`),
     ),
     ...faultsOfUse(verdict, options.flag('rehearsal')),
@@ -117,7 +117,7 @@ export async function verify(cli: Cli, file: string): Promise<number> {
   return faults.length === 0 ? exitStatus.ok : exitStatus.failedCheck;
 }
 
-/** Names the kind if it is not the expected one, so that nobody takes a rehearsal for a real ceremony. */
+/** Reports a rehearsal where a real ceremony is expected, or the reverse, so that nobody confuses them. */
 function faultsOfUse({ rehearsal }: Verdict, isWanted: boolean): readonly string[] {
   if (rehearsal === isWanted) return [];
   return rehearsal

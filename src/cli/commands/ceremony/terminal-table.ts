@@ -23,7 +23,7 @@ import { stopped, unlockByPassphrase } from './typed-passphrase.ts';
  * @param folder the ceremony's folder, from which files are passed to other machines.
  */
 export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): Table {
-  /** By key: the file with the person's identity. */
+  /** The identity file of each participant, by their key. */
   const known = new Map<string, string>();
   /** Keys of people who sign on their own machines. */
   const apart = new Set<string>();
@@ -41,9 +41,9 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
     if (['stop', 'quit', 'exit'].includes(answer.toLowerCase())) throw stopped();
     return answer;
   };
-  const elsewhere = (card: Card): Attendee => {
+  const remote = (card: Card): Attendee => {
     apart.add(card.key);
-    return remoteAttendee(card, (errand, fault) => desk.send(errand, fault));
+    return remoteAttendee(card, (task, fault) => desk.send(task, fault));
   };
   const here = async (locked: LockedIdentity, file: string, why: string): Promise<Attendee> => {
     const identity = await unlockByPassphrase(io, locked, why, (text) => screen.line(text));
@@ -53,7 +53,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
   const seated = async (who: LockedIdentity | Card, file: string, why: string): Promise<Seat> =>
     'sealed' in who
       ? { attendee: await here(who, file, why), made: who.made }
-      : { attendee: elsewhere(who) };
+      : { attendee: remote(who) };
   return {
     isAttended: true,
     show: (scene) => screen.scene(scene),
@@ -86,8 +86,8 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
       return reason === '' ? undefined : reason;
     },
     async seat(role: Role, number: number) {
-      const place = role.people === 1 ? '' : ` ${number} of ${role.people}`;
-      screen.line(`${titled(role.name)}${place}: ${role.task}.`);
+      const position = role.people === 1 ? '' : ` ${number} of ${role.people}`;
+      screen.line(`${titled(role.name)}${position}: ${role.task}.`);
       for (;;) {
         const typed = await ask(
           'The file of your identity; or of your card, to sign on a machine of your own',
@@ -102,7 +102,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
     },
     async call(person: Person, why: string) {
       for (;;) {
-        if (apart.has(person.key)) return elsewhere(person);
+        if (apart.has(person.key)) return remote(person);
         const file = known.get(person.key);
         try {
           const typed =
@@ -116,7 +116,7 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
           screen.line(`This is not the identity of ${person.name}.`);
           known.delete(person.key);
         } catch (error) {
-          // The USB stick was removed or replaced.
+          // A remembered identity file may be gone, such as with its USB stick, so the person is asked again.
           if (!hasCode(error, ...UNUSABLE)) throw error;
           screen.line(`${error.message}.`);
           known.delete(person.key);
@@ -126,10 +126,10 @@ export function terminalTable(io: CliIo, folder: string, isRehearsal: boolean): 
   };
 }
 
-/** The person named another file or forgot their passphrase, so they are asked again. */
+/** Errors after which a participant is asked again, such as a wrong file or a forgotten passphrase. */
 const UNUSABLE = ['cli.file-unreadable', 'cli.not-text', 'ceremony.identity-unusable'] as const;
 
-/** A card is short enough to be pasted. */
+/** Reads a participant's identity or card from a file, or from pasted text because a card is short. */
 const whoIs = (typed: string): LockedIdentity | Card =>
   typed.startsWith('{')
     ? parseIdentityOrCard(typed, 'that was typed')

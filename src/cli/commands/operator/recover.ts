@@ -10,10 +10,10 @@ import { timeText } from '../../output/times.ts';
 import { resolveTarget } from '../../target.ts';
 
 const LOOK_MS = 300;
-/** The remaining voters may need some seconds to agree, and longer in a cluster that was just started. */
+/** Timeout for removing the lost voters. The remaining ones may need long to agree if they have just started. */
 const WRITE_OFF_MS = 110_000;
 
-/** Continues a cluster that has lost its majority permanently. */
+/** The command that recovers a cluster that has lost its majority permanently. */
 export const recoverCommand: CommandTable = {
   'operator recover': {
     about: 'continue after the permanent loss of most voters; run it on a remaining voter',
@@ -49,7 +49,7 @@ async function recover(cli: Cli): Promise<void> {
   cli.print({
     document: { voters },
     table: () =>
-      `The cluster goes on with node ${voters.join(' and node ')}.\n` +
+      `The cluster continues with node ${voters.join(' and node ')}.\n` +
       'Now have three voters or more again: "strongroom operator members promote" makes one of a read\n' +
       'replica, "members join-token" lets a new node in. Empty the disks of the lost ones before they come back.\n',
   });
@@ -82,7 +82,7 @@ async function withOwnNode<T>(
   const own = localNode(String(options.text('config')));
   const controlKey = await own.controlKey();
   const target = resolveTarget(io, options);
-  // The environment names the cluster for all other commands. Here the configuration says which node is meant.
+  // Only `--address` overrides the node's configuration, because the environment may name any node of the cluster.
   const isNamed = options.has('address');
   await using client = await io.connect({
     ...target,
@@ -104,7 +104,9 @@ async function confirm(
   lost: readonly messages.RecoverySurveyed[],
 ): Promise<void> {
   if (options.flag('yes')) return;
-  const typed = await io.ask(`Type the names of those that are gone for good (${namesOf(lost)}): `);
+  const typed = await io.ask(
+    `Type the names of those that are lost permanently (${namesOf(lost)}): `,
+  );
   const named = new Set((typed ?? '').split(/[\s,]+/).filter((name) => name !== ''));
   if (named.size === lost.length && lost.every((voter) => named.has(voter.name))) return;
   throw new StrongroomError(
@@ -143,7 +145,7 @@ function whatIsAtStake(
   return [
     `Cluster ${found.clusterId} has lost ${lost.length} of ${voters.length} voters: ${namesOf(lost)}.`,
     stored,
-    'Go on only if these machines or their disks are gone for good. If they still run somewhere else, cut off from here,',
+    'Continue only if these machines or their disks are lost permanently. If they still run somewhere else, cut off from here,',
     'there would be two clusters: bring them back instead, and nothing is lost.',
   ].join('\n');
 }

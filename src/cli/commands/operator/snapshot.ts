@@ -19,7 +19,7 @@ import { writeTo } from '../../output/write-file.ts';
 import { restoreSnapshot } from '../../restore-snapshot.ts';
 
 const CHUNK_BYTES = 256 * 1024;
-/** How a snapshot is named on the command line. */
+/** The help text for the argument that names a snapshot. */
 export const SOURCE =
   'a file, "-" for standard input, or a directory or s3://BUCKET/FOLDER (also gs://, az://): the last backup there that was proved';
 
@@ -31,7 +31,7 @@ const toArg = {
     '"-" for standard output; an existing file is replaced only when the new one is complete',
 };
 
-/** Encrypted copies of the whole state. `vault` has these commands below `operator raft`. */
+/** Commands for snapshots, the encrypted copies of the whole state. `vault` has them below `operator raft`. */
 export const snapshotCommands = (group: 'operator' | 'operator raft'): CommandTable => ({
   [`${group} snapshot`]: { about: 'save, restore and inspect snapshots' },
   [`${group} snapshot save`]: {
@@ -95,14 +95,14 @@ async function restore(cli: Cli, file: string): Promise<void> {
 async function save(cli: Cli, path: string): Promise<void> {
   const to = fileOrPipe(cli, path);
   const client = await cli.client();
-  await keep(cli, client.saveSnapshot(cli.io.signal), path, to);
+  await saveTo(cli, client.saveSnapshot(cli.io.signal), path, to);
 }
 
 /** Copies a snapshot and checks it on the way, because its recipient has nothing to compare it with. */
 async function copy(cli: Cli, from: string, path: string): Promise<void> {
   const to = fileOrPipe(cli, path);
   const { checkedSnapshot } = await snapshotTools();
-  await keep(cli, checkedSnapshot(snapshotAt(cli.io, from)), path, to);
+  await saveTo(cli, checkedSnapshot(snapshotAt(cli.io, from)), path, to);
 }
 
 function fileOrPipe({ io }: Cli, path: string): Destination {
@@ -114,7 +114,7 @@ function fileOrPipe({ io }: Cli, path: string): Destination {
   );
 }
 
-async function keep(
+async function saveTo(
   cli: Cli,
   snapshot: AsyncIterable<Uint8Array>,
   path: string,

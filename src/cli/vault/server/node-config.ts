@@ -25,7 +25,7 @@ export interface Surroundings {
 }
 
 const NAME = 'vault';
-/** Files by which the data of another vault is recognised. */
+/** File names by which a folder with Vault's or OpenBao's data is recognised. */
 const FOREIGN = ['core', 'logical', 'vault.db', 'raft'];
 const OWN = 'ready.json';
 
@@ -36,35 +36,38 @@ const TAKEN_FOR_GRANTED = ['disable_mlock', 'disable_cache', 'cache_size', 'disa
 export function nodeConfigOf(settings: Settings, around: Surroundings): Translated {
   const notes: string[] = [];
   const { env } = around;
-  const given = (variable: string, ...names: readonly string[]) =>
+  const setting = (variable: string, ...names: readonly string[]) =>
     env[variable] || settings.text(...names);
   const listener = listenersOf(settings, notes);
   const storage = storageOf(settings, around);
   refuseSeals(settings);
   refuseLockouts(settings);
   const isOpen = listener.isOpenToAll ?? listener.isLoopback;
-  const api = advertised(given('VAULT_API_ADDR', 'api_addr', 'redirect_addr'), listener.api.listen);
+  const api = advertised(
+    setting('VAULT_API_ADDR', 'api_addr', 'redirect_addr'),
+    listener.api.listen,
+  );
   if (isOpen && listener.isOpenToAll === undefined && isReachedByOthers(listener.api, api))
     notes.push(OPEN_BEHIND_PROXY);
   const file = settings.text('log_file');
   if (settings.flag('ui') === true)
     notes.push('There are no pages for browsers: "ui" has no effect');
   for (const name of TAKEN_FOR_GRANTED) settings.text(name);
-  const peer = advertised(given('VAULT_CLUSTER_ADDR', 'cluster_addr'), listener.peerListen);
+  const peer = advertised(setting('VAULT_CLUSTER_ADDR', 'cluster_addr'), listener.peerListen);
   const config: NodeConfigInput = {
     name: storage.name,
     dataDir: storage.folder,
     api: { ...listener.api, advertise: api },
     peer: { listen: listener.peerListen, advertise: peer },
     bootstrap: true,
-    // Users of Vault mount their own engines, and the default mounts would occupy those paths.
+    // The node starts without default mounts, because users of Vault mount their own engines at those paths.
     emptyAtFirst: true,
     standalone: storage.kind !== 'raft',
     lifeTimes: lifeTimesOf(settings),
     seal: { slots: [{ name: 'main', kind: 'shamir' }] },
     audit: auditOf(settings, storage.folder, isOpen),
     log: {
-      level: logLevelOf(given('VAULT_LOG_LEVEL', 'log_level')),
+      level: logLevelOf(setting('VAULT_LOG_LEVEL', 'log_level')),
       ...(file === undefined ? {} : { file: resolve(file) }),
     },
     ...(isOpen
@@ -89,8 +92,8 @@ export function nodeConfigOf(settings: Settings, around: Surroundings): Translat
 }
 
 /**
- * A server that only listens on this machine counts as a try-out, also behind a proxy, because existing configurations
- * rely on it.
+ * The warning for a server behind a proxy. One that only listens on this machine counts as a trial, because existing
+ * configurations rely on that.
  */
 const OPEN_BEHIND_PROXY =
   'Others seem to reach this server through a proxy, but as it only listens on this machine, anybody may start and cancel new key shares and root tokens, as in a local try-out: set disable_unauthed_rekey_endpoints = true in the listener to refuse that, or false to confirm it';
@@ -123,7 +126,7 @@ function storageOf(settings: Settings, { env, passingFolder }: Surroundings) {
   const folder = resolve(path);
   refuseForeign(folder);
   const id = env['VAULT_RAFT_NODE_ID'] || own.text('node_id') || NAME;
-  // Names of nodes allow only some characters, and ids in Vault may have any.
+  // Vault's node id is converted, because it may have characters that our node names don't allow.
   const name = id
     .toLowerCase()
     .replace(/[^a-z0-9._-]/g, '-')
@@ -142,7 +145,7 @@ function refuseForeign(folder: string): void {
   const found = FOREIGN.find((name) => names.includes(name));
   if (found === undefined) return;
   throw refused(
-    `${folder} holds the data of another vault ("${found}"), which only that one can read: name an empty folder, and carry the secrets over as docs/from-vault.md tells`,
+    `${folder} holds the data of another vault ("${found}"), which only that one can read: name an empty folder, and import the secrets as docs/from-vault.md describes`,
   );
 }
 
@@ -150,7 +153,7 @@ function refuseForeign(folder: string): void {
 function refuseLockouts(settings: Settings): void {
   if (settings.kinds('user_lockout').length === 0) return;
   throw refused(
-    'user_lockout is said for each mount: leave it out, and use "vault auth tune -user-lockout-threshold=..." once the server runs. Without that, five wrong passwords lock somebody out for 15 minutes',
+    'user_lockout is set for each mount: leave it out, and use "vault auth tune -user-lockout-threshold=..." once the server runs. Without that, five wrong passwords lock somebody out for 15 minutes',
   );
 }
 
@@ -168,14 +171,15 @@ function refuseSeals(settings: Settings): void {
  * Returns the address that other servers use: the configured one, or an address of this machine if the server listens
  * on all.
  */
-function advertised(shown: string | undefined, listen: string): string {
+function advertised(configured: string | undefined, listen: string): string {
   const { host, port } = splitAddress(listen);
-  if (shown === undefined) {
+  if (configured === undefined) {
     const isAll = host === '0.0.0.0' || /^[:0]+$/.test(host);
     return isAll ? `${bracketed(ownAddress())}:${port}` : listen;
   }
-  if (!URL.canParse(shown)) throw refused(`${shown} is no address: write https://HOST:PORT`);
-  const { hostname, port: named, protocol } = new URL(shown);
+  if (!URL.canParse(configured))
+    throw refused(`${configured} is no address: write https://HOST:PORT`);
+  const { hostname, port: named, protocol } = new URL(configured);
   return `${hostname}:${named || (protocol === 'http:' ? 80 : 443)}`;
 }
 
