@@ -195,7 +195,7 @@ function parseRecord(line: string): ShownRecord {
   try {
     return JSON.parse(line) as ShownRecord;
   } catch {
-    // The verification of the chain reports unreadable lines.
+    // Unreadable lines are skipped here, because the check of the hash chain reports them.
     return {};
   }
 }

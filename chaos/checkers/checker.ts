@@ -14,18 +14,18 @@ export interface JudgedHistory {
 export interface DoneFault {
   readonly id: string;
   readonly nodes: readonly string[];
-  /** Absent if it is unknown. */
+  /** Whether the fault had an effect on a node. Absent if that is unknown. */
   readonly felt?: boolean;
 }
 
 /** Input of a checker: everything that was recorded, and the healed cluster, which still runs. */
 export interface Evidence {
-  /** Only the histories of workloads that the checker judges. */
+  /** The histories of the workloads that this checker judges. */
   readonly histories: readonly JudgedHistory[];
   readonly cluster: Cluster;
   /** Every injection of a fault, ordered by time. */
   readonly faults: readonly DoneFault[];
-  /** The state after the last heal and the settling time. */
+  /** The cluster's state after the last heal and the settling time. */
   readonly final: Observation;
   readonly signal: AbortSignal;
 }
@@ -38,7 +38,7 @@ export type Judgement =
     }
   | {
       readonly kind: 'violation';
-      /** One sentence for the reader of the report. */
+      /** Why the check failed, in one sentence for the report. */
       readonly because: string;
       /** The smallest set of operations that shows the violation. */
       readonly history: readonly Entry[];

@@ -14,11 +14,11 @@ import {
 export type UsesInput =
   | { readonly kind: 'make'; readonly item: string; readonly uses: number }
   | { readonly kind: 'use'; readonly item: string }
-  /** The owner revokes it. */
+  /** The item's owner revokes it. */
   | { readonly kind: 'end'; readonly item: string }
   /** Reads the number of remaining uses, at the end of the run. */
   | { readonly kind: 'look'; readonly item: string }
-  /** Counts the results of its uses that still exist long after they should have expired. */
+  /** Counts the tokens or other results of the item's uses that still exist long after their expiry. */
   | { readonly kind: 'outlive'; readonly item: string };
 
 export type UsesOutput =
@@ -28,7 +28,7 @@ export type UsesOutput =
 type UsesEntry = Entry<UsesInput, UsesOutput>;
 type Making = Entry<Extract<UsesInput, { readonly kind: 'make' }>, UsesOutput>;
 
-/** One item and all operations on it. */
+/** One item with limited uses, and all operations on it. */
 interface Life {
   readonly make: Making;
   readonly uses: readonly UsesEntry[];

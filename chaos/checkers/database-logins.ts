@@ -6,7 +6,7 @@ export type DatabaseInput =
   /** Gets the applications' login from the vault and uses it at once. */
   | { readonly kind: 'use'; readonly isFollower?: true }
   | { readonly kind: 'rotate' }
-  /** Checks whether the password that follows the first one has changed, too. */
+  /** Checks whether the chained password, which rotates after the first one, has changed, too. */
   | { readonly kind: 'follow' }
   | { readonly kind: 'make' }
   | { readonly kind: 'revoke'; readonly lease: string }
@@ -59,10 +59,7 @@ export const neverRefused: Checker = checkerOfEach<DatabaseInput, DatabaseOutput
   },
 });
 
-/**
- * Changes of the following password. Each happens between the first password's change and the moment when both are
- * settled.
- */
+/** Checks the chained password. It must change after the first password does, and before both are settled. */
 function followed(all: readonly DatabaseEntry[]): readonly DatabaseEntry[] {
   return all
     .filter(({ input, outcome }) => input.kind === 'rotate' && outcome !== 'no')

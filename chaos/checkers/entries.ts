@@ -12,12 +12,12 @@ export function isAnswered<Input, Output>(
   return entry.outcome === 'ok';
 }
 
-/** Whether one certainly happened before the other. An unanswered operation may take effect at any later time. */
+/** Whether one operation certainly happened before the other. An unanswered one may take effect at any later time. */
 export function isBefore(first: Entry, second: Entry): boolean {
   return first.outcome === 'ok' && first.returnedAt < second.calledAt;
 }
 
-/** Whether the first may have taken effect before the second returned. */
+/** Whether the first operation may have taken effect before the second returned. */
 export function mayPrecede(first: Entry, second: Entry): boolean {
   return first.outcome !== 'no' && first.calledAt <= second.returnedAt;
 }

@@ -20,7 +20,6 @@ export type OnceOutput =
 
 type OnceEntry = Entry<OnceInput, OnceOutput>;
 
-/** Takes linear time in the number of operations. */
 export const exactlyOnce: Checker = checkerOfEach<OnceInput, OnceOutput>({
   name: 'exactly-once',
   summary:

@@ -28,7 +28,7 @@ export type MessageOutput =
 
 type MessageEntry = Entry<MessageInput, MessageOutput>;
 
-/** Takes linear time in the number of operations, except for the search in the key's rotations. */
+/** Checks that ciphertexts still decrypt and signatures still verify. Linear, except for the search in rotations. */
 export const messagesOpen: Checker = checkerOfEach<MessageInput, MessageOutput>({
   name: 'messages-open',
   summary:

@@ -6,7 +6,7 @@ import { nodeAddresses } from '../grounds/node-addresses.ts';
 import type { Checker, Judgement } from './checker.ts';
 import { violation } from './entries.ts';
 
-/** Everything is read from each node. With more secrets than this, nothing is proved. */
+/** Limit for the comparison, which reads every secret from each node. Above it, the check is undecided. */
 const SECRETS_MAX = 20_000;
 const AT_ONCE = 16;
 const TIMEOUT_MS = 15_000;

@@ -24,9 +24,9 @@ export type SessionInput =
     };
 
 export interface SessionOutput {
-  /** 0 if the secret does not exist. */
+  /** The secret's version; 0 if it does not exist. */
   readonly version: number;
-  /** 0 if it is unknown, because a refusal contains no revision. */
+  /** The answer's revision; 0 after a refusal, which contains none. */
   readonly revision: number;
 }
 
@@ -36,7 +36,6 @@ type Done = Answered<SessionInput, SessionOutput>;
 /** Two times on one clock are ordered only if they differ by more than this. */
 const EPSILON_MS = 1;
 
-/** Takes linear time, except for sorting. */
 export const sessionGuarantees: Checker = checkerOfEach<SessionInput, SessionOutput>({
   name: 'session-guarantees',
   summary:
@@ -54,7 +53,7 @@ export const sessionGuarantees: Checker = checkerOfEach<SessionInput, SessionOut
   },
 });
 
-/** Includes writes only, because clients may accept older data from replicas. */
+/** Returns the revision of a write. Reads are left out, because clients may accept older data from replicas. */
 function stampOf(entry: Done): readonly Stamp[] {
   const { input, output } = entry;
   if (input.kind !== 'write') return [];

@@ -28,7 +28,7 @@ export type SetOutput =
 
 type SetEntry = Entry<SetInput, SetOutput>;
 
-/** Takes linear time in the number of operations and the size of the reads. */
+/** Checks that sets lose and invent no elements. Linear in the number of operations and the size of the reads. */
 export const setElements: Checker = checkerOfEach<SetInput, SetOutput>({
   name: 'set-elements',
   summary: 'no element of a set is lost, doubled, resurrected or out of nowhere',

@@ -17,7 +17,7 @@ export type TokenInput =
       readonly token: string;
       readonly parent: string | undefined;
       readonly ttlMs: number;
-      /** 0 means unlimited. */
+      /** How often the token may be used; 0: unlimited. */
       readonly uses: number;
     }
   | { readonly kind: 'revoke'; readonly token: string }

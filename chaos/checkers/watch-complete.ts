@@ -42,7 +42,7 @@ interface Expected {
   readonly because: WatchEntry;
 }
 
-/** Takes linear time, except for sorting. */
+/** Checks that watchers receive every change once and in order. Takes linear time, except for sorting. */
 export const watchComplete: Checker = checkerOfEach<WatchInput, WatchOutput>({
   name: 'watch-complete',
   summary: 'watchers are told every change in order, each once, over breaks and resumptions',

@@ -20,7 +20,6 @@ async function listDocument() {
       summary: fault.summary,
       danger: fault.danger,
       lasting: fault.lasting,
-      // Capabilities that the environment or the operator of a running cluster must provide.
       needs: fault.needs({}),
     })),
     workloads: workloads.map(({ name, summary }) => ({ name, summary })),

@@ -85,7 +85,7 @@ async function showFailure(
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const folder = resolve(`${runs}/${scenario.name}-${stamp}-${seed}`);
   const shown = shrunk?.scenario ?? scenario;
-  // Runs it again into a permanent folder. The same seed gives the same run.
+  // Repeats the failed run to store its record in a permanent folder. The same seed gives the same run.
   const record = await runScenario(shown, ground, optionsOf(seed, folder, console));
   await writeFile(join(folder, 'original.yaml'), scenario.text);
   const page = join(folder, PAGE);

@@ -7,7 +7,7 @@ import { healLeftOver, isHealed, runnerLives } from '../heal/heal-left-over.ts';
 import { stopFile } from '../runner/stop-file.ts';
 
 const LOOK_MS = 100;
-/** A node that restarts may take a minute to respond. */
+/** How long to wait for the heal. A node that restarts may take a minute to respond. */
 const HEALED_MS = 180_000;
 
 /**

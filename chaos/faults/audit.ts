@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { control, defineFault } from './fault.ts';
 
-/** A vault that cannot log what it does must refuse to do it. */
+/** Breaks the audit log. A vault that cannot log a request must refuse it. */
 export const auditSink = defineFault({
   name: 'audit-sink',
   summary: 'lets the audit log of nodes be full, or hang',

@@ -31,7 +31,7 @@ export const backupStoreAway = defineFault({
   },
 });
 
-/** Meanwhile a restore uses the last backup that was proved, which is intact. */
+/** Damages new backups. A restore must then use the last backup that was proved, which is intact. */
 export const backupsDamaged = defineFault({
   ...shared,
   name: 'backups-damaged',

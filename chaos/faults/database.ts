@@ -20,7 +20,7 @@ export const databaseAway = defineFault({
   },
 });
 
-/** The outcome of requests in flight is unknown. */
+/** Cuts the nodes off from the database, so the outcome of requests in flight is unknown. */
 export const databaseCutOff = defineFault({
   ...ofDatabase,
   name: 'database-cut-off',

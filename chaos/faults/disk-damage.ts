@@ -5,7 +5,7 @@ import { duration, formatDuration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { untilHealthy } from './healthy.ts';
 
-/** The node refused its disk, or noticed missing data and caught up. */
+/** Matches the log of a node that refused its disk, or noticed missing data and caught up. */
 const felt =
   /log-corrupt|store\.corrupt|does not vote until|Moved the state aside|Rebuilding the state|last writes of the state were damaged|torn/i;
 const destructive = { danger: 'destructive', targets: 'nodes' } as const;

@@ -2,9 +2,9 @@ import { z } from 'zod';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault } from './fault.ts';
 
-/** A node that cannot store data durably exits and logs the reason. */
+/** Matches the log of a node that exits because it cannot store data durably. */
 const ended = /disk-failed|Raft stopped on this node|ENOSPC|EIO/;
-/** The node stops accepting data before the disk is full. */
+/** Also matches the log of a node that stops accepting data before its disk is full. */
 const full = new RegExp(`${ended.source}|The disk is nearly full`);
 const disks = { targets: 'nodes', lasting: true } as const;
 const FREE_MAX = 1024 ** 3;

@@ -3,7 +3,7 @@ import type { Injection } from './fault.ts';
 
 const HEALTHY_MS = 120_000;
 const ASK_EVERY_MS = 100;
-/** Learners that are catching up and candidates do not help a majority. */
+/** The roles of a healthy node. Candidates, and learners that are catching up, do not help a majority. */
 const roles: readonly string[] = ['leader', 'follower', 'replica'];
 
 /**

@@ -6,7 +6,7 @@ import { control, defineFault } from './fault.ts';
 const felt = /A seal slot does not open|Stopped the HSM agent|Waiting to unseal/;
 const hsm = { danger: 'disruptive', targets: 'maybe', lasting: true } as const;
 
-/** All nodes if the scenario has no "on". */
+/** Returns the nodes that the fault affects: all of them if the scenario has no "on". */
 const chosen = (injection: {
   readonly nodes: readonly string[];
   readonly cluster: { readonly nodes: readonly { readonly name: string }[] };

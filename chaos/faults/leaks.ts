@@ -6,7 +6,7 @@ import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
 const LOOK_MS = 50;
-/** Created by the workload `database-logins`. */
+/** The database engine that the workload `database-logins` mounts. */
 const mount = 'chaos-database';
 
 const parameters = z.strictObject({
@@ -15,7 +15,7 @@ const parameters = z.strictObject({
 });
 type Parameters = z.output<typeof parameters>;
 
-/** A timed drill, which fails the run if it takes too long. */
+/** Drills the response to a leaked database login. The run fails if the revocation takes too long. */
 export const leakedLogin = defineFault<Parameters>({
   name: 'leaked-login',
   summary:

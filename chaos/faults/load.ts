@@ -82,7 +82,7 @@ export const clientStorm = defineFault({
   },
 });
 
-/** A separate key that no other workload uses. It is not deleted afterwards. */
+/** The signing key for the flood. No other workload uses it, and it is not deleted afterwards. */
 const FLOOD = 'chaos-flood';
 
 export const signatureFlood = defineFault({

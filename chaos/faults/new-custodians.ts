@@ -16,7 +16,7 @@ import { fromHex, SystemRandom, systemClock, utf8Text } from '../../src/lib/inde
 import type { VaultClient } from '../grounds/ground.ts';
 
 const PASSPHRASE = 'for this game day alone';
-/** A low cost is safe, because these identities are only used during the run. */
+/** The cost of the custodians' key derivation. It can be low, because their identities only last for the run. */
 const COST = 8;
 
 /**

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { control, defineFault } from './fault.ts';
 
-/** SIGKILL. The heal starts the nodes again with their existing data. */
+/** Kills nodes with SIGKILL. The heal starts them again with their existing data. */
 export const kill = defineFault({
   name: 'kill',
   summary: 'ends nodes at once (SIGKILL), and starts them again',
@@ -17,7 +17,7 @@ export const kill = defineFault({
   },
 });
 
-/** Unlike a killed process, whose writes the operating system still completes, the node loses unsynced writes. */
+/** Cuts the power, so the node loses unsynced writes. After a kill, the operating system would still complete them. */
 export const powerCut = defineFault({
   name: 'power-cut',
   summary: 'cuts the power of nodes: what was not synced is lost or torn; starts them again',
@@ -33,7 +33,7 @@ export const powerCut = defineFault({
   },
 });
 
-/** SIGSTOP. The process still exists and its sockets stay open, but it does nothing. */
+/** Pauses nodes with SIGSTOP. Their sockets stay open, but they do nothing. */
 export const pause = defineFault({
   name: 'pause',
   summary: 'stops nodes where they stand (SIGSTOP), and lets them go on',

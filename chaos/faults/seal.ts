@@ -14,7 +14,7 @@ const kinds = ['keyring', 'root', 'kek'] as const;
 const rotateParameters = z
   .strictObject({
     what: z.enum(kinds),
-    /** Only for a key-encryption key: the slot that it belongs to. */
+    /** The seal slot whose key-encryption key is rotated. Unused for other rotations. */
     slot: z.string().max(128).optional(),
   })
   .refine(({ what, slot }) => (what === 'kek') === (slot !== undefined), {

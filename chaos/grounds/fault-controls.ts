@@ -24,7 +24,7 @@ export interface ProcessControl {
   start(node: string): Promise<void>;
   /** Requires `process.power`. Kills the node and discards everything that was not synced to its disk. */
   cutPower?(node: string): Promise<void>;
-  /** SIGSTOP or an equivalent. */
+  /** Pauses the node with SIGSTOP or an equivalent. */
   pause(node: string): Promise<void>;
   resume(node: string): Promise<void>;
   /** Requires `process.stop`. Asks the node to exit (SIGTERM or an equivalent) and waits until it has. */

@@ -16,7 +16,7 @@ export interface VaultClientOptions {
   readonly prefer?: string;
   /** Reads that may be stale go to a replica in this region. */
   readonly region?: string;
-  /** If absent, the client uses a token that is allowed to do everything that the workloads do. */
+  /** The client's token. The default is one that may do everything that the workloads do. */
   readonly token?: string;
 }
 
@@ -54,14 +54,14 @@ export interface Cluster extends AsyncDisposable {
   elsewhere?(): Promise<SecondCluster>;
   /** Lifts, resumes and starts everything that faults have left. Safe at any time, and safe to repeat. */
   heal(): Promise<void>;
-  /** Returns a broken promise that the environment itself has detected, if it checks for that. */
+  /** Returns a violated guarantee that the environment itself has detected, if it checks for that. */
   broken?(): string | undefined;
   /** Copies logs that explain a failure into `folder`. Never copies secrets. */
   collect(folder: string): Promise<void>;
 }
 
 export interface Aftermath {
-  /** `unless` is the error code that means that there is nothing to undo. */
+  /** Records the command that undoes a change. `unless` is the error code that means that there is nothing to undo. */
   plan(
     id: string,
     what: string,

@@ -34,7 +34,7 @@ export async function endEngine(socket: string, pidFile: string): Promise<boolea
     const pid = Number(readFileSync(pidFile, 'utf8'));
     return pid > 1 && nameOf(pid) === 'dockerd' && process.kill(pid, 'SIGTERM');
   } catch {
-    // It has already exited.
+    // The engine has already exited.
     return false;
   }
 }

@@ -123,7 +123,7 @@ function failureOf(result: ReturnType<typeof spawnSync>): string | undefined {
   return said === '' ? how : `${how}: ${said.slice(-STDERR_MAX)}`;
 }
 
-/** The same step as a shell command. */
+/** Returns an undo step as a shell command. */
 export function shellOf(step: HealStep): string {
   switch (step.kind) {
     case 'end-processes':

@@ -17,15 +17,15 @@ export interface Entry<Input = unknown, Output = unknown> {
   readonly client: number;
   readonly effect: Effect;
   readonly input: Input;
-  /** In milliseconds since the run began, on the cluster's clock. */
+  /** Time of the call, in milliseconds since the run began, on the cluster's clock. */
   readonly calledAt: number;
   readonly returnedAt: number;
   readonly outcome: Outcome;
-  /** Only present with `ok`. */
+  /** The operation's result. Only present if the outcome is `ok`. */
   readonly output?: Output;
   /** Error code, or the message if there is none. Never contains a secret. */
   readonly error?: string;
-  /** Sent with the request. The node that handled the request names it in its audit log. */
+  /** The id sent with the request, which the node that handled it writes to its audit log. */
   readonly correlationId?: string;
 }
 
@@ -41,7 +41,7 @@ export interface Attempt<Input, Output> {
    * earlier attempt did.
    */
   readonly isHarmless?: (error: unknown) => boolean;
-  /** Present if the operation is audited and `call` sends this id. */
+  /** The request's id in the audit log. Present if the operation is audited and `call` sends it. */
   readonly correlationId?: string;
 }
 

@@ -9,7 +9,7 @@ export interface ObjectiveRow {
   readonly objective: string;
   readonly measured: string;
   readonly of: string;
-  /** Undefined if nothing was measured. */
+  /** Whether the objective was met; undefined if nothing was measured. */
   readonly holds: boolean | undefined;
 }
 

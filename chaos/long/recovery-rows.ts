@@ -6,7 +6,7 @@ import type { RunResult } from './result.ts';
 /** How writes recovered in all runs of a scenario, for each kind of fault in its objectives. */
 export interface RecoveryRow {
   readonly scenario: string;
-  /** "kill", "heal of kill", or "any fault" if the scenario sets no bound. */
+  /** The event before the recovery: "kill", "heal of kill", or "any fault" if the scenario sets no bound. */
   readonly after: string;
   readonly faults: number;
   readonly medianMs: number | undefined;
@@ -58,7 +58,7 @@ function aboutOf({ after }: Assertion): string {
   return after?.what === 'heal' ? `${HEAL}${fault}` : fault;
 }
 
-/** A client that never wrote again counts as infinite. */
+/** Returns the times until clients could write again. A client that never did counts as infinite. */
 function recoveries(runs: readonly RunResult[], after: string): readonly number[] {
   const what = after.startsWith(HEAL) ? 'heal' : 'injection';
   const fault = after.startsWith(HEAL) ? after.slice(HEAL.length) : after;
@@ -71,10 +71,7 @@ function recoveries(runs: readonly RunResult[], after: string): readonly number[
     });
 }
 
-/**
- * Returns, for example, "1.20 s" or "never", "none" if no client was held up, and an empty text if nothing was
- * measured.
- */
+/** Formats a recovery time: "1.20 s", "never", "none" if no client was held up, or "" if nothing was measured. */
 export function recoveryWords(ms: number | undefined): string {
   if (ms === undefined) return '';
   if (ms === 0) return 'none';

@@ -23,7 +23,7 @@ export interface RunResult {
   readonly checks: readonly { readonly name: string; readonly kind: string }[];
   /** The scenario's own objectives. Absent in older results. */
   readonly objectives?: readonly { readonly text: string; readonly holds: boolean }[];
-  /** ISO 8601. */
+  /** Start of the run, in ISO 8601. */
   readonly startedAt?: string;
   /** All builds that the nodes ran. */
   readonly builds?: readonly string[];

@@ -69,7 +69,7 @@ function parse(path: string, text: string): Stored {
     const stored = JSON.parse(text) as Stored;
     if (stored.version === VERSION && Array.isArray(stored.runs)) return stored;
   } catch {
-    // The error is thrown below.
+    // The error for unreadable results is thrown below.
   }
   throw new StrongroomError(
     'cli.file-exists',

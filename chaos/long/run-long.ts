@@ -11,7 +11,7 @@ import type { LongOptions } from './options.ts';
 import { type RunResult, resultOf } from './result.ts';
 import type { ResultsFile } from './results-file.ts';
 
-/** Gives up early on a scenario whose cluster does not even start. */
+/** Number of consecutive runs that cannot start or finish, after which a scenario is given up. */
 const BROKEN_IN_A_ROW_MAX = 3;
 
 export interface LongParts {

@@ -49,7 +49,7 @@ export function rowOf(scenario: string, runs: readonly RunResult[]): ScenarioRow
   };
 }
 
-/** Returns, for example, "31-34, 40". */
+/** Formats seeds as ranges, such as "31-34, 40". */
 export function seedWords(seeds: readonly number[]): string {
   const ranges: { readonly from: number; to: number }[] = [];
   for (const seed of seeds) {

@@ -1,8 +1,8 @@
 export interface Mutant {
   readonly name: string;
-  /** Relative to `src/`. */
+  /** The file to change, relative to `src/`. */
   readonly file: string;
-  /** Must occur exactly once in the file. */
+  /** The text to replace. It must occur exactly once in the file. */
   readonly search: string;
   readonly replacement: string;
   /** The damage that the bug would do to a vault. */

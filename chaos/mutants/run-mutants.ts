@@ -51,7 +51,7 @@ const CHECKS = {
 type Part = keyof typeof CHECKS;
 const partOf = ({ file }: Mutant): Part => (file.startsWith('raft/core/') ? 'core' : 'driver');
 
-/** A mutant that makes the tests hang counts as caught. */
+/** Timeout of the tests. A mutant that makes them hang counts as caught. */
 const CHECK_MS_MAX = 120_000;
 const OUTPUT_CHARACTERS_MAX = 1_000_000;
 

@@ -7,14 +7,14 @@ export function momentWords(ms: number): string {
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 }
 
-/** Returns, for example, "1,204". */
+/** Formats a count, such as "1,204". */
 export const countWords = (count: number) => count.toLocaleString('en-GB');
 
-/** Returns, for example, "3 faults" or "1 fault". */
+/** Formats a count with its noun, such as "3 faults" or "1 fault". */
 export const plural = (count: number, one: string, many = `${one}s`) =>
   `${countWords(count)} ${count === 1 ? one : many}`;
 
-/** Returns, for example, "3 voters in local; replicas: 2 in west". */
+/** Describes a cluster, such as "3 voters in local; replicas: 2 in west". */
 export function clusterWords({ nodes }: ClusterShape): string {
   const byRegion = (kind: 'voter' | 'replica') => {
     const counts = new Map<string, number>();

@@ -61,7 +61,7 @@ interface Bar {
   readonly lane: number;
   readonly labels: readonly [string, string];
   readonly from: number;
-  /** Undefined if the operation was never answered. */
+  /** Position of the operation's answer; undefined if it was never answered. */
   to: number | undefined;
 }
 

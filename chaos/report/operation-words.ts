@@ -49,7 +49,7 @@ const fieldWords = ([name, value]: readonly [string, unknown]) => `${name} ${pla
 const plain = (value: unknown) =>
   typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing');
 
-/** Returns nothing if there is only one operation or the inputs have no fields. */
+/** Finds the fields that all operations share. Returns none for a single operation or inputs without fields. */
 function commonFields(inputs: readonly unknown[]): ReadonlyMap<string, unknown> {
   const [first, ...others] = inputs;
   if (!isFields(first) || others.length === 0) return new Map();

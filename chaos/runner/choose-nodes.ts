@@ -16,7 +16,7 @@ export function chooseNodes(
     const chosen = from[random.below(Math.max(1, from.length))];
     return chosen === undefined ? undefined : [chosen];
   };
-  // A chosen minority or majority always includes the leader, because the fault would have little effect without it.
+  // A chosen minority or majority includes the leader, because the fault would have little effect otherwise.
   const some = (count: number) => {
     if (leader === undefined) return undefined;
     const others = voters.filter((name) => name !== leader);

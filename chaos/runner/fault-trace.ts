@@ -19,7 +19,7 @@ export class FaultTrace {
   }
 
   /**
-   * Must be called before the fault is injected.
+   * Marks the current end of the logs. Must be called before the fault is injected.
    * @param nodes the affected nodes; empty for all.
    */
   async begin(nodes: readonly string[]): Promise<void> {

@@ -115,7 +115,7 @@ function isAReplicaBehind(samples: readonly Sample[]): (sample: Sample) => boole
     );
 }
 
-/** A client that never wrote again counts as infinite. */
+/** Returns the times until clients could write again. A client that never did counts as infinite. */
 function recoveries(assertion: Assertion, faults: readonly FaultRecord[]): readonly number[] {
   const { after } = assertion;
   return faults.filter(isMeant(assertion)).flatMap(({ recovery }) => {

@@ -3,7 +3,7 @@ import type { Observation } from '../grounds/observation.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import type { ClusterShape, GroundName } from '../scenario/scenario.ts';
 
-/** Increased when a program for older records would misread a newer one. */
+/** Version of the record's format. It is increased when older programs would misread a new record. */
 export const RECORD_VERSION = 1;
 
 /**
@@ -30,7 +30,7 @@ export interface RunRecord {
   /** The build that each node reported. Absent in older records and in environments without builds. */
   readonly builds?: readonly BuildRecord[];
   readonly cluster: ClusterShape;
-  /** ISO 8601, from the wall clock. Only for readers. */
+  /** Start of the run by the wall clock, in ISO 8601. Only for display. */
   readonly startedAt: string;
   readonly phases: readonly PhaseRecord[];
   readonly faults: readonly FaultRecord[];
@@ -44,7 +44,7 @@ export interface RunRecord {
   readonly verdict: Verdict;
 }
 
-/** A node ran this build from this moment on. */
+/** The build that a node ran from a certain moment on. */
 export interface BuildRecord {
   readonly node: string;
   readonly build: string;
@@ -96,7 +96,7 @@ export interface Sample {
   readonly observation: Observation;
   readonly writes: OperationStats;
   readonly reads: OperationStats;
-  /** Since the previous sample. Absent in older records, and on systems other than Linux. */
+  /** Processor times since the previous sample. Absent in older records, and on systems other than Linux. */
   readonly processor?: ProcessorTimes;
 }
 
@@ -110,7 +110,7 @@ export interface OperationStats {
   readonly ok: number;
   readonly failed: number;
   readonly perSecond: number;
-  /** In milliseconds. Absent if nothing was answered. */
+  /** The clients' latency in milliseconds. Absent if nothing was answered. */
   readonly latency?: { readonly median: number; readonly p99: number; readonly max: number };
 }
 

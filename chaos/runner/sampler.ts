@@ -17,7 +17,7 @@ export class Sampler {
   /** Number of entries of each history that were already counted. */
   readonly #counted: number[];
   #lastAt: number;
-  /** Undefined in the simulation, whose time doesn't depend on the machine. */
+  /** The runner's processor times. Undefined in the simulation, whose time doesn't depend on the machine. */
   #processorTimes: ProcessorTimes | undefined;
 
   constructor(cluster: Cluster, histories: readonly History[], now: () => number) {

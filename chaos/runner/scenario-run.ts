@@ -100,7 +100,7 @@ export class ScenarioRun {
         this.#sampler.run(samplingOver.signal, (sample) => this.#sampled(sample)),
         ...this.uses.map(({ workload, work }) => workload.run(work)),
       ]);
-      // It is awaited below. Until then, a rejection must not end the process.
+      // The promise is awaited below. Until then, its rejection must not end the process.
       background.catch(() => this.#timelineOver.abort());
       await this.#phase('steady', () => this.#watchSteadyState());
       if (this.#isSteady()) {
@@ -165,7 +165,7 @@ export class ScenarioRun {
     }
   }
 
-  /** Tries several times, because a new cluster or a busy machine may need a while to become steady. */
+  /** Waits for a steady state. Tries several times, because a new cluster or a busy machine may need a while. */
   async #watchSteadyState(): Promise<void> {
     for (let look = 1; look <= STEADY_LOOKS; look++) {
       const from = this.#now();
@@ -248,7 +248,7 @@ export class ScenarioRun {
     });
     const all = Promise.all(reads).finally(() => isOver.abort());
     await Promise.race([all, sleep(clock, CONCLUDE_MS, isOver.signal)]);
-    // It is no longer awaited, so a rejection must not end the process.
+    // The promise is no longer awaited, so its rejection must not end the process.
     all.catch(() => undefined);
     if (open.size === 0) return;
     const result = {

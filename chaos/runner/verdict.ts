@@ -57,7 +57,7 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
 
 const failed = (assertions: readonly AssertionRecord[]) => assertions.filter((one) => !one.holds);
 
-/** Returns, for example, "write-rate > 5/s (measured 3.2/s)". */
+/** Formats an assertion with its result, such as "write-rate > 5/s (measured 3.2/s)". */
 export function inWords({ text, measure, value }: AssertionRecord): string {
   const measured =
     value === null

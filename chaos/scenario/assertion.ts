@@ -19,7 +19,7 @@ export interface Assertion {
   readonly measure: MeasureName;
   readonly statistic: Statistic;
   readonly comparison: Comparison;
-  /** In the unit of the measure: milliseconds, a ratio, a rate per second, or a plain number. */
+  /** The limit, in the unit of the measure: milliseconds, a ratio, a rate per second, or a plain number. */
   readonly bound: number;
   /** Restricts the measure to the time after this fault ("any" for every fault), or after its heal. */
   readonly after?: { readonly fault: string; readonly what: 'injection' | 'heal' };

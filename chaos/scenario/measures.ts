@@ -5,7 +5,7 @@ export type Unit = 'duration' | 'ratio' | 'rate' | 'count';
 export interface Measure {
   readonly unit: Unit;
   readonly summary: string;
-  /** The first one is the default. */
+  /** The statistics that the measure supports. The first one is the default. */
   readonly statistics: readonly Statistic[];
   /** Whether "after FAULT" and "after heal of FAULT" may follow. */
   readonly afterFault?: boolean;

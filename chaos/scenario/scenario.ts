@@ -23,7 +23,7 @@ export interface PlannedNode {
 export interface ClusterShape {
   readonly nodes: readonly PlannedNode[];
   readonly seal: (typeof sealKinds)[number];
-  /** Applies between any two regions. */
+  /** The normal properties of the link between any two regions. */
   readonly betweenRegions: RegionLink | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface FilePosition {
 
 export interface WorkloadUse {
   readonly workload: string;
-  /** Unique in the scenario, because a workload may be used several times. */
+  /** The workload's name in this scenario. It is unique, even if a workload is used several times. */
   readonly label: string;
   readonly parameters: unknown;
 }

@@ -14,7 +14,7 @@ export function parseDurationMs(text: string): number | undefined {
 
 const DAY_S = 86_400;
 
-/** Returns, for example, "850 ms", "3.20 s", "2 min 5 s" or "365 days". */
+/** Formats a duration, such as "850 ms", "3.20 s", "2 min 5 s" or "365 days". */
 export function formatDuration(ms: number): string {
   if (ms < 10) return `${Number(ms.toFixed(1))} ms`;
   if (ms < 999.5) return `${Math.round(ms)} ms`;

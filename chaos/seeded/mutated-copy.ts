@@ -51,7 +51,7 @@ export class MutatedCopy implements Disposable {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Unused code is allowed, because a fault may leave some behind. */
+  /** Returns the compiler options for the copy. They allow unused code, because a fault may leave some behind. */
   #compilerOptions() {
     return {
       extends: join(this.folder, 'tsconfig.json'),

@@ -21,7 +21,7 @@ const OWNER_FILE = 'owner.json';
 const ownerSchema = z.object({
   pid: z.int().positive(),
   started: z.string().min(1),
-  /** Process ids are only meaningful in the namespace that assigned them. */
+  /** The owner's PID namespace, outside of which its process id means nothing. */
   namespace: z.string(),
 });
 

@@ -4,7 +4,7 @@ import type { GroundName } from '../scenario/scenario.ts';
 export interface Patch {
   /** Path relative to `src/`, without the extension. */
   readonly file: string;
-  /** Must occur exactly once in the file. */
+  /** The text to replace. It must occur exactly once in the file. */
   readonly search: string;
   readonly replacement: string;
 }
@@ -23,7 +23,7 @@ export const PROMISES = 'promises of Raft';
 
 /** A fault that is patched into a copy of the product's sources. The product itself has no switch for it. */
 export interface SeededFault {
-  /** Lower case with dashes, for `--only`. */
+  /** The fault's name for `--only`, in lower case with dashes. */
   readonly name: string;
   /** The damage that users would suffer. */
   readonly what: string;

@@ -19,7 +19,7 @@ export interface TryOptions {
 
 /** One run of a scenario, with a fault or with the unchanged product. */
 export interface TrialResult {
-  /** If absent, there was no fault and the scenario must pass. */
+  /** The seeded fault. If absent, the product is unchanged and the scenario must pass. */
   readonly fault?: string;
   readonly scenario: string;
   readonly ground: Trial['ground'];

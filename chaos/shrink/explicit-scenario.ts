@@ -9,7 +9,7 @@ import type { Vocabulary } from '../scenario/vocabulary.ts';
 export interface Pieces {
   readonly steps: readonly Payload[];
   readonly durationMs: number;
-  /** Applies to every workload that has the parameter. If undefined, the values in the file apply. */
+  /** Number of clients of every workload that has the parameter. If undefined, the values in the file apply. */
   readonly clients: number | undefined;
 }
 

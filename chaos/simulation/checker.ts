@@ -83,7 +83,7 @@ export class Checker {
     );
   }
 
-  /** A node must remember its votes and its term after every crash. */
+  /** Checks a sent message: a node must remember its votes and its term after every crash. */
   sent(message: Message): void {
     const { from, to, term, kind } = message;
     if (!PROMISES.has(kind)) return;
@@ -136,7 +136,7 @@ export class Checker {
     this.#leaderOf.set(term, node);
   }
 
-  /** An acknowledged write must have been applied exactly as it was sent. */
+  /** Checks that an acknowledged write was applied exactly as it was sent. */
   acknowledged(data: Uint8Array, proposed: Proposed): void {
     const applied = this.#applied.get(proposed.index);
     if (applied?.data !== textOf(data) || applied.digest !== proposed.result) {

@@ -51,10 +51,7 @@ function forgetfulMachine(cluster: SimulatedCluster): void {
   });
 }
 
-/**
- * A leader regularly tells each node what the others have acknowledged. This is its interval plus some time for
- * delivery.
- */
+/** The interval at which a leader sends each node the others' acknowledgements, plus some time for delivery. */
 const PASSED_ON_MS = 1_500;
 const underWay = new WeakSet<SimulatedCluster>();
 
@@ -104,7 +101,7 @@ function absentWitness(cluster: SimulatedCluster): void {
   });
 }
 
-/** Long enough for the other nodes to elect a new leader. */
+/** How long the leader is paused: long enough for the other nodes to elect a new one. */
 const STILL_MS = 4_000;
 
 /**

@@ -113,7 +113,7 @@ export class ProcessTime {
     };
   }
 
-  /** Applies from now on. Timers that are already running are unaffected. */
+  /** Sets the clock's rate from now on. Timers that are already running are unaffected. */
   runAt(rate: number, wallOffsetMs: number): void {
     this.#shownMs = this.#monotonicMs();
     this.#sinceMs = this.#scheduler.nowMs;

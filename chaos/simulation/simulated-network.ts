@@ -13,12 +13,12 @@ import { SimulatedConnections } from './simulated-connections.ts';
 
 export interface NetworkFaults {
   readonly delayMsMean: number;
-  /** Per thousand messages. */
+  /** Number of lost messages per thousand. */
   readonly lossPerMille: number;
   readonly duplicatePerMille: number;
   /** Whether messages are encoded to bytes and decoded again. */
   readonly encodes: boolean;
-  /** Whether leaders run a version that tells voters about each other's acknowledgements. */
+  /** Whether leaders send voters each other's acknowledgements, which earlier versions did not do. */
   readonly passesOn: boolean;
   /** Duration of a connection's handshake. If 0, messages are delivered without connections. */
   readonly handshakeMs: number;
@@ -204,7 +204,7 @@ export class SimulatedNetwork {
     });
   }
 
-  /** What `from` last told `to` about the acknowledgements of the others. */
+  /** Returns the other nodes' acknowledgements that `from` last sent to `to`. */
   pledgesFrom(from: NodeId, to: NodeId): readonly PeerPledge[] {
     return this.#pledges.get(`${from} ${to}`) ?? [];
   }

@@ -56,10 +56,10 @@ export class SimulatedNode {
   isDamaged = false;
   isRemoved = false;
   lastSeenIndex = 0;
-  /** Only set until the node has founded the cluster, which is then recorded next to its identity. */
+  /** The founding members. Only set until the node has founded the cluster and recorded that next to its identity. */
   #bootstrap: Membership | undefined;
   #starts = 0;
-  /** In addition to the random skew of each start. */
+  /** The clock drift that faults add to the random skew of each start. */
   #drift = 0;
   #wallOffsetMs = 0;
 

@@ -137,7 +137,7 @@ class Simulation {
     const cluster = this.#cluster;
     const { scheduler, config } = cluster;
     const startedMs = scheduler.nowMs;
-    /** Commit index at each look, oldest first. */
+    /** Commit index at each check, oldest first. */
     const before: number[] = [];
     let isCaughtUp = false;
     const write = () => {
@@ -188,7 +188,6 @@ class Simulation {
     });
   }
 
-  // Client operations.
 
   #propose(): void {
     const cluster = this.#cluster;

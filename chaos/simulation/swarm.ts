@@ -11,7 +11,7 @@ export interface SwarmConfig {
   readonly lossPerMille: number;
   readonly duplicatePerMille: number;
   readonly encodes: boolean;
-  /** Whether leaders tell voters about each other's acknowledgements, which earlier versions did not do. */
+  /** Whether leaders send voters each other's acknowledgements, which earlier versions did not do. */
   readonly passesOn: boolean;
   readonly diskMsMean: number;
   /** One in this many writes fails permanently. 0 means never. */
@@ -130,7 +130,7 @@ function drawForgetting(seed: number): SwarmConfig['forgets'] {
   return seed % 20 === 13 ? 'under a former leader' : 'with witnesses';
 }
 
-/** Uses a separate generator, so the rest of each seed's configuration stays the same. */
+/** Draws the connection faults with a separate generator, so the rest of each seed's configuration stays the same. */
 function drawConnections(seed: number) {
   const random = new SeededRandom(seed + 2 ** 30);
   if (seed % 7 !== 1) return { handshakeMs: 0, loseConnectionsEveryMs: 0 };
@@ -140,7 +140,7 @@ function drawConnections(seed: number) {
   };
 }
 
-/** Uses a separate generator for the same reason. */
+/** Draws the load after the faults with a separate generator, so the rest of each seed's configuration is unchanged. */
 function drawProgress(seed: number) {
   const random = new SeededRandom(seed + 2 ** 31);
   const oneIn = (bound: number) => random.below(bound) === 0;

@@ -47,7 +47,7 @@ export class Actor {
     this.#name = `${work.label}-${work.cluster.clock.wallMs().toString(36)}-${parts.id}`;
   }
 
-  /** Number of operations so far. It is unique for each operation. */
+  /** Number of this client's operations so far, which gives each one a unique number. */
   get count(): number {
     return this.#count;
   }

@@ -26,9 +26,9 @@ type Parameters = z.output<typeof parameters>;
 
 const methods = 'chaos-agent';
 const database = 'chaos-agent-database';
-/** So many lines that a write in one piece is unlikely. */
+/** Length of each file. With this many lines, it is unlikely to be written in one piece. */
 const BODY_LINES = 10_000;
-/** After the agent was killed, its previous login expires by itself. */
+/** Lifetime of the agent's token. After the agent was killed, its previous login expires by itself. */
 const LOGIN_TTL_MS = 8_000;
 const LOGIN_MAX_MS = 40_000;
 const SETTLE_MS = 60_000;
@@ -149,7 +149,7 @@ function write({ label }: Work<Parameters>, actor: Actor) {
   });
 }
 
-/** Reads only a local file, so it does not count in any rate. */
+/** Reads a program's file. This is local, so it does not count in any rate. */
 function read({ cluster }: Work<Parameters>, actor: Actor) {
   return actor.act<FilesOutput>({
     effect: 'told',
@@ -227,7 +227,7 @@ async function compareLogins({ cluster }: Work<Parameters>, actor: Actor): Promi
   return output.atServer === 1 && output.leases === 1;
 }
 
-/** Waits, because changes that could not be delivered at once arrive a little later. */
+/** Waits until files and vault agree, because changes that could not be delivered at once arrive a little later. */
 async function untilSettled(
   { cluster: { clock }, signal }: Work<Parameters>,
   isSettled: () => Promise<boolean>,

@@ -66,7 +66,7 @@ function append(actor: Actor, key: string, element: string): Promise<ListOutput 
   });
 }
 
-/** Another client has created the object in the meantime. */
+/** Detects the refusal of a write because another client has created the object in the meantime. */
 function refused<T>(instead: () => Promise<T>) {
   return (error: unknown): Promise<T> => {
     if (hasCode(error, 'kv.check-and-set-mismatch')) return instead();

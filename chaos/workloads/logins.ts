@@ -8,7 +8,7 @@ import { defineWorkload, type Work } from './workload.ts';
 
 const parameters = z.strictObject({
   clients: z.int().min(1).max(50).default(2),
-  /** Failed logins are rate-limited for each address. */
+  /** Pause between two logins of a client, because failed logins are rate-limited for each address. */
   pause: duration().default(200),
   timeout: duration().default(10_000),
 });

@@ -16,7 +16,7 @@ const parameters = z.strictObject({
   cas: ratio().default(0.25),
   /** Share of the reads that go to one specific node, which may be a replica. */
   anywhere: ratio().default(0),
-  /** Timeout of those reads. */
+  /** Timeout of a read that goes to one specific node. */
   probe: duration().default(1_000),
   /** Pause between two operations of a client. It limits the history, because the check takes more than linear time. */
   pause: duration().default(15),

@@ -21,7 +21,7 @@ const parameters = z.strictObject({
   /** Share of the steps that repeat a request that was acknowledged a while ago. */
   late: ratio().default(0.1),
   pause: duration().default(80),
-  /** Short, so an unanswered request is soon sent again to another node. */
+  /** Timeout of an attempt. It is short, so an unanswered request is soon sent again to another node. */
   timeout: duration().default(1_500),
 });
 
@@ -108,7 +108,7 @@ class Sender {
     if (isAnswered && number % KEPT_EVERY === 0) this.#keep(sent);
   }
 
-  /** Some requests are kept for a long time, so that a node has to recognise them from its disk and not from memory. */
+  /** Stores some requests for much later, so that a node has to recognise them from its disk and not from memory. */
   #keep(sent: Sent): void {
     if (this.#kept.length < KEPT_MAX) this.#kept.push(sent);
     else this.#kept[this.#actor.random.below(KEPT_MAX)] = sent;

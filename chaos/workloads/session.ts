@@ -21,7 +21,7 @@ const parameters = z.strictObject({
    * for, so it would never notice if that replica returned stale data.
    */
   anywhere: ratio().default(0),
-  /** Timeout of those reads. */
+  /** Timeout of a read that goes to one specific node. */
   probe: duration().default(1_000),
   pause: duration().default(40),
   timeout: duration().default(5_000),

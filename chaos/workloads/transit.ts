@@ -134,7 +134,7 @@ async function isAsMade(
   return plaintext !== undefined && utf8Text(plaintext) === message;
 }
 
-/** A node that is down proves nothing. A node that refuses permanently has lost a key. */
+/** Records a permanent refusal, which means that a node has lost a key. A node that is down proves nothing. */
 async function orFinal(answer: () => Promise<MessageOutput>): Promise<MessageOutput> {
   try {
     return await answer();

@@ -8,7 +8,7 @@ import type { History } from '../history/history.ts';
 export interface Work<Parameters = unknown> {
   readonly cluster: Cluster;
   readonly parameters: Parameters;
-  /** Unique in the run. It is the prefix of all paths that the workload writes. */
+  /** The workload's unique name in the run, and the prefix of all paths that it writes. */
   readonly label: string;
   readonly history: History;
   readonly random: Random;

@@ -12,10 +12,10 @@ const parameters = z.strictObject({
 });
 
 const TTL_MS = 3_600_000;
-/** The error is the same for every reason why a token does not open anything. */
+/** Whether a wrapping token was refused. The error is the same for every reason. */
 const isRefused = (error: unknown) => hasCode(error, 'request.invalid');
 
-/** Answers that the vault stores, and that several clients with their token try to open. The check is `opened-once`. */
+/** Several clients try to unwrap the same response-wrapping token. The check is `opened-once`. */
 export const wrapped = defineWorkload<ActorBounds>({
   name: 'wrapped',
   summary: 'answers are wrapped, and opened by several who have their token',

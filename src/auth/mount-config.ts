@@ -33,7 +33,7 @@ export function mountConfig<Kept extends object>(options: {
   readonly kind: number;
   /** The end of the path; by default "config". */
   readonly path?: string;
-  /** For a further configuration of the method: its name in those of the operations. */
+  /** Names an additional configuration of the auth method. It becomes part of the operations' names. */
   readonly what?: string;
   /** Summaries of the two operations. */
   readonly summaries: readonly [put: string, get: string];

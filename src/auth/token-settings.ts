@@ -17,7 +17,7 @@ export interface TokenSettings {
   readonly tokenExplicitMaxTtlMs: number;
   readonly tokenPeriodMs: number;
   readonly tokenNumUses: number;
-  /** Absent in older records. */
+  /** Absent in records that older releases wrote. */
   readonly tokenBoundCidrs?: readonly string[];
   readonly tokenNoDefaultPolicy?: boolean;
   readonly tokenType?: string;
@@ -33,7 +33,7 @@ export function policiesOf(value: Uint8Array): readonly string[] {
 
 const TYPES = ['', 'default', 'service', 'batch', 'default-service', 'default-batch'];
 
-/** Settings as they are returned. */
+/** The token settings of a role or user, as responses show them. */
 export const shownTokenSettings = {
   tokenPolicies: { type: { list: 'string' }, about: 'Policies of its tokens' },
   tokenTtlMs: { type: 'uint64', about: 'Lifetime of tokens; 0: the default' },
@@ -60,7 +60,7 @@ const olderName = <Name extends keyof typeof given>(name: Name) => ({
   about: `An older name for ${name}`,
 });
 
-/** Settings in requests. Absent fields stay unchanged. */
+/** The token settings in requests. Absent fields stay unchanged. */
 export const tokenSettings = {
   tokenPolicies,
   policies: olderName('tokenPolicies'),

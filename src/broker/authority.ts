@@ -12,12 +12,12 @@ import {
 
 const DAY_MS = 86_400_000;
 const CA_DAYS = 3650;
-/** The clocks of programs may be slow. */
+/** Certificates are backdated by this much, because the clocks of programs may be slow. */
 export const CLOCK_SKEW_MS = 3_600_000;
 const SERIAL_BYTES = 16;
 
 export const KEY_TYPE = 'ecdsa-p256';
-/** The digest depends on the key type. */
+/** Signature options. The digest is left open, because it depends on the key type. */
 export const signature = { bits: 0, isPss: false } as const;
 
 /** The certificate authority of a broker, as PEM. Brokers that share one look the same to programs. */
@@ -29,7 +29,7 @@ export interface BrokerAuthority {
 export async function newAuthority(random: Random): Promise<BrokerAuthority> {
   const pkcs8 = await newKeyPair(KEY_TYPE);
   const key = softwareKey(pkcs8);
-  // A name of its own, because programs may trust several brokers at a time.
+  // Each CA gets a unique name, because programs may trust several brokers at a time.
   const name = orderedName(['commonName', `Strongroom broker ${hex(random.bytes(4))}`]);
   const nowMs = Date.now();
   const certificate = await signCertificate(

@@ -6,8 +6,8 @@ import type { Logger } from '../telemetry/index.ts';
 import type { BrokerAuthority } from './authority.ts';
 
 /**
- * Requests to servers of no service are passed on untouched and without credentials, or refused. A list has the hosts
- * that pass, written as in services.
+ * What happens to requests for hosts without a service: passed on without credentials, or refused. A list names the
+ * hosts that pass.
  */
 export type OtherHosts = 'pass' | 'block' | readonly string[];
 
@@ -20,7 +20,7 @@ export interface BrokerOptions {
   readonly otherHosts: OtherHosts;
   /** CA certificates (PEM) that are trusted for all services, besides the system's. */
   readonly extraCa?: string;
-  /** Default: a new one, which ends with the process. */
+  /** The CA for the certificates that programs see. By default a new one, which ends with the process. */
   readonly authority?: BrokerAuthority;
   readonly log: Logger;
   /**
@@ -41,7 +41,7 @@ export interface Broker {
   /**
    * Listens for programs that use the broker as their HTTP proxy.
    * @param address `host:port` (port 0 takes any), or the absolute path of a Unix socket.
-   * @param tls encrypts the way from the programs, if they aren't on this machine.
+   * @param tls encrypts the connections of programs, if they aren't on this machine.
    * @throws StrongroomError `node.address-unavailable`
    */
   listen(address: string, tls?: SecureContextOptions): Promise<BrokerPort>;
@@ -58,7 +58,7 @@ export interface Broker {
 }
 
 export interface BrokerPort {
-  /** As in `listen`, with the port that was bound. */
+  /** The address in the form that `listen` takes, with the port that was bound. */
   readonly address: string;
   /** Stops listening, and closes the connections of this port. */
   close(): Promise<void>;

@@ -40,7 +40,7 @@ export class Certificates {
   readonly #random: Random;
   readonly #name: Buffer;
   readonly #caKey: PrivateKey;
-  /** All hosts share a key, because all of them are this process. */
+  /** The key of all host certificates. One is enough, because this process answers for every host. */
   readonly #hostKey: PrivateKey;
   readonly #hostKeyPem: string;
   readonly #hosts = new RecentCache<string, HostCertificate>({ sizeMax: HOSTS_MAX });

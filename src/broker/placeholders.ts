@@ -16,8 +16,8 @@ export class Placeholders {
   }
 
   /**
-   * Always the same for one broker, and unknown to the authors of texts that a program reads. If
-   * several services use the same variable, each replaces its value with its own credential.
+   * Returns a variable's placeholder. It is constant for one broker, and unknown to the authors of texts that a program
+   * reads. Services that share a variable each replace it with their own credential.
    */
   of(variable: string): string {
     const digest = createHmac('sha256', this.#key).update(variable).digest('hex');
@@ -31,7 +31,7 @@ export class Placeholders {
   }
 }
 
-/** Tools for AWS only sign requests with a key of this form. */
+/** Returns a credential's variables with their placeholders. AWS tools only accept keys of the usual form. */
 function variablesOf({ insertion, variable }: ServiceCredential): readonly string[] {
   const own = variable === '' ? [] : [variable];
   return insertion === 'aws' ? [...own, 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] : own;

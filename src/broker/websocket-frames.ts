@@ -11,13 +11,13 @@ export interface FrameHead {
   readonly opcode: number;
   /** Whether an extension has changed the payload, as compression does. */
   readonly isExtended: boolean;
-  /** Undefined if the payload is not masked. */
+  /** The masking key; undefined if the payload is not masked. */
   readonly key: Buffer | undefined;
   readonly headBytes: number;
   readonly payloadBytes: number;
 }
 
-/** Returns undefined if the head is not complete yet. */
+/** Parses a frame header. Returns undefined if it is not complete yet. */
 export function frameHeadIn(bytes: Buffer): FrameHead | undefined {
   if (bytes.length < 2) return undefined;
   const [first = 0, second = 0] = bytes;

@@ -3,9 +3,9 @@ import type { BrokeredService } from './brokered-service.ts';
 /** One request that a program wants to send to a service. */
 export interface BrokeredRequest {
   readonly service: string;
-  /** In upper case. For a connection to a database: CONNECT. */
+  /** The HTTP method in upper case; CONNECT for a connection to a database. */
   readonly method: string;
-  /** With its port, in lower case. */
+  /** The host with its port, in lower case. */
   readonly host: string;
   /** The canonical path, without the query and with placeholders that are not replaced yet. */
   readonly path: string;
@@ -19,8 +19,8 @@ export interface BrokerAccess {
   /** The services that the program may use now. */
   services(): Promise<readonly BrokeredService[]>;
   /**
-   * Asks whether the program may send this request, and records it. Waits for the approval of others if a rule
-   * requires that. Returns an id for `finished`.
+   * Checks that the program may send this request, and records it. Waits for the approval of others if a rule requires
+   * that. Returns an id for `finished`.
    * @throws StrongroomError `auth.permission-denied`, `auth.approval-needed` if nobody has approved it in time.
    */
   use(request: BrokeredRequest, signal: AbortSignal): Promise<string>;
@@ -29,7 +29,7 @@ export interface BrokerAccess {
    * session of the program has one login, which ends with it.
    */
   fieldsOf(service: string, secret: string): Promise<SecretFields>;
-  /** Records how the service has answered. 0: it hasn't. */
+  /** Records the status of the service's response; 0 if there was none. */
   finished(id: string, status: number): void;
   /**
    * Calls back as soon as the program may no longer use a service, so that its open connections are closed.

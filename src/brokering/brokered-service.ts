@@ -32,7 +32,7 @@ export interface ServiceCredential {
    */
   readonly variable: string;
   readonly parts: readonly PlaceholderPart[];
-  /** Patterns like those of the service, if only some of its hosts or paths take this credential. Empty: all. */
+  /** Host patterns that restrict the credential to some of the service's hosts or paths. Empty: all. */
   readonly hosts: readonly string[];
 }
 
@@ -41,9 +41,9 @@ export type RuleEffect = (typeof ruleEffects)[number];
 
 /** A rule about requests. The first one that matches decides. */
 export interface ServiceRule {
-  /** In upper case; empty: all. */
+  /** The HTTP methods that the rule matches, in upper case. Empty: all. */
   readonly methods: readonly string[];
-  /** As in policies: "+" matches one segment, and "*" at the end for any rest. Empty: all. */
+  /** Path patterns as in policies: "+" matches one segment, and a final "*" any rest. Empty: all. */
   readonly paths: readonly string[];
   readonly effect: RuleEffect;
   /** The groups whose members can approve the request, and how many of them must. */
@@ -59,14 +59,14 @@ export interface BrokeredService {
   readonly name: string;
   readonly kind: ServiceKind;
   /**
-   * Such as "api.github.com", "*.github.com" for one more label, "**.amazonaws.com" for any number of them,
-   * "git.example.com:8443" and "example.com/api/". For a database, one host with its port.
+   * Host patterns, such as "api.github.com", "*.github.com" for one more label, "**.amazonaws.com" for any number of
+   * them, "git.example.com:8443" and "example.com/api/". For a database, one host with its port.
    */
   readonly hosts: readonly string[];
   readonly credentials: readonly ServiceCredential[];
   /** Without rules, everything is allowed. If there are some and none matches, the request is refused. */
   readonly rules: readonly ServiceRule[];
-  /** Sessions of a database can only read. */
+  /** Whether database sessions are read-only. */
   readonly readOnly: boolean;
   /** The database that a program connects to if it names none. */
   readonly database: string;

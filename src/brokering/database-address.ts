@@ -5,7 +5,7 @@ const PORTS = { postgresql: 5432, mysql: 3306 } as const;
 /** `parseHostPattern` reads a host without a port as that of a website. */
 const HTTPS = 443;
 
-/** Returns undefined if the service is no database, or has no valid host. */
+/** Returns the host and port of a database service; undefined for other services or an invalid host. */
 export function databaseAddress({
   kind,
   hosts,

@@ -2,12 +2,12 @@
 export interface HostPattern {
   /** Credentials are only sent without TLS if the pattern says so: "http://...". */
   readonly isSecure: boolean;
-  /** In lower case, as in a URL: international names are in Punycode, and IPv6 addresses in brackets. */
+  /** The host as in a URL: in lower case, with international names in Punycode and IPv6 addresses in brackets. */
   readonly host: string;
   /** The wildcard before `host`: none, one label ("*.") or any number of them ("**."). */
   readonly labels: 'none' | 'one' | 'many';
   readonly port: number;
-  /** Begins with "/", and ends with it unless it is a whole path. */
+  /** The path that the pattern covers. Begins with "/", and ends with it unless it is a whole path. */
   readonly pathPrefix: string;
 }
 
@@ -16,13 +16,13 @@ export interface RequestTarget {
   readonly isSecure: boolean;
   readonly host: string;
   readonly port: number;
-  /** See `canonicalPath`. */
+  /** The request's path, as `canonicalPath` returns it. */
   readonly path: string;
 }
 
 const [HTTPS, HTTP] = [443, 80];
 
-/** Returns undefined if the text is no pattern. */
+/** Parses a host pattern. Returns undefined if it is invalid. */
 export function parseHostPattern(text: string): HostPattern | undefined {
   const [, scheme = 'https', wildcard = '', rest = ''] =
     /^(?:(https?):\/\/)?(\*{1,2}\.)?(.+)$/is.exec(text.trim()) ?? [];
@@ -42,7 +42,7 @@ export function parseHostPattern(text: string): HostPattern | undefined {
   };
 }
 
-/** The server of a URL. Returns undefined for what clients read in different ways. */
+/** Parses the server of a URL. Returns undefined if clients could read the URL in different ways. */
 export function requestTarget(url: string): Omit<RequestTarget, 'path'> | undefined {
   const found = hostOf(url);
   return found && { isSecure: found.url.protocol === 'https:', host: found.host, port: found.port };
@@ -68,7 +68,7 @@ export function precisionOf(pattern: HostPattern, target: RequestTarget): number
   return pattern.pathPrefix.length + PRECISION[pattern.labels];
 }
 
-/** More than any path prefix can have. */
+/** The weight of each kind of wildcard in `precisionOf`. The steps are larger than any path prefix is long. */
 const PRECISION = { none: 2_000_000, one: 1_000_000, many: 0 } as const;
 
 function isHost({ labels, host: wanted }: HostPattern, host: string): boolean {

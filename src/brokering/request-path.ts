@@ -40,7 +40,7 @@ export const lenientSteps: readonly Reading[] = [
   (path) => path.replace(/(?<!\.|%20)(?:\.|%20)+(?=\/|$)/g, ''),
   (path) => path.replace(/\/{2,}/g, '/'),
   (path) => path.replace(/(?<=.)\/$/, ''),
-  // By way of capitals, because the long s and the dotless i have those of "s" and "i".
+  // Converts to upper case first, because the long s and the dotless i then become "S" and "I".
   (path) =>
     path
       .replace(/(?:%[89A-F][\dA-F])+/g, (codes) =>

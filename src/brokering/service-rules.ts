@@ -27,14 +27,14 @@ export function decide(rules: readonly ServiceRule[], method: string, path: stri
   );
   if ([...deciding].some((rule) => rule === undefined || rule.effect === 'deny'))
     return { effect: 'deny' };
-  // The earliest rule, so that a spelling can't choose other approvers.
+  // The earliest rule decides, so that another spelling of the path can't choose other approvers.
   const rule = forMethod.find((one) => one.effect === 'approve' && deciding.has(one));
   return rule === undefined ? { effect: 'allow' } : { effect: 'approve', rule };
 }
 
 function isFor({ methods, effect }: ServiceRule, method: string): boolean {
   if (methods.length === 0 || methods.includes(method)) return true;
-  // Servers answer HEAD with their code for GET.
+  // Servers handle HEAD like GET, so a rule that restricts GET also covers HEAD.
   return method === 'HEAD' && effect !== 'allow' && methods.includes('GET');
 }
 
@@ -49,7 +49,7 @@ function readingsOf(exact: Reading): readonly Reading[] {
       if (isSame(path) && patterns.every((paths) => paths.every(isSame))) continue;
       const read = (pattern: string) => {
         const changed = step(pattern);
-        // The "*" of "/a;*" goes with the parameters.
+        // The wildcard of "/a;*" was removed together with the parameters, so it is added again.
         return pattern.endsWith('*') && !changed.endsWith('*') ? `${changed}*` : changed;
       };
       readings.push({ path: step(path), patterns: patterns.map((paths) => paths.map(read)) });

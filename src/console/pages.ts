@@ -4,12 +4,12 @@ import type { PageProps } from './parts/page-props.ts';
 
 export interface Page {
   /**
-   * The first part of its address. It must never change, because people store links. "api", "files", "serves"
+   * The first part of the page's address. It must never change, because people store links. "api", "files", "serves"
    * and "vault" are taken.
    */
   readonly name: string;
   readonly title: string;
-  /** Its place in the menu. Without it, only other pages link to it. */
+  /** The page's menu entry. Without one, only other pages link to it. */
   readonly menu?: {
     readonly group: 'Secrets' | 'Engines' | 'Requests' | 'Access' | 'Operation';
     readonly icon: IconName;
@@ -18,7 +18,7 @@ export interface Page {
   readonly under?: string;
   /** The menu only shows it to users who may run one of these operations; by default, to everybody. */
   readonly uses?: readonly string[];
-  /** It concerns the whole cluster, so it is only available in the root namespace. */
+  /** Set if the page concerns the whole cluster, so it is only available in the root namespace. */
   readonly isOfCluster?: true;
   /** Loads the page when it is first opened. */
   load(): Promise<ComponentType<PageProps>>;
@@ -189,13 +189,13 @@ export const pages: readonly Page[] = [
     load: async () => (await import('./pages/logins.tsx')).LoginsPage,
   },
   {
-    // The user's own menu leads there.
+    // Linked from the user's own menu.
     name: 'password',
     title: 'Password',
     load: async () => (await import('./pages/password.tsx')).PasswordPage,
   },
   {
-    // The same.
+    // Linked from the user's own menu.
     name: 'second-factor',
     title: 'Second factor',
     load: async () => (await import('./pages/second-factor.tsx')).SecondFactorPage,

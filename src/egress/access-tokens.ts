@@ -80,7 +80,7 @@ export async function requestAccessToken(
   );
 }
 
-/** Azure's services for managed identities write numbers as texts, and App Service returns only the time of the end. */
+/** Returns when an access token expires. Azure writes numbers as texts, and App Service returns only the end time. */
 function endOf(answer: Readonly<Record<string, unknown>>, nowMs: number): number {
   const seconds = Number(answer['expires_in']);
   if (seconds > 0) return nowMs + seconds * 1000;
@@ -88,7 +88,7 @@ function endOf(answer: Readonly<Record<string, unknown>>, nowMs: number): number
   return end > 0 ? end * 1000 : nowMs;
 }
 
-/** Only the codes, because descriptions may repeat what was sent. */
+/** Returns the error codes of a response. Descriptions are left out, because they may repeat what was sent. */
 function reasonIn({ error, error_description: description }: Readonly<Record<string, unknown>>) {
   const [code = ''] = /^\w{1,64}$/.exec(textOf(error)) ?? [];
   const [number] = /^AADSTS\d{1,12}/.exec(textOf(description)) ?? [];
@@ -111,7 +111,7 @@ function objectIn(json: string): Readonly<Record<string, unknown>> {
     const found: unknown = JSON.parse(json);
     if (typeof found === 'object' && found !== null) return found as Record<string, unknown>;
   } catch {
-    // Reported as an answer without a token.
+    // Invalid JSON is reported as a response without a token.
   }
   return {};
 }

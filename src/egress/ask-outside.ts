@@ -20,14 +20,14 @@ export interface HttpQuestion {
    * `lookup`.
    */
   readonly mayUseProxy?: boolean;
-  /** The addresses that it may connect to, in place of `lookup`. A proxy is used if there is one. Default: all. */
+  /** The addresses that the request may reach, in place of `lookup`. Uses a proxy if there is one. Default: all. */
   readonly reach?: Reach | undefined;
   readonly signal: AbortSignal;
 }
 
 export interface HttpAnswer {
   readonly status: number;
-  /** By their lower-case names. */
+  /** The response's headers, by their lower-case names. */
   readonly headers: IncomingHttpHeaders;
   readonly bytes: Uint8Array;
 }

@@ -30,10 +30,10 @@ export function isOutsideAddress(host: string): boolean {
   return version === 0 || !here.check(address, version === 6 ? 'ipv6' : 'ipv4');
 }
 
-/** A lookup that returns only such addresses. The connection uses exactly the checked address. */
+/** A DNS lookup that returns only outside addresses. The connection uses exactly the checked address. */
 export const lookUpOutside = lookUpOnly(isOutsideAddress);
 
-/** The same with another rule, and perhaps another source of addresses. */
+/** Builds a DNS lookup that returns only the addresses that a rule accepts. */
 export function lookUpOnly(
   mayAsk: (address: string) => boolean,
   source: LookupFunction = lookup as LookupFunction,

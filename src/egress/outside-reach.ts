@@ -3,8 +3,8 @@ import type { Networks, Reach } from '../lib/index.ts';
 import { isOutsideAddress, lookUpOnly, notAllowed } from './outside-address.ts';
 
 /**
- * The reach of connections that a tenant's administrator configures. It excludes this machine and its link, because
- * errors would reveal what runs there.
+ * The addresses that a tenant's administrator may configure. They exclude this machine and its link, because errors
+ * would reveal what runs there.
  * @param allowed exceptions.
  * @param source looks up names instead of the system.
  */

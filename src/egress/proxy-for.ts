@@ -30,7 +30,7 @@ export function proxyFor(url: URL, environment: Environment): URL | undefined {
   throw new StrongroomError('config.invalid', 'Cannot use HTTPS_PROXY: it is no http://HOST:PORT');
 }
 
-/** The lower-case name has priority, as in curl. */
+/** Reads a proxy variable. The lower-case name has priority, as in curl. */
 function valueOf(environment: Environment, name: string): string {
   return (environment[name] || environment[name.toUpperCase()] || '').trim();
 }

@@ -68,7 +68,7 @@ export class CachedAnswers {
   }
 
   async #readWanted(): Promise<Answers> {
-    // Until everybody who wants something in this turn has said so.
+    // Waits one tick, so that all reads of this tick go into one request.
     await Promise.resolve();
     const due = this.#options.paths.filter((path) => !this.isFresh(path));
     const paths = new Set([...this.#wanted, ...due]);

@@ -4,7 +4,7 @@ import { addressesIn, connectionIn } from './connection.ts';
 import { type FunctionLogin, VaultSession } from './vault-session.ts';
 
 export interface SecretsOptions {
-  /** `https://HOST:PORT`, the nearest first. Default: `STRONGROOM_ADDR` or `VAULT_ADDR`. */
+  /** The vault's nodes as `https://HOST:PORT`, the nearest first. Default: `STRONGROOM_ADDR` or `VAULT_ADDR`. */
   readonly addresses?: readonly string[] | undefined;
   /** The cluster's CA as PEM. Default: the file in `STRONGROOM_CACERT` or `VAULT_CACERT`, or the system's CAs. */
   readonly ca?: string | undefined;
@@ -12,7 +12,7 @@ export interface SecretsOptions {
   /** The name of this program, which shows people who has which version of a secret. */
   readonly consumer?: string | undefined;
   readonly login?: FunctionLogin | undefined;
-  /** Instead of a login. */
+  /** A token to use instead of a login. */
   readonly token?: string | undefined;
   /** Secrets that the function needs. They are read with the first request, and again together. */
   readonly paths?: readonly string[] | undefined;
@@ -40,7 +40,7 @@ export interface FunctionSecrets extends Disposable {
   get(path: string): Promise<SecretFields>;
 }
 
-/** Sends nothing yet. @throws StrongroomError `request.invalid` for options that don't fit together. */
+/** Creates the client for a function's secrets. Sends nothing yet. */
 export function openSecrets(options: SecretsOptions = {}): FunctionSecrets {
   const usual = connectionIn(process.env);
   const { addresses, refreshMs = REFRESH_MS, offlineMs = 0, paths = [], ...given } = options;
@@ -64,7 +64,7 @@ export function openSecrets(options: SecretsOptions = {}): FunctionSecrets {
   };
 }
 
-/** A versioned secret is inside `data`, beside its metadata. Numbers become those of JavaScript. */
+/** Returns a secret's fields, which are inside `data` if it is versioned. Numbers become JavaScript numbers. */
 function fieldsIn({ bytes }: VaultAnswer): SecretFields {
   const { data } = JSON.parse(bytes.toString('utf8')) as { readonly data?: SecretFields | null };
   const { data: inner, metadata } = (data ?? {}) as {

@@ -11,7 +11,7 @@ import {
 
 /** A login of any auth method, as Vault's HTTP API has it. */
 export interface LoginCall {
-  /** Such as "auth/jwt/login". */
+  /** The login's path, such as "auth/jwt/login". */
   readonly path: string;
   readonly data: Readonly<Record<string, unknown>>;
 }
@@ -19,7 +19,7 @@ export interface LoginCall {
 export type FunctionLogin = ClientLogin | (() => LoginCall | Promise<LoginCall>);
 
 export interface SessionOptions extends Omit<VaultHttpOptions, 'token' | 'retriesMax'> {
-  /** Called before each login. */
+  /** Returns the login request. Called before each login. */
   readonly login?: FunctionLogin | undefined;
   readonly token?: string | undefined;
   /** How old the vault's state may be. Default: a node asks the leader first. */
@@ -28,10 +28,10 @@ export interface SessionOptions extends Omit<VaultHttpOptions, 'token' | 'retrie
 
 interface Token {
   readonly value: string;
-  /** Wall times, because the program may have been frozen in the meantime. */
+  /** The token's start and end by the wall clock, because the program may have been frozen in the meantime. */
   readonly sinceMs: number;
   readonly endsAtMs: number;
-  /** Batch tokens are not stored, so they can't be revoked. */
+  /** False for a batch token, which is not stored and so can't be revoked. */
   readonly isStored: boolean;
 }
 
@@ -49,10 +49,10 @@ interface Item {
 
 export type Answers = ReadonlyMap<string, VaultAnswer>;
 
-/** As many as the vault reads at once. */
+/** Maximum number of paths that the vault reads in one request. */
 const PATHS_MAX = 64;
 const TIMEOUT_MS = 5_000;
-/** After this time, a router or server may have dropped a connection without a word. */
+/** Idle time after which a connection is not reused, because a router or server may have dropped it silently. */
 const IDLE_MS_MAX = 30_000;
 /** A request that failed this quickly has met a connection that was just closed. */
 const CLOSED_MS = 500;
@@ -62,13 +62,13 @@ const LOGIN_AGAIN_AFTER_MS = 10_000;
 /** Requests to a vault with a login of its own, for a program that is frozen between them. */
 export class VaultSession implements Disposable {
   readonly #options: SessionOptions;
-  /** In the order of preference. */
+  /** The vault's nodes, in the order of preference. */
   readonly #nodes: readonly VaultHttp[];
   #node = 0;
   #usedAtMs = 0;
   #token: Token | undefined;
   #login: Promise<Answers> | undefined;
-  /** False for other servers, and for older nodes. */
+  /** Whether the server supports batch reads. Vault and older nodes don't. */
   #hasBatches = true;
 
   /** @throws StrongroomError `request.invalid` */
@@ -117,7 +117,7 @@ export class VaultSession implements Disposable {
     return await this.#send({ ...question, token: this.#token?.value });
   }
 
-  /** The next request logs in again. */
+  /** Drops the token, so that the next request logs in again. */
   forget(): void {
     if (this.#options.login !== undefined) this.#token = undefined;
   }
@@ -135,7 +135,7 @@ export class VaultSession implements Disposable {
     for (const node of this.#nodes) node[Symbol.dispose]();
   }
 
-  /** Whether there is no token, or it is replaced before its end. */
+  /** Whether a login is needed, because there is no token or it is about to expire. */
   get #isDue(): boolean {
     const { sinceMs, endsAtMs } = this.#token ?? { sinceMs: 0, endsAtMs: 0 };
     return endsAtMs !== Number.POSITIVE_INFINITY && Date.now() >= renewalOf(sinceMs, endsAtMs);
@@ -160,7 +160,7 @@ export class VaultSession implements Disposable {
     return isDenied && this.#mayBeRevoked(used) ? await this.#logIn(paths) : answers;
   }
 
-  /** Concurrent callers share one login. */
+  /** Logs in. Concurrent callers share one login. */
   async #logIn(paths: readonly string[]): Promise<Answers> {
     if (this.#login !== undefined) {
       await this.#login;
@@ -238,7 +238,7 @@ export class VaultSession implements Disposable {
   }
 }
 
-/** When two thirds of a life are over, so that there is time to retry. */
+/** Returns when to renew: after two thirds of the lifetime, so that there is time to retry. */
 export function renewalOf(sinceMs: number, endsAtMs: number): number {
   return sinceMs + ((endsAtMs - sinceMs) * 2) / 3;
 }

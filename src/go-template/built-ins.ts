@@ -31,14 +31,14 @@ export const builtIns: Readonly<Record<string, GoFunction>> = {
   urlquery: goFunction(['value...'], (...values) => escapedQuery(evaluated(values))),
 };
 
-/** Empty values, 0 and missing values are false. */
+/** Whether a value counts as true in Go. Empty values, 0 and missing values are false. */
 export function isTrue(value: Value): boolean {
   if (typeof value !== 'object') return Boolean(value) || Number.isNaN(value);
   if (isList(value)) return value.length > 0;
   return value instanceof GoMap ? value.size > 0 : true;
 }
 
-/** Inserts spaces between values if neither is text, as in Go. */
+/** Joins values like Go's `print`, with a space between two that aren't text. */
 function joined(values: readonly Value[]): string {
   return values.reduce<string>((text, one, at) => {
     const needsBlank = at > 0 && !isText(one) && !isText(values[at - 1]);
@@ -56,7 +56,7 @@ function evaluated(values: readonly Value[]): string {
   );
 }
 
-/** In Go, numbers from secrets are text. */
+/** Converts a number from a secret to text, as which Go sees it. */
 function withoutNumeral(value: Value): Value {
   return value instanceof Numeral ? value.text : value;
 }

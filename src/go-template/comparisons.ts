@@ -13,7 +13,7 @@ export function isSame(first: Value, second: Value): boolean {
   return a === b;
 }
 
-/** Below 0 if the first is less. @throws TypeError */
+/** Compares two values. The result is below 0 if the first is less. */
 export function compared(first: Value, second: Value): number {
   const [a, b] = alike(first, second);
   if (typeof a === 'string' && typeof b === 'string') return compareTexts(a, b);

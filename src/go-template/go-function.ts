@@ -84,7 +84,7 @@ const NAMES: Readonly<Record<Kind, string>> = {
   value: 'a value',
 };
 
-/** Numbers from secrets are text in Go. Here they are accepted as text and as numbers. */
+/** Converters for each type of parameter. Numbers from secrets are text in Go, and accepted here as both. */
 const TAKERS: { readonly [K in Kind]: (value: Value) => Kinds[K] | undefined } = {
   text(value) {
     if (value instanceof Numeral) return value.text;

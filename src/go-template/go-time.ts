@@ -60,7 +60,7 @@ export function goTime(atMs: number, layout: string): string {
   return layout.replace(PATTERN, (piece) => PIECES[piece]?.(at) ?? fraction(at, piece));
 }
 
-/** ".000" prints all digits, and ".999" omits zeros at the end. */
+/** Formats a fraction of a second: ".000" prints all digits, and ".999" omits zeros at the end. */
 function fraction(at: Date, piece: string): string {
   const digits = String(at.getUTCMilliseconds()).padStart(3, '0').padEnd(9, '0');
   const stored = digits.slice(0, piece.length - 1);

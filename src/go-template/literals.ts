@@ -41,7 +41,7 @@ export function literalText(text: string): string | undefined {
   return isKnown ? (hasBytes ? textOfBytes(bytesOfText(found)) : found) : undefined;
 }
 
-/** A character in single quotes is a number in Go. */
+/** Parses a character in single quotes, which is a number in Go. */
 export function literalChar(text: string): bigint | undefined {
   const letters = Array.from(literalText(text) ?? '');
   const point = letters[0]?.codePointAt(0);

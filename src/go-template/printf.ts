@@ -11,7 +11,7 @@ const FORM = /%([-+# 0]*)(\[\d+\])?(\*|\d+)?(?:(\.)(\[\d+\])?(\*|\d+)?)?(\[\d+\]
 interface Form {
   readonly verb: string;
   readonly flags: string;
-  /** -1 if not set. The same is true for the precision. */
+  /** The minimum width; -1 if not set, like the precision. */
   readonly width: number;
   readonly precision: number;
 }

@@ -15,7 +15,7 @@ export interface HclItem {
 /** A syntax error with its position. The message quotes at most one name from the text. */
 export class HclError extends Error {}
 
-/** Deeper than any policy, and far below the limit of the call stack. */
+/** Limit for nested blocks: deeper than any policy, and far below the limit of the call stack. */
 const DEPTH_MAX = 16;
 
 /**
@@ -269,7 +269,7 @@ class Reader {
     return value;
   }
 
-  /** Continues from the last counted position, because a text may have thousands of items. */
+  /** Returns the current line. Continues from the last counted position, because a text may have thousands of items. */
   #lineHere(): number {
     for (; this.#counted < this.#at; this.#counted++)
       if (this.#text[this.#counted] === '\n') this.#line++;

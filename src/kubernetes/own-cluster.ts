@@ -19,7 +19,7 @@ export async function ownCluster(
   try {
     if (host === undefined) throw new Error('KUBERNETES_SERVICE_HOST is not set');
     const [ca, namespace] = await Promise.all([file('ca.crt'), file('namespace')]);
-    // Read for each request, because the token in the file is replaced every hour.
+    // The token is read for each request, because it is replaced every hour.
     const api = new KubernetesApi({ host, ca, token: () => file('token') });
     return { api, namespace: namespace.trim(), [Symbol.dispose]: () => api[Symbol.dispose]() };
   } catch (cause) {

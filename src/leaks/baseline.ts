@@ -25,7 +25,7 @@ export class Baseline {
   }
 }
 
-/** The order does not depend on the search, so that the baselines of two people can be merged. */
+/** Formats a baseline in an order that does not depend on the search, so that those of two people can be merged. */
 export function baselineText(findings: readonly Finding[]): string {
   const known = new Map(findings.map(knownOf).map((one) => [keyOf(one), one]));
   const sorted = [...known]

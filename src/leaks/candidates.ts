@@ -2,7 +2,7 @@ import { looksRandom } from './rules/strength.ts';
 
 const LENGTH_MIN = 12;
 const LENGTH_MAX = 512;
-/** Limit for one text. A secret with more parts is recognized by its first ones. */
+/** Limit for the parts of one text. A secret with more is recognized by its first ones. */
 const PARTS_MAX = 24;
 
 /** Separators between words in texts. A value that contains one is split in the same way wherever it occurs. */

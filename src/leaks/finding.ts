@@ -13,11 +13,11 @@ export interface TextOrigin {
 export interface Finding extends TextOrigin {
   readonly rule: string;
   readonly about: string;
-  /** Counted from 1, in characters as editors count them. */
+  /** The line and column, counted from 1 and in characters, as editors do. */
   readonly line: number;
   readonly column: number;
   readonly endColumn: number;
-  /** Empty if the file itself is the finding. */
+  /** The secret's text; empty if the file itself is the finding. */
   readonly secret: string;
 }
 

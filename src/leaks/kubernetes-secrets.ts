@@ -6,7 +6,7 @@ const rule = {
   about: 'a value of a Kubernetes Secret',
 } satisfies Pick<Rule, 'id' | 'about'>;
 
-/** Used in reports, baselines and allow lists, so it must never change. */
+/** The rule's id in reports, baselines and allow lists, which must never change. */
 export const KUBERNETES_SECRET = rule.id;
 
 interface FoundValue {

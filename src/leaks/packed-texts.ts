@@ -1,4 +1,4 @@
-/** Shorter texts contain no secrets. */
+/** Minimum length of a base64 text. Shorter ones contain no secrets. */
 const LENGTH_MIN = 24;
 const LENGTH_MAX = 1024 * 1024;
 /** Number of characters that are checked first. Random ones decode to readable text once in four hundred times. */

@@ -20,12 +20,12 @@ const LOCK_FILES = new Set([
   '.terraform.lock.hcl',
 ]);
 
-/** Lock files are full of hashes that look like secrets, so only secrets with a known form are searched for in them. */
+/** Whether a path is a lock file. Those are full of hashes, so only secrets with a known form are searched there. */
 export function isLockFile(path: string): boolean {
   return LOCK_FILES.has(path.slice(path.lastIndexOf('/') + 1).toLowerCase());
 }
 
-/** Git checks as many bytes. */
+/** Number of bytes that decide whether a file is binary, as in Git. */
 const LOOKED_AT = 8000;
 /** Share of zero bytes, relative to all other bytes. UTF-16 has one zero byte for each ASCII letter. */
 const ZERO_SHARE_MAX = 0.25;
@@ -42,8 +42,8 @@ export function plainText(bytes: Uint8Array): Uint8Array | undefined {
 }
 
 /**
- * Zero bytes alone do not make a text binary, because a log has them after it was truncated or its machine crashed, and
- * lists of variables are separated by them. Binary files have many more of them, or other control characters.
+ * Whether a file is binary: it has many zero bytes, or other control characters. A few zero bytes also occur in
+ * truncated logs and in lists of variables.
  */
 export function isBinary(bytes: Uint8Array): boolean {
   if (!bytes.subarray(0, LOOKED_AT).includes(0)) return false;
@@ -61,7 +61,7 @@ function isControl(byte: number): boolean {
   return byte > 0 && byte < 0x20 && !(byte >= 0x07 && byte <= 0x0d) && byte !== 0x1b;
 }
 
-/** Whether it begins with the byte order mark of UTF-16, or with an ASCII letter in two bytes. */
+/** Whether a text may be UTF-16: it begins with the byte order mark, or with an ASCII letter in two bytes. */
 function mayBeWide([first, second]: Uint8Array): boolean {
   return markOfWide(first, second) !== undefined || (first === 0) !== (second === 0);
 }

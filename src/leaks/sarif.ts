@@ -34,7 +34,7 @@ export function sarifReport(findings: readonly ReportedFinding[], version: strin
   )}\n`;
 }
 
-/** Has all fields that GitHub requires. */
+/** Describes a rule in SARIF, with all fields that GitHub requires. */
 function ruleOf(id: string, about: string) {
   const text = about.slice(0, TEXT_MAX);
   return {
@@ -48,7 +48,7 @@ function ruleOf(id: string, about: string) {
 }
 
 const TEXT_MAX = 1024;
-/** High, on a scale up to 10. */
+/** The severity of findings: high, on a scale up to 10. */
 const SEVERITY = '8.0';
 const HELP =
   'Anyone with a copy of this file can use the secret. Replace it first, then remove it. If it is none, add the comment strongroom:allow to its line.';
@@ -82,7 +82,7 @@ function resultOf(found: ReportedFinding, ruleIndex: number) {
     ],
     partialFingerprints: {
       'strongroomScan/v1': fingerprintOf(found),
-      // The only one that GitHub uses. Its own would be computed from the whole line, which contains the secret.
+      // GitHub only uses this fingerprint. It would otherwise hash the whole line, which contains the secret.
       primaryLocationLineHash: fingerprintOf(found),
     },
   };
@@ -92,21 +92,18 @@ function storedText(path: string): string {
   return path === '' ? 'It is stored in the vault.' : `It is stored as ${path}.`;
 }
 
-/** Files outside of the repository need an absolute address (3.4.4). */
+/** Returns a finding's location. Files outside of the repository need an absolute URI (SARIF 3.4.4). */
 function locationOf(path: string) {
   const uri = path.split('/').map(encodeURIComponent).join('/');
   return path.startsWith('/') ? { uri: `file://${uri}` } : { uri, uriBaseId: '%SRCROOT%' };
 }
 
-/** Keeps names that people have chosen from becoming a placeholder (3.11.5) or a link (3.11.6). */
+/** Escapes a message, so that names cannot become a placeholder (SARIF 3.11.5) or a link (3.11.6). */
 function plainMessage(text: string): string {
   return text.replace(/[{}]/g, '$&$&').replaceAll('](', '\\](');
 }
 
-/**
- * Independent of the secret's position in the file, so that it is only reported once. It contains nothing but the mark
- * of the secret.
- */
+/** Identifies a finding regardless of its line, so that it is reported once. Of the secret, only its mark is used. */
 function fingerprintOf(found: Finding): string {
   return createHash('sha256')
     .update(JSON.stringify([found.rule, found.path, markOf(found)]))

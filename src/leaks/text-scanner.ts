@@ -12,7 +12,7 @@ const BEFORE = 160;
 const WINDOW = 1024;
 /** A line can be a whole program, so only this much on either side is checked. */
 const LINE_MAX = 2000;
-/** Findings in a line with one of these are ignored. */
+/** Matches the markers that make the scanner ignore a line. */
 const ALLOW = /(?:strongroom|gitleaks):allow/;
 
 interface Applied {
@@ -162,7 +162,7 @@ function isAlone(text: string, { index, 0: all }: RegExpExecArray): boolean {
   );
 }
 
-/** If several rules find the same secret, only the most specific one reports it. */
+/** Removes duplicates: if several rules find the same secret, only the most specific one reports it. */
 function withoutDoubles<
   T extends { readonly at: number; readonly end: number; readonly rule: { readonly id: string } },
 >(found: readonly T[], rank: ReadonlyMap<string, number>): readonly T[] {

@@ -12,7 +12,7 @@ export async function found(cluster: LocalCluster): Promise<void> {
   const { data, seal } = cluster.options;
   await using client = await clientOf(cluster, cluster.nodes.slice(0, 1));
   const { rootToken, shares } = await initialise(client, { byShares: seal === 'shamir' });
-  // The shares first: a token without them could not be used after a restart.
+  // The shares are stored first, because a token without them could not be used after a restart.
   if (shares.length > 0) writeSecret(sharesFile(data), shares.join('\n'));
   writeSecret(rootTokenFile(data), rootToken);
   rmSync(foundingFile(data), { force: true });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 
 const HOST = '127.0.0.1';
-/** Below the range from which the system chooses ports for outgoing connections. */
+/** The first port to try, below the range from which the system chooses ports for outgoing connections. */
 const FIRST = 12_000;
 const BLOCK_PORTS = 50;
 const BLOCKS = 400;

@@ -48,9 +48,9 @@ const soPinFileOf = (data: string) => join(data, 'hsm-so-pin');
 const devKeyFile = (data: string) => join(data, 'dev-seal.key');
 export const rootTokenFile = (data: string) => join(data, 'root-token');
 export const sharesFile = (data: string) => join(data, 'unseal-shares');
-/** Exists from the layout until the root token is stored. */
+/** A marker file that exists from the cluster's layout until its root token is stored. */
 export const foundingFile = (data: string) => join(data, 'founding');
-/** Exists while a process starts the cluster. */
+/** The lock file that exists while a process starts the cluster. */
 export const startLockFile = (data: string) => join(data, 'starting');
 
 /** The files of the cluster in addition to the nodes' folders. The last ones show that a cluster exists. */
@@ -182,14 +182,14 @@ export function removeCluster(cluster: LocalCluster): void {
   showToGit(data);
 }
 
-/** Written last, so that an interrupted layout starts again. */
+/** Writes the cluster's description. This comes last, so that an interrupted layout starts again. */
 function keep(cluster: LocalCluster): LocalCluster {
   const text = `${JSON.stringify(cluster, undefined, 2)}\n`;
   writeWhole(clusterFile(cluster.options.data), text);
   return cluster;
 }
 
-/** Voters come first. Replicas are numbered within their region. */
+/** Returns the planned nodes. Voters come first, and replicas are numbered within their region. */
 function placesOf({ voters, replicas }: LocalOptions) {
   const places = [
     ...Array.from({ length: voters }, () => ({ region: 'local', kind: 'voter' as const })),

@@ -35,7 +35,7 @@ export class MemberReader implements Disposable {
         return await this.#readCluster(options);
       } catch (error) {
         if (!hasCode(error, 'auth.permission-denied')) throw error;
-        // Remembered, because each further attempt would add a refusal to the audit log.
+        // The refusal is remembered, because each further attempt would add one to the audit log.
         this.#isTokenAccepted = false;
       }
     }

@@ -4,10 +4,10 @@ export interface MemberState {
   readonly name: string;
   readonly region: string;
   readonly role: string;
-  /** 0 if it is not known. */
+  /** The node's Raft term; 0 if it is not known. */
   readonly term: number;
   readonly applied: number;
-  /** Undefined if the node reported its own state, because it cannot compare itself with the leader. */
+  /** How far the node is behind the leader; undefined if it reported its own state and so cannot know. */
   readonly lagEntries?: number;
   readonly lagMs?: number;
   readonly sealState: string;

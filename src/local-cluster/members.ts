@@ -11,7 +11,7 @@ export const SHARES = { shares: 3, threshold: 2 };
 /** Secrets that are returned only once. */
 export interface Founded {
   readonly rootToken: string;
-  /** Empty if no slot uses shares. */
+  /** The key shares; empty if no slot uses any. */
   readonly shares: readonly string[];
 }
 

@@ -16,7 +16,7 @@ interface SettleParts {
   readonly signal?: AbortSignal;
   /** Called from time to time with the reason for the wait. */
   readonly say?: (text: string) => void;
-  /** Called before each check, to fix problems if possible. */
+  /** Called before each check of the nodes, to fix problems if possible. */
   readonly beforeLook?: () => Promise<void>;
   readonly settleMs?: number;
 }

@@ -169,7 +169,7 @@ class Start {
     const before = readLocalCluster(data);
     signal.throwIfAborted();
     if (before !== undefined && isFounded(before)) {
-      // It may remain from a kill, and without the token the cluster would look as if nobody had ever used it.
+      // The marker may remain from a kill. Without the token, the cluster would then look as if it was never used.
       rmSync(foundingFile(data), { force: true });
       hideCluster(data, before.nodes);
       return before;

@@ -63,7 +63,7 @@ export class ListingSocket extends Duplex {
     }
   }
 
-  /** The next complete piece. */
+  /** Returns the next complete piece of the request. */
   #next(): Buffer | undefined {
     const part = this.#part;
     if (part.kind === 'body') {

@@ -7,7 +7,7 @@ import { bodyOf } from './request-body.ts';
 /** A request of a local program, as it is sent to the vault. */
 export interface ProxiedRequest {
   readonly method: VaultQuestion['method'];
-  /** Below `/v1/`, decoded. */
+  /** The decoded path after `/v1/`. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
   readonly headers: OutgoingHttpHeaders;
@@ -53,7 +53,7 @@ function tokenIn(headers: IncomingHttpHeaders): string {
   return (typeof token === 'string' ? token : bearer) ?? '';
 }
 
-/** Includes the name of the consumer, so the vault knows who has which version. */
+/** Returns the headers to forward, including the consumer's name, so the vault knows who has which version. */
 function headersOf(headers: IncomingHttpHeaders): OutgoingHttpHeaders {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !OF_CONNECTION.test(name)));
 }

@@ -5,7 +5,7 @@ import { StrongroomError } from '../lib/index.ts';
 export async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const pieces: Buffer[] = [];
   let bytes = 0;
-  // Otherwise leaving the loop would close the connection before the response is sent.
+  // Without this option, leaving the loop would close the connection before the response is sent.
   for await (const piece of request.iterator({ destroyOnReturn: false })) {
     bytes += (piece as Buffer).length;
     if (bytes > bytesMax) break;

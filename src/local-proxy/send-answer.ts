@@ -17,7 +17,7 @@ export function sendAnswer(
   response.end(bytes);
 }
 
-/** Sends a program the reason why it gets no answer of the vault. */
+/** Sends a program the reason why the vault could not be asked. */
 export function sendFailure(response: ServerResponse, error: unknown): void {
   if (response.headersSent) return void response.destroy();
   if (!(error instanceof StrongroomError))

@@ -1,4 +1,4 @@
-/** Shorter texts occur everywhere in an output, and so do the words below. */
+/** Minimum length of a masked text. Shorter ones occur everywhere in an output, as do the words below. */
 const CHARACTERS_MIN = 4;
 const common = /^(?:true|false|null|none|undefined)$/i;
 
@@ -23,7 +23,7 @@ export function formsOf(value: string): readonly string[] {
   return [...new Set([...texts, ...encoded].map(joined))].filter(isRecognisable);
 }
 
-/** PHP also escapes "/" in JSON, and Go the characters of HTML. */
+/** Returns a value's JSON forms. PHP also escapes "/", and Go the characters of HTML. */
 function jsonForms(text: string): readonly string[] {
   const json = JSON.stringify(text).slice(1, -1);
   const codeOf = (letter: string) => `\\u00${letter.charCodeAt(0).toString(16)}`;
@@ -59,7 +59,7 @@ function base64Forms(value: string): readonly string[] {
   });
 }
 
-/** `encodeURIComponent` fails for half of a surrogate pair. */
+/** Encodes a text for a URL, even with half of a surrogate pair, for which `encodeURIComponent` fails. */
 function encodeURIComponentOf(text: string): string {
   return Buffer.from(text).toString() === text ? encodeURIComponent(text) : text;
 }

@@ -81,7 +81,7 @@ function searchFor(forms: readonly Uint8Array[]): State {
     }
     state.found = state.depth;
   }
-  // By depth, so that shorter prefixes are complete first.
+  // States are visited breadth first, so that shorter prefixes are complete first.
   const turn = [...start.next.values()];
   for (const state of turn) {
     for (const [byte, next] of state.next) {

@@ -1,7 +1,7 @@
 import { awsCredentials, signedIdentity } from '../aws/index.ts';
 import type { ClientLogin } from './program-login.ts';
 
-/** A file of its own, so that a function on AWS loads nothing else of that folder. @throws StrongroomError */
+/** Returns the login for this program's AWS identity. It has its own file, so that a function loads nothing else. */
 export async function awsIdentity({
   region,
   headerValue,

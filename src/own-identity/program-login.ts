@@ -11,7 +11,7 @@ interface Common {
 export type ClientLogin =
   | (Common & {
       readonly method: 'aws';
-      /** Default: that with the name of the role in AWS. */
+      /** The vault's role. Default: the one with the name of the role in AWS. */
       readonly role?: string | undefined;
       readonly region?: string | undefined;
       /** The name of the vault, if it requires one (`iam_server_id_header_value`). */
@@ -37,6 +37,6 @@ export type ClientLogin =
   | (Common & {
       readonly method: 'kubernetes';
       readonly role: string;
-      /** Default: the token of the pod's service account. */
+      /** The file with the token to log in with. Default: that of the pod's service account. */
       readonly tokenFile?: string | undefined;
     });

@@ -24,7 +24,7 @@ export function bubblewrap(options: EnclosureOptions): Enclosure {
   // Later mounts cover earlier ones.
   const command = [
     'bwrap --unshare-all --die-with-parent --cap-drop ALL --proc /proc --dev /dev'.split(' '),
-    // Without the filter, a program could type on the user's terminal unless it loses it.
+    // Without the filter, a new session detaches the program from the terminal, on which it could otherwise type.
     filter === undefined ? ['--new-session'] : ['--seccomp', String(FILTER_FD)],
     [...kernelSettings.filter(existsSync), ...systemFiles()].flatMap(asOutside),
     ['/tmp', '/var/tmp', home].flatMap((path) => [...size, '--tmpfs', path]),
@@ -44,7 +44,7 @@ export function bubblewrap(options: EnclosureOptions): Enclosure {
   };
 }
 
-/** Links such as /bin are links for the program, too. */
+/** Returns the mount for a system path. Links such as /bin stay links inside the sandbox. */
 function asOutside(path: string): readonly string[] {
   return lstatSync(path).isSymbolicLink()
     ? ['--symlink', readlinkSync(path), path]

@@ -43,7 +43,7 @@ function textOf(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch {
-    // The user's own programs don't find it either.
+    // The file is unreadable, so the user's own programs don't find it either.
     return '';
   }
 }

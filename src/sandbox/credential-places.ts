@@ -20,7 +20,7 @@ const inSystem =
   );
 
 /**
- * Returns the place of credentials that a path is, contains or lies in. The home folder itself contains all of them.
+ * Returns the credential file or folder that a path is, contains or lies in. The home folder contains all of them.
  * @param path an absolute path.
  */
 export function credentialsAt(path: string, home: string): string | undefined {

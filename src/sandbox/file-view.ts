@@ -23,13 +23,13 @@ export interface ViewOptions {
 export interface FileView {
   readonly writable: readonly string[];
   readonly readable: readonly string[];
-  /** Files and folders in `writable` that the program may read but not change. */
+  /** Files and folders inside `writable` that the program may read but not change. */
   readonly locked: readonly string[];
   /** Folders that are empty for the program, and can't be changed. */
   readonly emptied: readonly string[];
   /** Files in which the program finds another text, and that it can't change. */
   readonly replaced: ReadonlyMap<string, string>;
-  /** With a file at this path, the program would give the user's own Git other settings. It is deleted at the end. */
+  /** A path at which the program could create a file that reconfigures the user's Git. It is deleted at the end. */
   readonly redirect: string | undefined;
   /** Facts that the user should know about their files. */
   readonly notes: readonly string[];
@@ -46,7 +46,7 @@ export function fileView(options: ViewOptions): FileView {
   const [readable, writable] = [options.readable, options.writable].map((paths) =>
     paths.map((one) => allowed(one, options)),
   ) as [string[], string[]];
-  // As a mount of its own, the folder of Git can't be moved away and replaced by another.
+  // Git's folder is a separate mount, so it can't be moved away and replaced by another.
   const folders = [top, ...(git === undefined ? [] : [git]), ...writable];
   const searched = [top, ...readable, ...writable].map((one) => secretFilesIn(one));
   // A file that the user has named is shown.
@@ -77,7 +77,7 @@ export function fileView(options: ViewOptions): FileView {
   return {
     writable: folders,
     readable: [...toolchains(home, path), process.execPath, ...readable],
-    // Other commands of the user run what these name.
+    // These files stay read-only, because the user's other commands run what they name.
     locked: [
       ...settings,
       ...filesIn(repositories, ['hooks']),
@@ -113,7 +113,7 @@ function allowed(path: string, { folder, home }: ViewOptions): string {
   );
 }
 
-/** Links are resolved, because the program of an earlier sandbox can have made one to a file that it must not see. */
+/** Resolves links, because a program in an earlier sandbox may have made one to a file that it must not see. */
 function realFilesIn(folders: readonly string[], names: readonly string[]): readonly string[] {
   return folders
     .flatMap((folder) => names.map((name) => join(folder, name)))

@@ -61,7 +61,7 @@ export function gitIdentity(): string {
   return `[user]\n${lines.join('')}`;
 }
 
-/** Returns nothing if Git fails or isn't installed. */
+/** Runs Git and returns its output; nothing if it fails or isn't installed. */
 function git(args: readonly string[]): string {
   const options = { encoding: 'utf8', maxBuffer: OUTPUT_BYTES_MAX } as const;
   // A program of an earlier sandbox can have made the repository, and this setting names a command that Git would run.

@@ -35,7 +35,7 @@ export function projectFolder(folder: string, home: string): ProjectFolder {
 }
 
 function isShared(folder: string, home: string): boolean {
-  // Such as ~/.config or ~/.aws. A project can lie deep in such a place, as on macOS in ~/Library.
+  // Folders such as ~/.config or ~/.aws are refused, but a project may lie deep inside one, as in ~/Library.
   const credentials = credentialsAt(folder, home);
   const hasCredentials = credentials !== undefined && isBelow(credentials, folder);
   return common.includes(folder) || isBelow(home, folder) || hasCredentials;

@@ -12,14 +12,14 @@ const HEAD_END = '\r\n\r\n';
 const HEAD_BYTES_MAX = 16 * 1024;
 
 let program: ChildProcess | undefined;
-/** Signals from before the program has started. */
+/** Signals that arrived before the program has started. */
 const early: NodeJS.Signals[] = [];
 process.on('message', ({ signal }: RelayMessage) => {
   if (program === undefined) early.push(signal);
   else program.kill(signal);
 });
 for (const signal of ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const) {
-  // The terminal sends them to the program, too, which decides whether to end.
+  // The terminal sends these signals to the program, too, which decides whether to end.
   process.on(signal, () => program === undefined && early.push(signal));
 }
 
@@ -45,13 +45,13 @@ function listen({ host, port, socket, tunnelTo }: RelayPlan['ports'][number]): P
   });
 }
 
-/** If one side breaks off, the other is closed. */
+/** Connects two sockets. If one side breaks off, the other is closed. */
 function join(client: Socket, broker: Socket): void {
   pipeline(client, broker, () => {});
   pipeline(broker, client, () => {});
 }
 
-/** If the proxy refuses the tunnel, its answer stays in the stream, so the program gets the reason. */
+/** Opens a tunnel through the proxy. A refusal stays in the stream, so the program gets the reason. */
 async function openTunnel(proxy: Socket, to: string): Promise<void> {
   proxy.write(`CONNECT ${to} HTTP/1.1\r\nHost: ${to}\r\n\r\n`);
   let head = Buffer.alloc(0);

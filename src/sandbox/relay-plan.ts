@@ -6,26 +6,26 @@ export interface RelayPlan {
     readonly port: number;
     /** The Unix socket that gets the connections. */
     readonly socket: string;
-    /** The socket is that of the proxy, which is to connect them to this host and port. */
+    /** If set, the socket is the proxy's, which tunnels the connections to this host and port. */
     readonly tunnelTo?: string;
   }[];
   /** Further variables of the program. The relay itself starts faster without them. */
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** From outside to the relay: a signal for the program. */
+/** A message to the relay inside the sandbox: a signal for the program. */
 export interface RelayMessage {
   readonly signal: NodeJS.Signals;
 }
 
-/** From the relay to outside. */
+/** A message from the relay inside the sandbox. */
 export type RelayReport =
   | { readonly kind: 'started' }
   | { readonly kind: 'not-started'; readonly reason: string }
-  /** One of the two is null. */
+  /** The program has ended. Either `code` or `signal` is null. */
   | { readonly kind: 'ended'; readonly code: number | null; readonly signal: string | null };
 
-/** Returns undefined if it is no report, because everything in the sandbox could have sent it. */
+/** Parses a message of the relay. Undefined if it is invalid, because anything in the sandbox could have sent it. */
 export function readReport(message: unknown): RelayReport | undefined {
   if (typeof message !== 'object' || message === null || !('kind' in message)) return undefined;
   const { kind, reason, code, signal } = message as Readonly<Record<string, unknown>>;

@@ -32,9 +32,9 @@ export interface SandboxedCommand {
   readonly sharesTerminal: boolean;
 }
 
-/** Above the ports that the kernel chooses by itself, so no other program has it by chance. */
+/** The proxy's port. It is above those that the kernel chooses by itself, so no other program has it by chance. */
 const PROXY_PORT = 61_080;
-/** On macOS, the sandbox has the loopback of the machine, and several sandboxes can run at a time. */
+/** Whether the sandbox has its own loopback. On macOS it shares the machine's, with other sandboxes, too. */
 const hasOwnLoopback = process.platform !== 'darwin';
 const PORTS = 4_000;
 const PASSWORD_BYTES = 24;
@@ -51,7 +51,7 @@ export class Sandbox implements Disposable {
   readonly #options: ViewOptions;
   readonly #view: FileView;
   readonly #shared = new SharedFolder();
-  /** Other programs of the machine could reach the port of the proxy. */
+  /** The proxy's password, needed where other programs of the machine could reach its port. */
   readonly #password = hasOwnLoopback ? '' : randomBytes(PASSWORD_BYTES).toString('base64url');
   readonly #port = hasOwnLoopback ? PROXY_PORT : PROXY_PORT + (process.pid % PORTS);
 
@@ -77,10 +77,7 @@ export class Sandbox implements Disposable {
     return this.#view.notes;
   }
 
-  /**
-   * Hidden files that are no longer in their places. A program can move the folder around one to where the next sandbox
-   * doesn't look for it.
-   */
+  /** Returns hidden files that the program has moved, with their folder, to where the next sandbox won't hide them. */
   movedFiles(): readonly string[] {
     const { emptied, replaced } = this.#view;
     return [...emptied, ...replaced.keys()].filter((path) => !existsSync(path));
@@ -160,7 +157,7 @@ export class Sandbox implements Disposable {
   }
 }
 
-/** Each server has an address of its own, so two of them can have the same port. */
+/** Returns a separate loopback address for each server, so two of them can have the same port. */
 function addressOf(server: number, host: string): string {
   return isOwn(host) ? LOOPBACK : `127.1.${server >> 8}.${server & 0xff}`;
 }

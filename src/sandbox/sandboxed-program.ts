@@ -15,7 +15,7 @@ export interface EnclosedCommand {
   readonly sharesTerminal: boolean;
 }
 
-/** How a program has ended. One of the two is null. */
+/** How a program has ended: by an exit code or by a signal. The other field is null. */
 export interface SandboxedEnding {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -23,16 +23,13 @@ export interface SandboxedEnding {
 
 /** The number after the standard files and the channel to the relay. */
 export const FILTER_FD = 4;
-/**
- * Ctrl-C is for the user's program alone. It would also end the process around the sandbox, and then everything in it
- * would be killed.
- */
+/** Makes the process around the sandbox ignore signals such as Ctrl-C, which would kill everything inside. */
 const UNDISTURBED = 'trap "" INT QUIT TERM HUP; exec "$@"';
 
 /** A program in a sandbox. Everything that it has started ends with it, and with this process. */
 export class SandboxedProgram implements Disposable {
   readonly sharesTerminal: boolean;
-  /** Rejects with `sandbox.unavailable` or `delivery.not-started`. */
+  /** Resolves when the program runs. Rejects with `sandbox.unavailable` or `delivery.not-started`. */
   readonly started: Promise<void>;
   readonly ended: Promise<SandboxedEnding>;
   readonly #child: ChildProcess;
@@ -53,7 +50,7 @@ export class SandboxedProgram implements Disposable {
   /** @param isHeard whether the program has already received it from the terminal. */
   signal(signal: NodeJS.Signals, { isHeard = false } = {}): void {
     const message: RelayMessage = { signal };
-    // It may have ended in this moment.
+    // The program may have just ended.
     if (!isHeard && this.#child.connected) this.#child.send(message, () => {});
   }
 

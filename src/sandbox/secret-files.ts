@@ -15,10 +15,10 @@ const secretNames =
 /** Examples without real values. */
 const exampleNames = /[.-](?:example|sample|template|dist|defaults?|schema)(?:\.\w+)?$/i;
 const secretFolders = /^\.(?:strongroom|aws|azure|kube|ssh|gnupg|docker|password-store)$/;
-/** They hold a private key, or a public certificate. */
+/** Names of files that hold either a private key or a public certificate. */
 const keyNames = /\.(?:pem|key)$|^\.npmrc$/i;
 const keyTexts = /PRIVATE KEY|_(?:authToken|password|auth)\s*=\s*(?!\$\{)\S/;
-/** Installed packages and results of builds. */
+/** Folders that are skipped: installed packages and results of builds. */
 const passedOver = /^(?:node_modules|\.venv|venv|target|__pycache__|\.tox)$/;
 
 const HEAD_BYTES = 64 * 1024;
@@ -29,7 +29,7 @@ export interface SecretFiles {
   readonly folders: readonly string[];
   /** The data of Git repositories, whose settings can hold credentials. */
   readonly repositories: readonly string[];
-  /** False if the project has more files than are looked at. */
+  /** False if the project has more files than the search covers. */
   readonly isComplete: boolean;
 }
 
@@ -70,7 +70,7 @@ function entriesOf(folder: string): readonly Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });
   } catch {
-    // The program can't read it either.
+    // The folder is unreadable, also for the program.
     return [];
   }
 }

@@ -5,7 +5,7 @@ interface CallNumbers {
   readonly ioctl: number;
   readonly clone: number;
   readonly unshare: number;
-  /** They fail with EPERM. */
+  /** System calls that fail with EPERM. */
   readonly refused: readonly number[];
 }
 
@@ -27,14 +27,14 @@ const numbers: Readonly<Partial<Record<NodeJS.Architecture, CallNumbers>>> = {
     refused: [117, 270, 271, 272, 217, 218, 219, 116, 241, 280, 282],
   },
 };
-/** These have the same numbers everywhere. */
+/** System calls that have the same numbers on all processors. */
 const PIDFD_GETFD = 438;
-/** Programs use older calls instead: `clone`, whose flags a filter can read, and plain reads and writes. */
+/** Calls that are reported as missing, so programs use `clone`, whose flags a filter can read, and plain I/O. */
 const [CLONE3, IO_URING_SETUP] = [435, 425];
 /** x64 has a second set of numbers from here on, for programs with 32-bit pointers. */
 const X32_CALLS = 0x40000000;
 const NEW_USER_NAMESPACE = 0x10000000;
-/** They type on the terminal, as if the user did (ioctl_tty(2)). */
+/** The ioctls that type on the terminal as if the user did (ioctl_tty(2)). */
 const [TIOCSTI, TIOCLINUX] = [0x5412, 0x541c];
 
 const [EPERM, ENOSYS] = [1, 38];

@@ -20,12 +20,12 @@ export function toolchains(home: string, path: string): readonly string[] {
   const found = [...new Set([...known.map((name) => join(home, name)), ...named])].filter(
     (folder) => existsSync(folder) && credentialsAt(folder, home) === undefined,
   );
-  // The sandbox has those of the system already. Some are links, such as /bin, on which bubblewrap mounts nothing.
+  // System folders are skipped, as the sandbox has them already. Some are links, on which bubblewrap mounts nothing.
   const own = found.filter((folder) => !systemPrograms.some((one) => isBelow(folder, one)));
   return own.filter((folder) => !own.some((one) => one !== folder && isBelow(folder, one)));
 }
 
-/** Packages are beside "bin", as in ~/.nvm/versions/node/v24.0.0/lib/node_modules. */
+/** Adds the folder of packages beside "bin", as in ~/.nvm/versions/node/v24.0.0/lib/node_modules. */
 function withPackages(folder: string): readonly string[] {
   const parent = dirname(folder);
   if (basename(folder) === '.bin') return [parent];

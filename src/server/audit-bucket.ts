@@ -5,7 +5,7 @@ import { depotConfigOf, openDepot } from './backups/open-depot.ts';
 import type { NodeConfig } from './config/index.ts';
 
 const WRITE_MS_MAX = 10_000;
-/** Stores charge for each file that is written. */
+/** Interval between audit files, because stores charge for each file that is written. */
 const EVERY_MS = 10_000;
 
 /**

@@ -32,7 +32,7 @@ export interface AuditDevicesParts {
   /** The folders in which clients may create audit files. */
   readonly folders: readonly string[];
   readonly records: Pick<SystemRecords, 'get' | 'update'>;
-  /** The configured ones come first. All code that writes audit records reads this same list. */
+  /** All audit files, the configured ones first. All code that writes audit records reads this same list. */
   readonly sinks: FileSink[];
   /** Whether another part of the audit log has this name. */
   readonly isTaken: (name: string) => boolean;
@@ -90,7 +90,7 @@ export class AuditDevices implements Devices, AsyncDisposable {
           "its file must lie directly in a folder that the node's configuration allows (profile.auditFolders)",
         );
       if (sinks.some((one) => one.target === path)) throw refused('another writes to this file');
-      // Opened first, so that the caller gets the error if this fails.
+      // The device is opened first, so that the caller gets the error if this fails.
       await this.#begin(device);
       await this.#keep([...devices, device], signal);
       return {};
@@ -148,7 +148,7 @@ export class AuditDevices implements Devices, AsyncDisposable {
     const device = this.#open.get(name);
     if (device === undefined) return;
     this.#open.delete(name);
-    // From here on, no new records are written to it.
+    // From here on, no new records are written to the device.
     if (isFile(device)) this.#parts.sinks.splice(this.#parts.sinks.indexOf(device), 1);
     await device.close();
     this.#parts.log.info({ sink: name }, 'An audit device was disabled');

@@ -14,7 +14,7 @@ export interface AuthorityFollowerParts
   extends Pick<Foundation, 'records' | 'peers' | 'clock' | 'log'> {
   readonly config: Pick<Foundation['config'], 'dataDir' | 'name'>;
   readonly askLeader: (request: PeerRequest) => Promise<Payload>;
-  /** Shows the new certificate on the API's port, too. */
+  /** Called with the new certificate, so that the API's port uses it, too. */
   readonly onChange: (tls: NodeTls) => void;
 }
 
@@ -55,7 +55,7 @@ export class AuthorityFollower {
     if (!isMoved) await this.#renew();
   }
 
-  /** Whether the cluster still accepts the certificate. If a node was off for too long, it does not. */
+  /** Whether a certificate is from a CA that the cluster still accepts, which it isn't after a long absence. */
   #isOf(authority: Authority, { certificatePem }: NodeTls): boolean {
     if (issuerAmong(certificatePem, trustedOf(authority)) !== undefined) return true;
     if (!this.#isLeftBehind) {

@@ -20,7 +20,7 @@ import { signatureOf, signingKeyOf } from './signed-webhooks.ts';
 
 type Webhook = NodeConfig['changes']['webhooks'][number];
 
-/** The revision up to which a receiver has all changes, by its name. The next leader continues there. */
+/** Prefix of the records with the revision up to which each receiver has all changes, for the next leader. */
 const MARKS = 'changes/told/';
 const EVENTS_MAX = 100;
 const PAUSE = { minMs: 250, maxMs: 30_000 };
@@ -82,7 +82,7 @@ export async function openChangeWebhooks(
   };
 }
 
-/** Runs until the signal aborts, and never fails. */
+/** Sends changes to one receiver until the signal aborts. Never fails. */
 async function runWebhook(
   parts: Parts,
   hook: Webhook,
@@ -124,7 +124,7 @@ async function sendChanges(
       await post(parts, address, { webhook: name, namespace, below: path, changes });
     }
     if (events.length > 0) onTold();
-    // A new receiver starts here, because earlier changes are not news for it.
+    // A new receiver starts at the current revision, because it does not need earlier changes.
     const isDue = events.length > 0 || noted === 0 || revision - noted >= QUIET_REVISIONS;
     if (!isDue || revision <= noted) continue;
     await note(parts.records, name, revision);
@@ -133,8 +133,8 @@ async function sendChanges(
 }
 
 /**
- * The receiver was away for longer than changes are stored, so it has to read all secrets that it needs. The revision
- * is found first, because changes during that time are sent afterwards.
+ * Notifies a receiver that it has missed changes, so it has to read all secrets that it needs. The revision is found
+ * first, because changes during that time are sent afterwards.
  */
 async function reportGap(
   parts: Parts,
@@ -150,7 +150,7 @@ async function reportGap(
     await post(parts, address, { webhook: name, namespace, below: path, changes });
     if (!signal.aborted) await note(parts.records, name, revision);
   } catch {
-    // The next attempt sends it.
+    // The next attempt sends the message.
   }
 }
 
@@ -159,7 +159,7 @@ async function revisionNow(
   { namespace, path }: Webhook,
   signal: Cancellation,
 ): Promise<number> {
-  // A watch reports the revision where it begins at once.
+  // A watch reports its starting revision at once.
   for await (const { revision } of changes({ namespace, path, afterRevision: 0, signal }))
     return revision;
   return 0;

@@ -28,7 +28,7 @@ export async function disableCoreDumps(log: Logger): Promise<void> {
   );
 }
 
-/** Units and containers may have set the limit already. To check this is faster than to start a program. */
+/** Whether the unit or container has already disabled core dumps. Checking is faster than starting `prlimit`. */
 function isLimited(): boolean {
   try {
     return /^Max core file size\s+1\s+1\s/m.test(readFileSync('/proc/self/limits', 'utf8'));

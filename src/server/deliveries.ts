@@ -5,14 +5,14 @@ import type { Foundation } from './foundation.ts';
 import { leaderGauge } from './leader-gauge.ts';
 import type { Service } from './service.ts';
 
-/** People see this soon that a program has the new password. */
+/** Interval of delivery reports, so that people soon see that a program has the new password. */
 const REPORT_MS = 500;
-/** The limit for one run. The rest waits for the next one. */
+/** Limit for the batches of one report. The rest waits for the next one. */
 const BATCHES_MAX = 4;
-/** After a change, many programs read at the same time, and their answers come first. */
+/** The pause after a report, as a multiple of its duration, because the answers to programs come first. */
 const REPORT_PAUSE_FACTOR = 9;
 const COUNT_MS = 30_000;
-/** A count reads everything that was ever delivered. */
+/** The pause after counting lagging programs, as a multiple of its duration, because it reads all deliveries. */
 const COUNT_REST_FACTOR = 99;
 
 /** Reports to the leader which versions of secrets programs have read. Their next read makes up for lost reports. */

@@ -81,14 +81,14 @@ export interface Foundation extends Platform {
   /** Proves to others that this node is unsealed, once it is. */
   readonly keys: KeyProof;
   readonly stopped: Promise<{ readonly because: unknown }>;
-  /** Ends this node, with a reason. */
+  /** Stops this node, with a reason. */
   readonly end: (because: unknown) => void;
 }
 
 /** The port for other nodes, and the certificate that this node shows when it calls them. */
 export interface OwnPeerPort {
   readonly port: Pick<PeerPort, 'addService' | 'answer'>;
-  /** The result of the last renewal. */
+  /** Returns this node's certificate, as of its last renewal. */
   readonly tls: () => NodeTls;
   renewed(tls: NodeTls): void;
   /** Accepts connections. Until `complete` is called, requests wait, except those for Raft and the feed. */
@@ -163,7 +163,7 @@ export async function openFoundation(
   const participation = await start(options);
   late.participation = participation;
   closers.keep('participation', participation);
-  // This node has called the others, and they call back at once. If refused, they would stay away for too long.
+  // The port opens early, because the nodes that this one has called call back at once, and would pause if refused.
   await peers.listen();
   if (rebuilding !== undefined)
     closers.keep('rebuild', new RebuildEnd(dataDir, participation, log));
@@ -183,7 +183,7 @@ export async function openFoundation(
   };
 }
 
-/** A read replica needs only an empty state, because it is fed anyway. */
+/** Rebuilds a node's state. A read replica needs only an empty one, because it is fed anyway. */
 async function rebuild(
   options: ParticipationOptions & Platform,
   because: string,

@@ -9,7 +9,7 @@ import type { Service } from './service.ts';
 import { signatureOf, signingKeyOf } from './signed-webhooks.ts';
 
 const LOOK_MS = 60_000;
-/** Each run reads the names of all secrets. */
+/** The pause after an inventory, as a multiple of its duration, because each run reads the names of all secrets. */
 const LOOK_REST_FACTOR = 99;
 const ENDINGS_IN_MESSAGE = 100;
 const KINDS = ['secret', 'certificate', 'secret-id', 'token'] as const;
@@ -60,7 +60,7 @@ export async function inventoryLook(
       try {
         await warn(hook, address, ahead.endings, signal);
       } catch (error) {
-        // The next run sends it again, and the other receivers get their messages anyway.
+        // The next run sends the warning again, and the other receivers get theirs anyway.
         posts.add(1, { outcome: 'failed' });
         log.warn({ webhook: hook.name, error: String(error) }, 'Cannot send expiry warnings yet');
       }
@@ -95,7 +95,7 @@ function shownOf({ kind, namespace, path, name, owner, endsAtMs, within }: Endin
 
 type Webhook = Foundation['config']['inventory']['webhooks'][number];
 
-/** All series exist from the first run on, so that an alert notices the first thing that expires soon. */
+/** Creates the inventory's gauges. All series exist from the start, so that an alert notices the first expiry. */
 function gaugesOf(foundation: Foundation) {
   const secrets = leaderGauge(foundation, {
     name: 'strongroom_secrets',

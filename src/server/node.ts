@@ -68,7 +68,7 @@ export async function startNode(
     readonly metrics: PromMetrics;
     readonly signal: Cancellation;
     readonly kept: RetainedRoot;
-    /** For seal slots whose PIN is typed (`pinPrompt`). */
+    /** Asks for the PIN of seal slots with `pinPrompt`. */
     readonly askPin: AskPin;
     /** The root token of a vault that is set up on this node. For development only. */
     readonly firstRootToken?: string | undefined;
@@ -107,7 +107,7 @@ async function start(
   const tracing = await startTracing(config, { ...options, random, version }, closers);
   const log = tracing?.log(options.log) ?? options.log;
   const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
-  // This comes first, because until then the node's files and ports may belong to another process.
+  // The lock comes first, because until then the node's files and ports may belong to another process.
   closers.keep('data directory', await holdDataDirectory(config.dataDir, { version, log }));
   const reload = closers.keep('reload', new Reload(live, askPin, log));
   const agentsAhead = closers.keep('agents of HSMs', new PrestartedAgents(systemClock));
@@ -128,7 +128,7 @@ async function start(
     agentsAhead,
   };
   shareHostNames();
-  // This comes before any key is read or created, even by an agent, because agents inherit the limit.
+  // Core dumps are disabled before any key is read or created, even by an agent, because agents inherit the limit.
   const limited = disableCoreDumps(log).then(() => agentsAhead.start(tokenAddresses(config)));
   await Promise.all([limited, loadSodium()]);
   const state: NodeState = { ready: false, failed: false, service: undefined };
@@ -201,7 +201,7 @@ async function start(
   };
 }
 
-/** Raft ends when one node reports that this one was removed. To retire for good, more of them have to confirm it. */
+/** Returns why the node has stopped. One report of its removal ends Raft, but retiring for good needs more of them. */
 async function endOf(
   because: unknown,
   foundation: Foundation,
@@ -236,7 +236,7 @@ interface NodeState {
   service: Pick<Service, 'healthy'> | undefined;
 }
 
-/** Runs before anything is closed, so that clients find the new leader at once. */
+/** Hands over leadership before anything is closed, so that clients find the new leader at once. */
 async function handOver(
   raft: RaftNode | undefined,
   service: Pick<Service, 'reports'>,

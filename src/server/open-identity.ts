@@ -85,7 +85,7 @@ export async function openIdentity(
     ? await foundCluster(config, addresses, options)
     : await joinCluster(config, addresses, options);
   await saveNodeTls(config.dataDir, made.tls);
-  // Written last, because a node with an identity is complete. Without one, the next start begins again.
+  // The identity is written last, because it marks the node as complete. Without it, the next start begins again.
   await writeIdentity(config.dataDir, made.identity);
   if (config.join !== undefined) await rm(config.join.tokenFile, { force: true });
   await forgetJoinRequest(config.dataDir);

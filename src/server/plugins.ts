@@ -174,7 +174,7 @@ export function allPlugins(): readonly Plugin[] {
   return declaredPlugins([...featurePlugins(idle), ...plugins()]);
 }
 
-/** By name, for their declarations only. */
+/** Every operation by name, for its declaration only. */
 export function allOperations(): ReadonlyMap<string, Operation> {
   return operationsOf(allPlugins());
 }

@@ -4,7 +4,7 @@ import { allOperations } from './plugins.ts';
 
 let known: ReadonlyMap<string, Operation> | undefined;
 
-/** Cached, because they never change while the program runs, and to declare them takes longer than to use them. */
+/** Returns all operations. Cached, because they never change and declaring them takes longer than using them. */
 function operations(): ReadonlyMap<string, Operation> {
   known ??= allOperations();
   return known;

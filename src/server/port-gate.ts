@@ -57,7 +57,7 @@ export function portGate(
   return gate;
 }
 
-/** Node raises the soft limit to the hard one when it starts. */
+/** Returns the limit of open files. Node raises the soft limit to the hard one when it starts. */
 function openFilesMax(): number {
   try {
     const [, soft] =

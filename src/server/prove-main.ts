@@ -15,7 +15,7 @@ try {
   // If the system does not allow a lower priority, the proof runs with the usual one.
 }
 process.title = 'strongroom backup proof';
-// Signals for the whole process group (an operator's Ctrl-C) are the parent's business.
+// Signals for the whole process group, such as an operator's Ctrl-C, are handled by the parent.
 process.on('SIGINT', () => {});
 process.on('SIGTERM', () => {});
 // By default, Node would open its debugger, and with it the root key, to everybody on this machine.

@@ -4,7 +4,7 @@ import { type PeerRequest, RULES_AT_ONCE } from './cluster/peer-request.ts';
 import type { Foundation } from './foundation.ts';
 import type { Service } from './service.ts';
 
-/** A precision of one day is enough. */
+/** Interval of reports about used policy rules. A precision of one day is enough. */
 const REPORT_EVERY_MS = 3_600_000;
 /** Without a leader or keys, the next attempt follows after this time. */
 const LOOK_MS = 60_000;
@@ -28,7 +28,7 @@ export async function reportRuleUses(
   }
 }
 
-/** If a node fails, only the uses since its last report are lost. */
+/** Reports the uses of policy rules regularly. If a node fails, only those since its last report are lost. */
 export function gatherRuleUses(
   foundation: Foundation,
   { exchange, vault }: Service,

@@ -27,7 +27,7 @@ export async function secretRotation(
     help: 'Changes of secrets and passwords that were due or asked for, by their result. The node that leads counts them.',
     labels: ['result', 'engine'],
   });
-  // These exist from the start, so that the first change after a restart is an increase.
+  // The counters exist from the start, so that the first event after a restart shows as an increase.
   for (const engine of ['kv', 'database', 'directory'])
     for (const result of ['done', 'failed']) rotations.add(0, { result, engine });
   return {

@@ -76,7 +76,7 @@ export interface Service {
   readonly authority: AuthorityFollower;
   /** The report of every node; undefined for one that does not answer. */
   readonly reports: (signal: Cancellation) => Promise<ReadonlyMap<number, NodeReport | undefined>>;
-  /** Whether it can serve clients now. */
+  /** Whether the node can serve clients now. */
   readonly healthy: () => boolean;
   /** Changes the Raft configuration until it matches the member records. Set by the node's background jobs. */
   keeper: MembershipKeeper | undefined;
@@ -144,7 +144,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     }),
   );
   late.exchange = exchange;
-  // Started here, so that the other nodes can answer while the rest of this runs.
+  // The check is started early, so that the other nodes can answer while the rest of the start runs.
   const removal = retireIfRemoved(foundation, exchange, new CancelSource());
   removal.catch(() => undefined);
   const reports = (signal: Cancellation) =>
@@ -168,7 +168,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     if (leads) void runGuarded(foundation, 'version-history', () => noteVersion(nodeParts));
   };
   participation.onLeading(noteLeading);
-  // A single node leads before this listener exists.
+  // A single node already leads before the listener is added.
   noteLeading(participation.isLeader());
   const attempts = {
     clock,
@@ -352,7 +352,7 @@ export function apiIdentity(tls: NodeTls) {
   return { certificate: `${tls.certificatePem}${tls.caPem}`, privateKey: tls.privateKeyPem };
 }
 
-/** Used next to a certificate of another CA, because joining and founding nodes look for the cluster's CA here. */
+/** Returns the cluster's own certificate for nodes, which look for its CA here even if clients see another one. */
 function toNodes(tls: NodeTls) {
   return { serverName: NODE_SERVER_NAME, identity: apiIdentity(tls) };
 }
@@ -411,7 +411,7 @@ function openHsms(foundation: Foundation, seal: Seal): Hsms {
   return hsms;
 }
 
-/** Waits until the node is unsealed, because before that it logs in only for its seal. */
+/** Mixes HSM randomness into new keys once the node is unsealed. Before that, it only logs in for its seal. */
 function mixInHsm(
   foundation: Foundation,
   {
@@ -457,7 +457,7 @@ async function bootstrap(
   const caKey = await readCaKey(dataDir);
   if (caKey !== undefined) {
     await admission.keepCaKey(caKey);
-    // Its certificate has them already. They are recorded for the next one.
+    // The founder's certificate already has these hosts. They are recorded for its next one.
     if (join !== undefined && join.hosts.length > 0)
       await admission.allowHosts(foundation.identity.node, join.hosts);
     await forgetCaKey(dataDir);

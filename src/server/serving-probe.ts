@@ -1,7 +1,7 @@
 import type { Foundation } from './foundation.ts';
 import type { Service } from './service.ts';
 
-/** Clients wait longer than this for a read, but would call it an outage. */
+/** Timeout of the probe. Clients wait longer than this for a read, but would call it an outage. */
 const PROBE_MS = 2_000;
 
 /**

@@ -7,9 +7,9 @@ import type { NodeConfig } from './config/index.ts';
 
 /** Reports the steps of requests that need approval: to Prometheus as a count, and to the webhooks by POST. */
 export interface StepOutlets {
-  /** For emergency roles. */
+  /** Reports the steps of emergency requests. */
   readonly emergency: StepOutlet;
-  /** For single requests. */
+  /** Reports the steps of single requests that need approval. */
   readonly approval: StepOutlet;
 }
 
@@ -21,7 +21,7 @@ export async function stepOutlets(
   for (const one of webhooks) addresses.set(one.name, await addressOf(one));
   const outletOf = (name: string, help: string): StepOutlet => {
     const steps = metrics.counter({ name, help, labels: ['event'] });
-    // These exist from the start, so that the first step after a restart is an increase.
+    // The counters exist from the start, so that the first event after a restart shows as an increase.
     for (const event of allSteps) steps.add(0, { event });
     return {
       count: (event) => steps.add(1, { event }),

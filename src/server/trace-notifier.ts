@@ -3,7 +3,7 @@ import { TRACES_AT_ONCE } from './cluster/peer-request.ts';
 
 /** Traces are collected for this long and sent together. The other node still has its parts then. */
 const GATHER_MS = 200;
-/** A node of an earlier release does not know this request. It may be updated by then. */
+/** Pause for a node of an earlier release, which does not know this request. It may be updated by then. */
 const NOT_KNOWN_MS = 10 * 60_000;
 
 export type NotifyNode = (node: number, traceIds: Iterable<string>) => Promise<unknown>;

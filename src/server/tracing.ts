@@ -61,7 +61,7 @@ export class Tracing implements Disposable {
     this.#exporter[Symbol.dispose]();
   }
 
-  /** Notes that the present request goes to another node. */
+  /** Records in the trace that the current request goes to another node. */
   asks(node: number): void {
     this.#tracer.asks(node);
   }
@@ -93,7 +93,7 @@ export class Tracing implements Disposable {
     };
   }
 
-  /** The times of HSMs and the Raft log are measured already, and become steps of a trace. */
+  /** Wraps the metrics, so that the measured times of HSMs and the Raft log become steps of a trace. */
   metrics(inner: PromMetrics): PromMetrics {
     return {
       ...inner,
@@ -136,7 +136,7 @@ export class Tracing implements Disposable {
 
   readonly audit = (write: () => Promise<void>) => this.#tracer.follow('audit.write', write);
 
-  /** An unauthenticated client decides neither which traces are stored nor which id appears in the log. */
+  /** Wraps the vault. An unauthenticated client decides neither which traces are stored nor which id is logged. */
   vault(inner: RunningVault): RunningVault {
     const { operations } = inner;
     const handle: RunningVault['handle'] = (request) => {

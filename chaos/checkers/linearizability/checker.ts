@@ -8,7 +8,7 @@ export type Verdict<Input, Output> =
   | {
       readonly kind: 'violation';
       readonly key: string;
-      /** All operations of that key. */
+      /** All operations on the key whose history is not linearizable. */
       readonly history: readonly Operation<Input, Output>[];
     }
   /** The budget of steps ran out. This counts as a failure, because nothing was proved. */

@@ -57,7 +57,7 @@ function claimOf(step: Step): Claim | undefined {
   return undefined;
 }
 
-/** A check-and-set replaced a different version than it expected. */
+/** Finds a check-and-set that replaced a different version than it expected. */
 function contradictsItself(history: readonly Step[]): Contradiction | undefined {
   const wrong = history.find(
     ({ input, output }) =>
@@ -70,7 +70,7 @@ function contradictsItself(history: readonly Step[]): Contradiction | undefined 
   return { because: 'a compare-and-set was made on another version', steps: [wrong] };
 }
 
-/** A read returned a value that was never written, or not yet. All written values differ. */
+/** Finds a read of a value that was never written, or not yet. All written values differ. */
 function neverWritten(
   history: readonly Step[],
   claims: readonly Claim[],
@@ -91,7 +91,7 @@ function neverWritten(
   return undefined;
 }
 
-/** One version has two values, or one value has two versions. */
+/** Finds a version with two values, or a value with two versions. */
 function versionTwice(claims: readonly Claim[]): Contradiction | undefined {
   const byVersion = new Map<number, Claim>();
   const byValue = new Map<string | undefined, Claim>();
@@ -108,7 +108,7 @@ function versionTwice(claims: readonly Claim[]): Contradiction | undefined {
   return undefined;
 }
 
-/** An answer is older than another one that had returned before the call. */
+/** Finds an answer that is older than one that had returned before its call. */
 function wentBack(claims: readonly Claim[]): Contradiction | undefined {
   const returned = [...claims].sort((a, b) => a.step.returnedAt - b.step.returnedAt);
   const called = [...claims].sort((a, b) => a.step.calledAt - b.step.calledAt);
@@ -136,7 +136,7 @@ function wentBack(claims: readonly Claim[]): Contradiction | undefined {
   return undefined;
 }
 
-/** Versions and revisions disagree about which of two came first. */
+/** Finds two answers whose versions and revisions are in opposite order. */
 function revisionsApart(claims: readonly Claim[]): Contradiction | undefined {
   // Writes are sorted first, because a version is read after it was made.
   const ordered = claims

@@ -19,7 +19,7 @@ import type { Router } from './router.ts';
 
 const START_MS = 15_000;
 
-/** The parts of a run that every cable uses. */
+/** The parts of a run that every `Cable` (a host's network container) uses. */
 export interface CableParts {
   readonly containers: Containers;
   readonly router: Router;
@@ -32,12 +32,12 @@ export interface CableParts {
 
 export interface CableOptions {
   readonly host: PlannedHost;
-  /** Shell commands that run next to the cable's script, in the same network. */
+  /** Shell commands that run in the host's network, besides the script that shapes its traffic. */
   readonly beside?: string;
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** The combined shapes between this host and one peer. */
+/** The combined delays, losses and limits of the traffic between this host and one peer. */
 export interface Between {
   readonly peer: PlacedHost;
   readonly outgoing: Peer['shape'];
@@ -60,7 +60,7 @@ export class Cable {
   /** The peer address of each netem class. */
   readonly #classes: string[] = [];
   #changing: Promise<unknown> = Promise.resolve();
-  /** The container should not exit before the run does, because its traffic would no longer be shaped. */
+  /** Whether the network container has exited, after which the host's traffic is no longer shaped. */
   hasEnded = false;
 
   private constructor(

@@ -99,7 +99,7 @@ export class CabledHsm implements HsmRoutes {
 
 const socketOf = (folder: string, node: string) => join(folder, 'cables', node, 'hsm.sock');
 
-/** Runs next to the cable's script and restarts the command whenever it exits. */
+/** Wraps a shell command in a background loop that restarts it whenever it exits. */
 const forEver = (command: string) => `( while :; do ${command} 2>/dev/null || sleep 0.05; done ) &`;
 
 function serving(module: string, label: string): string {

@@ -96,7 +96,7 @@ type ContainerParts = ConstructorParameters<typeof ProcessCluster>[1] & {
   readonly site: ContainerSite;
 };
 
-/** The nodes' files are on this machine, so the cluster is handled as processes that run in other places. */
+/** A cluster in containers. The nodes' files are on this machine, so it is handled like one of local processes. */
 class ContainerCluster extends ProcessCluster {
   readonly #parts: ContainerParts;
 

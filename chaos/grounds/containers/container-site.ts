@@ -13,7 +13,7 @@ const project = fileURLToPath(packageFolder);
 /** The parts of this build that a node needs. */
 const program = ['dist', 'node_modules', 'package.json', 'proto'] as const;
 const nodeBinary = '/usr/local/bin/node';
-/** Nothing listens on `probe`. */
+/** The ports of every node. Nothing listens on `probe`, which only tests the connection. */
 const ports = { api: 8200, peer: 8201, metrics: 8202, probe: 9 } as const;
 const KILLED_MIN = 128;
 
@@ -25,7 +25,7 @@ export class ContainerSite implements Site {
   #parts: CableParts | undefined;
   #launches = 0;
 
-  /** Must be called once, before anything else, as soon as the run's folder exists. */
+  /** Prepares the site. Must be called once and first, as soon as the run's folder exists. */
   open(parts: CableParts): void {
     this.#parts = parts;
   }

@@ -141,7 +141,7 @@ export class Containers implements AsyncDisposable {
   }
 }
 
-/** The caller checks whether the container is ready. */
+/** A wait strategy that returns at once, because the caller checks whether the container is ready. */
 const nothingToWaitFor: WaitStrategy = {
   waitUntilReady: () => Promise.resolve(),
   withStartupTimeout: () => nothingToWaitFor,

@@ -21,9 +21,9 @@ export const ownEngine: EngineFiles = {
   pidFile: join(state, 'docker.pid'),
 };
 
-/** Options to try in this order. The last one is for kernels and disks that do not support overlays. */
+/** The storage options of dockerd, in the order to try. The last one works without support for overlays. */
 const storage: readonly (readonly string[])[] = [[], ['--storage-driver=vfs']];
-/** A separate range, which does not overlap with the default networks of other engines or their leftover rules. */
+/** An address range that overlaps neither the default networks of other engines nor their leftover rules. */
 const addresses = '--default-address-pool=base=10.213.0.0/16,size=24';
 
 const START_MS = 30_000;

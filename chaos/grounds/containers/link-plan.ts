@@ -9,7 +9,7 @@ export interface WholeShape {
   readonly duplicateRatio: number;
   readonly reorderRatio: number;
   readonly corruptRatio: number;
-  /** Infinite if there is no limit. */
+  /** The bandwidth limit; infinite if there is none. */
   readonly bytesPerSecond: number;
 }
 
@@ -101,7 +101,7 @@ export const firewallSetup: readonly string[] = [
   '-I OUTPUT -j CHAOS-OUT',
 ];
 
-/** A cable has only this device. */
+/** The only network device of a host's network container. */
 const device = 'dev eth0';
 
 /** Commands for `tc`. Each peer has a class whose packets netem delays. Other packets are sent at once. */

@@ -2,8 +2,7 @@ const signals = ['SIGINT', 'SIGTERM'] as const;
 
 /**
  * Keeps Ctrl-C from ending the process before the heal. A library below testcontainers kills the process if it finds no
- * listener except its own, and a listener that was added with `once` is gone by then. This permanent listener prevents
- * that, and exits at the second signal.
+ * other listener, and one added with `once` is gone by then. This permanent listener exits at the second signal.
  */
 export function holdSignals(): Disposable {
   let count = 0;

@@ -6,7 +6,7 @@ import type { Hook } from './target.ts';
 type Words = Readonly<Record<string, string>>;
 
 interface HookState {
-  /** By layer, the newest last. */
+  /** The placeholder values of each active fault, the newest last. */
   readonly layers: Map<string, Words>;
   /** The placeholder values of the last command. */
   words: Words;

@@ -9,7 +9,7 @@ const word = z
   .string()
   .max(64)
   .regex(/^[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?$/, 'must be lower-case letters, digits, "." and "-"');
-/** Must not start with "-", so a command cannot mistake it for an option. */
+/** A host name. It must not start with "-", so a command cannot mistake it for an option. */
 const host = z
   .string()
   .max(255)

@@ -14,7 +14,7 @@ export interface TargetNode extends PlannedNode {
 export interface Allowance {
   readonly place: FilePosition;
   readonly fault: string;
-  /** Absent if any node is allowed. */
+  /** The nodes that the fault may affect; undefined: all. */
   readonly nodes: readonly string[] | undefined;
   readonly regions: readonly string[] | undefined;
   /** Maximum number of affected nodes at the same time. */
@@ -32,13 +32,13 @@ export interface Hook {
 /** A validated target file: a running cluster and the faults that are allowed on it. */
 export interface Target {
   readonly file: string;
-  /** The operator must type this name before a run. */
+  /** The target's name, which the operator must type before a run. */
   readonly name: string;
   readonly clusterId: string;
   readonly addresses: readonly string[];
   readonly caFile: string | undefined;
   readonly insecurePlaintext: boolean;
-  /** The token is read each time it is needed and is never written anywhere. */
+  /** The file with the token, which is read each time it is needed and never written anywhere. */
   readonly tokenFile: string;
   readonly nodes: readonly TargetNode[];
   readonly allowed: readonly Allowance[];

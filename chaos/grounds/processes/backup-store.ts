@@ -6,11 +6,11 @@ import type { NodeConfigInput } from '../../../src/server/index.ts';
 import type { BackupControl } from '../fault-controls.ts';
 
 const EVERY_MS = 3_000;
-/** Short enough to damage a new backup before its proof begins. */
+/** Polling interval for new backups. It is short enough to damage one before its proof begins. */
 const LOOK_MS = 10;
 const SHARE = 'share';
 
-/** Loaded lazily, because few runs need it. */
+/** Loads the server's backup code lazily, because few runs need it. */
 const serverTools = () => import('../../../src/server/index.ts');
 
 /**

@@ -19,7 +19,7 @@ export class DataCopies {
     this.#dataDir = dataDir;
   }
 
-  /** The copy appears atomically, so an incomplete one is never restored. */
+  /** Copies a node's disk. The copy appears atomically, so an incomplete one is never restored. */
   async keep(node: string, copy: string): Promise<void> {
     const path = this.#pathOf(node, copy);
     await rm(path, { recursive: true, force: true });
@@ -102,7 +102,7 @@ export class DataCopies {
   }
 }
 
-/** Keeps the folder itself, because it may be a mount point. */
+/** Deletes the contents of a node's disk. The folder stays, because it may be a mount point. */
 export async function empty(folder: string): Promise<void> {
   for (const name of await readdir(folder))
     await rm(join(folder, name), { recursive: true, force: true });

@@ -4,7 +4,7 @@ import { mkdir, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Enough for the data of any scenario. A tmpfs only uses as much memory as it contains. */
+/** Size of a disk that is not meant to fill up. A tmpfs only uses as much memory as it contains. */
 const ROOMY_BYTES = 2 * 1024 ** 3;
 const PAGE_BYTES = 4_096;
 const SHRINKS_MAX = 50;
@@ -84,7 +84,7 @@ export class DiskSpace {
   }
 }
 
-/** Retries, because the node keeps writing, and a size below the used space is refused. */
+/** Shrinks the file system. Retries, because the node keeps writing and a size below the used space is refused. */
 async function shrink(folder: string, free: number): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const { blocks, bfree, bsize } = await statfs(folder);

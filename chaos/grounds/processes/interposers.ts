@@ -138,7 +138,7 @@ export class Interposers implements AsyncDisposable {
     return shim;
   }
 
-  /** Must run after the nodes have exited and before their folder is removed. */
+  /** Removes the fault layers. Must run after the nodes have exited and before their folder is removed. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#hsmRoutes?.[Symbol.asyncDispose]();
     for (const name of this.space.unmountAll()) this.#healPlan.remove(`disk ${name}`);

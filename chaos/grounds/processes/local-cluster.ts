@@ -24,11 +24,11 @@ export interface LocalClusterOptions {
   readonly voters: number;
   /** Region of each read replica. */
   readonly replicas?: readonly string[];
-  /** The default is the embedded development seal. A function gets the cluster's folder. */
+  /** The seal slots; by default the embedded development seal. A function gets the cluster's folder. */
   readonly slots?: Slots | ((folder: string) => Promise<Slots>);
   readonly environment?: Readonly<Record<string, string>>;
   readonly config?: Partial<NodeConfigInput>;
-  /** In the order of joining, voters first. The default is n1, n2 and so on. */
+  /** The nodes' names in the order of joining, voters first. The default is n1, n2 and so on. */
   readonly names?: readonly string[];
   /** Regions of the voters, in their order. The default is "local" for all. */
   readonly voterRegions?: readonly string[];
@@ -43,7 +43,7 @@ export interface LocalClusterOptions {
   }) => Promise<Equipment>;
   /** The main module that the nodes run. The default is that of this build. */
   readonly program?: string | undefined;
-  /** The place where the nodes run. The default is processes on loopback. */
+  /** Where the nodes run. The default is processes on loopback. */
   readonly site?: Site;
 }
 
@@ -59,7 +59,7 @@ interface Placement {
   readonly region: string;
 }
 
-/** Only a safeguard against hanging, and not an expectation of speed. */
+/** Timeout for the cluster to become healthy. It only guards against hanging. */
 const SETTLE_MS = 180_000;
 
 /**
@@ -73,7 +73,7 @@ export class LocalCluster implements AsyncDisposable {
   readonly #options: LocalClusterOptions;
   readonly #site: Site;
   readonly #clients: StrongroomClient[] = [];
-  /** Also contains nodes whose join was refused. */
+  /** Nodes that were removed, or whose join was refused. */
   readonly #removed = new Set<NodeProcess>();
   #slots: Slots = [];
   #ending: Promise<void> | undefined;
@@ -303,7 +303,7 @@ export class LocalCluster implements AsyncDisposable {
     return this.#options.names?.[id - 1] ?? `n${id}`;
   }
 
-  /** Safe to call again. */
+  /** Stops the nodes and deletes their folder. Safe to call again. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#ending ??= this.#end();
     return this.#ending;

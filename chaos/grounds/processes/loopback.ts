@@ -20,7 +20,7 @@ export class Loopback implements Site, AsyncDisposable {
     this.#random = seed === undefined ? undefined : new SeededRandom(seed);
   }
 
-  /** Nodes that are prepared again get new ports. Nodes that are added later reach the first ones directly. */
+  /** Reserves ports. Nodes that are prepared again get new ones. Nodes added later reach the first ones directly. */
   async prepare(nodes: readonly { readonly name: string }[]): Promise<void> {
     const ports = [...(await freePorts(nodes.length * PORTS_A_NODE))];
     for (const { name } of nodes)

@@ -55,7 +55,7 @@ export class Membership implements MembershipControl {
     throw new Error(`Nobody who is left may go on alone: ${refusals.join('; ')}`);
   }
 
-  /** Retries, because the nodes still believe in a lost leader for a moment. */
+  /** Asks the surviving nodes for their state. Retries, because they still believe in a lost leader for a moment. */
   async #surveyed(client: StrongroomClient, controlKey: string) {
     const isOver = Date.now() + LEADERLESS_MS;
     for (;;) {

@@ -15,9 +15,9 @@ import {
 import type { NodeConfigInput } from '../../../src/server/config/index.ts';
 import { strongroomProgram } from '../../heal/program-files.ts';
 
-/** Only a safeguard against hanging, because ten nodes that start at once on a busy machine take long. */
+/** Timeout for a node's start. It is long, because ten nodes may start at once on a busy machine. */
 const READY_MS = 180_000;
-/** A node that is exiting first completes its requests, or it rebuilds its state and serves again. */
+/** How long an exiting node may take to complete its requests, or to rebuild its state and serve again. */
 const ENDING_MS = 20_000;
 const LOG_TAIL = 3_000;
 

@@ -45,13 +45,13 @@ export const processCapabilities: ReadonlySet<Capability> = new Set<Capability>(
   'cluster.load',
 ]);
 
-/** So small that a node needs a snapshot after it has missed a few seconds of `fill-log`. */
+/** A log limit so small that a node needs a snapshot after it has missed a few seconds of `fill-log`. */
 const SHORT_LOG_BYTES = 1024 * 1024;
 
 /** Runs real processes of the built program on loopback, with a proxy on every link. */
 export const processGround = groundOf(undefined);
 
-/** The same environment, but the nodes run another build. `program` is its main module, such as `dist/cli/main.js`. */
+/** Returns the process environment for another build. `program` is its main module, such as `dist/cli/main.js`. */
 export function groundOf(program: string | undefined): Ground {
   return {
     name: 'processes',

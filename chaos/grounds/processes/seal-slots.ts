@@ -71,7 +71,7 @@ export class ClusterToken {
     ];
   }
 
-  /** `rightPin` undoes this. The PIN itself only exists in this process's memory. */
+  /** Gives the node a wrong PIN, until `rightPin`. The real PIN only exists in this process's memory. */
   wrongPin(node: string): Promise<void> {
     // The wrong PIN has an additional digit, so it cannot be the right one by chance.
     return this.#writePin(node, `${this.#pin}0`);
@@ -81,7 +81,7 @@ export class ClusterToken {
     return this.#writePin(node, this.#pin);
   }
 
-  /** Sessions that are opened from now on find no token. */
+  /** Removes the token, so sessions that are opened from now on don't find it. */
   async remove(): Promise<void> {
     await rename(join(this.directory, 'tokens'), join(this.directory, 'tokens.away'));
     await mkdir(join(this.directory, 'tokens'), { mode: 0o700 });

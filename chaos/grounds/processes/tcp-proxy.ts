@@ -11,7 +11,7 @@ export type Endpoint = { readonly port: number } | { readonly path: string };
 
 /** One link of a network. Clients that connect to `port` reach `target` through it. */
 export class TcpProxy implements AsyncDisposable {
-  /** Zero if it listens on a Unix socket. */
+  /** The proxy's TCP port; 0 if it listens on a Unix socket. */
   readonly port: number;
   readonly #server: Server;
   readonly #pairs = new Set<Pair>();

@@ -31,7 +31,7 @@ export const encodeCommand = (command: Command): Uint8Array => utf8Bytes(JSON.st
  */
 export class KvHistory {
   readonly #versions = new Map<string, StoredVersion[]>();
-  /** By the id of the call, so a retry is not applied twice. */
+  /** The result of each write by the id of its call, so a retry is not applied twice. */
   readonly #results = new Map<string, WriteResult>();
   #upTo = 0;
 

@@ -55,7 +55,7 @@ export class SimulatedLinks implements NetworkControl {
     this.#workOut();
   }
 
-  /** Undefined if nothing disturbs the link. */
+  /** Returns the combined faults of a link, or undefined if it has none. */
   of(from: string, to: string): LinkWeather | undefined {
     return this.#weather.get(linkName(from, to));
   }

@@ -53,7 +53,7 @@ export class SimulatedVault {
     return node;
   }
 
-  /** Resolves when the answer has arrived. Never resolves if the node died before it sent the answer. */
+  /** Sends a write and resolves with its answer. Never resolves if the node died before it answered. */
   async write(node: SimulatedNode, command: Command): Promise<WriteResult> {
     const { checker, guard, kv } = this.#parts;
     const data = encodeCommand(command);

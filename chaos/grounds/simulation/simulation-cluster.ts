@@ -17,7 +17,7 @@ import { SimulatedClient } from './simulated-client.ts';
 import { SimulatedLinks } from './simulated-links.ts';
 import { SimulatedVault } from './simulated-vault.ts';
 
-/** Typical values for a cluster in one room. */
+/** Typical network delays for a cluster in one data centre. */
 const NETWORK = {
   delayMsMean: 0.4,
   lossPerMille: 0,
@@ -146,7 +146,7 @@ export class SimulationCluster implements Cluster {
     return this.#broken;
   }
 
-  /** There are no logs, because a replay of the seed shows everything again. */
+  /** Copies nothing, because a replay of the seed shows more than logs would. */
   async collect(folder: string): Promise<void> {
     await writeFile(
       join(folder, '..', 'simulation.txt'),

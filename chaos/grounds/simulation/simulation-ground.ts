@@ -7,7 +7,7 @@ import { SimulationCluster, type SimulationParts } from './simulation-cluster.ts
  */
 export const simulationGround = simulationOf({});
 
-/** The same environment with some parts replaced, to test whether the checkers find their bugs. */
+/** Returns the simulation with some parts replaced, to test whether the checkers find their bugs. */
 export function simulationOf(parts: Partial<SimulationParts>): Ground {
   return {
     name: 'simulation',

@@ -20,7 +20,7 @@ process.on('SIGUSR2', () => {
   setTimeout(() => process.exit(1), 400);
 });
 mkdirSync(dirname(ready), { recursive: true });
-// Whole or not at all, as a node does it.
+// Writes the file atomically, as a node does.
 writeFileSync(ready + '.new', JSON.stringify({ pid: process.pid }));
 renameSync(ready + '.new', ready);
 `;

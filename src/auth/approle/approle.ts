@@ -60,9 +60,7 @@ export function approle(): Plugin {
   };
 }
 
-/**
- * Only these survive a restore. An older record of a limited secret id would bring back logins that were already used.
- */
+/** Whether a secret id has unlimited uses. Only those survive a restore, which would bring back used logins. */
 function isUnlimited({ usesLeft }: SecretId): boolean {
   return usesLeft === 0;
 }

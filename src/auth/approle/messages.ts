@@ -39,7 +39,7 @@ export { authAnswer };
 export const change = { revision } as const satisfies MessageSpec;
 export const roleRequest = inRole;
 
-/** Settings of a role, except its id and the settings of its tokens. */
+/** Settings of an AppRole role, except its id and the settings of its tokens. */
 export const roleFields = {
   bindSecretId: { type: 'bool', about: 'Whether a login needs a secret id' },
   secretIdNumUses: uses,
@@ -70,7 +70,7 @@ export const putRoleFieldRequest = {
   field,
 } as const satisfies MessageSpec;
 
-/** Contains only the requested setting. */
+/** The response for a single setting of a role, which contains only that setting. */
 export const roleFieldResponse = {
   revision,
   bindSecretId: { ...roleFields.bindSecretId, optional: true },

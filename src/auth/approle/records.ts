@@ -15,37 +15,37 @@ import { type roleFields, roleRequest, shownRole } from './messages.ts';
 
 /** Kinds of records. On disk: never renumber. */
 export const kinds = {
-  /** By name. */
+  /** Roles, by name. */
   role: 1,
-  /** Role id, to the name of its role. */
+  /** Maps a role id to the name of its role. */
   roleId: 2,
-  /** Role, then the hash of a secret id, so a secret id cannot be reached through another role. */
+  /** Secret ids, by role and hash, so that none can be reached through another role. */
   secretId: 3,
-  /** Role, then accessor, to the hash. */
+  /** Maps a role and an accessor to the hash of the secret id. */
   accessor: 4,
 } as const;
 
 export type Role = TokenSettings &
   Omit<MessageOf<typeof roleFields>, 'localSecretIds'> & {
     readonly roleId: string;
-    /** Absent in older records. */
+    /** Absent in records that older releases wrote. */
     readonly localSecretIds?: boolean;
   };
 
 export interface SecretId {
   readonly accessor: string;
   readonly createdAtMs: number;
-  /** 0: never. */
+  /** When the secret id expires; 0: never. */
   readonly expiresAtMs: number;
   readonly ttlMs: number;
   /** Remaining logins; 0: unlimited. */
   readonly usesLeft: number;
   readonly metadata: Readonly<Record<string, string>>;
   readonly cidrList: readonly string[];
-  /** Absent in older records. */
+  /** Absent in records that older releases wrote. */
   readonly tokenBoundCidrs?: readonly string[];
   readonly updatedAtMs?: number;
-  /** Id of the entity that created it. Absent if the caller had none, and in older records. */
+  /** Id of the entity that created the secret id. Absent if the caller had none, and in older records. */
   readonly madeBy?: string;
 }
 

@@ -11,7 +11,7 @@ type RoleFieldRequest = Readonly<Record<'mount' | 'role' | 'field', string>>;
 /** Two names of one setting, the older one last. */
 const NETWORK_FIELDS = ['secret-id-bound-cidrs', 'bound-cidr-list'] as const;
 
-/** By the last part of the path. */
+/** The settings of a role that have their own path, by the last part of that path. */
 const fields: ReadonlyMap<string, RoleField> = new Map([
   ['policies', 'tokenPolicies'],
   ['bind-secret-id', 'bindSecretId'],

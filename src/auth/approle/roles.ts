@@ -41,7 +41,7 @@ export function roleOperations(): readonly Operation[] {
   ];
 }
 
-/** Absent settings stay unchanged. @throws StrongroomError `request.invalid` */
+/** Applies a request to a role. Settings that the request lacks stay unchanged. */
 export function changedRole(
   asked: Partial<MessageOf<typeof messages.roleChange>>,
   before: Role | undefined,

@@ -25,7 +25,7 @@ import {
   writeSecretId,
 } from './records.ts';
 
-/** Existing tools search for this text. */
+/** The error for an unknown accessor. Existing tools search for this text. */
 const NO_ACCESSOR = 'failed to find accessor entry for secret_id_accessor';
 
 const auth = 'approle';
@@ -44,7 +44,7 @@ export function secretIdOperations(): readonly Operation[] {
   return [...makeSecretIds(), listSecretIds(), ...lookups(), ...destructions(), tidy()];
 }
 
-/** Expired secret ids are deleted automatically, but existing programs still call this regularly. */
+/** The tidy operation. Expired secret ids are deleted automatically, but existing programs still call it. */
 function tidy(): Operation {
   return defineOperation({
     name: 'approle.tidySecretIds',
@@ -85,7 +85,7 @@ function makeSecretIds(): readonly Operation[] {
       run: {
         kind: 'write',
         handle(c, asked) {
-          // Logins remove the blanks around it, too.
+          // A login trims the secret id, too.
           const secretId = asked.secretId.trim();
           if (secretId === '') throw invalidRequest('missing secret_id');
           return make(c, asked, secretId);
@@ -280,7 +280,7 @@ function byAccessor(
 }
 
 /**
- * The name of an existing role. An unknown secret id gets an empty response, so a mistyped role would look the same.
+ * Requires that the role exists. Otherwise a mistyped role would get the same empty response as an unknown secret id.
  */
 function existing(storage: StorageView, mount: MountRef, role: string): string {
   const name = roleName(role);

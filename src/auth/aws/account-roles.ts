@@ -33,7 +33,7 @@ const fields = {
 
 export type AccountRole = MessageOf<typeof fields>;
 
-/** Roles in other accounts, by the number of the account. */
+/** IAM roles that the vault assumes in other AWS accounts, by account number. */
 export const accountRoles = new NamedRecords<AccountRole>({
   type: 'aws',
   what: 'Account',

@@ -6,7 +6,7 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 
 export interface AwsAnswer {
   readonly status: number;
-  /** The text of an element that occurs once, by its path. */
+  /** Returns the text of an XML element that occurs once, by its path. */
   readonly textAt: QueryAnswer['textAt'];
   /** The reason why AWS refuses the request, such as "SignatureDoesNotMatch". */
   readonly refusal: string;
@@ -38,7 +38,7 @@ export async function askAws(
   }
 }
 
-/** The server may be none of AWS, which the caller reports. */
+/** Parses a response leniently, because the server may not be AWS. The caller reports that. */
 async function readAnything(answer: Parameters<typeof readQueryAnswer>[0]) {
   const { code, content } = await readQueryAnswer(answer);
   return { code, content: content ?? { textAt: () => undefined, textsAt: () => [] } };

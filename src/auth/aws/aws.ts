@@ -57,7 +57,7 @@ export function aws(clock: Clock = systemClock): Plugin {
   };
 }
 
-/** The data for checking a caller again, because the signed request is too old by then. */
+/** The caller's data for the check at each renewal, when the credentials of the login have expired. */
 interface Subject {
   readonly role: string;
   readonly caller: Caller;
@@ -90,7 +90,7 @@ function login(): Operation {
       kind: 'login',
       onAnyNode: true,
       async prove(c, asked) {
-        // A role that doesn't exist costs no request to AWS.
+        // Fails early for an unknown role, which saves a request to AWS.
         if (asked.role !== '') roleOf(c, asked.role);
         const config = clientConfigOf(c.storage, c.mount);
         const request = callerRequest(config, asked, c.nowMs);

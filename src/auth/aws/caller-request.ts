@@ -8,11 +8,11 @@ export interface SentRequest {
   readonly iamHttpRequestMethod: string;
   readonly iamRequestUrl: Uint8Array;
   readonly iamRequestBody: Uint8Array;
-  /** JSON. */
+  /** The signed request's headers, as JSON. */
   readonly iamRequestHeaders: string;
 }
 
-/** The parts that are passed on. */
+/** The parts of the client's signed request that are forwarded to STS. */
 export interface CallerRequest {
   readonly sts: AwsEndpoint;
   readonly headers: Readonly<Record<string, string>>;
@@ -21,14 +21,14 @@ export interface CallerRequest {
 
 const SERVER_ID = 'x-vault-aws-iam-server-id';
 const HEADERS_MAX = 64;
-/** STS accepts a signature for this long. A server in between may not check it. */
+/** STS accepts a signature for this long. It is checked here, too, because a proxy for STS may not. */
 const AGE_MS_MAX = 15 * 60_000;
-/** Only this action, in both orders of its fields. Anything else could return a text that somebody else has chosen. */
+/** The accepted bodies: GetCallerIdentity, in both field orders. Other actions could return attacker-chosen text. */
 const BODIES = [
   'Action=GetCallerIdentity&Version=2011-06-15',
   'Version=2011-06-15&Action=GetCallerIdentity',
 ];
-/** The client libraries of AWS sign these. */
+/** The headers that are forwarded to STS, because the client libraries of AWS sign them. */
 const PASSED_ON: ReadonlySet<string> = new Set([
   'amz-sdk-invocation-id',
   'amz-sdk-request',
@@ -43,13 +43,13 @@ const PASSED_ON: ReadonlySet<string> = new Set([
   SERVER_ID,
 ]);
 /**
- * The whole header. A second list of signed headers in it could hide from us which of them STS uses.
+ * Matches the whole Authorization header. With a second list of signed headers, STS might use another one than we do.
  */
 const AUTHORIZATION =
   /^AWS4-HMAC-SHA256 Credential=[\w-]+\/\d{8}\/([a-z\d-]+)\/sts\/aws4_request, ?SignedHeaders=([a-z\d;-]+), ?Signature=[\da-f]{64}$/;
 
 /**
- * Checks a signed request without asking anybody. Only STS can check the signature.
+ * Validates a signed request locally. Only STS can check the signature.
  * @throws StrongroomError `auth.wrong-credentials`
  */
 export function callerRequest(
@@ -75,7 +75,7 @@ export function callerRequest(
     ...PASSED_ON,
     ...config.allowedStsHeaderValues.map((one) => one.toLowerCase()),
   ]);
-  // The length is that of the body, and set when the request is sent.
+  // The client's Content-Length is not forwarded. It is set from the body when the request is sent.
   const refused = names.find((name) => !allowed.has(name) && name !== 'content-length');
   if (refused !== undefined)
     throw wrongCredentials(
@@ -93,7 +93,7 @@ export function callerRequest(
   };
 }
 
-/** The address is never used. It only says for which host the request is signed, if no header does. */
+/** Parses the request's URL. It is never contacted, and only names the signed host if no header does. */
 function urlIn(bytes: Uint8Array): URL {
   const text = utf8Text(bytes);
   const url = URL.canParse(text) ? new URL(text) : undefined;
@@ -106,17 +106,17 @@ function urlIn(bytes: Uint8Array): URL {
   return url;
 }
 
-/** A value may be a list with one text, as Go writes it, or a number: libraries for Node write the length like this. */
+/** Parses the signed headers. A value may be a list with one text (Go's form) or a number (Node's Content-Length). */
 function headersIn(json: string): ReadonlyMap<string, string> {
   const entries = Object.entries(objectIn(json));
   const found = new Map<string, string>();
   for (const [name, value] of entries.slice(0, HEADERS_MAX)) {
     const [first, ...others] = [value].flat();
     const text = typeof first === 'number' ? String(first) : first;
-    // STS might use another one of two headers than we do.
+    // If a header occurs twice, STS might use the other value than we do.
     if (typeof text !== 'string' || others.length > 0 || found.has(name.toLowerCase()))
       throw wrongCredentials('A header of the signed request has more than one value, or no text');
-    // Node refuses to send others.
+    // Node refuses to send headers with other characters.
     if (!/^[\t\x20-\x7e]*$/.test(text))
       throw wrongCredentials('A header of the signed request has invalid characters');
     found.set(name.toLowerCase(), text);
@@ -131,7 +131,7 @@ function objectIn(json: string): object {
     const found: unknown = JSON.parse(json);
     if (typeof found === 'object' && found !== null && !Array.isArray(found)) return found;
   } catch {
-    // Refused below, like other values.
+    // Invalid JSON is refused below, like other invalid values.
   }
   throw wrongCredentials('The headers of the signed request are not a JSON object');
 }
@@ -139,14 +139,14 @@ function objectIn(json: string): object {
 function requireRecent(date = '', nowMs: number): void {
   const iso = date.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6.000Z');
   const ageMs = nowMs - Date.parse(iso);
-  // Also false without a date.
+  // The negated comparison also rejects a missing date (NaN).
   if (!(Math.abs(ageMs) <= AGE_MS_MAX))
     throw wrongCredentials(
       'The request was signed more than 15 minutes ago, or the clocks of client and vault differ',
     );
 }
 
-/** Otherwise a request that was signed for another server could be used here. */
+/** Requires the server-id header, so that a request that was signed for another server cannot be replayed here. */
 function requireServerId(
   { iamServerIdHeaderValue: wanted }: ClientConfig,
   given: string | undefined,
@@ -159,7 +159,7 @@ function requireServerId(
     );
 }
 
-/** The configured server gets requests for itself. One that isn't AWS's may pass on those for AWS. */
+/** Chooses the STS for a signed host. A configured proxy gets requests for itself, and may forward those for AWS. */
 function stsOfHost(config: ClientConfig, host: string, region: string): AwsEndpoint {
   const sts = stsFor(config, { host, region });
   if (sts !== undefined) {

@@ -3,7 +3,7 @@ import { type AwsQuestion, askAws, unavailable } from './ask-aws.ts';
 import type { CallerRequest } from './caller-request.ts';
 import { type Caller, callerFrom } from './principal.ts';
 
-/** In an answer to another action, these texts may be chosen by somebody else. */
+/** The XML path of the caller's identity. In responses to other actions, an attacker may choose the text. */
 const RESULT = 'GetCallerIdentityResponse/GetCallerIdentityResult';
 
 /**

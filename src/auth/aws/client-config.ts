@@ -34,7 +34,7 @@ const AWS_SERVER = /^(?:sts|iam)[\w.-]*\.amazonaws\.com(?:\.cn)?$/;
 
 const text = (about: string) => ({ type: 'string', max: 2048, about }) as const;
 export const clientFields = {
-  // Hidden in the audit log, because people mix it up with the secret one.
+  // The access key is hidden in the audit log, because people mix it up with the secret key.
   accessKey: {
     ...text('Access key id of the vault, which looks up roles and users in IAM'),
     sensitive: true,
@@ -79,7 +79,7 @@ export const USUAL: ClientConfig = {
 };
 
 const why = 'the vault uses the key in access_key and secret_key, or node_identity';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   endpoint: { is: '', why: 'there are no logins by the documents of EC2 instances' },
   role_arn: { is: '', why },
@@ -106,7 +106,7 @@ const config = mountConfig<ClientConfig>({
   },
 });
 
-/** Logins work without a configuration: they then ask the global STS. */
+/** Returns the client configuration or its defaults. Without one, logins use the global STS. */
 export function clientConfigOf(...at: Parameters<typeof config.read>): ClientConfig {
   return config.read(...at) ?? USUAL;
 }
@@ -169,15 +169,15 @@ export function retriesOf({ maxRetries }: ClientConfig): number {
   return maxRetries === RETRIES_BY_DEFAULT ? RETRIES : maxRetries;
 }
 
-/** The STS that the settings name. */
+/** Returns the STS endpoint and region from the settings. */
 export function configuredSts({ stsEndpoint, stsRegion }: ClientConfig): AwsEndpoint {
   if (stsEndpoint === '') return stsOf(stsRegion) ?? GLOBAL_STS;
   return { url: stsEndpoint, region: stsRegion || GLOBAL_STS.region };
 }
 
 /**
- * The STS that may be asked about a signed request. The client can only choose among AWS's own, and only if the
- * settings allow it. Undefined if it has signed for another server.
+ * Returns the STS that verifies a signed request, or undefined if it was signed for another server. The client can only
+ * choose among AWS's own endpoints, and only if the settings allow it.
  */
 export function stsFor(
   settings: ClientConfig,

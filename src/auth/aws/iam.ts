@@ -14,10 +14,10 @@ import { isSamePrincipal, type Principal, principalOf } from './principal.ts';
 
 const VERSION = '2010-05-08';
 
-/** What IAM says about a role or user. */
+/** The result of looking up a role or user in IAM. */
 export type LookUp =
   | { readonly kind: 'found'; readonly arn: string; readonly uniqueId: string }
-  /** The reason, for operators. */
+  /** `why` is a message for operators. */
   | { readonly kind: 'failed'; readonly why: string };
 
 /**
@@ -74,7 +74,7 @@ export async function lookUp(
 }
 
 /**
- * Undefined if the node should have a role, and has none.
+ * Returns the vault's own AWS credentials. Undefined if they should come from the node's role, and it has none.
  * @throws StrongroomError `aws.unavailable`
  */
 async function ownCredentials(
@@ -93,7 +93,7 @@ async function ownCredentials(
   }
 }
 
-/** The IAM of the partition of the configured STS. */
+/** Returns the IAM endpoint in the same AWS partition as the configured STS. */
 export function iamEndpoint(config: ClientConfig): AwsEndpoint {
   const [, ending = ''] = /^(cn|us-gov)-/.exec(config.stsRegion) ?? [];
   const found = endpointOf(config, ending === '' ? 'aws' : `aws-${ending}`);

@@ -11,7 +11,7 @@ export interface IdentityConfig {
 
 const ALIASES = ['role_id', 'unique_id', 'canonical_arn', 'full_arn'];
 const BY_DEFAULT = ['account_id', 'auth_type'];
-/** Tools may name them, but they only exist for EC2 instances. */
+/** Metadata fields that only exist for EC2 instances, but that tools may still name. */
 const OF_INSTANCES = ['inferred_aws_region', 'inferred_entity_id', 'inferred_entity_type'];
 const METADATA = [...BY_DEFAULT, 'canonical_arn', 'client_arn', 'client_user_id', ...OF_INSTANCES];
 
@@ -30,7 +30,7 @@ const fields = {
 } as const satisfies MessageSpec;
 
 const why = 'there are no logins by the documents of EC2 instances';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   ec2_alias: { is: 'role_id', why },
   ec2_metadata: { is: [], or: [null, ['default'], BY_DEFAULT], why },

@@ -8,11 +8,11 @@ export interface Principal {
 
 /** The signer of a request, as STS names it. */
 export interface Caller extends Principal {
-  /** As STS returns it: for a role, that of its session. */
+  /** The ARN as STS returns it. For a role, this is the ARN of its session. */
   readonly arn: string;
   /** The ARN of the role without its path, which STS doesn't return, or that of the user. */
   readonly canonicalArn: string;
-  /** Changes if the role or user is deleted and created again. */
+  /** An id that changes if the account is deleted and created again. */
   readonly uniqueId: string;
 }
 
@@ -21,7 +21,7 @@ const NAME = String.raw`[\w+=,.@-]{1,64}`;
 const PATH = String.raw`(?:[\w+=,.@-]+/)*`;
 const SESSION = new RegExp(`^arn:(${PARTITION}):sts::(\\d{12}):assumed-role/(${NAME})/${NAME}$`);
 const ENTITY = new RegExp(`^arn:(${PARTITION}):iam::(\\d{12}):(role|user)/${PATH}(${NAME})$`);
-/** The account has to be complete, because anybody can open one. */
+/** The beginning of a bound ARN. The account number must be complete, because anybody can open an AWS account. */
 const PREFIX = new RegExp(String.raw`^arn:${PARTITION}:iam::\d{12}:[\w+=,.@/-]*\*$`);
 
 /**
@@ -32,7 +32,7 @@ export function callerFrom(arn: string, userId: string): Caller | undefined {
   const [, partition = '', account = '', name = ''] = SESSION.exec(arn) ?? [];
   const principal: Principal | undefined =
     name === '' ? principalOf(arn) : { partition, account, kind: 'role', name };
-  // That of a role is followed by the name of the session.
+  // A role's id is followed by the name of the session.
   const [, uniqueId] = /^(\w{16,128})(?::|$)/.exec(userId) ?? [];
   if (principal === undefined || uniqueId === undefined) return undefined;
   const canonicalArn = name === '' ? arn : pathless(principal);
@@ -46,7 +46,7 @@ export function principalOf(arn: string): Principal | undefined {
   return { partition, account, kind, name };
 }
 
-/** Names of roles are unique in an account, whatever their paths are. */
+/** Returns an ARN without its path. Role names are unique in an account, whatever their paths are. */
 export function pathless({ partition, account, kind, name }: Principal): string {
   return `arn:${partition}:iam::${account}:${kind}/${name}`;
 }
@@ -55,7 +55,7 @@ export function isSamePrincipal(one: Principal | undefined, other: Principal): b
   return one !== undefined && pathless(one) === pathless(other);
 }
 
-/** Whether a role of the vault can be bound to it: the ARN of a role or user, or the beginning of one and "*". */
+/** Whether a text can be a bound principal: the ARN of a role or user, or the beginning of one and "*". */
 export function isPattern(text: string): boolean {
   return PREFIX.test(text) || principalOf(text) !== undefined;
 }
@@ -63,7 +63,7 @@ export function isPattern(text: string): boolean {
 /** The principals that a role of the vault accepts. */
 export interface Bound {
   readonly patterns: readonly string[];
-  /** The unique ids of patterns that were looked up. */
+  /** The unique IAM ids of the bound ARNs that were looked up. */
   readonly ids: Readonly<Record<string, string>>;
 }
 

@@ -48,13 +48,13 @@ const told = {
 
 export interface AwsRole extends TokenSettings, MessageOf<typeof fields> {
   readonly roleId: string;
-  /** By ARN. */
+  /** The unique IAM ids of the bound principals, by ARN. */
   readonly uniqueIds: Readonly<Record<string, string>>;
 }
 
 const none = { is: [], or: [null] } as const;
 const why = 'there are no logins by the documents of EC2 instances';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   auth_type: { is: 'iam', why },
   inferred_entity_type: { is: '', why },
@@ -103,7 +103,7 @@ export function boundOf({ boundIamPrincipalArn: patterns, uniqueIds: ids }: AwsR
 const given = { ...changeOf(fields), ...tokenSettings };
 type Given = MessageOf<typeof given>;
 
-/** IAM is asked between two transactions. */
+/** Writes a role. Its principals are looked up in IAM between two transactions. */
 function putRole(): Operation {
   return defineOperation({
     name: 'aws.putRole',
@@ -183,7 +183,7 @@ async function uniqueIdsOf(
   const asking = { signal: AbortSignal.timeout(LOOK_UPS_MS_MAX), log: c.log, nowMs: c.nowMs };
   for (const arn of role.boundIamPrincipalArn) {
     const principal = principalOf(arn);
-    // Patterns with "*" name no single one.
+    // A pattern with "*" names no single principal, so it has no id.
     if (principal === undefined) continue;
     const { result: role } = await c.transact((storage) =>
       accountRoles.read({ storage, mount: c.mount }, principal.account),

@@ -35,12 +35,12 @@ import {
 } from './client-config.ts';
 import { iamEndpoint } from './iam.ts';
 
-/** A quota of IAM that AWS does not raise. */
+/** Number of access keys that an IAM user can have. AWS does not raise this quota. */
 const KEYS_MAX = 2;
 const ONLY = 'key';
 const UNKNOWN_KEY = ['InvalidClientTokenId', 'SignatureDoesNotMatch', 'InvalidAccessKeyId'];
 
-/** The progress of a change. The key itself is in the configuration of the method. */
+/** The progress of a key rotation. The key itself is in the configuration of the auth method. */
 interface Progress extends Omit<RotatingKey, 'key'> {
   /** The id of the key that is being replaced. Somebody may have configured another one since. */
   readonly keyId: string;
@@ -153,7 +153,7 @@ function credentialsOf({ id, secret }: IssuedKey): AwsCredentials {
   return { accessKey: id, secretKey: secret };
 }
 
-/** The keys of the user to whom the credentials belong. */
+/** Manages the access keys of the IAM user that the credentials belong to. */
 function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clock): KeyServer {
   const ask = async (
     service: 'iam' | 'sts',

@@ -37,7 +37,7 @@ export function testOperation(): Operation {
         );
         if (config.stsEndpoint === '')
           throw wrongSetting('stsEndpoint', 'Name the address of STS that is to be tested');
-        // There is no default here, so that only a server that the request names is asked.
+        // No default STS is used here, so the test only contacts a server that the request names.
         const sts = { url: config.stsEndpoint, region: config.stsRegion || GLOBAL_STS.region };
         const signal = AbortSignal.timeout(ANSWER_MS_MAX);
         const asking: AwsQuestion = { signal, log: c.log, retries: 0 };
@@ -46,7 +46,7 @@ export function testOperation(): Operation {
           if (config.accessKey === '') {
             const headers = { 'content-type': 'application/x-www-form-urlencoded' };
             const { refusal } = await askAws(sts.url, { headers, body }, asking);
-            // STS answers an unsigned request like this.
+            // This refusal of an unsigned request shows that the server is an STS.
             if (refusal === 'MissingAuthenticationToken') return { arn: '' };
             throw wrongSetting('stsEndpoint', 'This server does not answer like STS');
           }

@@ -58,7 +58,7 @@ function unknown(bound: string): string {
   return `Cannot check ${bound}: it is for virtual machines and scale sets, and the method's configuration needs client_secret or use_managed_identity`;
 }
 
-/** Azure's names and ids are the same in upper and lower case. */
+/** Whether a list contains a name or id, ignoring case as Azure does. */
 function isIn(bound: readonly string[], value: string | undefined): boolean {
   if (isForAll(bound)) return true;
   return value !== undefined && bound.some((one) => one.toLowerCase() === value.toLowerCase());
@@ -69,7 +69,7 @@ function setIn(resource: Resource | undefined): string | undefined {
   return resource?.type === SCALE_SET ? resource.name : undefined;
 }
 
-/** The machine or scale set as it is now. It may be gone, or have lost the identity, since it got its token. */
+/** Reads the machine or scale set from Azure. It may be gone, or have lost the identity, since it got its token. */
 async function look(ask: AskAzure, { id, type, name }: Resource, objectId: string) {
   const found = await ask(
     `${encodeURI(id)}?api-version=${API_VERSION}`,

@@ -8,14 +8,14 @@ import { unavailable } from './unavailable.ts';
 type Json = Readonly<Record<string, unknown>>;
 
 /**
- * Reads a resource. Undefined if there is no such thing.
- * @param permission what the vault's own identity needs for it.
+ * Reads an Azure resource. Returns undefined if it does not exist.
+ * @param permission the permission that the vault's own identity needs for this.
  */
 export type AskAzure = (path: string, permission: string) => Promise<Json | undefined>;
 
 const ANSWER_MS_MAX = 5_000;
 
-/** Asks Azure Resource Manager with the vault's own identity. Undefined if none is configured. */
+/** Returns a client for Azure Resource Manager with the vault's own identity; undefined if none is configured. */
 export function askingAzure(
   config: AzureConfig,
   { nowMs, signal, log }: Pick<ProofContext, 'nowMs' | 'signal' | 'log'>,

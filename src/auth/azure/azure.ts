@@ -28,7 +28,7 @@ export function azure(): Plugin {
   };
 }
 
-/** The data for checking a caller again, because the token may have ended by then. */
+/** The caller's data for the check at each renewal, when the credentials of the login have expired. */
 interface Subject {
   readonly role: string;
   readonly caller: Caller;

@@ -9,20 +9,20 @@ import { unavailable } from './unavailable.ts';
 
 /** The resource that uses a managed identity, such as a virtual machine. */
 export interface Resource {
-  /** As Azure spells it. */
+  /** The resource id, as Azure spells it. */
   readonly id: string;
   readonly subscription: string;
   readonly group: string;
-  /** In lower case, such as "microsoft.compute/virtualmachines". */
+  /** The resource type in lower case, such as "microsoft.compute/virtualmachines". */
   readonly type: string;
   readonly name: string;
 }
 
 export interface Caller {
-  /** The service principal. */
+  /** Id of the service principal. */
   readonly objectId: string;
   readonly applicationId: string;
-  /** Undefined if the token doesn't list them. */
+  /** The caller's groups; undefined if the token doesn't list them. */
   readonly groups?: readonly string[] | undefined;
   readonly resource?: Resource | undefined;
 }
@@ -51,7 +51,7 @@ export async function callerOf(
   } catch {
     throw wrongCredentials('It is no signed token that can be read');
   }
-  // The addresses in the issuer's metadata, which has a document for each version.
+  // The issuer has a separate metadata document for each token version.
   const isNew = version === '2.0';
   const path = isNew ? 'discovery/v2.0/keys' : 'discovery/keys';
   const source = { ...USUAL, jwksUrl: `${authority}/${tenantId}/${path}` };

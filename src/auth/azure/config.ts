@@ -44,7 +44,7 @@ const fields = {
 } as const satisfies MessageSpec;
 
 const why = 'the vault uses client_secret, or the managed identity of its node';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   identity_token_audience: { is: '', why },
   identity_token_ttl: { is: 0, or: ['0s'], why },

@@ -17,7 +17,7 @@ import {
 } from '../token-settings.ts';
 import { kinds } from './config.ts';
 
-/** A role can name this many of each. */
+/** Maximum length of each list of bounds in a role. */
 const BOUNDS_MAX = 100;
 
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
@@ -55,7 +55,7 @@ export function roleOperations(): readonly Operation[] {
         throw invalidRequest(
           'must have at least one bound constraint when creating/updating a role',
         );
-      // Otherwise every identity of the tenant could log in.
+      // A role needs at least one bound, or every identity of the tenant could log in.
       if (bounds.every(isForAll))
         throw invalidRequest('"*" names nobody: set another bound, or name the service principals');
       return { ...settingsFrom(asked, before), ...own };

@@ -33,7 +33,7 @@ interface CertConfig {
 
 /**
  * Logs clients in with their TLS certificate.
- * @param mayAskHere whether certificates may name OCSP responders on this machine, where no real responder runs.
+ * @param mayAskHere whether certificates may name OCSP responders on this machine, which real ones never do.
  */
 export function cert(
   reader: CertificateReader,

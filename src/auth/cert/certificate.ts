@@ -9,7 +9,7 @@ export interface CertificateName {
 /** A certificate with everything that a login checks. */
 export interface Certificate {
   readonly node: X509Certificate;
-  /** The whole certificate, so that only identical ones are equal. */
+  /** The whole certificate in DER, so that only identical ones compare as equal. */
   readonly der: Uint8Array;
   readonly commonName: string;
   readonly units: readonly string[];
@@ -26,14 +26,14 @@ export interface Certificate {
   readonly names: readonly CertificateName[];
   /** Whether its name constraints allow it to sign certificates with these names. */
   readonly mayVouchFor: (names: readonly CertificateName[]) => boolean;
-  /** Somebody may have forged another certificate with the same signature. Irrelevant for a trusted certificate. */
+  /** Whether the signature is weak enough to be forged. This does not matter for a trusted certificate. */
   readonly isSignedWeakly: boolean;
-  /** Hex; "" if absent. */
+  /** The key identifier in hex; "" if absent. */
   readonly keyId: string;
   readonly authorityKeyId: string;
   /** Addresses of its OCSP responders, which report whether it was revoked. */
   readonly responders: readonly string[];
-  /** Why it can't be used to log in, no matter which CA signed it. */
+  /** Why the certificate can't be used to log in, no matter which CA signed it. */
   readonly fault: string | undefined;
 }
 

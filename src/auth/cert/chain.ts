@@ -25,7 +25,7 @@ export function chainTo(
     if (last === undefined || !isGood(last)) return undefined;
     const isTrusted = trusted.some((one) => equalBytes(one.der, last.der));
     if (isTrusted && chain.length > 1) return chain;
-    // Only checked here, because the signature of a trusted CA does not matter (RFC 5280 6.1.1).
+    // Weak signatures are only checked here, because that of a trusted CA does not matter (RFC 5280 6.1.1).
     if (last.isSignedWeakly) return undefined;
     const signs = (one: Certificate) =>
       isGood(one) &&

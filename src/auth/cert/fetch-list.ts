@@ -5,7 +5,7 @@ import { responderAt } from './status.ts';
 const FETCH_MS = 10_000;
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
-/** First byte of a list in DER. */
+/** First byte of a revocation list in DER. */
 const SEQUENCE = 0x30;
 
 /**
@@ -25,7 +25,7 @@ export async function fetchList(
   return bytes[0] === SEQUENCE ? Buffer.from(bytes).toString('base64') : utf8Text(bytes);
 }
 
-/** Halfway to the list's expiry, but at least once a day, because CAs may publish revocations early. */
+/** Returns when to download a list again: halfway to its expiry, but at least daily, as CAs may publish early. */
 export function nextFetchMs(nowMs: number, nextUpdateMs: number | undefined): number {
   const half = ((nextUpdateMs ?? nowMs + DAY_MS) - nowMs) / 2;
   return nowMs + Math.round(Math.min(Math.max(half, MINUTE_MS), DAY_MS));

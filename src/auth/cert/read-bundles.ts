@@ -1,6 +1,6 @@
 import { type Certificate, type CertificateReader, readBundle } from './certificate.ts';
 
-/** A parsed certificate takes about 30 KiB. */
+/** Size of the cache. A parsed certificate takes about 30 KiB. */
 const CERTIFICATES_MAX = 1_000;
 
 /**
@@ -9,7 +9,7 @@ const CERTIFICATES_MAX = 1_000;
  */
 export class ReadBundles {
   readonly #reader: CertificateReader;
-  /** By PEM text, most recently used last. */
+  /** Parsed certificates by PEM text, most recently used last. */
   readonly #bundles = new Map<string, readonly Certificate[]>();
   #certificates = 0;
 

@@ -35,7 +35,7 @@ interface StoredList {
   /** Address from which newer lists are downloaded. */
   readonly url?: string;
   readonly fetchedAtMs?: number;
-  /** Written by a tenant's administrator, so the address must not be one of the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly?: boolean;
 }
 
@@ -141,8 +141,7 @@ export class RevokedCertificates {
       storage.put(area, [name], encodeRecord(stored));
       return;
     }
-    // Otherwise an attacker on the network could send any list, or an old one, and make revoked certificates valid
-    // again.
+    // A trusted CA must have signed the list, or an attacker on the network could make revoked certificates valid.
     if (!(await this.#isOfRole(storage, mount, revoked)))
       throw refused('no role trusts who has signed it: name the authority in a role first');
     const before = lists.read({ storage, mount }, name);

@@ -26,7 +26,7 @@ const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 const patterns = (of: string) =>
   texts(`${of}. "*" matches any text, and one pattern must match; none: any`);
 
-/** Lists that restrict the accepted certificates unless they are empty, and the extensions for the metadata. */
+/** The role's list settings: restrictions on certificates (empty: none), and the extensions to copy into metadata. */
 const lists = {
   allowedNames: patterns('Allowed common names, DNS names or e-mail addresses'),
   allowedCommonNames: patterns('Allowed common names'),

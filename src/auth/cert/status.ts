@@ -21,18 +21,18 @@ const AHEAD_MS = 5 * 60_000;
 /** Settings of a role for OCSP (RFC 6960). */
 export interface StatusWish {
   readonly ocspEnabled?: boolean;
-  /** Queried instead of the responders that the certificate names. */
+  /** OCSP responders that are queried instead of those that the certificate names. */
   readonly ocspServersOverride?: readonly string[];
   readonly ocspFailOpen?: boolean;
   readonly ocspQueryAllServers?: boolean;
   readonly ocspThisUpdateMaxAgeMs?: number;
   /** PEM: certificates that may sign responses besides the certificate's own CA. */
   readonly ocspCaCertificates?: string;
-  /** Written by a tenant's administrator, so its responders must not be on the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly?: boolean;
 }
 
-/** Where responders may be. */
+/** The addresses at which OCSP responders are accepted. */
 export interface ResponderRules {
   /** Whether certificates may name responders on this machine. */
   readonly mayAskHere: boolean;

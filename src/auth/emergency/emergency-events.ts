@@ -10,7 +10,7 @@ import { type EmergencyRequest, kinds, readRequest } from './records.ts';
 
 /** An event about a request for a role. */
 export interface EmergencyEvent extends StepEvent {
-  /** Such as "auth/emergency". */
+  /** The path of the auth method, such as "auth/emergency". */
   readonly mount: string;
   readonly role: string;
   readonly approvals: number;

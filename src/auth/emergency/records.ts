@@ -32,7 +32,7 @@ export interface EmergencyRequest extends ApprovableRequest {
 /** Returns the current id of an entity; undefined if it is disabled or deleted. */
 export type FindActive = (namespace: NamespaceRef['uuid'], entityId: string) => string | undefined;
 
-/** The namespace of somebody's entity. If the record lacks it, this is the mount's namespace or the root. */
+/** Returns the namespace of a person's entity. If the record lacks it, this is the mount's namespace or the root. */
 export function homeOf(
   { entityId, namespaceId }: Participant,
   { uuid: here }: Pick<NamespaceRef, 'uuid'>,
@@ -59,7 +59,7 @@ export function stateOf(
   return stateOfRequest(request, requester !== undefined && others.size >= request.role.approvals);
 }
 
-/** Whether it can still be approved or used. */
+/** Whether an emergency request can still be approved or used. */
 export function isOpen(request: EmergencyRequest): boolean {
   return ['waiting', 'approved'].includes(stateOfRequest(request, false));
 }

@@ -9,7 +9,7 @@ export interface Admitted {
   readonly uniqueId?: string | undefined;
   readonly projectId: string | undefined;
   readonly instance: Instance | undefined;
-  /** The names of its project, folders and organisation, if the role wants them. */
+  /** The names of the caller's project, folders and organisation, if the role uses them as groups. */
   readonly groups: readonly string[];
 }
 
@@ -89,7 +89,7 @@ function requireAccount({ boundServiceAccounts: bound }: GcpRole, { email, uniqu
   );
 }
 
-/** The account as IAM knows it now. It may have been deleted or disabled since it got its token. */
+/** Reads the service account from IAM. It may have been deleted or disabled since it got its token. */
 async function accountFrom(ask: AskGoogle, { email, uniqueId }: Caller) {
   const found = await ask({
     server: 'iam',
@@ -116,7 +116,7 @@ async function instanceFrom(ask: AskGoogle, { id, name, projectId, zone }: Insta
     path: `/compute/v1/projects/${project}/zones/${place}/instances/${own}`,
     permission: 'compute.instances.get',
   });
-  // Another instance can get the same name.
+  // The id is compared, because a new instance can get the name of a deleted one.
   if (found === undefined || String(found['id']) !== id)
     throw wrongCredentials('The instance does not exist any more');
   return {
@@ -125,7 +125,7 @@ async function instanceFrom(ask: AskGoogle, { id, name, projectId, zone }: Insta
   };
 }
 
-/** A group is in the zone of its instances, or in their region. */
+/** Requires that the instance is in a bound instance group, which may be in its zone or in its region. */
 async function requireGroup(
   ask: AskGoogle,
   role: GcpRole,
@@ -170,17 +170,17 @@ function required(ask: AskGoogle | undefined, what: string): AskGoogle {
   );
 }
 
-/** The project in the address of an account that people have created. Ids of projects are never used again. */
+/** Returns the project in the e-mail address of a user-created service account. Project ids are never reused. */
 function projectIn(email = ''): string | undefined {
   return /@([a-z][a-z\d-]{4,28}[a-z\d])\.iam\.gserviceaccount\.com$/.exec(email)?.[1];
 }
 
-/** "us-east1-b" is in "us-east1". */
+/** Returns the region of a zone: "us-east1" for "us-east1-b". */
 function regionOf(zone: string): string {
   return zone.replace(/-[a-z\d]+$/, '');
 }
 
-/** Zones and regions can also be named by their URL. */
+/** Returns the name of a zone or region, which may be written as a URL. */
 function lastPart(text: string): string {
   return text.slice(text.lastIndexOf('/') + 1);
 }

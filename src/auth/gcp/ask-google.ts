@@ -9,21 +9,21 @@ type Json = Readonly<Record<string, unknown>>;
 
 export interface Question {
   readonly server: Parameters<typeof serverOf>[1];
-  /** Begins with "/". */
+  /** The request's path, beginning with "/". */
   readonly path: string;
-  /** Sent by POST. */
+  /** If there is a body, the request is a POST. */
   readonly body?: object;
   /** The permission that the vault's own account needs. */
   readonly permission: string;
 }
 
-/** Asks one of Google's servers. Undefined if there is no such thing. */
+/** Sends a request to one of Google's APIs. Returns undefined if the resource does not exist. */
 export type AskGoogle = (question: Question) => Promise<Json | undefined>;
 
 const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];
 const ANSWER_MS_MAX = 5_000;
 
-/** Asks as the vault's own account. Undefined if none is configured. */
+/** Returns a client for Google's APIs with the vault's own account; undefined if none is configured. */
 export function askingGoogle(
   config: GcpConfig,
   { nowMs, signal, log }: Pick<ProofContext, 'nowMs' | 'signal' | 'log'>,

@@ -25,7 +25,7 @@ export interface Caller {
 }
 
 const ISSUERS = ['https://accounts.google.com', 'accounts.google.com'];
-/** Every service account has such an address, and no person. */
+/** Matches the e-mail address of every service account, and of no person. */
 const EMAIL = /^[\w.-]{1,128}@[\w.-]{1,128}\.gserviceaccount\.com$/;
 const UNIQUE_ID = /^\d{1,32}$/;
 const SKEW_SECONDS = 60;
@@ -83,7 +83,7 @@ export async function callerOf(
   return { email, uniqueId: sub, instance: instanceIn(claims) };
 }
 
-/** Only used to choose the keys that verify the token. */
+/** Decodes a token without verifying it. Only used to choose the keys that verify it. */
 async function unproven(jwt: string): Promise<JWTPayload> {
   const { decodeJwt } = await import('jose');
   try {

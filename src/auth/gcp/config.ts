@@ -80,7 +80,7 @@ const ofCredentials = {
 
 const why = 'the vault uses the key in credentials, or the identity of its node';
 const noRotation = 'the vault does not replace the key in credentials';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   service_account_email: { is: '', why },
   identity_token_audience: { is: '', why },
@@ -123,7 +123,7 @@ const config = mountConfig<GcpConfig>({
 
 export const configOperations = config.operations;
 
-/** Logins work without a configuration, because Google publishes the keys that verify its tokens. */
+/** Returns the configuration or its defaults. Logins need none, because Google publishes the keys for its tokens. */
 export function configOf(...at: Parameters<typeof config.read>): GcpConfig {
   return config.read(...at) ?? USUAL;
 }

@@ -29,14 +29,14 @@ export function gcp(): Plugin {
   };
 }
 
-/** The data for checking a caller again, because the token has ended by then. */
+/** The caller's data for the check at each renewal, when the credentials of the login have expired. */
 interface Subject {
   readonly role: string;
   readonly caller: Caller;
 }
 
 function login(): Operation {
-  // Each service account that signs tokens itself has keys of its own, so these must not displace Google's.
+  // Self-signed tokens have separate keys for each account, and these must not push Google's out of the cache.
   const rings = { google: new KeyRing(), accounts: new KeyRing() };
   return defineOperation({
     name: 'gcp.login',

@@ -22,7 +22,7 @@ import { sentLabels } from './sent-labels.ts';
 
 const JWT_MS = 15 * 60_000;
 export const JWT_MS_MAX = 60 * 60_000;
-/** A role can name this many of each. */
+/** Maximum length of each list of bounds in a role. */
 const BOUNDS_MAX = 100;
 
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
@@ -116,7 +116,7 @@ function check(role: GcpRole): void {
   if (isForAll && accounts.length > 1)
     throw invalidRequest('"*" in bound_service_accounts is for all, so it stands alone');
   if (type === 'gce') {
-    // Google signs the tokens of all instances, also of those that belong to others.
+    // A project or account must be bound, because Google also signs tokens for other people's instances.
     if (projects.length === 0 && (accounts.length === 0 || isForAll))
       throw invalidRequest(
         'Name bound_projects or bound_service_accounts, or anybody could log in',
@@ -135,7 +135,7 @@ function check(role: GcpRole): void {
     throw invalidRequest('Zones, regions, instance groups and labels are for the type "gce"');
 }
 
-/** A part of a role has a path of its own, so that a policy can allow its change alone. */
+/** Builds the operation that edits one list of a role. It has its own path, so a policy can allow it alone. */
 function editOperation(
   part: { readonly name: string; readonly path: string; readonly summary: string },
   changed: (role: GcpRole, add: readonly string[], remove: readonly string[]) => GcpRole,

@@ -57,12 +57,12 @@ export function areGroupsElsewhere(
   return own(claims['_claim_names'], groupsClaim) !== undefined || claims['hasgroups'] === true;
 }
 
-/** Roles without a list are safe, because the caller has checked the audience or the token has none. */
+/** Whether the token's audience fits the role. An empty list is safe: the caller checks tokens that have one. */
 function fitsAudience(wanted: readonly string[], given: unknown): boolean {
   return wanted.length === 0 || listOf(given).some((one) => wanted.includes(String(one)));
 }
 
-/** The JSON was validated when the role was written. */
+/** Parses JSON from a role, which was validated when the role was written. */
 function parsed(text: string): Claims {
   return text === '' ? {} : (JSON.parse(text) as Claims);
 }

@@ -26,9 +26,9 @@ export interface JwtConfig {
   readonly defaultRole: string;
   readonly oidcResponseMode: string;
   readonly oidcResponseTypes: readonly string[];
-  /** Encrypts the login state that the browser carries. */
+  /** The key that encrypts the login state, which the browser carries. */
   readonly stateKey: string;
-  /** Written by a tenant's administrator, so it must not lead to the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -51,7 +51,7 @@ export const fields = {
   jwtSupportedAlgs: { type: { list: 'string' }, about: 'Accepted algorithms; none: all secure' },
 } as const satisfies MessageSpec;
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   provider_config: {
     is: {},

@@ -10,7 +10,7 @@ import { type Claims, identityOf } from './claims.ts';
 import { configOf } from './config.ts';
 import type { JwtRole, JwtRoles } from './roles.ts';
 
-/** Longer claims are rejected, because each token stores its claims. */
+/** Limit for the claims of a login, because each token stores them. */
 const CLAIMS_BYTES_MAX = 16 * 1024;
 
 /** @throws StrongroomError `auth.wrong-credentials` if the role rejects the claims. */

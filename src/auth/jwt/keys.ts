@@ -25,11 +25,11 @@ export interface Issuer {
 
 export interface Keys {
   readonly find: JWTVerifyGetKey;
-  /** Undefined if only keys, or their address, are configured. */
+  /** The issuer's metadata; undefined if only keys, or their address, are configured. */
   readonly issuer: Issuer | undefined;
 }
 
-/** The server has answered, but not with what it was asked for. */
+/** The server has responded, but not with the requested metadata or keys. */
 export class WrongAnswer extends Error {
   readonly status: number;
 
@@ -48,7 +48,7 @@ interface Source {
 
 /** Caches the keys that verify tokens. Issuers can change them at any time. */
 export class KeyRing {
-  /** By all settings that affect the result. */
+  /** The cached keys, by all settings that affect them. */
   readonly #sources = new Map<string, Source>();
   readonly #outside: Reach;
 
@@ -108,7 +108,7 @@ export class KeyRing {
 }
 
 /**
- * Not cancelled together with the first login, because others may wait for the same keys.
+ * Fetches an issuer's keys. This is not cancelled with the first login, because others may wait for the same keys.
  * @throws Error
  */
 export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): Promise<Keys> {
@@ -123,7 +123,7 @@ export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): P
   const at = `${oidcDiscoveryUrl.replace(/\/$/, '')}/.well-known/openid-configuration`;
   const found = await readObject(at, question);
   const { issuer, jwks_uri } = found;
-  // Otherwise one issuer could impersonate another (OpenID Connect Discovery 1.0, 4.3).
+  // The metadata must name the configured issuer, or one could impersonate another (OpenID Connect Discovery 1.0, 4.3).
   if (
     typeof issuer !== 'string' ||
     issuer.replace(/\/$/, '') !== oidcDiscoveryUrl.replace(/\/$/, '')

@@ -24,7 +24,7 @@ import { unavailable } from './unavailable.ts';
 
 type IssuerContext = Pick<ProofContext, 'log' | 'mount' | 'signal'> & Pick<HttpQuestion, 'reach'>;
 
-/** Imported on demand, so a node starts without the library for signed tokens. */
+/** Imports the code for login states on demand, so a node starts without the library for signed tokens. */
 const states = () => import('./state.ts');
 
 /** Logins of people with a browser (OpenID Connect Core 1.0, 3.1), with PKCE (RFC 7636). */
@@ -123,7 +123,7 @@ function finish(type: string, ring: KeyRing, roles: JwtRoles): Operation {
         const state = config && (await (await states()).open(asked.state, config, c.nowMs));
         if (config === undefined || state === undefined)
           throw wrongCredentials('The login was not begun here, or took too long');
-        // Otherwise an attacker could begin a login and have somebody else complete it.
+        // The login must end in the client that began it, or an attacker could have somebody else complete theirs.
         const isTheirs =
           state.clientNonce === ''
             ? isSameSecret(asked.nonce, state.nonce)

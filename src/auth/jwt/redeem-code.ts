@@ -3,7 +3,7 @@ import { addressNamedBy, askHttps, type JsonAnswer } from '../outside/ask-https.
 import type { JwtConfig } from './config.ts';
 import type { Issuer } from './keys.ts';
 
-/** The code with which a browser came back, and what was sent along when it left. */
+/** The authorization code from the browser's redirect, with the values that were sent in the authorization request. */
 interface BrowserCode {
   readonly code: string;
   readonly redirectUri: string;
@@ -45,7 +45,7 @@ export async function redeemCode(
       ...limits,
     });
   };
-  // The header is the default (OpenID Connect Discovery 1.0, 3).
+  // The client secret is sent in the Authorization header by default (OpenID Connect Discovery 1.0, 3).
   const ways = issuer.token_endpoint_auth_methods_supported ?? ['client_secret_basic'];
   const isBasic = ways.includes('client_secret_basic');
   const answer = await ask(isBasic);

@@ -55,7 +55,7 @@ export function skewOf({ clockSkewLeewayMs }: Pick<JwtRole, 'clockSkewLeewayMs'>
   return clockSkewLeewayMs || 60_000;
 }
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   verbose_oidc_logging: { is: false, why: 'claims are never written to a log' },
   callback_mode: {
@@ -139,7 +139,7 @@ function check(role: JwtRole, isLenient: boolean): void {
   if (role.userClaim === '') throw refused('a user claim must be defined on the role');
   if (!['string', 'glob'].includes(role.boundClaimsType))
     throw refused(`invalid 'bound_claims_type': it is "string" or "glob"`);
-  // Otherwise somebody with a token for another service could log in with it (RFC 8725 3.9).
+  // An audience is required, or somebody could log in with a token for another service (RFC 8725 3.9).
   if (isForAnybody(role) && !isLenient)
     throw refused("'bound_audiences' must be set: tokens that are for others would be let in");
   if (role.roleType === 'oidc' && role.allowedRedirectUris.length === 0)
@@ -147,7 +147,7 @@ function check(role: JwtRole, isLenient: boolean): void {
   const names = Object.values(objectIn(role.claimMappings) ?? { no: 0 });
   if (!names.every((one) => typeof one === 'string'))
     throw refused("'claim_mappings' is an object of texts");
-  // Otherwise it would be unclear which claim is used, and policies may depend on it.
+  // Two claims must not map to one name, because policies may depend on which of them is used.
   if (new Set(names).size < names.length)
     throw refused("'claim_mappings' has multiple claims mapped to the same name");
   if (!areBounds(role))
@@ -162,7 +162,7 @@ function areBounds({ boundClaims }: JwtRole): boolean {
   });
 }
 
-/** Undefined if the text is not a JSON object. */
+/** Parses a JSON object. Returns undefined for any other text. */
 function objectIn(text: string): object | undefined {
   try {
     const found: unknown = JSON.parse(text || '{}');

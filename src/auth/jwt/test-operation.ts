@@ -42,7 +42,7 @@ export function testOperation(type: string, ring: KeyRing): Operation {
         const address = config.oidcDiscoveryUrl || config.jwksUrl;
         const field = config.oidcDiscoveryUrl === '' ? 'jwksUrl' : 'oidcDiscoveryUrl';
         const { issuer } = await readKeysOf(config, reach).catch((error: unknown) => {
-          // An answer that isn't the expected one has no code of the network.
+          // An unexpected response, unlike a network failure, has no error code.
           const isAnswer =
             error instanceof Error && !('code' in error) && error.cause === undefined;
           throw isAnswer
@@ -60,7 +60,7 @@ export function testOperation(type: string, ring: KeyRing): Operation {
   });
 }
 
-/** An issuer checks the client before the code, so a made-up code shows whether the client secret is right. */
+/** Tests the client secret with a made-up code. This works because an issuer checks the client before the code. */
 async function requireClient(
   issuer: Issuer,
   config: JwtConfig,

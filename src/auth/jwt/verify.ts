@@ -53,7 +53,7 @@ export async function claimsOf(
   throw wrongCredentials('The signed token has ended, or is not good yet');
 }
 
-/** By default, all secure ones. */
+/** Returns the accepted signature algorithms: by default, all secure ones. */
 export function algorithmsOf(chosen: readonly string[]): string[] {
   return [...(chosen.length > 0 ? chosen : ALGORITHMS)];
 }
@@ -91,7 +91,7 @@ export async function provenClaims(
   }
 }
 
-/** Leaves out the library's message, because it may contain input. */
+/** Describes why a token was rejected. Leaves out the library's message, because it may contain input. */
 function faultOf(error: unknown): string {
   if (isJoseError(error, 'ERR_JWT_EXPIRED')) return 'The signed token has ended';
   if (isJoseError(error, 'ERR_JWT_CLAIM_VALIDATION_FAILED'))
@@ -102,7 +102,7 @@ function faultOf(error: unknown): string {
   return 'It is no signed token that can be read, or its algorithm is not taken';
 }
 
-/** Several keys may fit a token that names none. */
+/** Verifies the signature. If the token names no key, every key that fits is tried. */
 async function verify(
   jwt: string,
   { find }: Keys,
@@ -128,8 +128,8 @@ async function verify(
 }
 
 /**
- * The expiry and the start have separate leeways, which the library does not support. As in Vault, a token without an
- * expiry is accepted for its leeway after it was issued.
+ * Whether a token is valid now. Expiry and start have separate leeways, which the library does not support. As in
+ * Vault, a token without an expiry is accepted for its leeway after it was issued.
  */
 function isTimely({ exp, nbf = 0, iat = 0 }: JWTPayload, role: JwtRole, nowMs: number) {
   const { expirationLeewayMs, notBeforeLeewayMs } = role;

@@ -15,7 +15,7 @@ export interface KubernetesConfig {
   readonly issuer: string;
   readonly disableLocalCaJwt: boolean;
   readonly disableIssValidation: boolean;
-  /** Written by a tenant's administrator, so it must not lead to the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -33,7 +33,7 @@ export const fields = {
   pemKeys: { type: { list: 'string' }, about: 'Public keys that verify its tokens, in PEM' },
 } as const satisfies MessageSpec;
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   use_annotations_as_alias_metadata: { is: false, why: 'annotations are not read' },
 };
@@ -79,7 +79,7 @@ export function validConfig(
   return config;
 }
 
-/** Clients may send a host without a scheme. */
+/** Adds "https://" to a host, because clients may leave out the scheme. */
 function withScheme(host: string): string {
   return host === '' || /^https?:/.test(host) ? host : `https://${host}`;
 }

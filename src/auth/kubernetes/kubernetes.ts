@@ -49,7 +49,7 @@ interface LoginRules {
   readonly outside: Reach;
 }
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   bound_service_account_namespace_selector: {
     is: '',
@@ -153,7 +153,7 @@ function login(rules: LoginRules): Operation {
             ...grantOf(role),
             meta,
             displayName: `kubernetes-${namespace}-${name}`,
-            // Sent to the cluster with each renewal, because the cluster knows whether the account and the pod still
+            // The pod's token is sent to the cluster at each renewal, to check that the account and the pod still
             // exist.
             subject: token,
             alias: { name: alias, metadata: meta },

@@ -16,7 +16,7 @@ const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512'];
 export interface ServiceAccount {
   readonly name: string;
   readonly namespace: string;
-  /** Changes if the account is deleted and created again. */
+  /** An id that changes if the account is deleted and created again. */
   readonly uid: string;
 }
 
@@ -58,7 +58,7 @@ export function audiencesOf(token: string): readonly string[] {
   }
 }
 
-/** Helps operators whose pods are rejected. Most often, the role lacks the audience of their tokens. */
+/** Builds the error for a token whose audience the role lacks, the most common reason why pods are rejected. */
 function wrongAudience(token: string, audiences: readonly string[]): string {
   const wanted = audiences.length === 0 ? 'the API server' : audiences.join();
   const named = audiencesOf(token).join().slice(0, 256);
@@ -119,7 +119,7 @@ export async function askReview(
   const host = config.kubernetesHost.replace(/\/$/, '');
   const address = safeAddress(`${host}/apis/authentication.k8s.io/v1/tokenreviews`);
   if (address === undefined) throw new Error('The address is not one over TLS');
-  // Otherwise somebody who can write the configuration could send the pod's own token to another server.
+  // The node's own token only goes to its own cluster, or whoever writes the configuration could steal it.
   const isOwn = !config.disableLocalCaJwt && isOwnCluster(address.hostname);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
   const reviewer = config.tokenReviewerJwt || own || token;

@@ -10,7 +10,7 @@ import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
 import { fields, USUAL, validConfig } from './config.ts';
 
 const ANSWER_MS_MAX = 10_000;
-/** Not the token of any account. */
+/** A made-up token for the test, which belongs to no account. */
 const NO_TOKEN = 'strongroom-tests-its-settings';
 
 /** `kubernetes.test`: a form can try its settings before it saves them. Nothing is stored. */
@@ -35,7 +35,7 @@ export function testOperation(outside: Reach): Operation {
         );
         const { kubernetesHost: host } = config;
         if (host === '') return { reviews: false };
-        // Loaded on demand, like for logins.
+        // Imported on demand, so a node starts without this library.
         const { askReview } = await import('./service-account.ts');
         const signal = AbortSignal.timeout(ANSWER_MS_MAX);
         const asking = askReview(outside, config, NO_TOKEN, [], signal);

@@ -16,12 +16,9 @@ const DISABLED = 0x2;
 /** Active Directory counts tenths of microseconds since 1601. */
 const TICKS_PER_MS = 10_000n;
 const FROM_1601_TO_1970_MS = 11_644_473_600_000n;
-/** Values for an account that never expires. */
+/** Values of `accountExpires` for an account that never expires. */
 const NEVER: ReadonlySet<bigint> = new Set([0n, 0x7fff_ffff_ffff_ffffn]);
-/**
- * Set by an administrator. A lock after wrong passwords contains a real time and is ignored, because anybody can cause
- * it.
- */
+/** The lock time that an administrator sets. A lock after wrong passwords is ignored, because anybody can cause it. */
 const LOCKED_FOR_GOOD = '000001010000Z';
 
 /**

@@ -66,7 +66,7 @@ export interface LdapConfig extends Texts, Flags, DirectorySettings, TokenSettin
   readonly writtenBindpass: string;
   /** The next password while the vault changes it. It may already be valid. */
   readonly nextBindpass: string;
-  /** A tenant's administrator wrote it, so it may not lead to the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -102,10 +102,10 @@ export const USUAL: LdapConfig = {
   ...settingsFrom({}, undefined),
 };
 
-/** Stored with a `bindpass` that the vault has not changed. */
+/** The values that mark a `bindpass` as not rotated by the vault. */
 const UNCHANGED = { writtenBindpass: '', nextBindpass: '' };
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   anonymous_group_search: {
     is: false,
@@ -172,7 +172,7 @@ export async function requireValid(config: LdapConfig, isLenient: boolean): Prom
       throw invalidRequest(`${name} is no filter such as ${USUAL[name]}`);
 }
 
-/** Tools write the original password again. If the vault has changed it since, the vault's password stays in use. */
+/** Keeps the password that the vault has rotated, if a tool writes the original one again. */
 function withHoldingPassword(wanted: LdapConfig, before: LdapConfig | undefined): LdapConfig {
   const { binddn, bindpass } = wanted;
   if (before === undefined || before.binddn !== binddn) return { ...wanted, ...UNCHANGED };

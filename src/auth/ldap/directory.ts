@@ -68,7 +68,7 @@ export async function userOf(
     return await found(client, holding, username, password, c.nowMs);
   } catch (error) {
     if (hasCode(error, 'auth.wrong-credentials')) throw error;
-    // Its message already says what the directory did wrong.
+    // This error's message already says what the directory did wrong.
     if (error instanceof StrongroomError && error.code.startsWith('ldap.')) throw error;
     if (REFUSALS.has(resultCodeOf(error)))
       throw wrongCredentials('The directory does not take the name or the password');
@@ -86,12 +86,12 @@ export async function userOf(
   }
 }
 
-/** Whether the directory does not let in the vault itself. */
+/** Whether the directory has refused the vault's own account. */
 function isOwnRefused(error: unknown): boolean {
   return error instanceof Error && resultCodeOf(error.cause) === resultCodes.invalidCredentials;
 }
 
-/** A message without the directory's own text, which may contain what was sent. */
+/** Describes a failure without the directory's own text, which may contain what was sent. */
 function faultOf(error: unknown): string {
   return isOwnRefused(error)
     ? 'The directory does not take binddn and bindpass of the configuration'
@@ -172,7 +172,7 @@ async function entries(
   return (await client.search(base, options)).searchEntries;
 }
 
-/** The only entry. If there are several, it is unclear who is meant. @throws StrongroomError */
+/** Returns the only matching entry. Several are an error, because it is unclear who is meant. */
 function one([entry, ...others]: readonly Entry[]): Entry {
   if (entry === undefined) throw wrongCredentials('The directory has nobody of this name');
   if (others.length > 0) throw wrongCredentials('The directory has several people of this name');

@@ -7,12 +7,12 @@ import { filled } from './filter.ts';
 import { tokenGroupsOf } from './token-groups.ts';
 import { textsOf } from './typed-name.ts';
 
-/** The mount's policies are looked up for each group. */
+/** Limit for the groups of one person, because the mount's policies are looked up for each. */
 const GROUPS_MAX = 5_000;
 const PAGE = 500;
 
 /**
- * The names of all groups of a person. Some of them would not be enough, because policies can also take rights away.
+ * Returns the names of all groups of a person. A partial list is unsafe, because policies can also deny access.
  * @throws StrongroomError `ldap.unavailable` if the directory returns only some of them.
  */
 export async function groupsOf(
@@ -56,7 +56,7 @@ async function filteredGroups(
   return found;
 }
 
-/** Active Directory returns long lists in parts, with names such as `memberOf;range=0-1499` (MS-ADTS 3.1.1.3.1.3.3). */
+/** Reads all values of an attribute. Active Directory sends long lists in ranges (MS-ADTS 3.1.1.3.1.3.3). */
 function allTextsOf(entry: Entry, attribute: string): readonly string[] {
   const part = `${attribute};range=`.toLowerCase();
   if (Object.keys(entry).some((name) => name.toLowerCase().startsWith(part))) throw incomplete();
@@ -72,7 +72,7 @@ function incomplete(): StrongroomError {
   return withCheck(failure, check);
 }
 
-/** The values in a person's own list are distinguished names. Only the first part is the name of the group. */
+/** Returns the name of a group, which is the first part of its distinguished name. */
 function groupName(text: string): string {
   const [, first] = /^[A-Za-z]+=((?:\\.|[^,+\\])+),/.exec(text) ?? [];
   return first === undefined ? text : first.replace(/\\([^0-9a-fA-F])/g, '$1');

@@ -45,7 +45,7 @@ const rights = {
   },
 } as const satisfies MessageSpec;
 
-/** What a person or group of the directory gets in the vault. */
+/** The policies that a user or group of the directory gets in the vault. */
 type Rights = MessageOf<typeof rights>;
 
 const records = (what: 'User' | 'Group', folder: string, told: MessageSpec) =>

@@ -36,7 +36,7 @@ export function testOperation(rules: DirectoryRules): Operation {
       async handle(c, { user, password, ...asked }) {
         const config = { ...USUAL, ...changedFields(fields, asked, undefined, USUAL) };
         await requireValid(config, rules.isLenient);
-        // Loaded on demand, like for logins.
+        // Imported on demand, so a node starts without this library.
         const { trySettings } = await import('./try-settings.ts');
         const reach = c.namespace.path === '' ? {} : { reach: rules.outside };
         return (await trySettings(c, { ...config, ...reach }, user.trim(), password)) ?? {};

@@ -36,7 +36,7 @@ export async function trySettings(
     return await userOf(context, config, user, password === '' ? undefined : password);
   } catch (error) {
     if (!hasCode(error, 'auth.wrong-credentials')) throw error;
-    // The caller manages the auth method, and may know what they would find in the audit log.
+    // The caller manages the auth method, so they get the detailed reason that the audit log would show.
     throw wrongSetting('user', failedCheck(error));
   }
 }

@@ -42,7 +42,7 @@ function checkIssuer({ jwksUri, publicKeys, algorithms }: TrustedIssuer): void {
   if (algorithms.some((one) => !ALGORITHMS.includes(one)))
     throw invalidRequest(`unsupported signing algorithm; there are ${ALGORITHMS.join(', ')}`);
   for (const { keyId, pem } of publicKeys) {
-    // Its public half could be derived, but then the private one would be stored and shown.
+    // A private key is refused, because it would be stored and shown.
     if (pem.includes('PRIVATE KEY'))
       throw invalidRequest(`${JSON.stringify(keyId)} is a private key: send the public one`);
     try {
@@ -53,14 +53,14 @@ function checkIssuer({ jwksUri, publicKeys, algorithms }: TrustedIssuer): void {
   }
 }
 
-/** The library doesn't check when a token was issued. */
+/** Checks when a token was issued, which the library doesn't do. */
 function requireIssued({ iat }: SignedClaims, { leewayMs }: TrustedIssuer, nowMs: number): void {
   if (iat === undefined) return;
   if (typeof iat !== 'number' || iat * 1000 > nowMs + leewayMs)
     throw wrongCredentials('The signed token was issued in the future');
 }
 
-/** Configured keys have names, which a token must use. */
+/** Returns the configured keys by name. A token must name its key. */
 async function keysByName({ publicKeys }: TrustedIssuer): Promise<Keys> {
   const { createLocalJWKSet } = await import('jose');
   const keys = publicKeys.map(({ keyId, pem }) => ({

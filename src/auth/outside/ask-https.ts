@@ -1,12 +1,12 @@
 import { askOutside, type HttpQuestion, safeAddress } from '../../egress/index.ts';
 import { type Payload, utf8Text } from '../../lib/index.ts';
 
-/** Kubernetes offers the keys of its cluster only under their own type. */
+/** The accepted content types. Kubernetes serves its keys only as a JWK set. */
 const JSON_TYPES = 'application/json, application/jwk-set+json;q=0.9';
 
 export interface JsonAnswer {
   readonly status: number;
-  /** Undefined when it is no JSON object. */
+  /** The parsed body; undefined if it is not a JSON object. */
   readonly json: Payload | undefined;
 }
 
@@ -17,9 +17,7 @@ export async function askHttps(url: URL, question: HttpQuestion): Promise<JsonAn
   return { status, json: objectIn(bytes) };
 }
 
-/**
- * An address that another response names. A response that came over TLS must not lead to plain HTTP on this machine.
- */
+/** Checks a URL taken from a response. A response that came over TLS must not lead to plain HTTP on this machine. */
 export function addressNamedBy(source: string, text: unknown): URL | undefined {
   const url = typeof text === 'string' ? safeAddress(text) : undefined;
   return url?.protocol === 'https:' || safeAddress(source)?.protocol === 'http:' ? url : undefined;

@@ -2,7 +2,7 @@ import type { errors } from 'jose';
 
 type JoseCode = errors.AnyJOSEError['code'];
 
-/** Every code of the library begins with one of these. */
+/** Matches the error codes of the `jose` library. */
 const JOSE_CODE = /^ERR_(?:JOSE|JW[EKST]|JWKS)_/;
 
 /**

@@ -5,7 +5,7 @@ export function wrongSetting(field: string, message: string): StrongroomError {
   return invalidRequest(message, { details: { field } });
 }
 
-/** The same for the address of a server that doesn't answer. The text has nothing that was sent. */
+/** The error for a tested address whose server doesn't respond. Its text contains nothing that was sent. */
 export function noServerAt(field: string, address: string, error: unknown): StrongroomError {
   return wrongSetting(field, `No connection to ${address}: ${whyNoAnswer(error)}`);
 }

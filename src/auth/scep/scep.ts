@@ -25,9 +25,9 @@ import {
 } from '../token-settings.ts';
 
 const auth = 'scep';
-/** On disk: never renumber. */
+/** The record kind of roles. On disk: never renumber. */
 const ROLE = 1;
-/** Roles that a login without a role tries. */
+/** Maximum number of roles that are tried if a login names none. */
 const ROLES_TRIED_MAX = 100;
 const CHALLENGE_MIN = 16;
 
@@ -60,7 +60,7 @@ const roles = new NamedRecords<Role>({
   shownFields: { ...fields, name: nameField, ...shownTokenSettings },
 });
 
-/** Lets devices in by a challenge that they share. The PKI engine logs them in when they send it by SCEP. */
+/** Logs devices in with a shared challenge password, which they send to the PKI engine by SCEP. */
 export function scep(): Plugin {
   return {
     kind: 'auth',
@@ -116,7 +116,7 @@ const login: Operation = defineOperation({
   },
 });
 
-/** Compares hashes, so that the time says nothing about the challenge. */
+/** Compares hashes, so that the duration reveals nothing about the challenge. */
 function isSame(given: string, stored: string): boolean {
   const hash = (text: string) => createHash('sha256').update(text).digest();
   return stored !== '' && timingSafeEqual(hash(given), hash(stored));

@@ -10,7 +10,7 @@ const SHARE = 4;
  */
 export class FairQueue {
   readonly #waitingMax: number;
-  /** By address and user. The one that was served last is at the end. */
+  /** Waiting jobs by address and user. The one that was served last is at the end. */
   readonly #addresses = new Map<string, Map<string, Job[]>>();
   #isAtWork = false;
 
@@ -38,7 +38,7 @@ export class FairQueue {
     for (const [address, users] of this.#addresses) {
       this.#addresses.delete(address);
       const next = takeNext(users);
-      // Moved to the end, where this loop reaches it again.
+      // The address moves to the end, where this loop reaches it again.
       if (users.size > 0) this.#addresses.set(address, users);
       await next?.();
     }

@@ -10,7 +10,7 @@ import { FairQueue } from './fair-queue.ts';
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 const MEMORY_MAX = 64 * 1024 * 1024;
-/** Limit for one user. Passwords are hashed one at a time, because the same few threads also write the log. */
+/** Limit for one user's waiting logins. Passwords are hashed one at a time, as the same threads write the log. */
 const WAITING_MAX = 32;
 
 /** "salt.hash", both as base64url. */
@@ -19,9 +19,8 @@ export type HashedPassword = string;
 /** A hash that matches no password, so an unknown user takes as long to check as a known one. */
 const NOBODY = `${'A'.repeat(22)}.${'A'.repeat(43)}`;
 
-/** The login that has a password checked. */
+/** The login attempt for which a password is checked. */
 export interface Requester {
-  /** The user whose password is checked. */
   readonly user: string;
   readonly remoteAddress: string;
   readonly signal: Cancellation;

@@ -39,7 +39,7 @@ export interface DatabaseLogin {
   readonly answered: (isAccepted: boolean) => void;
 }
 
-/** Asks whether the program may connect. @throws Refusal, and StrongroomError from the vault. */
+/** Checks that the program may connect to the database, and returns the login for it. */
 export async function databaseLogin(
   { access, service, ...target }: DatabaseTarget,
   database: string,
@@ -72,7 +72,7 @@ export async function connectToServer(target: DatabaseTarget): Promise<Socket> {
 /** Begins TLS. The certificate is only required to be valid if the service names its CA. */
 export async function secured(socket: Socket, target: DatabaseTarget): Promise<TLSSocket> {
   const { service, host } = target;
-  // Bytes from before could have been added by somebody on the way.
+  // Bytes that arrived before the handshake could have been injected by an attacker.
   if (socket.readableLength > 0) throw new Refusal(502, 'The database sends data before TLS');
   const secure = connectTls({
     socket,

@@ -5,7 +5,7 @@ import { Refusal } from '../proxy/refusal.ts';
 import type { DatabaseLogin } from './database-session.ts';
 import { answers, errorIn, packetOf, readPacket } from './mysql-packets.ts';
 
-/** A server that uses `caching_sha2_password` and hasn't seen the login for a while wants the whole password. */
+/** The request for the full password, which `caching_sha2_password` sends if it has not cached the login. */
 const WHOLE_PASSWORD = 4;
 const NONCE_BYTES = 20;
 
@@ -22,7 +22,7 @@ export function proofOf(plugin: string, password: string, nonce: Buffer): Buffer
     createHash(digest).update(Buffer.concat(parts)).digest();
   const once = hash(Buffer.from(password));
   const twice = hash(once);
-  // The two plug-ins differ in the order.
+  // The two plug-ins hash the nonce and the password in different orders.
   const salted = digest === 'sha1' ? hash(nonce, twice) : hash(twice, nonce);
   return Buffer.from(once.map((byte, at) => byte ^ (salted[at] ?? 0)));
 }
@@ -52,7 +52,7 @@ export async function finishLogin(server: Duplex, login: DatabaseLogin): Promise
         );
       send(proof);
     } else if (body[0] === answers.more && body[1] === WHOLE_PASSWORD) {
-      // Without a valid certificate, anybody on the way could read it.
+      // Without a valid certificate, an attacker on the network could read the password.
       if (!(server instanceof TLSSocket) || !server.authorized)
         throw new Refusal(
           502,

@@ -14,7 +14,7 @@ export const flags = {
   zstd: 0x4000000,
 } as const;
 
-/** First bytes of answers. */
+/** The first byte of each kind of MySQL response. */
 export const answers = { ok: 0x00, more: 0x01, switch: 0xfe, end: 0xfe, error: 0xff } as const;
 
 export interface Packet {
@@ -39,15 +39,15 @@ export interface Greeting {
   readonly flags: number;
   readonly plugin: string;
   readonly nonce: Buffer;
-  /** The same greeting with other flags. */
+  /** Returns the greeting with other capability flags. */
   with(changed: number): Buffer;
 }
 
-/** Undefined for an error or another protocol. */
+/** Parses a server's greeting. Returns undefined for an error or another protocol. */
 export function greetingIn(body: Buffer): Greeting | undefined {
   const from = body.indexOf(0, 1) + 1;
   if (body[0] !== 10 || from === 0 || body.length < from + 31) return undefined;
-  // Behind the id of the connection (4 bytes): 8 bytes of the nonce, a zero, and the lower half of the flags.
+  // After the connection id (4 bytes) come 8 bytes of the nonce, a zero, and the lower half of the flags.
   const [low, high, rest] = [from + 13, from + 18, from + 31];
   const nonceLength = Math.max(13, (body[from + 20] ?? 0) - 8);
   const end = body.indexOf(0, rest + nonceLength);
@@ -64,7 +64,7 @@ export function greetingIn(body: Buffer): Greeting | undefined {
   };
 }
 
-/** The answer of a program to the greeting. */
+/** A MySQL client's response to the server's greeting. */
 export interface LoginRequest {
   readonly flags: number;
   /** The size of packets, the character set, and flags of MariaDB. */
@@ -98,7 +98,7 @@ export function loginRequestIn(body: Buffer): LoginRequest | undefined {
   };
 }
 
-/** An error before (without a state) or after the greeting. */
+/** Builds a MySQL error packet. Before the greeting, it has no SQL state. */
 export function mysqlError(sequence: number, message: string): Buffer {
   const state = sequence === 0 ? '' : '#28000';
   // 1045 is "access denied".

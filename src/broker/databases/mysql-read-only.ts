@@ -3,7 +3,7 @@ import { Refusal } from '../proxy/refusal.ts';
 import { answers, errorIn, flags, packetOf, readPacket } from './mysql-packets.ts';
 
 const QUERY = 3;
-/** "GRANT SELECT, SHOW VIEW ON `app`.* TO ..." Roles have no "ON", and could be switched on later. */
+/** Matches a grant that only reads: "GRANT SELECT, SHOW VIEW ON `app`.* TO ...". Grants of roles never match. */
 const READING =
   /^GRANT (?:(?:USAGE|SELECT(?: \([^)]*\))?|SHOW VIEW|SHOW DATABASES)(?:, )?)+ ON (?!.* WITH GRANT OPTION)/;
 
@@ -14,7 +14,7 @@ const READING =
  */
 export async function requireReadOnlyGrants(server: Duplex, agreed: number): Promise<void> {
   server.write(packetOf(0, Buffer.concat([Buffer.of(QUERY), Buffer.from('SHOW GRANTS')])));
-  // Without this flag, there is one end behind the columns and one behind the rows.
+  // Without this flag, one EOF packet follows the columns and another one the rows.
   let ends = (agreed & flags.noEnd) === 0 ? 2 : 1;
   const grants: string[] = [];
   // The first two packets describe the only column.
@@ -34,7 +34,7 @@ export async function requireReadOnlyGrants(server: Duplex, agreed: number): Pro
   );
 }
 
-/** A text behind its length. */
+/** Reads a length-prefixed string. */
 function textIn(body: Buffer): string {
   const skipped = body[0] === 0xfc ? 3 : body[0] === 0xfd ? 4 : 1;
   return body.toString('utf8', skipped);

@@ -45,7 +45,7 @@ async function answerTo(
   const [kind, data] = [body.readInt32BE(), body.subarray(4)];
   switch (kind) {
     case kinds.cleartext:
-      // Without a valid certificate, anybody on the way could read it.
+      // Without a valid certificate, an attacker on the network could read the password.
       if (!(server instanceof TLSSocket) || !server.authorized)
         throw new Refusal(
           502,

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { Refusal } from '../proxy/refusal.ts';
 import { readBytes } from './read-bytes.ts';
 
-/** PostgreSQL's own limit. */
+/** PostgreSQL's own limit for a start-up message. */
 const START_BYTES_MAX = 10_000;
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
@@ -14,7 +14,7 @@ export interface Message {
   readonly body: Buffer;
 }
 
-/** The first message of a program, which has no type. */
+/** Reads a client's start-up message, which has no type byte. */
 export async function readStart(
   program: Duplex,
 ): Promise<{ readonly code: number; readonly body: Buffer }> {
@@ -47,7 +47,7 @@ export function messageOf(type: string, body: Buffer): Buffer {
   return Buffer.concat([head, body]);
 }
 
-/** Texts that end with a zero byte. */
+/** Encodes strings, each followed by a zero byte. */
 export function texts(...all: readonly string[]): Buffer {
   return Buffer.from(all.map((text) => `${text}\0`).join(''));
 }

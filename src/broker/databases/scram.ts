@@ -2,7 +2,7 @@ import { createHash, createHmac, pbkdf2, timingSafeEqual } from 'node:crypto';
 import { promisify } from 'node:util';
 import { Refusal } from '../proxy/refusal.ts';
 
-/** PostgreSQL uses 4,096. A false server could ask for so many that the broker is busy for hours. */
+/** Limit for SCRAM iterations. PostgreSQL uses 4,096; a fake server could keep the broker busy for hours. */
 const ITERATIONS_MAX = 1_000_000;
 const KEY_BYTES = 32;
 const derive = promisify(pbkdf2);
@@ -18,7 +18,7 @@ export class ScramClient {
     this.#nonce = nonce;
   }
 
-  /** PostgreSQL ignores the name, because it knows it already. */
+  /** Returns the first SCRAM message. It has no user name, because PostgreSQL already knows that. */
   first(): string {
     return `n,,${this.#bare()}`;
   }

@@ -14,7 +14,7 @@ export interface DatabaseParts {
   readonly log: Logger;
 }
 
-/** By program, so that none can cancel the queries of another. */
+/** The keys that cancel queries, by program, so that none can cancel those of another. */
 const cancelKeys = new WeakMap<BrokerAccess, CancelKeys>();
 
 /** Serves one session of a program, for as long as it may use the service. Never rejects. */
@@ -34,7 +34,7 @@ export async function serveDatabase(
   cancelKeys.set(access, keys);
   const bytesBefore = program.bytesWritten;
   try {
-    // The service can have changed.
+    // The service is read again, because it may have changed.
     const target = await databaseTarget(name, access, servers);
     if (kind === 'mysql') await serveMysql(program, target, controller.signal);
     else await servePostgres(program, target, keys, controller.signal);
@@ -42,7 +42,7 @@ export async function serveDatabase(
     const { message } = refusalFor(error);
     log.debug({ reason: message }, 'A session was refused');
     if (!program.writable) return;
-    // Before the greeting, a client of MySQL expects the first packet, and after it the third.
+    // The error's sequence number is 0 before the greeting, and 2 after it.
     const sequence = program.bytesWritten === bytesBefore ? 0 : 2;
     program.end(kind === 'mysql' ? mysqlError(sequence, message) : errorOf(message));
   }

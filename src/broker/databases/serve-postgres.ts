@@ -34,7 +34,7 @@ export async function servePostgres(
 ): Promise<void> {
   let start = await readStart(program);
   while (start.code === requests.tls || start.code === requests.gss) {
-    // The connection doesn't leave this machine.
+    // TLS is declined, because this connection doesn't leave the machine.
     program.write('N');
     start = await readStart(program);
   }
@@ -45,13 +45,13 @@ export async function servePostgres(
     return;
   }
   const settings = settingsIn(start.body);
-  // Without a name for the database, clients send that of the user.
+  // If no database is named, clients send the user's name in its place.
   const named = settings.get('database') ?? '';
   const isDefault = named === '' || named === settings.get('user');
   const database = isDefault && target.service.database !== '' ? target.service.database : named;
   const login = await databaseLogin(target, database, signal);
   settings.set('user', login.username).set('database', database || login.username);
-  // Prevents accidents. `requireReadOnly` gives the guarantee.
+  // This setting only prevents accidents. `requireReadOnly` gives the guarantee.
   if (target.service.readOnly) settings.set('default_transaction_read_only', 'on');
   const server = await openServer(target);
   try {
@@ -88,7 +88,7 @@ function settingsIn(body: Buffer): Map<string, string> {
   return settings;
 }
 
-/** The settings and the key of the session, until the server waits for a query. */
+/** Reads the session's settings and cancel key, until the server is ready for a query. */
 async function untilReady(server: Duplex): Promise<readonly Message[]> {
   const messages: Message[] = [];
   for (;;) {

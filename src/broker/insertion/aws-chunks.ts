@@ -1,7 +1,7 @@
 import { ALGORITHM, hmac, type SigningKey, sha256 } from '../../aws/index.ts';
 import { Refusal } from '../proxy/refusal.ts';
 
-/** Programs send much smaller ones. */
+/** Limit for one chunk of an S3 upload. Programs send much smaller ones. */
 const CHUNK_BYTES_MAX = 16 * 1024 * 1024;
 const LINE_BYTES_MAX = 16 * 1024;
 const LINE_END = '\r\n';
@@ -31,7 +31,7 @@ export async function* signedChunks(
     const data = await reader.bytes(size);
     const signature = sign('PAYLOAD', sha256(''), sha256(data));
     yield Buffer.concat([Buffer.from(`${digits};chunk-signature=${signature}${LINE_END}`), data]);
-    // Behind the last chunk, this is either its end or the first trailer.
+    // After the last chunk, this line is either its end or the first trailer.
     if (size > 0) yield Buffer.from(`${await reader.line()}${LINE_END}`);
   }
   let trailers = '';
@@ -51,7 +51,7 @@ class ChunkReader {
     this.#body = body[Symbol.asyncIterator]();
   }
 
-  /** Without its end. Undefined at the end of the body. */
+  /** Reads a line without its line break. Returns undefined at the end of the body. */
   async line(): Promise<string | undefined> {
     let at = this.#held.indexOf(LINE_END);
     while (at < 0) {

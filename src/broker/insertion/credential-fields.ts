@@ -11,7 +11,7 @@ export interface ReadyCredential {
 const usual = ['value', 'token', 'password', 'api_key', 'key'] as const;
 
 /**
- * The value of a credential that consists of one: the field that is named behind "#", or the only one.
+ * Returns the value of a single-value credential: the field named after "#", or the only one.
  * @throws Refusal if it is unclear which field is meant.
  */
 export function valueOf({ credential, fields }: ReadyCredential): string {
@@ -31,7 +31,7 @@ export function fieldOf({ credential, fields }: ReadyCredential, name: string): 
   );
 }
 
-/** The values that must not come back to the program. Names of users and keys are no secrets. */
+/** Returns the values that must be hidden from the program. User names and key ids aren't secret. */
 export function secretsIn(ready: ReadyCredential): readonly string[] {
   const { credential, fields } = ready;
   if (credential.insertion === 'aws')

@@ -5,13 +5,13 @@ export function headersIn(raw: readonly string[]): readonly Header[] {
   return raw.flatMap((name, at) => (at % 2 === 0 ? [[name, raw[at + 1] ?? ''] as const] : []));
 }
 
-/** One spelling of a header's name. Many servers read "_" as "-". */
+/** Normalises a header's name. Many servers read "_" as "-". */
 export function folded(name: string): string {
   const lower = name.toLowerCase();
   return lower.includes('_') ? lower.replaceAll('_', '-') : lower;
 }
 
-/** Only for the connection that they come from (RFC 9110 7.6.1). */
+/** Hop-by-hop headers, which a proxy must not forward (RFC 9110 7.6.1). */
 const ofConnection: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
@@ -25,7 +25,7 @@ const ofConnection: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Without the headers that are only for one connection. */
+/** Returns the headers without the hop-by-hop ones. */
 export function endToEnd(headers: readonly Header[]): readonly Header[] {
   const named = headers
     .filter(([name]) => folded(name) === 'connection')

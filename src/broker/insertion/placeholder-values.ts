@@ -36,12 +36,12 @@ export function replaced(
   );
 }
 
-/** In a path, these characters mean themselves, and some servers don't decode them (RFC 3986 3.3). */
+/** Escapes a value for a path. Some characters stay, because not all servers decode them (RFC 3986 3.3). */
 export function escapedInPath(value: string): string {
   return encodeURIComponent(value).replace(/%(?:3A|40|24|26|2B|2C|3B|3D)/g, decodeURIComponent);
 }
 
-/** In the body of a request, by its type. */
+/** Returns the function that escapes values in a request body of this content type. */
 export function escapeFor(contentType: string): (value: string) => string {
   if (/\bjson\b/i.test(contentType)) return (value) => JSON.stringify(value).slice(1, -1);
   if (/x-www-form-urlencoded/i.test(contentType)) return encodeURIComponent;

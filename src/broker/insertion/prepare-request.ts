@@ -30,7 +30,7 @@ export async function prepareRequest(
   placeholders: Placeholders,
 ): Promise<PreparedRequest> {
   const prepared = await insert(request, ready, placeholders);
-  // Its signature covers the rest.
+  // AWS comes last, because its signature covers the rest of the request.
   const aws = ready.find(({ credential }) => credential.insertion === 'aws');
   return aws === undefined ? prepared : await signForAws(prepared, host, aws);
 }

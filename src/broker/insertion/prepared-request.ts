@@ -4,11 +4,10 @@ import type { Header } from './headers.ts';
 /** A request as it is sent to a service. */
 export interface PreparedRequest {
   readonly method: string;
-  /** Begins with "/". */
+  /** The request's path, beginning with "/". */
   readonly path: string;
-  /** Empty, or begins with "?". */
+  /** The query string with its "?", or empty. */
   readonly query: string;
   readonly headers: readonly Header[];
-  /** Undefined if there is none. */
   readonly body: Readable | Buffer | undefined;
 }

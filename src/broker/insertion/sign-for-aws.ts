@@ -10,7 +10,7 @@ import type { PreparedRequest } from './prepared-request.ts';
 
 const CONTENT_HASH = 'x-amz-content-sha256';
 const UNSIGNED = 'UNSIGNED-PAYLOAD';
-/** Of a signature in the query (`X-Amz-Signature` and others), which a program makes with its made-up key. */
+/** Matches the query parameters of an AWS signature, which the program has made with its placeholder key. */
 const OF_SIGNATURE =
   /^x-amz-(?:algorithm|credential|date|expires|signedheaders|signature|security-token)=/i;
 
@@ -42,7 +42,7 @@ export async function signForAws(
     ),
     ['X-Amz-Date', signing.time],
     ...(session === '' ? [] : [['X-Amz-Security-Token', session] as const]),
-    // Amazon S3 requires it, and others accept it.
+    // Amazon S3 requires this header, and other services accept it.
     ['X-Amz-Content-Sha256', payloadHash],
   ];
   const signed = headers.filter(([name]) => /^(?:x-amz-.*|content-type|content-md5)$/i.test(name));
@@ -85,7 +85,7 @@ async function hashed(
   return { body: whole, payloadHash: sha256(whole) };
 }
 
-/** For programs that sign nothing themselves, such as curl. Global services are in us-east-1. */
+/** Derives region and service from the host, for programs that don't sign (curl). Global services use us-east-1. */
 function scopeOf(host: string): AwsScope {
   const [name = ''] = host.toLowerCase().split(':');
   const labels = name.replace(/\.(?:amazonaws\.com(?:\.cn)?|api\.aws)$/, '').split('.');

@@ -2,18 +2,18 @@ import { Transform } from 'node:stream';
 import { CONTROL, FINAL, frameHeadIn, KEY_BYTES, MASKED } from '../websocket-frames.ts';
 import { escapeFor, type PlaceholderValue, replaced } from './placeholder-values.ts';
 
-/** Programs log in with their first messages. Later ones are passed on as they are. */
+/** Number of WebSocket messages searched for placeholders. Programs log in with their first ones. */
 const MESSAGES_MAX = 16;
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
-/** A frame of a program (RFC 6455 5.2). */
+/** A WebSocket frame that a program has sent (RFC 6455 5.2). */
 interface Frame {
   readonly isFinal: boolean;
   readonly opcode: number;
   readonly key: Buffer;
-  /** Not masked. */
+  /** The unmasked payload. */
   readonly payload: Buffer;
-  /** As it came. */
+  /** The frame as it was received. */
   readonly bytes: Buffer;
 }
 

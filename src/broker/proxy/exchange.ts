@@ -23,7 +23,7 @@ export interface Destination {
 /** The answer of a server, as soon as its headers have arrived. */
 export interface ServerAnswer {
   readonly answer: IncomingMessage;
-  /** If the server has switched to another protocol: the connection to it. */
+  /** The connection to the server, if it has switched to another protocol. */
   readonly upgraded?: Duplex;
 }
 
@@ -46,8 +46,8 @@ export async function exchange(
       sendBody(sent, request);
       return await answer;
     } catch (error) {
-      // The server can have closed a kept connection just before the request came. Node also gives up a new one if its
-      // first bytes arrive too early, which happens behind a proxy.
+      // The server may have closed an idle connection just before the request. Node also drops a new one whose first
+      // bytes arrive too early, which happens behind a proxy.
       const isStale = sent?.reusedSocket === true || !isOnItsWay;
       const mayRepeat = attempt < ATTEMPTS_MAX && (isRepeatable || !isOnItsWay);
       if (!isStale || !mayRepeat || !/ECONNRESET|EPIPE/.test(codeOf(error)))
@@ -72,7 +72,7 @@ async function open(
       ...framing(request),
     ],
   });
-  // Node's own option for it costs several times as much.
+  // Node's `signal` option costs several times as much as this listener.
   signal.addEventListener('abort', () => sent.destroy(), { once: true });
   if (signal.aborted) sent.destroy();
   sent.setTimeout(IDLE_MS, () => sent.destroy(new Error('The service is silent')));
@@ -86,7 +86,7 @@ function sendBody(sent: ClientRequest, request: PreparedRequest): void {
   }
   const length = lengthOf(request);
   const body = length === undefined ? request.body : ofLength(request.body, length);
-  // Without `pipeline`, which would close the program's connection if the service fails, and with it the answer.
+  // `pipeline` would close the program's connection if the service fails, so the program would get no answer.
   body.on('error', (error) => sent.destroy(error));
   body.pipe(sent);
   sent.once('response', (answer) => {
@@ -101,7 +101,7 @@ function sendBody(sent: ClientRequest, request: PreparedRequest): void {
   setImmediate(() => sent.destroyed || sent.flushHeaders());
 }
 
-/** Exactly one length for the server, whatever the program has sent. */
+/** Returns the one header that frames the body (length or chunked), whatever the program has sent. */
 function framing(request: PreparedRequest): readonly string[] {
   const length = lengthOf(request);
   if (length !== undefined) return ['Content-Length', String(length)];
@@ -110,7 +110,7 @@ function framing(request: PreparedRequest): readonly string[] {
 
 function lengthOf({ body, headers }: PreparedRequest): number | undefined {
   if (Buffer.isBuffer(body)) return body.length;
-  // Only in this spelling has Node checked the header.
+  // Node has only validated the header under this exact name.
   const [, length] = headers.find(([name]) => name.toLowerCase() === 'content-length') ?? [];
   if (length === undefined) return undefined;
   return body === undefined ? 0 : Number(length);

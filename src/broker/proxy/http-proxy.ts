@@ -27,9 +27,9 @@ import { databaseAt, hasService, serviceFor } from './service-for.ts';
 import type { ServiceRequest } from './service-use.ts';
 import { ESTABLISHED, openTunnel, passThrough } from './tunnels.ts';
 
-/** Programs on other machines get the certificate that they have to trust here. No proxy request has such a target. */
+/** The path at which remote programs download the CA certificate. No proxy request has such a target. */
 const CA_PATH = '/ca.pem';
-/** The same for the made-up values in their environment, as JSON. */
+/** The path at which remote programs download the placeholders for their environment, as JSON. */
 const VARIABLES_PATH = '/variables';
 
 /** The HTTP proxy of programs: decides for each request which service it belongs to. */
@@ -44,7 +44,7 @@ export class HttpProxy {
   readonly #http = createServer({
     maxHeaderSize: HEADER_BYTES_MAX,
     keepAliveTimeout: KEPT_MS,
-    // Checked with the target, and answered with a text.
+    // The Host header is checked later with the target, so that the refusal can explain itself.
     requireHostHeader: false,
     // Uploads may take long. A silent connection is closed.
     requestTimeout: 0,
@@ -105,7 +105,7 @@ export class HttpProxy {
   }
 
   async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    // The HTTP server no longer listens to it.
+    // The HTTP server has removed its error listener, and an unhandled error would end the process.
     socket.on('error', () => {});
     if (head.length > 0) socket.unshift(head);
     const response = new ServerResponse(request);
@@ -124,7 +124,7 @@ export class HttpProxy {
     }
   }
 
-  /** Finds out who asks for what. @throws Refusal */
+  /** Identifies the program and the target of its request. */
   async #read(request: IncomingMessage): Promise<
     | (ServiceRequest & { readonly kind: 'service' })
     | {
@@ -166,7 +166,7 @@ export class HttpProxy {
   }
 
   async #connect(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
-    // The HTTP server no longer listens to it.
+    // The HTTP server has removed its error listener, and an unhandled error would end the process.
     socket.on('error', () => {});
     try {
       const connection = this.#connectionOf(request);
@@ -217,7 +217,7 @@ export class HttpProxy {
       throw new Refusal(
         407,
         'The broker does not know this program. Use the proxy address that it was given',
-        // Some clients send their name and password only after this.
+        // Some clients send their name and password only after this challenge.
         [['Proxy-Authenticate', 'Basic realm="strongroom"']],
       );
     connection.belongTo(access);
@@ -240,7 +240,7 @@ function blocked(authority: string): Refusal {
   );
 }
 
-/** Why Node could not read a request. */
+/** Returns the refusal for a request that Node could not parse. */
 function unreadable({ code = '' }: NodeJS.ErrnoException): Refusal {
   if (code === 'HPE_PAUSED_H2_UPGRADE')
     return new Refusal(400, 'The broker speaks HTTP/1.1. Switch HTTP/2 off');

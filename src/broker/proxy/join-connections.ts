@@ -1,7 +1,7 @@
 import type { Duplex, Transform } from 'node:stream';
 import { IDLE_MS } from './limits.ts';
 
-/** Steps that what passes in a direction goes through. */
+/** The transforms for each direction of a connection. */
 interface Steps {
   readonly up?: readonly Transform[];
   readonly down?: readonly Transform[];

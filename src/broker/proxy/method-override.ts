@@ -11,7 +11,7 @@ const overridingHeaders: ReadonlySet<string> = new Set([
   'x-rewrite-url',
   'x-override-url',
 ]);
-/** The same in the query or in a form. */
+/** Query or form fields with which some servers replace the method or the path of a request. */
 const overridingFields: ReadonlySet<string> = new Set([
   '_method',
   '$httpmethod',
@@ -49,11 +49,11 @@ function percentDecoded(text: string): string {
   );
 }
 
-/** Longer than the beginning of such a field can be, with each character encoded. */
+/** Bytes that are searched again with the next chunk: more than an overriding field's name takes fully encoded. */
 const OVERLAP = 256;
 const FORM = 'application/x-www-form-urlencoded';
 
-/** Servers skip any number of these around the name. */
+/** Spaces in any encoding, which servers skip around a field's name. */
 const SPACES = /(?:[ \t+]|%20)+/g;
 const LINE_ENDS = / ?[\r\n][ \r\n]*/g;
 
@@ -70,7 +70,7 @@ function encodedText(text: string, encoded: (hex: string) => string): string {
     .join('');
 }
 
-/** How the field looks in the types of bodies in which servers read it. */
+/** Patterns for a method-override field, by the content types in which servers read it. */
 const bodyFields: readonly (readonly [type: RegExp, field: RegExp])[] = [
   [
     /x-www-form-urlencoded/i,
@@ -93,9 +93,8 @@ const bodyFields: readonly (readonly [type: RegExp, field: RegExp])[] = [
 ];
 
 /**
- * Returns how a field that replaces the method looks in the body of a request, in each type that a server could take it
- * for.
- * @throws Refusal if such a field could not be found.
+ * Returns the patterns for a method-override field in this body, one for each type that a server could read it as.
+ * @throws Refusal if the body cannot be searched for such a field.
  */
 export function overridesIn(method: string, headers: readonly Header[]): readonly RegExp[] {
   const values = (wanted: string) =>
@@ -118,7 +117,7 @@ export async function* withoutOverride(
   body: AsyncIterable<Uint8Array>,
   fields: readonly RegExp[],
 ): AsyncGenerator<Uint8Array> {
-  // Fields begin behind a separator, or with the body.
+  // A field begins after a separator, or at the start of the body.
   let last = '\n';
   for await (const chunk of body) {
     const text = (last + Buffer.from(chunk).toString('latin1'))

@@ -4,7 +4,7 @@ import type { OtherHosts } from '../broker.ts';
 import type { Origin } from './request-address.ts';
 
 /**
- * Returns whether programs can reach a server of no service.
+ * Returns a function that says whether programs may reach a host that belongs to no service.
  * @throws StrongroomError `request.invalid` for a pattern that can't be read.
  */
 export function otherHostsFilter(allowed: OtherHosts): (origin: Origin) => boolean {

@@ -12,31 +12,31 @@ import type { BrokerOptions } from '../broker.ts';
 import { CONNECT_MS, SERVER_CONNECTIONS_MAX, SERVER_KEPT_MS } from './limits.ts';
 import { authorityOf, type Origin } from './request-address.ts';
 
-/** Services with CA certificates of their own whose connections are kept. */
+/** Limit for the connection pools of services that have their own CA certificates. */
 const AGENTS_MAX = 200;
 const ORIGINS_MAX = 1_000;
 
 interface Agents {
   readonly plain: PlainAgent;
   readonly secure: SecureAgent;
-  /** Hundreds of certificates take a while to read, so this is done once, when they are needed. */
+  /** Returns the TLS context, built once and on demand, because hundreds of certificates take a while to parse. */
   readonly context: () => tls.SecureContext;
 }
 
 /** How the broker reaches a server. */
 export interface Reach {
-  /** A service names this very host, so it may be at any address. Others can't be on this machine or its link. */
+  /** Whether a service names this exact host, which may then have any address. Others must not be local. */
   readonly isNamed: boolean;
   /** CA certificates (PEM) that are trusted besides the usual ones. */
   readonly caCert: string;
 }
 
-/** Connections to other servers, which are kept for further requests. */
+/** The broker's outgoing connections, which are pooled. */
 export class OutsideServers {
   readonly #extraCa: string;
   readonly #lookup: LookupFunction | undefined;
   readonly #outside: Outside;
-  /** Connections are only shared by requests that check the server in the same way. */
+  /** Connection pools. A pool is only shared by requests that verify the server in the same way. */
   readonly #agents = new Map<string, Agents>();
   readonly #proxies = new RecentCache<string, Promise<PlainAgent | undefined>>({
     sizeMax: ORIGINS_MAX,
@@ -50,7 +50,7 @@ export class OutsideServers {
 
   /** @throws Error with the code `EPERM` for an address of this machine. */
   async request(origin: Origin, reach: Reach, options: RequestOptions): Promise<ClientRequest> {
-    // An address isn't looked up, so it is checked here.
+    // An IP address skips the DNS lookup, which checks the others, so it is checked here.
     if (!reach.isNamed) this.#outside.require(bare(origin.host));
     const { isSecure, host, port } = origin;
     const to = { ...options, host: bare(host), port };
@@ -58,7 +58,7 @@ export class OutsideServers {
     if (!isSecure) return request({ ...to, agent: agents.plain });
     const secure: SecureOptions & Pick<tls.ConnectionOptions, 'secureContext'> = {
       ...to,
-      // Without it, the agent for a proxy doesn't find its kept connections.
+      // Without the protocol, the agent for a proxy doesn't find its pooled connections.
       protocol: 'https:',
       agent: (await this.#proxyFor(origin)) ?? agents.secure,
       servername: isIP(to.host) === 0 ? host : '',
@@ -67,16 +67,16 @@ export class OutsideServers {
     return secureRequest(secure);
   }
 
-  /** Connects without TLS of its own. @throws Error with the code `EPERM` for an address of this machine. */
+  /** Opens a plain TCP connection. */
   async connect(origin: Origin, reach: Pick<Reach, 'isNamed'>): Promise<Socket> {
-    // An address isn't looked up, so it is checked here.
+    // An IP address skips the DNS lookup, which checks the others, so it is checked here.
     if (!reach.isNamed) this.#outside.require(bare(origin.host));
     const url = new URL(`https://${authorityOf(origin)}`);
     const proxied = await connectThroughProxy(url, AbortSignal.timeout(CONNECT_MS));
     return proxied ?? (await this.connectStraight(origin, reach));
   }
 
-  /** The same without a proxy, which only knows the web. */
+  /** Opens a TCP connection that bypasses the proxy, which only handles web traffic. */
   async connectStraight(
     origin: Pick<Origin, 'host' | 'port'>,
     reach: Pick<Reach, 'isNamed'>,
@@ -143,7 +143,7 @@ export class OutsideServers {
     };
     this.#agents.set(key, agents);
     const [oldest = key] = this.#agents.keys();
-    // Its connections close by themselves when they are unused.
+    // The dropped pool's connections close by themselves when they are idle.
     if (this.#agents.size > AGENTS_MAX) this.#agents.delete(oldest);
     return agents;
   }
@@ -151,9 +151,9 @@ export class OutsideServers {
 
 let usual: readonly string[] | undefined;
 
-/** Those of the system, and those that come with Node. Reading them takes a while. */
+/** Returns the CA certificates of the system and of Node. Reading them takes a while. */
 function usualCertificates(): readonly string[] {
-  // Missing in Node 20.
+  // `getCACertificates` is missing in Node 20.
   const { getCACertificates }: Partial<typeof tls> = tls;
   usual ??=
     getCACertificates === undefined

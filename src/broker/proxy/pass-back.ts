@@ -23,7 +23,7 @@ export function passBack(
   answer.statusMessage = echoed.inText(answer.statusMessage ?? '');
   const headers = without(
     endToEnd(headersIn(answer.rawHeaders)),
-    // Names other ways to the service, on which the broker couldn't add credentials.
+    // This header names other endpoints of the service, at which the broker couldn't add credentials.
     'alt-svc',
     ...(decoders.length > 0 ? ['content-encoding', 'content-length'] : []),
   );

@@ -5,7 +5,7 @@ import type { OutsideServers } from './outside-servers.ts';
 import type { RequestAddress } from './request-address.ts';
 import { sendAnswer } from './send-answer.ts';
 
-/** Sends a request to a server of no service as it is, without credentials. */
+/** Forwards a request unchanged and without credentials, to a host that belongs to no service. */
 export async function passOn(
   servers: OutsideServers,
   { origin, rawPath, query }: RequestAddress,
@@ -28,15 +28,15 @@ export async function passOn(
 
 const GONE = new Error('The program has closed its connection');
 
-/** Aborted when the program's connection closes before the answer is complete. */
+/** Returns a signal that is aborted when the program's connection closes before the answer is complete. */
 export function abortedWith(response: ServerResponse): AbortSignal {
   const controller = new AbortController();
-  // Also emitted after a complete answer. The reason is a constant, because a new error costs as much as a small request.
+  // 'close' also follows a complete answer. The reason is a constant, as a new error costs as much as a small request.
   response.once('close', () => response.writableFinished || controller.abort(GONE));
   return controller.signal;
 }
 
-/** Undefined for a request without a body. A program that waits for "100 Continue" gets it now. */
+/** Returns the request's body, if it has one. A program that waits for "100 Continue" gets it now. */
 export function bodyOf(
   request: IncomingMessage,
   response: ServerResponse,

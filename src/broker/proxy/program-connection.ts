@@ -28,7 +28,7 @@ export class ProgramCounts {
 export interface Tunnel {
   readonly origin: Origin;
   readonly access: BrokerAccess;
-  /** Why no request in it is served. */
+  /** If set, every request in this tunnel is refused for this reason. */
   readonly refusal: Refusal | undefined;
 }
 
@@ -37,7 +37,7 @@ export class ProgramConnection {
   readonly #socket: Duplex;
   readonly #counts: ProgramCounts;
   readonly tunnel: Tunnel | undefined;
-  /** The program, if the connection is counted for it. That of a tunnel is counted outside. */
+  /** The program whose limit this connection counts against. Unset inside a tunnel, whose outer connection counts. */
   #access: BrokerAccess | undefined;
   readonly #watched = new Map<string | undefined, Disposable>();
 
@@ -56,7 +56,7 @@ export class ProgramConnection {
     this.#access = access;
   }
 
-  /** Closes the connection as soon as the program may no longer use the service, or without one, has no access at all. */
+  /** Closes the connection when the program loses access to the service, or to the vault if no service is named. */
   closeWith(access: BrokerAccess, service?: string): void {
     if (this.#watched.has(service) || this.#socket.destroyed) return;
     this.#watched.set(

@@ -16,7 +16,7 @@ export class Refusal extends Error {
   }
 }
 
-/** A request that servers could read in different ways, so that the rules could be avoided. */
+/** Refuses a request that servers could read in different ways, because it could bypass the rules. */
 export function ambiguous(message: string): Refusal {
   return new Refusal(400, message);
 }
@@ -32,7 +32,7 @@ export function unreachable(authority: string, error: unknown): Refusal {
   return new Refusal(502, `The broker cannot connect to ${authority}: ${whyNoAnswer(error)}`);
 }
 
-/** The answer to the program after a failure. Only the log describes unexpected ones. */
+/** Converts an error to a response for the program. Details of unexpected errors only go to the log. */
 export function refusalFor(error: unknown): Refusal {
   if (error instanceof Refusal) return error;
   if (error instanceof StrongroomError) return new Refusal(error.traits.http, error.message);
@@ -52,7 +52,7 @@ function headersFor({ headers }: Refusal, type: string, body: string): readonly 
   ];
 }
 
-/** As JSON if the program accepts that. */
+/** Sends a refusal to the program, as JSON if it accepts that. */
 export function refuse(request: IncomingMessage, response: ServerResponse, refusal: Refusal): void {
   if (response.headersSent || response.destroyed) {
     response.destroy();
@@ -67,7 +67,7 @@ export function refuse(request: IncomingMessage, response: ServerResponse, refus
   response.end(request.method === 'HEAD' ? undefined : body);
 }
 
-/** On a connection without a response object, such as after CONNECT. Closes it. */
+/** Sends a refusal on a raw socket, such as after CONNECT, and closes it. */
 export function refuseConnection(socket: Duplex, refusal: Refusal): void {
   if (socket.destroyed || !socket.writable) return;
   const { status, message } = refusal;

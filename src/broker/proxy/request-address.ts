@@ -8,11 +8,11 @@ export type Origin = Omit<RequestTarget, 'path'>;
 /** Where a request goes. */
 export interface RequestAddress {
   readonly origin: Origin;
-  /** As the program wrote it. Begins with "/", or is "*". */
+  /** The path as the program wrote it. Begins with "/", or is "*". */
   readonly rawPath: string;
-  /** Undefined if servers could read it in different ways. */
+  /** The canonical path; undefined if servers could read it in different ways. */
   readonly path: string | undefined;
-  /** Empty, or begins with "?". */
+  /** The query string with its "?", or empty. */
   readonly query: string;
 }
 
@@ -33,7 +33,7 @@ export function authorityOf({ host, port }: Origin): string {
   return `${host}:${port}`;
 }
 
-/** The same without the usual port, as in a `Host` header. */
+/** Returns a server's name as in a `Host` header, without the default port. */
 export function hostHeaderOf(origin: Origin): string {
   return origin.port === (origin.isSecure ? 443 : 80) ? origin.host : authorityOf(origin);
 }

@@ -10,9 +10,9 @@ export function sendAnswer(
   steps: readonly Transform[] = [],
 ): void {
   response.writeHead(answer.statusCode ?? 0, answer.statusMessage, headers.flat());
-  // They usually leave with the first piece, but the headers of an event stream arrive long before its first event.
+  // Headers usually leave with the first chunk, but those of an event stream arrive long before its first event.
   setImmediate(() => response.destroyed || response.flushHeaders());
-  // Not with `pipeline`, which costs more than the rest of a small request.
+  // `pipeline` would cost more than the rest of a small request.
   const all = [answer, ...steps];
   for (const one of all) one.on('error', () => response.destroy());
   response.once('close', () => {

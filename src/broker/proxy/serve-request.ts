@@ -42,7 +42,7 @@ export async function serveRequest(asked: ServiceRequest, response: ServerRespon
   passBack(answer, response, echoed, range);
 }
 
-/** The body, which fails if it would change the method that the rules have allowed. */
+/** Returns the body as a stream that fails if a field in it would override the method that the rules allowed. */
 function checkedBody(
   { request, service }: ServiceRequest,
   response: ServerResponse,

@@ -64,7 +64,7 @@ export async function serveWebSocket(
   });
 }
 
-/** Opens a WebSocket to a server of no service. */
+/** Forwards a WebSocket to a host that belongs to no service. */
 export async function passWebSocketOn(
   servers: OutsideServers,
   { origin, rawPath, query }: RequestAddress,

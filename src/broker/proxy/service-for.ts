@@ -10,7 +10,7 @@ import { loosePath } from './loose-path.ts';
 import { ambiguous } from './refusal.ts';
 import type { Origin } from './request-address.ts';
 
-/** By the list of texts, because the vault returns the same one until a service changes. */
+/** Parsed host patterns by their list of texts. The vault returns the same list until a service changes. */
 const parsed = new WeakMap<readonly string[], readonly HostPattern[]>();
 
 function patternsOf(hosts: readonly string[]): readonly HostPattern[] {
@@ -26,7 +26,7 @@ export function isFor(hosts: readonly string[], target: RequestTarget): boolean 
   return hosts.length === 0 || precisionIn(hosts, target, (path) => path) >= 0;
 }
 
-/** Whether a service has requests to a server, at any path and with or without TLS. */
+/** Whether any service covers this server, at any path and with or without TLS. */
 export function hasService(
   services: readonly BrokeredService[],
   { host, port }: Pick<Origin, 'host' | 'port'>,
@@ -41,7 +41,7 @@ export function hasService(
   );
 }
 
-/** The database with this address. The name of a service also counts as its host, because several can have one server. */
+/** Finds a database service by its address, or by its name, because several services can share one server. */
 export function databaseAt(
   services: readonly BrokeredService[],
   { host, port }: Pick<Origin, 'host' | 'port'>,
@@ -61,7 +61,7 @@ export function isNamed({ hosts }: BrokeredService, { host, port }: Origin): boo
 }
 
 /**
- * The service that a request belongs to: that with the most precise pattern.
+ * Returns the service whose pattern matches a request most precisely.
  * @throws Refusal if a lenient server would read the path as that of another service.
  */
 export function serviceFor(

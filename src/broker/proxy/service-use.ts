@@ -15,7 +15,7 @@ export interface ServiceRequest {
   readonly access: BrokerAccess;
   readonly service: BrokeredService;
   readonly target: RequestTarget;
-  /** Empty, or begins with "?". */
+  /** The query string with its "?", or empty. */
   readonly query: string;
   readonly servers: OutsideServers;
   readonly placeholders: Placeholders;
@@ -28,7 +28,7 @@ export interface ServiceUse extends Disposable {
 }
 
 /**
- * Asks whether the program may send the request, and then reads the credentials for it.
+ * Checks that the program may send the request, and then reads the credentials for it.
  * @throws Refusal, and StrongroomError from the vault.
  */
 export async function useService(asked: ServiceRequest, signal: AbortSignal): Promise<ServiceUse> {

@@ -15,7 +15,7 @@ export const ESTABLISHED = 'HTTP/1.1 200 Connection Established\r\n\r\n';
 /** The first byte of a TLS connection (RFC 8446 5.1). */
 const TLS_HANDSHAKE = 0x16;
 
-/** Connects a program to a server of no service, without looking at what they send. */
+/** Connects a program to a host that belongs to no service, without inspecting the traffic. */
 export async function passThrough(
   servers: OutsideServers,
   origin: Origin,
@@ -47,7 +47,7 @@ export async function openTunnel(
     isServer: true,
     ALPNProtocols: ['http/1.1'],
     secureContext: await certificates.contextFor(name),
-    // A client that asks for another name gets its certificate, and then an answer that it can read.
+    // A client that names another host in SNI gets a certificate for it, so that it can read the refusal.
     SNICallback: (asked, done) => {
       const other = originOf(asked, true)?.host;
       if (other === undefined || isIP(other) !== 0) done(new Error('Not the name of a host'));

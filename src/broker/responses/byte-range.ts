@@ -16,12 +16,12 @@ const NOT_SATISFIABLE = 416;
 /** Headers that describe the bytes of the wider range. */
 const OF_BYTES = /^(?:content-(?:range|length|md5|digest)|x-amz-checksum-.*)$/;
 
-/** Some services count their items in this header, too. */
+/** Whether a Range header counts bytes. Some services also use it to count items. */
 function isOfBytes([name, value]: Header): boolean {
   return folded(name) === 'range' && /bytes/i.test(value);
 }
 
-/** Returns undefined for several ranges or an invalid one, which get the whole response (RFC 9110 14.2). */
+/** Parses a Range header. Undefined for several or invalid ranges, which get the whole response (RFC 9110 14.2). */
 export function byteRangeIn(headers: readonly Header[]): ByteRange | undefined {
   const [, value = ''] = headers.find(isOfBytes) ?? [];
   const [, first = '', last = ''] = /^bytes=(\d{0,15})-(\d{0,15})$/i.exec(value) ?? [];
@@ -47,13 +47,13 @@ export function withWiderRange(
 /** The part of an answer that the program has requested. */
 export interface RequestedPart {
   readonly headers: readonly Header[];
-  /** Drops the margins of the body. */
+  /** Removes the extra bytes on both sides of the requested range. */
   readonly cut: Transform;
 }
 
 /**
- * Returns undefined if the service has sent no range.
- * @throws Refusal if the requested range begins behind the end.
+ * Cuts the program's range out of the wider response. Undefined if the service has sent no range.
+ * @throws Refusal if the requested range begins after the end.
  */
 export function requestedPart(
   range: ByteRange,

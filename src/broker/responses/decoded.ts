@@ -8,7 +8,7 @@ const decoders: Readonly<Record<string, () => Transform>> = {
   'x-gzip': () => zlib.createGunzip(),
   deflate: () => zlib.createInflate(),
   br: () => zlib.createBrotliDecompress(),
-  // Missing in Node 20.
+  // zstd is missing in Node 20.
   ...('createZstdDecompress' in zlib ? { zstd: () => zlib.createZstdDecompress() } : {}),
 };
 
@@ -30,7 +30,7 @@ export function decodersFor(headers: IncomingHttpHeaders): readonly Transform[] 
   return (
     names
       .map((name) => name.trim())
-      // The last is no compression. Amazon S3 stores it with objects that were uploaded in chunks.
+      // "aws-chunked" is not a compression. Amazon S3 stores it with objects that were uploaded in chunks.
       .filter((name) => !['', 'identity', 'chunked', 'aws-chunked'].includes(name))
       .reverse()
       .map((name) => {

@@ -8,7 +8,7 @@ import { StreamMask } from './stream-mask.ts';
 /** How long a short word is held back while a service sends nothing more. */
 const PAUSE_MS = 20;
 
-/** By the first credential, because preparing a search takes longer than a small response. */
+/** Prepared searches by their first credential, because preparing one takes longer than a small response. */
 const searches = new WeakMap<
   ServiceCredential,
   { readonly ready: readonly ReadyCredential[]; readonly search: ValueSearch }
@@ -38,7 +38,7 @@ export class EchoedSecrets {
     this.#search = searchFor(ready);
   }
 
-  /** The most bytes that a credential takes in a response, with room for line ends in it. */
+  /** The most bytes that a credential can take in a response, including line breaks inside it. */
   get bytesMax(): number {
     return 2 * this.#search.lengthMax;
   }
@@ -59,12 +59,12 @@ export class EchoedSecrets {
     return headers.map(([name, value]) => [this.inText(name), this.inText(value)]);
   }
 
-  /** For one body or message. */
+  /** Returns a new mask for one body or message. */
   newMask(): StreamMask {
     return new StreamMask(this.#search);
   }
 
-  /** Passes each piece on at once, except for its last word. */
+  /** Returns a stream that hides credentials. It forwards each chunk at once, except for its last word. */
   inStream(): Transform {
     const mask = this.newMask();
     let timer: NodeJS.Timeout | undefined;

@@ -3,9 +3,9 @@ import { CONTROL, type FrameHead, frameHeadIn } from '../websocket-frames.ts';
 import type { EchoedSecrets } from './echoed-secrets.ts';
 import type { StreamMask } from './stream-mask.ts';
 
-/** RFC 6455 5.5. */
+/** Maximum payload of a WebSocket control frame (RFC 6455 5.5). */
 const CONTROL_BYTES_MAX = 125;
-/** Frames that wait behind a word that is held back. Each is small, and the word has a limit, but not the empty ones. */
+/** Limit for frames that wait behind a held-back word, whose own size limit does not cover empty frames. */
 const WAITING_MAX = 65_536;
 
 /**
@@ -25,9 +25,9 @@ export function maskedMessages(echoed: EchoedSecrets): Transform {
 
 class MaskedFrames {
   readonly #echoed: EchoedSecrets;
-  /** Of the current message. */
+  /** Hides credentials in the WebSocket message that is being received. */
   #mask: StreamMask;
-  /** The beginning of a head or of a control frame. */
+  /** Received bytes of a frame header or control frame that is still incomplete. */
   #unread: Buffer = Buffer.alloc(0);
   /** The frame whose payload is being read. */
   #reading: { readonly isFinal: boolean; missingBytes: number } | undefined;
@@ -40,7 +40,7 @@ class MaskedFrames {
     this.#mask = echoed.newMask();
   }
 
-  /** Returns undefined for frames in which a credential would not be found. */
+  /** Returns the masked bytes to forward, or undefined for frames in which a credential would not be found. */
   write(chunk: Buffer): Buffer | undefined {
     let rest = this.#unread.length === 0 ? chunk : Buffer.concat([this.#unread, chunk]);
     for (;;) {

@@ -20,7 +20,7 @@ export class StreamMask {
   readonly #masker: Masker;
   /** The input that is held back. */
   #held = NOTHING;
-  /** The masked form of as much of it as the masker has returned. */
+  /** The masker's output so far for the held-back input. */
   #masked = NOTHING;
   /** Bytes of the last word that were passed on in pauses. */
   #shown = 0;
@@ -65,7 +65,7 @@ export class StreamMask {
     return rest;
   }
 
-  /** Where the end begins that could be a part of a credential. Whole lines have none, because programs wait for them. */
+  /** Returns where the trailing word begins, which could be part of a credential. Whole lines are never held. */
   #lastWordIn(input: Buffer): number {
     let from = input.length;
     if (isEndOfLine(input[from - 1] ?? 0)) return from;

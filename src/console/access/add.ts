@@ -11,13 +11,13 @@ export interface Group {
   readonly memberGroupIds: readonly string[];
 }
 
-/** More members aren't shown, so the whole list can't be written again. */
+/** Limit for the members that the vault returns. A longer list is incomplete, so it can't be written back. */
 const MEMBERS_SHOWN = 10_000;
 
 /** Creates a person with their login, and returns the link with which they choose a password, if they need one. */
 export async function addPerson(given: {
   readonly name: string;
-  /** Undefined: a name and password, which is set up first. */
+  /** The person's auth method. If undefined, a userpass method is set up first. */
   readonly method: LoginMethod | undefined;
   readonly known: readonly LoginMethod[];
   readonly policy: { readonly name: string; readonly text: string };

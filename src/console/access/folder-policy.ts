@@ -8,7 +8,7 @@ export interface FolderAccess {
 export type AccessLevel = 'use' | 'read' | 'change';
 
 const HEADINGS = { use: 'Use without seeing', read: 'Read', change: 'Read and change' } as const;
-/** For a field that chooses one. */
+/** The options of a form field for the access level. */
 export const accessLevels = Object.entries(HEADINGS) as readonly [AccessLevel, string][];
 
 /** The level with this name, or the default. */
@@ -25,7 +25,7 @@ const VALUES = {
 const DENIED = { use: 'read', read: 'update', change: undefined } as const;
 const OWN_PASSWORD = '# Change the own password';
 
-/** An engine with secrets. */
+/** A mounted engine that stores secrets. */
 interface Engine {
   readonly path: string;
   readonly type: string;
@@ -47,7 +47,7 @@ export function policyFor(
   return blocks.join('\n');
 }
 
-/** What a policy of `policyFor` was made from; undefined if somebody has changed its text. */
+/** Returns the folders of a policy that `policyFor` wrote; undefined if somebody has changed its text. */
 export function foldersIn(
   text: string,
   mounts: readonly Engine[],
@@ -68,9 +68,9 @@ export function foldersIn(
   return { folders, ...(passwordAt === undefined ? {} : { passwordAt }) };
 }
 
-/** The problem with a path that no policy can name; undefined if there is none. */
+/** Returns why a path can't be used in a policy; undefined if it can. */
 export function unnameable(path: string): string | undefined {
-  // A line break in a name would let whoever chose the name write rules of their own.
+  // A line break in a name would let its author inject policy rules.
   if (/[\p{Cc}\u2028\u2029]/u.test(path)) return 'This name has characters that nobody can see';
   const isSpecial = /\*|\$\{|\{\{/.test(path) || path.split('/').includes('+');
   return isSpecial

@@ -22,7 +22,7 @@ interface Holder {
   readonly policies: readonly string[];
 }
 
-/** Gives a folder or secret to somebody who is here already, or to a team. */
+/** A form that grants an existing person, program or team access to a folder or secret. */
 export function GiveAccess(props: {
   readonly path: string;
   readonly onClose: () => void;

@@ -2,7 +2,7 @@ import { copySecret } from '../parts/clipboard.ts';
 import { lengthOf } from '../parts/when.tsx';
 import { INVITED_MS } from './logins.ts';
 
-/** The link with which somebody chooses a password. It is only copied, because whoever sees it could use it. */
+/** The link with which somebody chooses a password. It is copied but never shown, because any onlooker could use it. */
 export function InviteLink({ name, link }: { readonly name: string; readonly link: string }) {
   return (
     <>

@@ -18,7 +18,7 @@ interface Ended extends Held {
   readonly leasesLeft: number;
 }
 
-/** Shows what would end with somebody, then ends it, and shows what has ended. */
+/** Offboards a person: previews what would be revoked, revokes it, and shows the result. */
 export function Leaver(props: {
   readonly id: string;
   readonly name: string;

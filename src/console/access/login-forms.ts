@@ -4,7 +4,7 @@ export interface LoginField {
   readonly label: string;
   readonly hint?: string;
   readonly placeholder?: string;
-  /** Filled in at first. */
+  /** The field's initial value. */
   readonly usual?: string;
   readonly isOptional?: true;
   /** `lines`: a certificate. `test`: only sent with the test. */
@@ -18,9 +18,9 @@ export interface LoginForm {
   readonly path: string;
   readonly title: string;
   readonly about: string;
-  /** People see it on the login page. */
+  /** Whether the method is shown on the login page. */
   readonly isForPeople: boolean;
-  /** The name on its button there. */
+  /** The label of the method's button on the login page. */
   readonly description?: string;
   readonly fields: readonly LoginField[];
 }
@@ -38,7 +38,7 @@ export const READY_METHODS = [
   { type: 'approle', title: 'AppRole', about: 'Add a program', add: 'program' },
 ] as const;
 
-/** By the last part of the page's address. */
+/** The form for each auth method, by the last part of the page's address. */
 export const LOGIN_FORMS: Readonly<Record<string, LoginForm>> = {
   oidc: {
     type: 'oidc',

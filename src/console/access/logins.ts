@@ -2,7 +2,6 @@ import { addressOf } from '../parts/address.ts';
 import { call } from '../parts/call.ts';
 import { CallError } from '../parts/post.ts';
 
-/** An auth method. */
 export interface LoginMethod {
   readonly path: string;
   readonly type: string;
@@ -38,7 +37,7 @@ export async function loginMethods(): Promise<readonly LoginMethod[]> {
   return auth;
 }
 
-/** The first method of a type. If there is none, it is enabled. */
+/** Returns the first auth method of a type, and enables one if there is none. */
 export async function methodOfType(
   type: string,
   known: readonly LoginMethod[],
@@ -54,7 +53,7 @@ export async function methodOfType(
   });
 }
 
-/** What the link of `invite` opens. */
+/** The content of an invitation link. */
 export interface Invitation {
   readonly user: string;
   readonly password: string;
@@ -79,7 +78,7 @@ export async function invite(
     path: 'console/welcome',
   });
   const link = new URL(addressOf('welcome', '', { method: mount }), location.href);
-  // Browsers don't send this part, and the page removes it from the address at once.
+  // Browsers don't send the fragment to the server, and the page removes it from the address at once.
   link.hash = token;
   return link.href;
 }
@@ -100,7 +99,7 @@ export async function exists(operation: string, message: object): Promise<boolea
   }
 }
 
-/** An error that a form shows at its field for the name. */
+/** The error for a name that is already in use, which a form shows at its name field. */
 export function taken(message: string): CallError {
   return new CallError({
     code: 'console.name-taken',

@@ -16,14 +16,14 @@ import { secretEngines } from './suggest.ts';
 /** The policy that belongs to one person, team or program alone. */
 export interface OwnPolicy {
   readonly name: string;
-  /** Gives the holder exactly these policies. */
+  /** Replaces the holder's policies with these. */
   readonly hold: (names: readonly string[]) => Promise<unknown>;
 }
 
 /** What somebody may use and why, with a way to change it. */
 export function MayUse(props: {
   readonly policies: readonly HeldPolicy[];
-  /** Undefined if the reader may not change it. */
+  /** The holder's own policy; undefined if the user may not change it. */
   readonly own: OwnPolicy | undefined;
   readonly onChange: () => void;
 }) {
@@ -127,7 +127,7 @@ function Because({ why: { name, team, login } }: Reached) {
 
 interface Work {
   readonly text: string;
-  /** Undefined if the text was changed by hand. */
+  /** The folders that the policy grants; undefined if its text was edited by hand. */
   readonly folders?: readonly FolderAccess[];
   readonly passwordAt?: string;
 }
@@ -177,7 +177,7 @@ function ChangeAccess(props: {
   );
 }
 
-/** The text that results from the chosen folders. */
+/** Shows the policy text that results from the chosen folders. */
 export function PolicyDetails(props: {
   readonly name: string;
   readonly text: string;

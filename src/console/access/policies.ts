@@ -20,7 +20,7 @@ export function ownPolicyName(kind: 'person' | 'team' | 'program', name: string)
   return `${kind}-${name.toLowerCase().replace(/[^\w.@-]/g, '-')}`;
 }
 
-/** Never replaces a policy that somebody else may use. @throws CallError for the field `name` */
+/** Creates a policy. Fails if the name exists, because somebody else may use that policy. */
 export async function createPolicy(name: string, policy: string): Promise<void> {
   const before = await policyText(name);
   if (before === policy) return;
@@ -28,17 +28,17 @@ export async function createPolicy(name: string, policy: string): Promise<void> 
   await call('policy.put', { name, policy });
 }
 
-/** A policy of somebody, and where it comes from. */
+/** A policy that a person has, and where it comes from. */
 export interface HeldPolicy {
   readonly name: string;
-  /** The team that has it; "" for the person's own. */
+  /** The team that grants the policy; "" if it is the person's own. */
   readonly team: string;
-  /** The login that gives it, if it is neither the person's own nor that of a team. */
+  /** The login that grants the policy, if it is neither the person's own nor a team's. */
   readonly login?: string;
 }
 
 export interface Reached {
-  /** As people write it, such as "secret/team/". */
+  /** The folder or secret as people write it, such as "secret/team/". */
   readonly path: string;
   readonly may: string;
   readonly why: HeldPolicy;

@@ -1,14 +1,14 @@
 /** A folder or secret that a rule of a policy is about. */
 export interface RulePlace {
-  /** As people write it, such as "secret/team/". */
+  /** The folder or secret as people write it, such as "secret/team/". */
   readonly path: string;
-  /** Whether the rule covers the values, and not only what is known about them. */
+  /** Whether the rule covers the secrets' values, and not only their metadata. */
   readonly isValue: boolean;
 }
 
 /**
- * The places in engines with secrets that a rule covers: "secret/data/team/*" is the folder "secret/team/". With "*" or
- * "+", one rule can cover several engines.
+ * Returns the folders and secrets that a policy rule covers: "secret/data/team/*" is the folder "secret/team/". With
+ * "*" or "+", one rule can cover several engines.
  */
 export function placesOfRule(
   rule: string,

@@ -22,7 +22,7 @@ export async function suggestPlaces(
   const engines = mounts.map(({ path }) => `${path}/`);
   const isInside = engines.some((one) => typed.startsWith(one));
   const paths = isInside ? await namesIn(typed) : await foldersLike(typed, engines);
-  // A whole engine comes last, so that nobody gives it away by a hasty Enter.
+  // A whole engine comes last, so that nobody grants it by a hasty Enter.
   const found = [...new Set(paths)];
   const ordered = [
     ...found.filter((one) => !engines.includes(one)),
@@ -40,7 +40,7 @@ async function namesIn(typed: string): Promise<readonly string[]> {
   const { names } = await call('search.browse', { path: folder });
   const paths = names.map((name) => folder + name).filter((one) => one.startsWith(typed));
   if (typed === folder) return [folder, ...paths];
-  // A folder can be given to somebody before anything is in it.
+  // Access to a folder can be granted before anything is in it.
   return paths.includes(`${typed}/`) || paths.includes(typed) ? paths : [...paths, `${typed}/`];
 }
 
@@ -97,7 +97,7 @@ export async function findHolders(
   return [...others.filter(({ id }) => !named.some((one) => one.id === id)), ...named];
 }
 
-/** People who logged in before they were added have a generated name, which says nothing. */
+/** Returns a display name. People who logged in before they were added only have a meaningless generated one. */
 export function nameOfHolder({ name, aliases }: Omit<Holder, 'id'>): string {
   const isMadeUp = /^entity_[0-9a-f]{20}$/.test(name) && aliases.length > 0;
   return isMadeUp ? [...new Set(aliases.map((one) => one.name))].join(', ') : name;
@@ -127,7 +127,7 @@ export async function suggestHolders(
     .map((one) => ({ value: one.name, label: nameOfHolder(one), icon }));
 }
 
-/** Lists start after a name. This text sorts just before all names with this beginning. */
+/** Returns a text that sorts just before all names with this prefix, because lists start after a given name. */
 export function justBefore(beginning: string): string {
   if (beginning === '') return '';
   const last = beginning.charCodeAt(beginning.length - 1);

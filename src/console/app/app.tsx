@@ -40,7 +40,7 @@ export function App() {
         </button>
       </main>
     );
-  // What was shared with a link needs no login.
+  // A shared link opens without a login.
   if (now.kind === 'none' && isShared)
     return (
       <main class="alone wide">

@@ -9,7 +9,7 @@ export function AskApproval() {
   const wanted = useStore(wantedApproval);
   const [isNeeded, setNeeded] = useState(false);
   if (wanted !== undefined && !isNeeded) setNeeded(true);
-  // It belongs to the page whose request was refused.
+  // The dialog belongs to the page whose request was refused, and closes with it.
   const now = useStore(address);
   useEffect(() => wantedApproval.set(undefined), [now]);
   return isNeeded ? <Loaded /> : null;

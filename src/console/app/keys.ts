@@ -44,7 +44,7 @@ function onPage({ key, target, shiftKey }: KeyboardEvent, onSearch: () => void):
   return key === ' ' && select(shiftKey);
 }
 
-/** The field in which somebody types. */
+/** Returns the input field that has the keyboard focus, if any. */
 function fieldOf(target: EventTarget | null): HTMLElement | undefined {
   const isField =
     target instanceof HTMLElement &&

@@ -9,10 +9,7 @@ const TYPES = [
   ['oidc', 'OIDC'],
 ] as const;
 
-/**
- * Login settings that aren't shown by default. They become part of the address, so that users can share it as
- * a link.
- */
+/** Login settings that are hidden by default. They go into the address, so that users can share them as a link. */
 export function LoginPlace({ query }: { readonly query: URLSearchParams }) {
   const [isOpen, setOpen] = useState(false);
   const [namespace, setNamespace] = useState(namespaceNow());

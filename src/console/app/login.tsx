@@ -12,7 +12,7 @@ import { LoginPlace } from './login-place.tsx';
 
 const TYPED: readonly string[] = ['userpass', 'ldap'];
 const ELSEWHERE: readonly string[] = ['oidc', 'jwt'];
-/** Used if the vault lists no methods before the login. */
+/** The login methods to offer if the vault lists none. */
 const USUAL: readonly Method[] = [
   { path: 'userpass', type: 'userpass', description: 'Name and password' },
   { path: 'ldap', type: 'ldap', description: 'Company directory (LDAP)' },
@@ -82,7 +82,7 @@ function Methods(props: {
   );
 }
 
-/** For a new vault, in which nobody has a name and password yet. */
+/** The login help for a new vault, in which nobody has a name and password yet. */
 function FirstLogin({ query }: { readonly query: URLSearchParams }) {
   return (
     <div class="login">

@@ -11,7 +11,7 @@ interface Choice {
   readonly kind: 'Secret' | 'Page' | 'Action';
   readonly icon: IconName;
   readonly text: string;
-  /** Whether it is only offered for a text that it contains, because a page may have hundreds of them. */
+  /** Whether the choice only appears when the search text matches it, because a page may have hundreds of them. */
   readonly isDetail?: boolean;
   readonly run: () => void;
 }
@@ -38,7 +38,7 @@ export function Palette({ onClose }: { readonly onClose: () => void }) {
   const matching = offered.filter((one) =>
     words.every((word) => one.text.toLowerCase().includes(word)),
   );
-  // Without a text, the last secrets are the most useful.
+  // With an empty search, the recent secrets come first.
   const choices = (
     text === ''
       ? [...secrets, ...offered.filter(({ isDetail }) => isDetail !== true)]

@@ -16,7 +16,7 @@ import type { Rights } from './menu.tsx';
 /** Shows who is logged in, until when, and in which namespace. */
 export function PersonMenu({ person }: { readonly person: Person }) {
   const now = useStore(address);
-  // It closes when a link in it opens another page.
+  // The menu closes when a link in it opens another page.
   const [openAt, setOpenAt] = useState<Address | undefined>(undefined);
   const isOpen = openAt === now;
   const setOpen = (is: boolean) => setOpenAt(is ? now : undefined);
@@ -85,7 +85,7 @@ function PersonCard({ person }: { readonly person: Person }) {
   );
 }
 
-/** Users have it in the namespace that their entity belongs to. */
+/** The link to the user's second factor, which is in the namespace of their entity. */
 function OwnFactor({ person: { namespace } }: { readonly person: Person }) {
   const operations = ['mfa.listOwn'];
   const [asked] = useAnswer(

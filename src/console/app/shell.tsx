@@ -76,17 +76,17 @@ export function Shell({ person }: { readonly person: Person }) {
   );
 }
 
-/** Its code is loaded when it is first opened. */
+/** Opens the search palette, whose code is loaded on first use. */
 function Search({ onClose }: { readonly onClose: () => void }) {
   const [asked] = useAnswer(() => import('./palette.tsx'), []);
   return asked.kind === 'here' ? <asked.value.Palette onClose={onClose} /> : null;
 }
 
-/** Shown when a node was lost or is starting. The page keeps its content. */
+/** Warns that the page shows old data, because a node was lost or is starting. */
 function Outdated() {
   const [error] = useStore(outdated).values();
   const isLost = useStore(lostNode) !== undefined;
-  // That has a notice of its own.
+  // A lost node has its own notice.
   return error === undefined || isLost ? null : (
     <Notice kind="warning">
       {error.message}. You see what was known before, and the page asks again by itself.
@@ -109,7 +109,7 @@ function Loaded({ page, ...props }: PageProps & { readonly page: Page }) {
       },
       () => {
         setState('failed');
-        // The page has nothing yet that loading it again could lose.
+        // The page has no input yet, so reloading it loses nothing.
         void untilNodeAnswers().then((wasAway) => wasAway && location.reload());
       },
     );

@@ -54,7 +54,7 @@ export function Welcome({ token, method }: { readonly token: string; readonly me
   );
 }
 
-/** Undefined if the link no longer works. */
+/** Opens an invitation. Returns undefined if the link no longer works. */
 async function opened(token: string): Promise<Invitation | undefined> {
   try {
     const { body } = await call('wrapping.unwrap', { token });

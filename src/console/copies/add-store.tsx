@@ -10,7 +10,7 @@ import { SameSettings } from './same-settings.tsx';
 import { StoreFields, settingsIn, type Typed } from './store-fields.tsx';
 import type { StoreForm } from './store-forms.ts';
 
-/** Adds a place at a store. The vault tries the settings before it saves them. */
+/** A form that adds a destination for copies. The vault tests the settings before it saves them. */
 export function AddStore({ form }: { readonly form: StoreForm }) {
   const { type, title, about, fields, naming } = form;
   const [name, setName] = useState('');

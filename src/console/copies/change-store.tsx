@@ -6,7 +6,7 @@ import { SameSettings } from './same-settings.tsx';
 import { StoreFields, settingsIn, type Typed } from './store-fields.tsx';
 import { STORE_FORMS } from './store-forms.ts';
 
-/** All other settings decide where the copies are, which can't change while there are any. */
+/** The settings that can be changed. The others decide where the copies are, so they are fixed while copies exist. */
 const CHANGEABLE = [
   'accessToken',
   'accessKeyId',

@@ -11,16 +11,16 @@ export interface CopiedSecret {
   readonly storeName: string;
   /** How the copies are named at the store. */
   readonly names: readonly string[];
-  /** Those that the state is about. */
+  /** The names of the copies that are in this state. */
   readonly troubled: readonly string[];
   readonly status: string;
   readonly reason: string;
-  /** 0: none is there. */
+  /** The secret's version at the destination; 0 if it has no copy yet. */
   readonly versionThere: number;
   readonly versionHere: number;
 }
 
-/** A store can have one copy for each field. People think of the secret as one thing. */
+/** Groups copies by secret, because a store can have one copy for each field. */
 export function copiedSecrets(copies: readonly Copy[]): readonly CopiedSecret[] {
   const found = new Map<string, Copy[]>();
   for (const copy of copies) {

@@ -13,7 +13,7 @@ export function CopySecrets(props: {
   readonly type: string;
   readonly name: string;
   readonly onClose: () => void;
-  /** Also called if only some of them could be added. */
+  /** Called after secrets were added, even if only some of them could be. */
   readonly onChange: () => void;
 }) {
   const { type, name, onClose, onChange } = props;
@@ -62,7 +62,7 @@ export function CopySecrets(props: {
   );
 }
 
-/** Also suggests the typed path, because people may read secrets that they can't list. */
+/** Suggests secrets, including the typed path, because people may read secrets that they can't list. */
 async function suggestSecrets(text: string): Promise<readonly Suggestion[]> {
   if (text === '') return [];
   const { found } = await call('search.find', { text, limit: SHOWN_MAX });

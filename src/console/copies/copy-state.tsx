@@ -10,7 +10,7 @@ const STATES = {
   EXTERNAL_SERVICE_ERROR: ['warning', 'No answer'],
 } as const;
 
-/** The worst first, as the vault orders them. */
+/** The states of a copy, worst first, as the vault orders them. */
 const ORDER = [
   'CLIENT_SIDE_ERROR',
   'EXTERNAL_SERVICE_ERROR',
@@ -29,7 +29,7 @@ export function isWorse(one: string, other: string): boolean {
 export function CopyState(props: {
   readonly status: string;
   readonly reason: string;
-  /** The copies that the state is about. */
+  /** The names of the copies that are in this state. */
   readonly names?: readonly string[];
 }) {
   const { status, reason, names = [] } = props;
@@ -45,7 +45,7 @@ export function CopyState(props: {
   );
 }
 
-/** The vault's own reasons name requests of the API, and people press buttons here. */
+/** Explains a state in terms of the console's buttons, because the vault's own reasons name API requests. */
 function reasonOf(status: string, reason: string, names: string): string {
   const what = names === '' ? 'a copy' : names;
   if (status === 'CONFLICT')

@@ -24,7 +24,7 @@ type Question =
   | { readonly asks: 'add' | 'change' | 'remove' }
   | { readonly asks: 'end' | 'take-over'; readonly secret: CopiedSecret };
 
-/** A place at a store, and the secrets that are copied there. */
+/** The page of a destination, with the secrets that are copied there. */
 export function DestinationPage({ type, name }: { readonly type: string; readonly name: string }) {
   const at = `sys/sync/destinations/${type}/${name}`;
   const [asked, again] = useAnswer(() => readDestination(type, name), [], EVERY_MS);

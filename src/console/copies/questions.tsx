@@ -13,7 +13,7 @@ interface Answers {
 
 const KEEP = 'Leave the copies there. The vault forgets them';
 
-/** Ends the copies of one secret. */
+/** A dialog that stops copying one secret. */
 export function EndCopies({ secret, ...answers }: Answers & { readonly secret: CopiedSecret }) {
   const { storeType: type, storeName: name, mount, secretName, names } = secret;
   const [keepCopies, setKeep] = useState(false);
@@ -44,7 +44,7 @@ export function EndCopies({ secret, ...answers }: Answers & { readonly secret: C
   );
 }
 
-/** Replaces what somebody else has created at the store under the same name. */
+/** A dialog that overwrites what somebody else has created at the store under the same name. */
 export function TakeOver({ secret, ...answers }: Answers & { readonly secret: CopiedSecret }) {
   const { storeType: type, storeName: name, mount, secretName, troubled } = secret;
   const path = `sys/sync/destinations/${type}/${name}/associations/set`;
@@ -69,7 +69,7 @@ export function TakeOver({ secret, ...answers }: Answers & { readonly secret: Co
   );
 }
 
-/** Removes a destination. Without its copies, this takes as long as the store needs. */
+/** A dialog that removes a destination. If its copies are deleted, too, this takes as long as the store needs. */
 export function RemoveStore(
   props: Answers & { readonly type: string; readonly name: string; readonly count: number },
 ) {

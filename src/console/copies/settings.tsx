@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { AnswerOf } from '../parts/messages.ts';
 import { STORE_FORMS } from './store-forms.ts';
 
-/** Stands for a credential in answers. */
+/** The text that replaces a credential in responses. */
 const HIDDEN = '*****';
 
 /** Where the copies of a destination are, and how they are named. Credentials are never shown. */

@@ -15,7 +15,7 @@ export interface StoreForm {
   readonly title: string;
   readonly about: string;
   readonly fields: readonly StoreField[];
-  /** Settings that follow from the form itself, or from what was typed. */
+  /** Returns additional settings that are fixed for this form or derived from the input. */
   readonly settings?: (
     typed: Readonly<Record<string, unknown>>,
   ) => Readonly<Record<string, unknown>>;
@@ -43,12 +43,12 @@ const ownServer = (placeholder: string) =>
     CA,
   ] as const;
 
-/** One copy for each field, as variables of a program. */
+/** Naming choices that make one copy for each field, like a program's variables. */
 const FIELDS = [
   ['{{ .SecretKey | uppercase }}', 'The field: TOKEN'],
   ['{{ .SecretPath | uppercase }}_{{ .SecretKey | uppercase }}', 'Path and field: SHOP_CI_TOKEN'],
 ] as const;
-/** One copy for each secret. */
+/** Naming choices that make one copy for each secret. */
 const SECRETS = [
   ['{{ .SecretPath }}', 'The path: shop/ci'],
   ['{{ .SecretBaseName }}', 'The last name: ci'],
@@ -65,7 +65,7 @@ const AWS = [
   ...ownServer('https://vpce-1a2b.secretsmanager.eu-central-1.vpce.amazonaws.com'),
 ] as const;
 
-/** By the last part of the page's address. */
+/** The form for each kind of store, by the last part of the page's address. */
 export const STORE_FORMS: Readonly<Record<string, StoreForm>> = {
   github: {
     type: 'gh',

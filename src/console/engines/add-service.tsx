@@ -15,7 +15,7 @@ const templates = [
   [OTHER, 'Another service'] as const,
 ];
 
-/** Describes a service: what it is, and the secret with its credential. */
+/** A form that adds a brokered service, with the secret that contains its credential. */
 export function AddService(props: { readonly onClose: () => void; readonly onDone: () => void }) {
   const { onClose, onDone } = props;
   const [template, setTemplate] = useState('github');

@@ -13,7 +13,7 @@ export async function issuersOf(mount: string): Promise<readonly Issuer[]> {
   return issuers.map((one) => ({ mount, ...one }));
 }
 
-/** The authorities, whose own certificates clients have to trust. */
+/** Lists the certificate authorities, with the certificates that clients have to trust. */
 export function Authorities({ issuers }: { readonly issuers: readonly Issuer[] }) {
   const { error, run } = useDoing();
   const save = ({ mount, issuerId, commonName }: Issuer) =>

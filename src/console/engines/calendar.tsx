@@ -15,7 +15,7 @@ export function monthOf(ms: number, later = 0): number {
   return new Date(date.getFullYear(), date.getMonth() + later).getTime();
 }
 
-/** A month in which each day shows what it has. Days are identified by their start. */
+/** A month view with entries for each day. Days are identified by their start time. */
 export function Calendar(props: {
   readonly title: string;
   readonly month: number;

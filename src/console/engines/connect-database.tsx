@@ -12,7 +12,7 @@ const HOUR_MS = 3_600_000;
 
 /** Connects a database with two roles: one for reading, and one that also writes. */
 export function ConnectDatabase(props: {
-  /** Undefined: there is no engine for databases yet. */
+  /** The database engine; undefined if none is mounted yet. */
   readonly mount: string | undefined;
   readonly onClose: () => void;
   readonly onDone: () => void;
@@ -111,7 +111,7 @@ export function ConnectDatabase(props: {
   );
 }
 
-/** The connection in the HTTP API, without the password. */
+/** Returns the connection as a body for the HTTP API, without the password. */
 function connectionBody({ settings, username }: DatabasePlace): Readonly<Record<string, unknown>> {
   const fields = Object.entries({ ...settings, username, password: '...', allowedRoles: '*' });
   return Object.fromEntries(fields.map(([field, value]) => [httpName(field), value]));

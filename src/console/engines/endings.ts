@@ -1,7 +1,7 @@
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
 
-/** A certificate that ends and was not renewed. */
+/** A certificate that expires and was not renewed. */
 export type Ending = AnswerOf<'pki.listEnding'>['certificates'][number] & {
   readonly mount: string;
 };
@@ -9,7 +9,7 @@ export type Ending = AnswerOf<'pki.listEnding'>['certificates'][number] & {
 /** The calendar reaches a bit further than a year. */
 export const FAR_MS = 400 * 86_400_000;
 const ENDINGS_MAX = 1_000;
-/** One answer may contain few certificates, because the vault leaves out those that were renewed. */
+/** Limit for the pages to fetch. A page may contain few certificates, because the vault leaves out renewed ones. */
 const REQUESTS_MAX = 20;
 
 export interface Endings {

@@ -3,22 +3,19 @@ import { useState } from 'preact/hooks';
 import { copyPlain, copySecret } from '../parts/clipboard.ts';
 import { Dialog } from '../parts/dialog.tsx';
 
-/** Shown characters of a long text. */
+/** Number of characters that are shown of a long value. */
 const LONG = 40;
 
 export interface IssuedValue {
   readonly name: string;
   readonly value: string;
-  /** Hidden until the user shows it. */
+  /** Whether the value is hidden until the user reveals it. */
   readonly isSecret?: boolean;
-  /** Only its beginning is shown. */
+  /** Whether only the beginning of the value is shown. */
   readonly isLong?: boolean;
 }
 
-/**
- * What the vault has just issued. Nobody can read it a second time, so the page doesn't move to another node while it
- * is shown.
- */
+/** Shows newly issued credentials. They can't be read again, so the page doesn't move to another node meanwhile. */
 export function Issued({ values }: { readonly values: readonly IssuedValue[] }) {
   const [shown, setShown] = useState<string | undefined>(undefined);
   return (
@@ -62,14 +59,13 @@ export function Issued({ values }: { readonly values: readonly IssuedValue[] }) 
   );
 }
 
-/** Shows what the vault has just issued until the user is done with it. */
+/** A dialog that shows newly issued credentials until the user closes it. */
 export function IssuedDialog(props: {
   readonly title: string;
-  /** Says how to use it, and until when. */
+  /** Explains how to use the credentials, and until when. */
   readonly about: ComponentChildren;
   readonly values: readonly IssuedValue[];
   readonly children?: ComponentChildren;
-  /** More buttons. */
   readonly actions?: ComponentChildren;
   readonly onClose: () => void;
 }) {

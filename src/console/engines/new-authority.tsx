@@ -12,7 +12,7 @@ const CERTIFICATE_MS = 90 * DAY_MS;
 
 /** Makes the vault an authority for a domain, with a role for its web servers. */
 export function NewAuthority(props: {
-  /** Undefined: there is no engine for certificates yet. */
+  /** The PKI engine; undefined if none is mounted yet. */
   readonly mount: string | undefined;
   readonly onClose: () => void;
   readonly onDone: () => void;

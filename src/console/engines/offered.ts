@@ -12,10 +12,10 @@ export interface Offered {
 /** How an engine lists its roles or keys, and where users need which right. */
 export interface Kind {
   readonly type: string;
-  /** Lists all names in this folder of the engine. */
+  /** The operation that lists the engine's roles or keys. */
   readonly operation: string;
   readonly folder: string;
-  /** Using a name needs one of the capabilities in this folder. */
+  /** The folder in which the user needs one of the capabilities to use a role or key. */
   readonly use: string;
   readonly capabilities: readonly string[];
   /** Leaves out items that have another value in these fields. */
@@ -71,7 +71,7 @@ async function listed({ operation, only = {} }: Kind, mount: string): Promise<re
   return keys.filter((name) => !others.some((one) => one['name'] === name));
 }
 
-/** Policies often allow a role by its name to users who may not list the others. */
+/** Finds role names in the user's policies, which often allow one role to users who may not list the others. */
 async function namesInRules(folder: string): Promise<readonly string[]> {
   const { rules } = await call('namespace.ownRules');
   return rules

@@ -16,13 +16,13 @@ export interface Rotating {
   readonly remedy?: string;
 }
 
-/** The folder of each engine in which policies allow to list what rotates. */
+/** For each type of engine, the folder whose `list` capability shows what rotates. */
 const FOLDERS = {
   kv: 'rotation',
   database: 'static-roles',
   directory: 'static-role',
 } as const;
-/** More folders than a person looks through. */
+/** Limit for the folders that are searched, which is more than a person would look through. */
 const FOLDERS_MAX = 100;
 const ROLES_MAX = 100;
 
@@ -91,7 +91,7 @@ export function pathOf({ kind, mount, name }: Rotating): string {
   return kind === 'kv' ? `${mount}/${name}` : `${mount}/${FOLDERS[kind]}/${name}`;
 }
 
-/** Gives it a new value now. */
+/** Rotates a secret or account now. */
 export async function changeNow({ kind, mount, name }: Rotating): Promise<void> {
   if (kind === 'kv') await call('kv.runRotation', { mount, path: name });
   else await call(`${kind}.rotateRole`, { mount, name });

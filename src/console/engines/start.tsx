@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
 import { WhomToAsk } from '../parts/whom-to-ask.tsx';
 
-/** Shown while an engine has nothing yet: what it is good for, and how to begin. */
+/** The empty state of an engine's page: what the engine is for, and how to begin. */
 export function Start(props: {
   readonly title: string;
   readonly children: ComponentChildren;
-  /** Undefined if the user may not set it up. */
+  /** The label of the set-up button; undefined if the user may not set the engine up. */
   readonly button: string | undefined;
   readonly onStart: () => void;
 }) {

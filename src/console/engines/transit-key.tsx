@@ -10,7 +10,7 @@ import { When } from '../parts/when.tsx';
 import { mayWrite } from './offered.ts';
 import { TransitText } from './transit-text.tsx';
 
-/** A key: its versions, and a place to encrypt and decrypt a text with it. */
+/** The page of a transit key: its versions, and a form that encrypts and decrypts a text. */
 export function TransitKey({ mount, name }: { readonly mount: string; readonly name: string }) {
   const at = (deed: string) => `${mount}/${deed}/${name}`;
   const rotatePath = `${at('keys')}/rotate`;

@@ -6,7 +6,7 @@ import { atMount, SameAction } from '../parts/same-action.tsx';
 import { base64Of, textOf } from '../secret/kv.ts';
 import { Issued } from './issued.tsx';
 
-/** Encrypts or decrypts a text. Both stay in this page. */
+/** Encrypts or decrypts a text. Neither plaintext nor ciphertext is stored. */
 export function TransitText(props: {
   readonly mount: string;
   readonly name: string;

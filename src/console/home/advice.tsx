@@ -5,7 +5,7 @@ import type { AnswerOf } from '../parts/messages.ts';
 import { session } from '../parts/session.ts';
 import { useAnswer } from '../parts/use-answer.ts';
 
-/** New secrets may still get an owner. */
+/** Secrets younger than this are not reported for lacking an owner. */
 const MONTH_MS = 30 * 86_400_000;
 
 interface Facts {
@@ -58,7 +58,7 @@ const ADVICE: readonly Advised[] = [
   },
 ];
 
-/** What operators should improve. */
+/** Lists the problems that operators should fix. */
 export function Advice() {
   const [asked] = useAnswer(readFacts, []);
   if (namespaceNow() !== '' || asked.kind === 'failed' || asked.value === undefined) return null;

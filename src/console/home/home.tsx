@@ -13,7 +13,7 @@ import { FirstSteps } from './first-steps.tsx';
 const WEEK_MS = 7 * 86_400_000;
 const SHOWN = 6;
 
-/** What the user may want to do next. Each part only shows if there is something in it. */
+/** The start page's suggestions. Empty cards are hidden. */
 export function Home() {
   const [rights] = useAnswer(
     () => allowedOf(['approval.list', 'cluster.status', 'namespace.enableAuth']),

@@ -6,7 +6,7 @@ export interface AuditFilter {
   readonly path: string;
   readonly who: string;
   readonly only: string;
-  /** "" for all days. */
+  /** How many days back to search; "" for all. */
   readonly days: string;
 }
 
@@ -24,12 +24,12 @@ export const TIMES = [
   ['', 'Any time'],
 ] as const;
 
-/** The path has hashed names of secrets. */
+/** An audit record from a search. In its path, the names of secrets are hashed. */
 export type AuditFound = AnswerOf<'audit.search'>['records'][number];
 
 export interface Found {
   readonly records: readonly AuditFound[];
-  /** A node did not answer, or has not searched all its records. */
+  /** Whether results are missing, because a node did not answer or has not searched all its records. */
   readonly isPartial: boolean;
   readonly mayHaveMore: boolean;
 }
@@ -69,7 +69,7 @@ export async function searchAudit(
   };
 }
 
-/** A browser holds all records of a file in memory. */
+/** Limit for the records in a download, because the browser holds all of them in memory. */
 const SAVED_MAX = 50_000;
 
 /**
@@ -93,7 +93,7 @@ export async function searchFurther(filter: AuditFilter, found: Found): Promise<
   };
 }
 
-/** The time from which on records are searched; 0: all. */
+/** Returns the start time of a search; 0 searches all records. */
 export function daysIn({ days }: AuditFilter): number {
   return days === '' ? 0 : Date.now() - Number(days) * DAY_MS;
 }
@@ -101,7 +101,7 @@ export function daysIn({ days }: AuditFilter): number {
 const HASH = /hmac-(?:sha256|sealed):([0-9a-f]{8})[0-9a-f]+/g;
 
 /**
- * The path of a request. The log has hashes instead of names of secrets, but a search for a secret only finds this one.
+ * Returns the path to show for a record. The log hashes names, but a search for a secret only finds that secret.
  * @param wanted the path that was searched for
  */
 export function shownPath({ namespace, path }: AuditFound, wanted: string): string {
@@ -110,7 +110,7 @@ export function shownPath({ namespace, path }: AuditFound, wanted: string): stri
   return above + path.replace(HASH, '#$1');
 }
 
-/** For spreadsheets. */
+/** Formats audit records as CSV. */
 export function asCsv(records: readonly AuditFound[], wanted: string): string {
   const rows = records.map((one) => [
     new Date(one.timeMs).toISOString(),
@@ -126,12 +126,12 @@ export function asCsv(records: readonly AuditFound[], wanted: string): string {
     .join('');
 }
 
-/** Spreadsheets would run a text that begins like a formula. */
+/** Escapes a CSV cell. Spreadsheets would run a text that begins like a formula. */
 function cell(text: string): string {
   return `"${text.replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`;
 }
 
-/** A line for each record, as in the log itself. */
+/** Formats audit records as one JSON object per line, as in the log itself. */
 export function asJson(records: readonly AuditFound[]): string {
   return records.map(({ record }) => `${record}\n`).join('');
 }

@@ -27,7 +27,7 @@ interface Answer {
 interface Row {
   readonly holder: Holder;
   readonly may: string;
-  /** Those of its policies that allow it. */
+  /** The holder's policies that allow the access. */
   readonly because: readonly string[];
 }
 
@@ -38,7 +38,7 @@ const KINDS: Readonly<Record<string, readonly [title: string, page: string]>> = 
   login: ['Logins', ''],
   token: ['Tokens', ''],
 };
-/** Each answer covers about a thousand people, roles and tokens. */
+/** Limit for the pages to fetch. Each covers about a thousand people, roles and tokens. */
 const ANSWERS_MAX = 20;
 
 /** Who may use a folder or secret, and why. */
@@ -88,7 +88,7 @@ export function AccessPage({ path }: PageProps) {
   );
 }
 
-/** Whoever reads the secrets of another store can read the copies there, whatever the policies say. */
+/** Lists the other stores that have copies, where people can read them whatever the vault's policies say. */
 function ReadersElsewhere({ path }: { readonly path: string }) {
   const [asked] = useAnswer(async () => {
     const place = await placeOf(path);
@@ -211,7 +211,7 @@ async function look(
   return { rows, isPartial: answers.some(({ next }) => next !== '') };
 }
 
-/** To the vault, a user with a password or a group of a directory is a role, too. Those are no programs. */
+/** Returns how a holder is labelled. The vault also calls password users and directory groups "roles". */
 function shownAs(holder: Holder, methods: readonly LoginMethod[]): Holder {
   if (holder.kind !== 'role') return holder;
   const mount = holder.id.replace(/^auth\//, '');

@@ -24,7 +24,7 @@ const TITLES = {
   program: 'Add a program',
 } as const;
 type Kind = keyof typeof TITLES;
-/** What policies and logins can have in their names. */
+/** Matches the names that are valid for both policies and logins. */
 const NAME = /^[\w.@-]{1,100}$/;
 
 interface Known {

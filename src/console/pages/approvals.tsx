@@ -56,7 +56,7 @@ function sentenceOf({ asked, capability, path }: Approval): string {
   return `${asked?.name || 'Somebody'} wants to ${capability} ${path}`;
 }
 
-/** Users who may not list the requests can still open one whose reference they have. */
+/** Shown to users who may not list the requests. They can still open one whose reference they have. */
 function NotListed({ error }: { readonly error: CallError }) {
   if (error.code !== 'auth.permission-denied') return <Problem error={error} />;
   return (

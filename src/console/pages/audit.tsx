@@ -45,7 +45,7 @@ function Search({ query }: Pick<PageProps, 'query'>) {
   const [filter, setFilter] = useState<AuditFilter>({
     path: query.get('path') ?? '',
     who: query.get('who') ?? '',
-    // Without a secret or a person, most records are about programs that find their way.
+    // Without a filter for a secret or person, most records would be routine requests of programs.
     only: query.get('only') ?? (query.has('path') || query.has('who') ? '' : 'changes'),
     days: query.get('days') ?? '7',
   });

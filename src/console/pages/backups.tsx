@@ -7,7 +7,7 @@ import { useAnswer } from '../parts/use-answer.ts';
 import { exactly, fromNow, When } from '../parts/when.tsx';
 
 interface Backup {
-  /** "" if there was none. */
+  /** The result of the last backup; "" if there was none. */
   readonly result: string;
   readonly reason: string;
   readonly node: number;

@@ -15,7 +15,7 @@ import { exactly, When } from '../parts/when.tsx';
 
 const SHOWN = 15;
 
-/** Certificates of the vault's own authorities: new ones, and when which ends. */
+/** Issues certificates from the vault's own authorities, and shows when existing ones expire. */
 export function CertificatesPage() {
   const [asked, again] = useAnswer(readCertificates, []);
   const [month, setMonth] = useState(() => monthOf(Date.now()));

@@ -17,13 +17,13 @@ import { useChanges } from '../secret/use-changes.ts';
 interface Work {
   readonly place: Place;
   readonly base: readonly Member[];
-  /** Undefined if the user may not read it. */
+  /** The version that the edit is based on; undefined if the user may not read it. */
   readonly version: number | undefined;
   readonly start?: readonly Member[];
   /** Fields that both users have changed. */
   readonly both?: readonly string[];
   readonly isBlind: boolean;
-  /** The revision at which it was read. */
+  /** The revision at which the secret was read. */
   readonly revision: number;
 }
 
@@ -130,7 +130,7 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
   );
 }
 
-/** Somebody else has saved a version in the meantime. The changes are now based on theirs. */
+/** Rebases the user's changes on a version that somebody else has saved in the meantime. */
 function onTopOf(work: Work, mine: readonly Member[], theirs: Content): Work {
   const { members, both } = merged(work.base, mine, theirs.members);
   return { ...work, base: theirs.members, version: theirs.version, start: members, both };

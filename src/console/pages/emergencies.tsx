@@ -32,7 +32,7 @@ interface Method {
   readonly type: string;
 }
 
-/** More rights for a limited time, after others have agreed; with an id, only one request: "emergency/052a2cb9-...". */
+/** The page for emergency access requests. With an id ("emergency/052a2cb9-..."), it shows only that request. */
 export function EmergenciesPage({ path }: PageProps) {
   const at = path.lastIndexOf('/');
   return at < 0 ? <All /> : <One key={path} mount={path.slice(0, at)} id={path.slice(at + 1)} />;
@@ -170,7 +170,7 @@ function One({ mount, id }: { readonly mount: string; readonly id: string }) {
   );
 }
 
-/** Only for the user who sent the request: their key logs them in with the role. */
+/** Logs the requester in with the approved role, using their key. */
 function Use(props: { readonly mount: string; readonly id: string; readonly isApproved: boolean }) {
   const { mount, id, isApproved } = props;
   const stored = keyOf(id);

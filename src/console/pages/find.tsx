@@ -12,7 +12,7 @@ import { NewSecret } from '../secret/folder-actions.tsx';
 import { startingPlaces } from '../secret/reachable-names.tsx';
 import { pageOf, SearchBox } from '../secret/search-box.tsx';
 
-/** Browsers limit how often a page may change its address. */
+/** Delay before a search goes into the address, because browsers limit how often a page may change it. */
 const PAUSE_MS = 150;
 
 /** The first page: finds a secret by any part of its name, and shows what the user may want to do next. */

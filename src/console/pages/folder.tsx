@@ -78,7 +78,7 @@ export function FolderPage({ path: given, query }: PageProps) {
   );
 }
 
-/** For users who may read the secrets in a folder but not list them. They can enter the name. */
+/** Lets users who may read but not list a folder's secrets enter a name. */
 function Closed({ error, path }: { readonly error: CallError; readonly path: string }) {
   if (error.code !== 'auth.permission-denied') return <Problem error={error} />;
   return (

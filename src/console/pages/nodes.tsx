@@ -25,7 +25,7 @@ interface Member {
 }
 
 const EVERY_MS = 5_000;
-/** From this delay on, people notice that a change is missing. */
+/** A node counts as late from this replication delay on, because people then notice that a change is missing. */
 const LATE_MS = 2_000;
 
 const names = new Intl.ListFormat('en');

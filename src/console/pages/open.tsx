@@ -11,7 +11,7 @@ import { textOf } from '../secret/kv.ts';
 import { isText, type Member, membersOf, plainValue } from '../secret/members.ts';
 import { Values } from '../secret/values.tsx';
 
-/** For users with a key: it opens a colleague's shared secret, or the answer to an approved request. */
+/** Unwraps a token: a colleague's shared secret, or the answer to an approved request. */
 export function OpenPage({ path: accessor = '' }: Partial<PageProps>) {
   const [members, setMembers] = useState<readonly Member[] | undefined>(undefined);
   const approved = keyOf(accessor);

@@ -15,7 +15,7 @@ interface Login {
   readonly user: string;
 }
 
-/** The user's own password. */
+/** The page on which users change their own password. */
 export function PasswordPage() {
   const [asked] = useAnswer(ownLogin, []);
   return (

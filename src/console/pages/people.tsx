@@ -12,7 +12,7 @@ import { useSettled } from '../parts/use-settled.ts';
 
 const PAUSE_MS = 150;
 const PAGE = 50;
-/** Names that are found by their beginning. */
+/** Limit for the results of a search by name prefix. */
 const FOUND_MAX = 100;
 
 interface Row {
@@ -27,7 +27,7 @@ interface Rows {
 }
 
 interface Asked {
-  /** The beginning of the names; "": all. */
+  /** The name prefix to search for; "": all. */
   readonly text: string;
   readonly after: string;
 }
@@ -77,7 +77,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
 };
 
-/** Everybody who may use something here. */
+/** Lists people, teams, programs and policies. */
 export function PeoplePage({ query }: PageProps) {
   const chosen = query.get('show') ?? 'people';
   const [name, kind] =
@@ -104,7 +104,7 @@ export function PeoplePage({ query }: PageProps) {
   );
 }
 
-/** Only shown to those who may use it. */
+/** The button that adds an item. Only shown to users who may do that. */
 function Add({ kind: { adds } }: { readonly kind: Kind }) {
   const [what, label, operation] = adds;
   const [asked] = useAnswer(() => allowedOf([operation]), [operation]);
@@ -232,7 +232,7 @@ async function policies({ text, after }: Asked): Promise<Rows> {
     limit: PAGE,
   });
   const fitting = names.filter((name) => name.startsWith(text));
-  // It allows everything, and has no text.
+  // The root policy allows everything, and has no text.
   const written = fitting.filter((name) => name !== 'root');
   return {
     rows: written.map((name) => ({ name, href: addressOf('policy', name), about: '' })),

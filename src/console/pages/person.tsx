@@ -40,14 +40,14 @@ interface Shown {
   readonly ofLogins: readonly HeldPolicy[];
   readonly rights: {
     readonly change: boolean;
-    /** Lets a removed person in again. */
+    /** Whether the user may enable a disabled person again. */
     readonly enable: boolean;
     readonly remove: boolean;
     readonly invite: (alias: Alias) => boolean;
   };
 }
 
-/** Somebody, with what they may use and why. */
+/** The page of a person, with what they may use and why. */
 export function PersonPage({ path: id }: PageProps) {
   const [asked, again] = useAnswer(() => look(id), []);
   const [isLeaving, setLeaving] = useState(false);
@@ -235,7 +235,7 @@ function passwordPath(alias: Alias): string {
   return `${userPath(alias)}/password`;
 }
 
-/** Some answers name it as "auth/userpass/". */
+/** Strips "auth/" and the slash from a mount path, because some answers write it as "auth/userpass/". */
 function bare(mountPath: string): string {
   return mountPath.replace(/^auth\/|\/$/g, '');
 }

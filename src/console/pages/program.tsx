@@ -24,7 +24,7 @@ interface Shown {
   readonly method: LoginMethod;
   readonly name: string;
   readonly role: Role;
-  /** Of an AppRole. */
+  /** The role id, if the program logs in with AppRole. */
   readonly roleId: string | undefined;
   readonly rights: { readonly change: boolean; readonly remove: boolean; readonly secret: boolean };
 }

@@ -71,7 +71,7 @@ export function SecondFactorPage() {
   );
 }
 
-/** The user's methods, and what policies allow them to change. */
+/** Reads the user's second-factor methods, and what policies allow them to change. */
 async function look() {
   const own = (verb: string) => `identity/mfa/own/${verb}`;
   const [{ methods }, rights] = await Promise.all([
@@ -103,7 +103,7 @@ interface DialogProps {
   readonly onDone: () => void;
 }
 
-/** The key only becomes active after a code from the app was entered, so closing the dialog early does no harm. */
+/** Sets up a one-time code. The key is only activated by a code from the app, so closing early does no harm. */
 function SetUp({ method, onClose, onDone }: DialogProps) {
   const { id: methodId } = method;
   const [asked] = useAnswer(() => call('mfa.offerOwn', { methodId }), [methodId]);

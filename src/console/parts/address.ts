@@ -39,7 +39,7 @@ export function addressOf(
   return addressIn(namespaceNow(), page, path, query);
 }
 
-/** The same address in another namespace. */
+/** Returns the current address in another namespace. */
 export function addressIn(
   namespace: string,
   page: string,
@@ -122,7 +122,7 @@ export function followAddress(): void {
   });
 }
 
-/** Users may type an address with an invalid encoding. */
+/** Decodes a part of an address without throwing, because users may type an invalid encoding. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text);

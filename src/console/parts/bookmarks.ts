@@ -1,8 +1,7 @@
 import { call } from './call.ts';
 
 /**
- * Secrets and folders of the user, with the last opened one first. They are in the vault, because others may use the
- * same browser.
+ * Reads the user's bookmarks, last opened first. They are in the vault, because others may use the same browser.
  * @throws CallError
  */
 export function readBookmarks() {

@@ -6,9 +6,9 @@ import { CallError, post } from './post.ts';
 import { endSession, session, whenOpen } from './session.ts';
 
 export interface CallOptions {
-  /** For this time, the vault stores the answer, and returns a token that opens it once. */
+  /** Wraps the answer: the vault stores it for this time, and returns a token that opens it once. */
   readonly wrapMs?: number;
-  /** The revision of an earlier answer: the next one comes when it may have changed. 0: at once. */
+  /** Long polling: the vault answers when the result may have changed since this revision. 0: at once. */
   readonly afterRevision?: number;
 }
 
@@ -66,9 +66,9 @@ export async function call(
   }
 }
 
-/** These have no request ids. */
+/** Operations that are never retried, because they have no request ids. */
 const UNREPEATABLE = /^seal\.|^cluster\.stepDown$/;
-/** Other nodes behind the same name usually answer at once. */
+/** How long a call waits for a lost node before it fails. Others behind the same name usually answer at once. */
 const BACK_MS = 5_000;
 
 async function isBackSoon(): Promise<boolean> {
@@ -84,7 +84,7 @@ export async function capabilitiesAt(
   return new Map(shown.map(({ path, capabilities }) => [path, new Set(capabilities)]));
 }
 
-/** Those of the operations that the session may use here. */
+/** Returns which of these operations the session may use in this namespace. */
 export async function allowedOf(operations: readonly string[]): Promise<readonly string[]> {
   const { allowed } = await post<{ readonly allowed: readonly string[] }>(
     'rights',

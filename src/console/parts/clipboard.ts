@@ -31,7 +31,7 @@ export async function copyPlain(name: string, text: string): Promise<void> {
   say(`${name} is copied`);
 }
 
-/** Also called when the user logs out earlier. */
+/** Clears a copied secret from the clipboard, after its time or when the user logs out. */
 export async function clearClipboard(): Promise<void> {
   if (!isKept) return;
   if (!document.hasFocus()) {

@@ -11,7 +11,7 @@ export function commandText(words: readonly string[]): string {
   return ['strongroom', ...place, ...words].map(quoted).join(' ');
 }
 
-/** A word for a shell. */
+/** Quotes a word for a shell. */
 export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -19,7 +19,7 @@ export function Dialog(props: DialogProps & { readonly onClose?: () => void }) {
   const { title, isWide, onClose, children } = props;
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
-  // Before any of its fields requests the focus.
+  // The dialog must be open before any of its fields requests the focus.
   useLayoutEffect(() => {
     const { activeElement: opener } = document;
     const { current } = dialog;
@@ -61,7 +61,7 @@ export function Dialog(props: DialogProps & { readonly onClose?: () => void }) {
   );
 }
 
-/** After the last field, browsers would move the focus to their own buttons, and then lose it. */
+/** Keeps the focus in the dialog. After the last field, browsers would move it to their own buttons. */
 function stayInside(event: TargetedKeyboardEvent<HTMLDialogElement>) {
   if (event.key !== 'Tab') return;
   const all = event.currentTarget.querySelectorAll<HTMLElement>(

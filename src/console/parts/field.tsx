@@ -12,9 +12,8 @@ interface FieldProps {
   readonly label: string;
   /** The name of the field in the form's operation. Errors for this name are shown here. */
   readonly name?: string;
-  /** Help for filling it in. */
   readonly hint?: ComponentChildren;
-  /** The reason why its value isn't valid. */
+  /** Why the field's value is invalid. */
   readonly problem?: string | undefined;
 }
 
@@ -46,7 +45,7 @@ export function TextField(
         autocomplete="off"
         spellcheck={false}
         {...input}
-        // The types of input elements depend on it, and this one can have either.
+        // The cast is needed because the props of an input element depend on its type, and this one can have either.
         type={type as 'text'}
         id={id}
         value={value}
@@ -59,7 +58,7 @@ export function TextField(
   );
 }
 
-/** Keeps all line breaks of a secret. A single-line field would join the lines of a private key. */
+/** A field for a secret that keeps line breaks. A single-line field would join the lines of a private key. */
 export function SecretTextField(
   props: Pick<FieldProps, 'label' | 'hint'> & {
     readonly value: string;
@@ -92,7 +91,7 @@ export function SecretTextField(
   );
 }
 
-/** The ids of the notes that exist. */
+/** Returns the ids of a field's hint and error, for `aria-describedby`. */
 function notesOf(id: string, hint: ComponentChildren, problem: string | undefined) {
   const notes = [
     ...(problem === undefined ? [] : [`${id}-problem`]),
@@ -101,7 +100,7 @@ function notesOf(id: string, hint: ComponentChildren, problem: string | undefine
   return notes.length === 0 ? undefined : notes.join(' ');
 }
 
-/** Browsers only handle the attribute when they load a document, and not for elements that are added later. */
+/** Focuses an element when it is added. Browsers only handle `autofocus` when they load a document. */
 export function useAutofocus<Element extends HTMLElement>(is: boolean | undefined) {
   const element = useRef<Element>(null);
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** Drawn on 16 by 16, in the colour of the text beside them. */
+/** The SVG path of each icon, on a 16 by 16 grid and in the colour of the text. */
 const paths = {
   search: 'M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9M10.4 10.4l3.1 3.1',
   folder: 'M1.5 4.5v8h13v-7h-6l-1.5-2h-5.5z',
@@ -41,7 +41,7 @@ const paths = {
 
 export type IconName = keyof typeof paths;
 
-/** Hidden from screen readers, because the text beside it or the button's label has the same meaning. */
+/** An icon. It is hidden from screen readers, because the text beside it or the button's label says the same. */
 export function Icon({ name }: { readonly name: IconName }) {
   return (
     <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">

@@ -22,7 +22,7 @@ export function Notice(props: {
 /** A request that the user wants others to approve. `app/ask-approval.tsx` shows the form for it. */
 export const wantedApproval = new Store<CallError['asked']>(undefined);
 
-/** The reason for a failure, in the vault's own words. For a refusal, it includes who can lift it. */
+/** Shows an error in the vault's own words. For a refusal, it also names who can grant access. */
 export function Problem({ error }: { readonly error: CallError | undefined }) {
   if (error === undefined) return null;
   const { message, details, asked } = error;

@@ -11,7 +11,7 @@ export const lostNode = new Store<LostNode | undefined>(undefined);
 
 const PAUSE_MS = 1_000;
 const ANSWERS_WITHIN_MS = 3_000;
-/** What the user would lose if the page was loaded again: text in a form, or something that is shown only once. */
+/** Selects elements whose content a reload would lose: open forms, and values that are shown only once. */
 const LOSABLE = 'dialog[open], [data-once]';
 
 let looking: Promise<boolean> | undefined;
@@ -43,12 +43,12 @@ async function look(): Promise<boolean> {
   return tries > 1;
 }
 
-/** The same page on another node. */
+/** Returns the address of the current page on another node. */
 export function there(origin: string): string {
   return origin + location.pathname + location.search;
 }
 
-/** The node has put the others into the page, because nobody can be asked for them when it is gone. */
+/** Reads the other nodes' addresses, which the node has embedded in the page for the time when it is gone. */
 function othersInPage(): readonly string[] {
   const meta = document.querySelector<HTMLMetaElement>('meta[name="other-nodes"]');
   return meta === null ? [] : meta.content.split(' ');

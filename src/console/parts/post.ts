@@ -4,9 +4,9 @@ import { untilNodeAnswers } from './other-node.ts';
 export class CallError extends Error {
   readonly code: string;
   readonly details: Readonly<Record<string, string | number | boolean>>;
-  /** The session has ended. */
+  /** Whether the session has ended. */
   readonly isEnded: boolean;
-  /** A retry would have the same result. */
+  /** Whether a retry would have the same result. */
   readonly isFinal: boolean;
   /** The refused request, if others can approve it. */
   asked: { readonly operation: string; readonly message: object } | undefined;
@@ -54,7 +54,7 @@ export async function send(
   signal?: AbortSignal,
 ): Promise<Response> {
   let response: Response;
-  // A machine that has lost its power refuses nothing, so that the request would wait for minutes.
+  // A machine without power doesn't refuse connections, so the request would otherwise wait for minutes.
   const late = signal === undefined ? setTimeout(untilNodeAnswers, LATE_MS) : undefined;
   try {
     response = await fetch(`/ui/api/${path}`, {
@@ -86,7 +86,7 @@ export async function send(
 }
 
 /**
- * If a node stops, the answer may end in the middle.
+ * Reads the response's body, which may end in the middle if the node stops.
  * @throws CallError
  */
 async function textOf(response: Response): Promise<string> {
@@ -112,7 +112,7 @@ interface Shown {
   readonly errors?: readonly string[];
 }
 
-/** Errors of the HTTP API begin with a lower-case letter, because its clients expect that. */
+/** Capitalises an error. Those of the HTTP API begin with a lower-case letter, because its clients expect that. */
 function asSentence(error: string | undefined): string | undefined {
   return error === undefined ? undefined : error.charAt(0).toUpperCase() + error.slice(1).trim();
 }

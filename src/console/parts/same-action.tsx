@@ -4,13 +4,13 @@ import { commandText, quoted } from './command.tsx';
 
 export interface ApiCall {
   readonly method: 'GET' | 'LIST' | 'POST' | 'DELETE';
-  /** Behind "/v1/", such as "database/creds/shop-read". */
+  /** The API path after "/v1/", such as "database/creds/shop-read". */
   readonly path: string;
   readonly body?: Readonly<Record<string, unknown>>;
   readonly query?: Readonly<Record<string, string>>;
 }
 
-/** The words that name an engine, unless the command uses this one by itself. */
+/** Returns the command-line arguments that select an engine; none if it is the command's default. */
 export function atMount(mount: string, usual: string): readonly string[] {
   return mount === usual ? [] : ['--mount', mount];
 }

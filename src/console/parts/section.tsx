@@ -7,7 +7,7 @@ export function Section(props: {
   readonly title: string;
   /** A short summary beside the title. */
   readonly brief?: ComponentChildren;
-  /** The initial state. */
+  /** Whether the section is open at first. */
   readonly isOpen?: boolean;
   readonly children: () => ComponentChildren;
 }) {

@@ -3,7 +3,7 @@ import type { AnswerOf } from './messages.ts';
 import { CallError, post } from './post.ts';
 import { Store } from './store.ts';
 
-/** Details of the session's token. They are "" or 0 if the token may not look itself up. */
+/** Details of the session's token. The fields are "" or 0 if the token may not look itself up. */
 export type Person = AnswerOf<'token.lookupSelf'>;
 
 /** A login that needs a second factor: for each constraint, a code of any one of its methods. */
@@ -21,7 +21,7 @@ export type Session =
       readonly kind: 'open';
       readonly person: Person;
       readonly by: 'login' | 'token';
-      /** By this page's clock; undefined: never. */
+      /** When the session ends, by this page's clock; undefined: never. */
       readonly endsAtMs: number | undefined;
     }
   /** The page stays open, and the user logs in on top of it. */

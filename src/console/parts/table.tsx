@@ -3,10 +3,10 @@ import { Icon } from './icon.tsx';
 import { SelectAll, type Selection, SelectRow } from './selection.tsx';
 
 export interface Column<Row> {
-  /** "" for buttons, which describe themselves. */
+  /** The column's heading; "" for a column of buttons. */
   readonly title: string;
   readonly show: (row: Row) => ComponentChildren;
-  /** Aligned right, for numbers, and for buttons at the end of a row. */
+  /** Whether the column is aligned right, as for numbers and for buttons at the end of a row. */
   readonly isRight?: boolean;
   /** Screen readers use this column as the name of the row. */
   readonly isName?: boolean;
@@ -19,7 +19,7 @@ export interface Column<Row> {
 
 /** On a narrow screen, each row becomes a block with the titles beside the values. */
 export function Table<Row>(props: {
-  /** Read aloud before the table; not shown. */
+  /** The caption that screen readers announce. It is not shown. */
   readonly caption: string;
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];

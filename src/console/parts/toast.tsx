@@ -1,7 +1,7 @@
 import { Store, useStore } from './store.ts';
 
 const SHOWN_MS = 6_000;
-/** Longer, because the user has to make a decision. */
+/** How long a message with an undo button stays. It is longer, because the user has to decide. */
 const UNDO_MS = 15_000;
 
 interface Said {

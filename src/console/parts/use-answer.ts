@@ -3,7 +3,7 @@ import { CallError } from './post.ts';
 import { Store } from './store.ts';
 
 export type Asked<Value> =
-  /** With the previous value, and the reason why it can't be updated right now. */
+  /** Loading, with the previous value and the reason why it can't be updated right now. */
   | { readonly kind: 'waiting'; readonly value?: Value; readonly problem?: CallError }
   | { readonly kind: 'failed'; readonly error: CallError }
   | { readonly kind: 'here'; readonly value: Value };
@@ -67,7 +67,7 @@ export function useAnswer<Value>(
   const pauseMs = failure === undefined ? everyMs : failure.isFinal ? undefined : retryMs(failures);
   useEffect(() => {
     if (pauseMs === undefined) return;
-    // A slow answer must have enough time to arrive.
+    // No new request is sent while one is running, so that a slow answer can arrive.
     const ask = () => !document.hidden && !isUnderWay.current && again();
     const timer = setInterval(ask, pauseMs);
     return () => clearInterval(timer);
@@ -85,7 +85,7 @@ function retryMs({ current }: { readonly current: number }): number {
   return Math.min(RETRY_MS * 2 ** (current - 1), RETRY_MS_MAX);
 }
 
-/** For a button with an action: whether it is running, and why it failed. */
+/** Runs a button's action, and tracks whether it is running and why it failed. */
 export function useDoing(): {
   readonly isDoing: boolean;
   readonly error: CallError | undefined;
@@ -112,7 +112,7 @@ export function useDoing(): {
   return { isDoing: state.isDoing, error: state.error, run };
 }
 
-/** A bug in the page must not look like a refusal, or reveal any data. */
+/** Converts any error for display. A bug in the page must not look like a refusal, or reveal any data. */
 export function asCallError(error: unknown): CallError {
   if (error instanceof CallError) return error;
   console.error(error);

@@ -1,5 +1,5 @@
 const DAY_MS = 86_400_000;
-/** With the shortest time that is given in each unit: "90 days" says more than "3 months". */
+/** Time units, each with the shortest duration that uses it: "90 days" says more than "3 months". */
 const UNITS = [
   ['year', 365 * DAY_MS, 730 * DAY_MS],
   ['month', 30 * DAY_MS, 100 * DAY_MS],
@@ -7,7 +7,7 @@ const UNITS = [
   ['hour', 3_600_000, 3_600_000],
   ['minute', 60_000, 60_000],
 ] as const;
-/** Times that were just computed are a few seconds short of "90 days". */
+/** Rounding tolerance, because a time that was just computed is a few seconds short of "90 days". */
 const SHORT_MS = 30_000;
 
 const relative = new Intl.RelativeTimeFormat('en', { numeric: 'auto' });

@@ -6,7 +6,7 @@ interface Managers {
   readonly people: readonly string[];
 }
 
-/** Names those who can allow more, as far as the reader may know them. */
+/** Names the people who can grant access, as far as the user may know them. */
 export function WhomToAsk() {
   const [asked] = useAnswer(() => call('why.policyManagers'), []);
   if (asked.kind === 'waiting') return null;

@@ -1,6 +1,6 @@
 import { qrCodeOf } from '../../qr-code/index.ts';
 
-/** The capacity of version 20. In larger codes, the cells are too small for a phone in front of a screen. */
+/** The capacity of a version 20 QR code. In larger ones, the cells are too small for a phone to scan. */
 const TEXT_BYTES_MAX = 666;
 
 /** Draws each run of dark cells as one rectangle. @returns undefined if the text is too long. */

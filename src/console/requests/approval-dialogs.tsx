@@ -25,7 +25,7 @@ export function ApprovalDialogs() {
   const [told, setTold] = useState<{ readonly of: object; readonly asked: Asked } | undefined>();
   const close = () => wantedApproval.set(undefined);
   if (wanted === undefined) return null;
-  // If it was closed too early, it shows the key again.
+  // If the dialog was closed too early, it shows the request's key again.
   if (told?.of === wanted) return <Keys asked={told.asked} onClose={close} />;
   return (
     <FormDialog
@@ -77,7 +77,7 @@ function Keys({ asked, onClose }: { readonly asked: Asked; readonly onClose: () 
   );
 }
 
-/** Follows the request, so that users who wait here need not handle the key. */
+/** Shows the request's progress, so that users who wait here need not handle the key. */
 function Progress({ asked: { token, accessor } }: { readonly asked: Asked }) {
   const [request] = useLiveAnswer('approval.get', { accessor });
   const state = request.kind === 'failed' ? undefined : request.value?.state;

@@ -7,7 +7,7 @@ const TIMES = [
   [`${7 * 24 * HOUR_MS}`, 'A week'],
 ] as const;
 
-/** The lifetime of a link that works once. */
+/** A field for the lifetime of a one-time link. */
 export function LifeField(props: { readonly ms: number; readonly onMs: (ms: number) => void }) {
   return (
     <SelectField

@@ -2,7 +2,7 @@ import { When } from '../parts/when.tsx';
 import { isOpen, type Request, RequestState } from './request.tsx';
 
 interface ListedProps<One extends Request> {
-  /** The last part of its address. */
+  /** Returns the last part of a request's address. */
   readonly keyOf: (request: One) => string;
   readonly addressOf: (request: One) => string;
   readonly sentenceOf: (request: One) => string;

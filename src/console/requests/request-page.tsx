@@ -10,16 +10,16 @@ import { Answers, By, type Request, RequestState } from './request.tsx';
 /** One request that others approve: its content and reason, its progress, and the actions for the reader. */
 export function RequestPage<One extends Request>(props: {
   readonly title: string;
-  /** The page with all of them. */
+  /** The page that lists all requests of this kind. */
   readonly all: { readonly page: string; readonly title: string };
-  /** Its operations are called `approval.get`, `approval.approve` and so on. */
+  /** The prefix of the request's operations: `approval.get`, `approval.approve` and so on. */
   readonly type: 'approval' | 'emergency';
-  /** The fields that identify it in these operations. */
+  /** Returns the fields that identify the request in its operations. */
   readonly about: (request: One | undefined) => object;
   readonly sentenceOf: (request: One) => string;
   /** Rows for the list of facts. */
   readonly facts: (request: One) => ComponentChildren;
-  /** Only for the user who sent the request. */
+  /** Renders the part that only the requester sees, with which they use the approval. */
   readonly use?: (request: One) => ComponentChildren;
 }) {
   const { title, all, type, about, sentenceOf, facts, use } = props;

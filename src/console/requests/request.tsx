@@ -31,12 +31,12 @@ export function RequestState({ state }: { readonly state: string }) {
   return <State kind={kind}>{text}</State>;
 }
 
-/** Whether somebody still has to act on it. Open requests come first. */
+/** Whether somebody still has to act on a request. Open requests are listed first. */
 export function isOpen({ state }: Pick<Request, 'state'>): boolean {
   return state === 'waiting' || state === 'approved' || state === 'to-review';
 }
 
-/** "Ana, 3 minutes ago" */
+/** Shows who did something and when: "Ana, 3 minutes ago". */
 export function By({ person }: { readonly person: Request['asked'] }) {
   if (person === undefined || person.name === '') return <>Nobody known</>;
   return (
@@ -141,7 +141,7 @@ export function useMe(): string {
   return person?.entityId ?? '';
 }
 
-/** Only users with an entity can send, approve and review requests. */
+/** Explains that only users with an entity can send, approve and review requests. */
 export function UnknownPerson() {
   return useMe() === '' ? (
     <Notice kind="warning">

@@ -1,9 +1,6 @@
 import { addressOf } from '../parts/address.ts';
 
-/**
- * The link with which a colleague opens what was shared. The key is behind "#", which browsers never send, so it reaches
- * no log.
- */
+/** Returns the link to a shared secret. The key is in the fragment, which browsers never send, so it reaches no log. */
 export function sharedLink(key: string): string {
   return `${new URL(addressOf('open'), location.href).href}#${key}`;
 }

@@ -1,4 +1,4 @@
-/** The displayed text for the name of an operation. */
+/** The text that is displayed for each operation in the audit log. */
 const DEEDS: Readonly<Record<string, string>> = {
   'kv.get': 'Read',
   'kv1.get': 'Read',
@@ -59,7 +59,7 @@ const DEEDS: Readonly<Record<string, string>> = {
   'pki.sign': 'Got a certificate',
 };
 
-/** What the verbs of other operations mean. */
+/** The text that is displayed for the verb of any other operation. */
 const VERBS: Readonly<Record<string, string>> = {
   approve: 'approved',
   configure: 'changed',
@@ -79,7 +79,7 @@ const VERBS: Readonly<Record<string, string>> = {
   tune: 'changed',
 };
 
-/** Such as "Read" for "kv.get", "Role changed" for "ssh.putRole", or "Cluster: step down". */
+/** Describes an operation: "Read" for "kv.get", "Role changed" for "ssh.putRole", or "Cluster: step down". */
 export function deedOf(operation: string): string {
   const known = DEEDS[operation];
   if (known !== undefined) return known;

@@ -23,7 +23,7 @@ import { PasswordDialog } from './password-dialog.tsx';
 interface Row {
   readonly key: number;
   readonly member: Member;
-  /** The input, as long as it isn't valid JSON. */
+  /** The typed value while it isn't valid JSON. */
   readonly typed?: string;
   /** The name as it was typed. Surrounding blanks aren't stored, because nobody would see them. */
   readonly typedName?: string;
@@ -185,7 +185,7 @@ function Fields(props: {
   const change = (row: Row) => onRows(rows.map((one) => (one.key === row.key ? row : one)));
   const add = () => {
     onRows([...rows, rowOf(EMPTY)]);
-    // The new line exists in the next frame.
+    // The new row is only rendered in the next frame.
     requestAnimationFrame(() => {
       const inputs = names.current?.querySelectorAll<HTMLInputElement>('.field-name');
       inputs?.[inputs.length - 1]?.focus();

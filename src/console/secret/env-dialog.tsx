@@ -68,7 +68,7 @@ export function EnvDialog(props: {
   );
 }
 
-/** Enough to check that a value is complete, without showing it. */
+/** Describes what a line would change, with enough detail to check that its value is complete without showing it. */
 function effectOf(before: string | undefined, value: string): string {
   const lines = value.replace(/\n$/, '').split('\n').length;
   const letters = `${value.length} character${value.length === 1 ? '' : 's'}`;

@@ -70,7 +70,7 @@ function valueIn(all: string): { readonly value: string; readonly length: number
           (all, mark: string) => ESCAPES[mark] ?? (/["\\$`]/.test(mark) ? mark : all),
         )
       : inside;
-  // Shells append this text to the value, and other programs drop it. So it is an error, and isn't lost silently.
+  // Text after the closing quote is an error, because shells would append it and other programs drop it.
   const [after] = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/.exec(text.slice(whole.length)) ?? [];
   if (after === undefined) return 'has more after its closing quote';
   return { value, length: blanks + whole.length + after.length };

@@ -7,7 +7,7 @@ import { browse } from './reachable-names.tsx';
 
 const WHO = 'sys/who-can';
 
-/** Only shown to users who may create secrets in some folder. */
+/** The button for a new secret. Only shown to users who may create one in some folder. */
 export function NewSecret() {
   const [asked] = useAnswer(mayCreateSecrets, []);
   if (asked.kind === 'failed' || asked.value !== true) return null;

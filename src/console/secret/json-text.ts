@@ -4,7 +4,7 @@ export interface JsonPart {
   readonly isValue: boolean;
 }
 
-/** Strings that may lack their end, and numbers or words. */
+/** Matches a JSON string, which may lack its closing quote, or a number or word. */
 const TOKEN = /"(?:[^"\\\n]|\\.)*"?|[^\s"{}[\]:,]+/g;
 
 /** Splits a text into values and everything else, even while it isn't valid. */
@@ -28,7 +28,7 @@ export function hidden(value: string): string {
 }
 
 export interface JsonFault {
-  /** From 1. */
+  /** The line of the error, counted from 1. */
   readonly line: number;
   readonly why: string;
 }
@@ -46,7 +46,7 @@ export function faultInJson(json: string): JsonFault | undefined {
 const STRING = /"(?:[^"\\\t\n\r]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 const PLAIN = /(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)(?![\w.+-])/y;
 
-/** Each method returns the reason if the text is wrong, and then `line` is where. */
+/** A JSON syntax checker. Each method returns the reason for an error, and `line` then has its position. */
 class Reader {
   readonly #text: string;
   #at = 0;
@@ -101,7 +101,7 @@ class Reader {
       const itemEnd = this.#at;
       const next = this.peek();
       if (next !== ',' && next !== end) {
-        // People look for it where the item ends, and not where the next one begins.
+        // The error is reported where the item ends, and not where the next one begins.
         this.#at = itemEnd;
         return next === '' ? `${end} is missing` : 'a comma is missing';
       }

@@ -31,7 +31,7 @@ export interface Rights {
 export interface OpenSecret {
   readonly place: Place;
   readonly rights: Rights;
-  /** Undefined if they can't be read without the values. */
+  /** The secret's field names; undefined if they can't be read without the values. */
   readonly names: readonly string[] | undefined;
   /** The shown version; undefined if only its path is known. */
   readonly version: Version | undefined;
@@ -72,12 +72,12 @@ export async function openSecret(path: string, version: number): Promise<OpenSec
     version: form?.version ?? metadata?.versions.find((one) => one.version === wanted),
     metadata,
     customMetadata: form?.customMetadata ?? metadata?.customMetadata ?? {},
-    // Both were requested at the same time. With the lower revision, changes in between are reported again.
+    // The two reads ran concurrently. With the lower revision, changes between them are reported again.
     revision: Math.min(form?.revision ?? metadata?.revision ?? 0, metadata?.revision ?? Infinity),
   };
 }
 
-/** A policy can hide the names, or only show them after an approval. */
+/** Ignores a refusal, because a policy can hide the field names, or only show them after an approval. */
 function unlessRefused(error: unknown): undefined {
   const codes = ['auth.permission-denied', 'auth.approval-needed'];
   if (!(error instanceof CallError && codes.includes(error.code))) throw error;
@@ -109,7 +109,7 @@ async function rightsAt({ mount, inside }: Place): Promise<Rights> {
   const isVersioned = mount.type === 'kv';
   return {
     read: can(data, 'read'),
-    // Whoever may read the values may also see their names.
+    // A user who may read the values may also see the field names.
     names: isVersioned && (can(at('subkeys'), 'read') || can(data, 'read')),
     write: can(data, 'update'),
     delete: isVersioned ? can(at('delete'), 'update') : can(data, 'delete'),
@@ -174,10 +174,7 @@ export async function writeSecret(
   await call('kv1.put', about);
 }
 
-/**
- * An engine without versions overwrites existing secrets. Users who may not read the secret can't know
- * whether it exists.
- */
+/** Whether a secret exists that an unversioned engine would overwrite. Users who may not read it can't know. */
 async function isTaken(place: Place): Promise<boolean> {
   try {
     await readSecret(place, 0);

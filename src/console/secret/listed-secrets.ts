@@ -10,7 +10,7 @@ export type ListedPage = Omit<Listed, 'secrets'> & { readonly secrets: readonly 
 
 const DAY_MS = 86_400_000;
 
-/** Filters are part of the address, so that people can share them. */
+/** The filters of a list. They are part of the address, so that people can share them. */
 export const filters = {
   '': { title: 'Everything', asked: {} },
   unowned: { title: 'Without an owner', asked: { unowned: true } },
@@ -52,7 +52,7 @@ export async function listFolder(
   const asked = { below: path, order: 'path', direct: true, after, limit };
   const listed = await call('inventory.list', asked);
   if (listed.warnings.length === 0 && (listed.secrets.length > 0 || after !== '')) return listed;
-  // The engine knows the names that the node doesn't have in memory yet, and refuses those who may not list them.
+  // Falls back to the engine, which knows names that the node has not indexed yet and checks the right to list them.
   const { mount, inside } = place;
   const { names, more } = await call(`${mount.type}.list` as 'kv.list' | 'kv1.list', {
     mount: mount.path,

@@ -1,6 +1,6 @@
 /**
- * A member of a secret, with the exact JSON text of its value. Unchanged values keep the same characters: a
- * number of 19 digits, 1.10, the order of nested names.
+ * A field of a secret (a JSON member), with the exact JSON text of its value. Unchanged values keep the same
+ * characters: a number of 19 digits, 1.10, the order of nested names.
  */
 export interface Member {
   readonly name: string;

@@ -2,7 +2,7 @@ const SETS = [
   'abcdefghijklmnopqrstuvwxyz',
   'ABCDEFGHIJKLMNOPQRSTUVWXYZ',
   '0123456789',
-  // Without quotes, "$" and "\\", which break in shells and connection strings.
+  // The symbols leave out quotes, "$" and "\\", which break in shells and connection strings.
   '-_.:+=!?#%*',
 ] as const;
 
@@ -14,7 +14,7 @@ export function newPassword(length: number, hasSymbols: boolean): string {
   const characters = sets.join('');
   for (;;) {
     const chosen = Array.from({ length }, () => characters.charAt(below(characters.length)));
-    // Starting over leaves all passwords that are allowed equally likely.
+    // Starting over, instead of patching the password, keeps all valid passwords equally likely.
     if (sets.every((set) => chosen.some((one) => set.includes(one)))) return chosen.join('');
   }
 }

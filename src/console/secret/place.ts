@@ -7,7 +7,7 @@ export type Mount = AnswerOf<'namespace.findMount'>;
 /** The location of a secret or folder: "secret/team/db" is "team/db" in the engine "secret". */
 export interface Place {
   readonly mount: Mount;
-  /** "" is the top of the engine; a folder ends with "/". */
+  /** The path inside the engine. "" is its top; a folder ends with "/". */
   readonly inside: string;
 }
 

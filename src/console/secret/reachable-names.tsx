@@ -7,14 +7,14 @@ import { holdsSecrets, type Mount, reachableMounts } from './place.ts';
 import { pageOf } from './search-box.tsx';
 
 export interface Browsed {
-  /** Folders end with "/". */
+  /** The names in the folder. Subfolders end with "/". */
   readonly names: readonly string[];
   readonly more: boolean;
   /** Whether the user may create secrets here or in a folder below. */
   readonly mayCreate: boolean;
 }
 
-/** What in this folder leads to something that the user may use, even if they may not list the folder. */
+/** Returns the names in a folder that lead to something the user may use, even if they may not list the folder. */
 export function browse(path: string): Promise<Browsed> {
   return call('search.browse', { path });
 }

@@ -10,7 +10,7 @@ import { splitPath } from './place.ts';
 
 type Found = Pick<AnswerOf<'search.find'>, 'found' | 'more' | 'warnings'>;
 
-/** Long enough for the next letter, but short enough to feel immediate. */
+/** Debounce time of the search: long enough for the next letter, but short enough to feel immediate. */
 const PAUSE_MS = 120;
 
 /**
@@ -147,7 +147,7 @@ function pathIn(text: string, below: string): string | undefined {
   return below === '' && /^[^/]+\/./.test(typed) ? typed : undefined;
 }
 
-/** "team/db" searches for both names. */
+/** Splits a query into words, also at "/", so "team/db" searches for both names. */
 function wordsOf(text: string): string {
   return text.replace(/\/+$/, '');
 }

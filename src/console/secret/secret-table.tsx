@@ -14,11 +14,11 @@ import { pageOf } from './search-box.tsx';
 import { Several } from './several.tsx';
 
 const PAGE = 100;
-/** The vault's limit. */
+/** The largest page that the vault returns. */
 const PAGE_MAX = 1000;
 const DAY_MS = 86_400_000;
 
-/** Sorts by a column, and the other way round when its title is pressed again. */
+/** The sort orders of each column: at the first click on its title, and at the second. */
 const SORTS: Readonly<Record<string, readonly [first: string, second?: string]>> = {
   Name: ['path'],
   Changed: ['newest', 'oldest'],
@@ -70,7 +70,7 @@ export function SecretTable(props: {
     again();
   };
   const hasDetails = secrets.some(({ changedAtMs = 0 }) => changedAtMs !== 0);
-  // Few secrets end.
+  // The expiry column is hidden unless it is needed, because few secrets expire.
   const isEnding = order === 'end' || secrets.some(({ endsAtMs = 0 }) => endsAtMs !== 0);
   const isUsed = secrets.some(({ users = [] }) => users.length > 0);
   const columns = COLUMNS.map((column) => column(below)).filter(({ title, isName }) => {
@@ -150,7 +150,7 @@ const COLUMNS: readonly ((below: string) => Column<ListedSecret>)[] = [
   () => ({ title: 'Problems', show: (one) => <Problems secret={one} /> }),
 ];
 
-/** The login of a static role, which has no page here. */
+/** Matches the credentials path of a static role, which has no page in the console. */
 const LOGIN = /\/static-creds?\//;
 
 function Name({ path, below }: { readonly path: string; readonly below: string }) {

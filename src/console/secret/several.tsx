@@ -23,7 +23,7 @@ type Undo = () => Promise<unknown>;
 
 type Question = 'move' | 'tag' | 'delete' | 'restore' | 'purge';
 
-/** What can be done with all selected secrets at once. It stays at the bottom of the window. */
+/** The bar with actions for all selected secrets. It stays at the bottom of the window. */
 export function Several(props: {
   readonly secrets: readonly ListedSecret[];
   readonly isDeleted: boolean;
@@ -81,7 +81,7 @@ function countOf({ length }: readonly unknown[]): string {
   return `${length} secret${length === 1 ? '' : 's'}`;
 }
 
-/** Policies usually allow the same for all secrets of a list. Where they don't, the vault refuses a single one. */
+/** Returns the user's rights for a selection. Policies are usually the same for all; otherwise the vault refuses. */
 async function rightsAt(path: string): Promise<ReadonlySet<Question>> {
   const place = await placeOf(path);
   const { mount, inside } = place;
@@ -107,12 +107,12 @@ interface Deed {
   readonly button: string;
   readonly isDangerous?: true;
   readonly fields?: (folder: string) => ComponentChildren;
-  /** For the message afterwards: "3 secrets are moved". */
+  /** The verb for the message afterwards, as in "3 secrets are moved". */
   readonly done: string;
   readonly run: (secret: Chosen, typed: Typed) => Promise<Undo | undefined>;
 }
 
-/** A field that begins with a text. */
+/** A text field with an initial value. */
 function StartedField(props: {
   readonly label: string;
   readonly name: string;
@@ -210,7 +210,7 @@ const DEEDS: Readonly<Record<Question, Deed>> = {
   },
 };
 
-/** Requests at the same time. */
+/** Maximum number of concurrent requests. */
 const AT_ONCE = 4;
 
 function Ask(props: {
@@ -221,7 +221,7 @@ function Ask(props: {
 }) {
   const { question, secrets, onClose, onDone } = props;
   const { title, text, button, isDangerous, fields, done, run } = DEEDS[question];
-  /** Those that are finished, if others have failed. */
+  /** The undo actions of the secrets that are done, in case others fail. */
   const undos = useRef(new Map<string, Undo | undefined>());
   const [folder] = splitPath(secrets[0]?.path ?? '');
   const close = () => {
@@ -262,7 +262,7 @@ function Ask(props: {
 }
 
 /**
- * Does the work for each, a few at a time, whatever happens to the others.
+ * Runs an action for each item, a few at a time. A failure does not stop the others.
  * @throws CallError the first failure
  */
 async function eachOf<One>(

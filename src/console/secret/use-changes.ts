@@ -10,14 +10,11 @@ type Line =
   | { readonly events: readonly { readonly version: number }[]; readonly revision: number }
   | ConstructorParameters<typeof CallError>[0];
 
-/** The node doesn't know the changes since then, because it has restarted, or was restored from a backup. */
+/** Errors of a node that no longer has the missed changes, because it has restarted or was restored from a backup. */
 const LOST = new Set(['store.compacted', 'replication.unknown-revision']);
 const PAUSE_MS = 1_000;
 const PAUSE_MS_MAX = 15_000;
-/**
- * The vault sends something every two seconds. A node that is cut off sends nothing, but doesn't close the
- * connection either.
- */
+/** Timeout of a watch. The vault sends something every two seconds, but a node that is cut off just falls silent. */
 const SILENCE_MS = 10_000;
 
 /**
@@ -85,7 +82,7 @@ async function follow(
         await whenOpen();
       } else if (LOST.has(error.code)) isLost = true;
       else if (error.isFinal) {
-        // The missed change may be its deletion.
+        // The missed change may be the secret's deletion.
         if (isLost) onChange(0);
         return;
       }

@@ -187,7 +187,7 @@ function Compare(props: {
   );
 }
 
-/** Explains each question, so that users don't need the terms of the API. */
+/** The text of each confirmation dialog, in words that need no knowledge of the API. */
 const QUESTIONS = {
   delete: {
     title: (version: number) => `Delete version ${version}?`,

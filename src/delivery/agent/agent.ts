@@ -29,7 +29,7 @@ import { variableRenderings } from './templates/variable-renderings.ts';
 import { TokenSink } from './token-sink.ts';
 
 const WELL: Ending = { code: 0, signal: null };
-/** The agent waits for this request before it ends, and the token would expire anyway. */
+/** Timeout for revoking the token at exit. It is short, because the token would expire anyway. */
 const REVOKE_MS = 5_000;
 
 export interface AgentPorts {
@@ -37,7 +37,6 @@ export interface AgentPorts {
   readonly log: Logger;
   /** Stops the agent. */
   readonly signal: AbortSignal;
-  /** By default, the clock of the machine. */
   readonly clock?: Clock;
 }
 
@@ -68,7 +67,7 @@ export async function runAgent(config: AgentConfig, ports: AgentPorts): Promise<
   const shared = { ...ports, signal, http, clock, random: new SystemRandom() };
   try {
     if (config.pidFile !== undefined) writeFileSync(config.pidFile, `${process.pid}`);
-    // It may be left from an earlier run.
+    // A ready file may be left from an earlier run.
     if (config.readyFile !== undefined) rmSync(config.readyFile, { force: true });
     return await work(config, shared, () => ending.abort(new Error('somebody has asked it to')));
   } catch (error) {
@@ -166,7 +165,7 @@ async function supply(
   // The program has received the signal as well, and may take its time to end.
   const wasTold = ((signal.reason as Error | undefined)?.message ?? '').startsWith('SIG');
   const ending = how ?? (await program.stop(wasTold));
-  // Nobody else has the token, so its leases are no longer needed.
+  // The token is only revoked if no other program uses it, because its leases end with it.
   const isOwn = config.login?.method.isGiven !== true;
   const isAlone = ending !== undefined && isOwn && sinks.length === 0 && kept === undefined;
   if (isAlone || revokes) await revoke(shared, session.current?.token);

@@ -31,7 +31,7 @@ export function planOf(
       .filter((path) => !made.has(path) && !existsSync(path));
     for (const path of absent) {
       const why = `it waits for the file ${path}, which is not there: create it, or correct the path`;
-      // Another program may be about to write it.
+      // The missing file is harmless, because another program may be about to write it.
       faults.push({ place, why, isHarmless: true });
     }
   }
@@ -72,7 +72,7 @@ function faultOfFile(path: string): string | undefined {
       accessSync(place, constants.W_OK);
       return undefined;
     } catch {
-      // The file itself may still be writable.
+      // The folder is not writable, but the file itself may be.
     }
   }
   return `it cannot be written: this user has no right to write to ${folder}`;

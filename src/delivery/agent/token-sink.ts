@@ -44,7 +44,7 @@ export class TokenSink {
     }
   }
 
-  /** A wrapped token can be opened once, so a second reader notices that somebody else has already opened it. */
+  /** Returns the file's content. A wrapped token can be opened once, so a reader notices if somebody else was first. */
   async #textOf({ token }: Login): Promise<string> {
     const { http, config, signal } = this.#options;
     if (config.wrapTtlMs === undefined) return token;

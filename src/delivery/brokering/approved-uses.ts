@@ -2,13 +2,13 @@ import type { BrokeredRequest } from '../../brokering/index.ts';
 import { type Clock, StrongroomError, sleep } from '../../lib/index.ts';
 import type { AccessCall } from './access-call.ts';
 
-/** Below the time after which Node's `fetch` and most other clients give up. */
+/** How long a request waits for approval: less than the timeout of Node's `fetch` and most other clients. */
 const WAIT_MS = 240_000;
 const [FIRST_LOOK_MS, LOOKS_APART_MAX_MS] = [500, 3_000];
 const ABANDONED_MAX = 100;
 
 interface Asked {
-  /** Opens the answer once the request is approved. */
+  /** The wrapping token that opens the answer once the request is approved. */
   readonly token: string;
   readonly accessor: string;
   readonly endsAtMs: number;
@@ -29,7 +29,7 @@ export class ApprovedUses {
   }
 
   /**
-   * Returns the id of the use, which is allowed once.
+   * Waits for the approval, and returns the id of the one use that it allows.
    * @throws StrongroomError `auth.approval-needed`, `auth.permission-denied`
    */
   async wait(request: BrokeredRequest, signal: AbortSignal): Promise<string> {
@@ -68,7 +68,7 @@ export class ApprovedUses {
     return { token, accessor, endsAtMs: this.#clock.wallMs() + ttlMs };
   }
 
-  /** Returns undefined while others still have to approve it. */
+  /** Unwraps the answer. Returns undefined while others still have to approve the request. */
   async #open({ token }: Asked): Promise<string | undefined> {
     try {
       const { body } = await this.#call('wrapping.unwrap', { token });

@@ -20,27 +20,27 @@ import { ApprovedUses } from './approved-uses.ts';
 export interface VaultAccessParts {
   /** Sends requests with the token of the program, so its rights decide. */
   readonly call: AccessCall;
-  /** Reads the credentials, with a token that may. */
+  /** Reads the credentials, with the broker's own token. */
   readonly copies: Pick<SecretCopies, 'get' | 'login'>;
-  /** Only these services, by name. Default: all that the program may use. */
+  /** Restricts the program to these services. Default: all that it may use. */
   readonly only?: readonly string[] | undefined;
   /** How long a request waits for its approval. Default: four minutes. */
   readonly approvalWaitMs?: number;
   readonly clock?: Clock;
 }
 
-/** A right that was revoked ends within this time at a node that lags behind. */
+/** The staleness limit for checks, so that a revoked right also ends soon at a node that lags behind. */
 const FRESH: Consistency = { kind: 'bounded', stalenessMs: 500 };
-/** The list only says which service a host belongs to. The vault checks each request itself. */
+/** How long the list of services is cached. It only maps hosts to services; the vault checks each request itself. */
 const LIST_MS = 1_000;
 const LOOK_MS = 500;
 /** Open connections end if the vault confirms no rights for this long. The election of a leader takes less. */
 const UNCONFIRMED_MS = 10_000;
 const REPORT_MS = 200;
-/** Reported as the reader of the secrets, so that the inventory doesn't call them unused. */
+/** The name reported as the secrets' reader, so that the inventory doesn't list them as unused. */
 const CONSUMER = 'broker';
 const RESULTS_MAX = 1_000;
-/** Results that wait while the vault is away. Later ones are dropped. */
+/** Limit for results that wait to be reported while the vault is unavailable. Later ones are dropped. */
 const WAITING_MAX = 10_000;
 
 type Usable = ResponseOf<'broker.listUsable'>['services'][number];
@@ -186,7 +186,7 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
     return this.#listed.services;
   }
 
-  /** Never rejects. */
+  /** Reports the results of requests to the vault. Never rejects. */
   async #report(): Promise<void> {
     this.#reporting = undefined;
     while (this.#results.length > 0) {
@@ -194,7 +194,7 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
       try {
         await this.#parts.call('broker.finish', { results });
       } catch {
-        // The request itself is recorded. A program whose access has ended can't report anything.
+        // The report is dropped, because a program without access can't send one. The request is already audited.
         return;
       }
     }
@@ -241,7 +241,7 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
   }
 }
 
-/** A login of the AWS engine, with the fields that a stored key has. */
+/** Converts credentials of the AWS engine to the fields that a stored key has. */
 function awsFields({ username, password, sessionToken }: Login): SecretFields {
   return {
     access_key: username,

@@ -16,7 +16,7 @@ import { basename, join } from 'node:path';
 import { hasErrno } from './errno.ts';
 import { type FileToWrite, writeFile } from './write-file.ts';
 
-/** The same name as in kubelet, because programs for Kubernetes watch it. */
+/** The link to the current files. It has kubelet's name, because programs for Kubernetes watch it. */
 const DATA = '..data';
 const FOLDER_MODE = 0o755;
 const VERSION_FOLDER = /^\.\.\d{4}_\d\d_\d\d/;
@@ -57,7 +57,7 @@ export async function writeTogether(
     if ((await readlink(path).catch(() => undefined)) !== target)
       await replaceLink(folder, name, target);
   }
-  // The previous folder, and folders that a crash has left.
+  // Removes the previous folder, and folders that a crash has left.
   for (const name of await readdir(folder))
     if (VERSION_FOLDER.test(name) && name !== basename(made))
       await rm(join(folder, name), { recursive: true, force: true });

@@ -22,7 +22,7 @@ import { hasErrno } from './errno.ts';
 export interface FileToWrite {
   readonly path: string;
   readonly content: string | Uint8Array;
-  /** By default, those of the existing file. A new file gets 0600 and the owner of this process. */
+  /** The file's mode; by default that of the existing file. A new file gets 0600 and the owner of this process. */
   readonly mode?: number | undefined;
   readonly uid?: number | undefined;
   readonly gid?: number | undefined;
@@ -53,7 +53,7 @@ export async function writeFile(
   const path = await targetOf(resolve(file.path));
   const before = await statOf(path);
   if (before !== undefined && !before.isFile() && !before.isDirectory()) {
-    // A pipe or device, such as /dev/stdout.
+    // A pipe or device, such as /dev/stdout, can only be written in place.
     await overwrite(path, file.content, false);
     return true;
   }
@@ -91,7 +91,7 @@ async function replace(
   try {
     const handle = await open(passing, 'wx', NEW_MODE);
     await withHandle(handle, async () => {
-      // Set before the text is written, so nobody can read it without permission.
+      // The owner is set before the text is written, so nobody can read it without permission.
       await setOwner(handle, file, before);
       await handle.writeFile(file.content);
       await handle.sync();
@@ -124,7 +124,7 @@ async function setOwner(
     try {
       await handle.chown(owner.uid, owner.gid);
     } catch (error) {
-      // A requested owner is required. Keeping the previous owner is only an attempt.
+      // Failing to set a requested owner is an error. Failing to keep the previous one is not.
       if (uid !== undefined || gid !== undefined)
         throw new Error('it cannot be given to that user and group, which takes root', {
           cause: error,

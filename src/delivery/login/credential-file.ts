@@ -3,11 +3,11 @@ import { StrongroomError } from '../../lib/index.ts';
 
 export interface CredentialFileOptions {
   readonly path: string;
-  /** Name in errors, such as "secret id". */
+  /** The credential's name in errors, such as "secret id". */
   readonly what: string;
   /** Removes the file once the server has accepted the credential. */
   readonly isRemoved?: boolean | undefined;
-  /** If the file is a link, its target is removed. */
+  /** Whether the target is removed if the file is a link. */
   readonly followsLink?: boolean | undefined;
 }
 

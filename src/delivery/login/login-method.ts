@@ -4,13 +4,13 @@ import type { VaultHttp } from '../../vault-http/index.ts';
 export type Proof =
   | {
       readonly kind: 'login';
-      /** Below `/v1/`. */
+      /** The login's path after `/v1/`. */
       readonly path: string;
       readonly body: Readonly<Record<string, unknown>>;
-      /** Used instead of the usual connection, because it has its own certificate. */
+      /** A connection with a client certificate, which is used instead of the usual one. */
       readonly http?: VaultHttp | undefined;
     }
-  /** Another program has logged in. */
+  /** The token of another program's login. */
   | { readonly kind: 'token'; readonly token: string };
 
 /** One way to log in. */

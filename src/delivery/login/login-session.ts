@@ -18,11 +18,11 @@ import type { LoginMethod, Proof } from './login-method.ts';
 import { isSameToken } from './same-token.ts';
 
 export interface Login {
-  /** Empty if the server has wrapped it. */
+  /** The token; empty if the server has wrapped it. */
   readonly token: string;
   /** JSON with the wrapping token, which can open the token once. */
   readonly wrapped?: string;
-  /** Undefined if it never expires. */
+  /** The token's lifetime; undefined if it never expires. */
   readonly ttlMs: number | undefined;
   readonly isRenewable: boolean;
 }
@@ -39,7 +39,7 @@ export interface LoginSessionOptions {
   readonly http: VaultHttp;
   readonly method: LoginMethod;
   readonly backoff: { readonly minMs: number; readonly maxMs: number };
-  /** A failed login ends the session instead of being retried. */
+  /** Whether a failed login ends the session instead of being retried. */
   readonly endsOnFailure?: boolean | undefined;
   /** How long the server keeps the token wrapped, for the first program that opens it. */
   readonly wrapTtlMs?: number | undefined;
@@ -56,7 +56,7 @@ type OnLogin = (login: Login, former: Login | undefined) => void;
 /** Timers stop while the machine sleeps, so the wall clock is checked this often. */
 const LOOK_MS = 2_000;
 const TOKEN_CHECKS_APART_MS = 5_000;
-/** Limits for checking a token from before, because it can be used even if the server is unavailable. */
+/** Short limits for checking a cached token, which is used anyway if the server is unavailable. */
 const QUICK_CHECK = { timeoutMs: 3_000, retriesMax: 0 };
 
 /**
@@ -158,7 +158,7 @@ export class LoginSession {
         if (signal.aborted) return undefined;
         if (!(error instanceof StrongroomError) || endsOnFailure === true) throw error;
         this.#options.failed?.(error);
-        // Up to a quarter less, so that the clients of a failed server don't all return at once.
+        // The pause is up to a quarter shorter, so that the clients of a failed server don't all return at once.
         const waitMs = Math.round(pauseMs * (1 - random.below(250) / 1_000));
         const next = `trying again in ${(waitMs / 1_000).toFixed(1)} s`;
         log.error({ method: method.type, error: error.message }, `Cannot log in, ${next}`);
@@ -180,7 +180,7 @@ export class LoginSession {
     return login;
   }
 
-  /** Resolves when a new login is due. */
+  /** Renews the token, and resolves when a new login is due. */
   async #keep({ token, ttlMs, isRenewable }: Login, signal: AbortSignal): Promise<void> {
     const { clock, random, log } = this.#options;
     if (ttlMs === undefined || token === '') {

@@ -9,7 +9,7 @@ import type { LoginMethod } from './login-method.ts';
 export const POD_TOKEN_PATH = `${POD_ACCOUNT}/token`;
 
 export interface AppRoleOptions {
-  /** `auth/approle`, or another mount. */
+  /** The auth method's path, such as `auth/approle`. */
   readonly mount: string;
   readonly roleId: CredentialFile;
   readonly secretId?: CredentialFile | undefined;
@@ -93,7 +93,7 @@ export interface AwsOptions {
   readonly role: string;
   readonly region?: string | undefined;
   readonly headerValue?: string | undefined;
-  /** Called for each login. @throws StrongroomError */
+  /** Returns the AWS credentials. Called for each login. */
   credentials(): Promise<AwsCredentials>;
 }
 
@@ -177,7 +177,7 @@ export interface CertificateOptions {
   readonly keyFile?: string | undefined;
 }
 
-/** Reads the files for each login, because certificates are renewed while the program runs. */
+/** Logs in with a client certificate. The files are read for each login, because they may have been renewed. */
 export function certificateLogin(options: CertificateOptions): LoginMethod {
   const { mount, name, connection, certificateFile, keyFile } = options;
   let own: VaultHttp | undefined;

@@ -1,7 +1,7 @@
 import { constants } from 'node:os';
 import type { Ending } from './supervised-program.ts';
 
-/** These signals cause no core dump, which could contain secrets of this process. */
+/** Signals that end a process without a core dump, which could contain secrets. */
 const plainEnds: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 const SIGNALLED = 128;
 const DELIVERED_MS = 200;

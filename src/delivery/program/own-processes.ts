@@ -16,7 +16,7 @@ export class OwnProcesses {
     this.#hasOwnGroup = hasOwnGroup;
   }
 
-  /** Called before all of them are ended. It records them, because they can't be found once their parent has ended. */
+  /** Records the program's descendants before they are ended, because they can't be found once their parent is gone. */
   note(): void {
     this.#isToEnd = true;
     if (this.#hasOwnGroup) return;
@@ -33,7 +33,7 @@ export class OwnProcesses {
     for (const { pid } of this.rest()) send(pid, signal);
   }
 
-  /** Kills all at once, so that none can escape by starting another. */
+  /** Kills the program and its descendants at once, so that none can escape by starting another. */
   kill(): void {
     if (this.#hasOwnGroup) send(-this.#pid, 'SIGKILL');
     else {
@@ -65,6 +65,6 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended, or now runs as another user (`sudo`), who has to end it.
+    // The process has ended, or now runs as another user (`sudo`), who has to end it.
   }
 }

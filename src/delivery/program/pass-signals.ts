@@ -25,7 +25,7 @@ export function passSignals(
   program: Pick<SupervisedProgram, 'sharesTerminal' | 'signal'>,
 ): Disposable {
   const heard = passed
-    // Without a listener, it stops this process.
+    // SIGTSTP gets no listener, so that it stops this process, too.
     .filter((name) => !(program.sharesTerminal && name === 'SIGTSTP'))
     .map((name) => {
       const pass = () =>
@@ -40,9 +40,7 @@ export function passSignals(
   };
 }
 
-/**
- * A terminal that closes sends SIGHUP to everybody. If the terminal is still there, only this process has received it.
- */
+/** Whether the whole group got a SIGHUP, as when the terminal closes. Otherwise only this process has received it. */
 function wasForAll(name: NodeJS.Signals): boolean {
   if (name !== 'SIGHUP') return ofTerminal.has(name);
   try {

@@ -6,9 +6,9 @@ export interface ProcessRow {
   readonly pid: number;
   readonly parent: number;
   readonly group: number;
-  /** It has ended, but its parent has not read its status yet. */
+  /** Whether the process has ended, and its parent has not read its status yet. */
   readonly isZombie: boolean;
-  /** Distinguishes it from a later process with the same id. */
+  /** The start time, which distinguishes the process from a later one with the same id. */
   readonly startedAt: string;
 }
 
@@ -46,7 +46,7 @@ function rowOf(pid: number): ProcessRow | undefined {
   try {
     text = readFileSync(`/proc/${pid}/stat`, 'latin1');
   } catch {
-    // It has ended in the meantime.
+    // The process has ended in the meantime.
     return undefined;
   }
   // The name of the program comes first, in brackets, and can contain any character (proc(5)).

@@ -14,10 +14,10 @@ export interface ProgramOptions {
   /** A path, or a name to look up in `PATH` of `env`. */
   readonly command: string;
   readonly args?: readonly string[];
-  /** Its whole environment. Nothing is added. */
+  /** The program's whole environment. Nothing is added. */
   readonly env: Readonly<Record<string, string>>;
   readonly cwd?: string | undefined;
-  /** As for `spawn`; by default, those of this process. */
+  /** The program's standard streams, as for `spawn`; by default, those of this process. */
   readonly stdio?: StdioOptions;
   readonly stopSignal?: NodeJS.Signals;
   /** Time after `stopSignal` until the remaining processes are killed. */
@@ -31,7 +31,7 @@ export interface ProgramOptions {
   readonly clock?: Clock;
 }
 
-/** How a program has ended. One of the two is null. */
+/** How a program has ended: by an exit code or by a signal. The other field is null. */
 export interface Ending {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -47,7 +47,7 @@ interface Run {
 
 const KILL_AFTER_MS = 10_000;
 const GATHER_MS = 1_000;
-/** There is no event for the end of a grandchild, so it is checked this often. */
+/** Polling interval for the end of grandchildren, for which there is no event. */
 const LOOK_MS = 20;
 /** The status that shells report for a command that could not be started. */
 const NOT_STARTED: Ending = { code: 127, signal: null };
@@ -59,7 +59,7 @@ const ends: ReadonlySet<string> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQU
  * Ctrl-Z, and the shell notices if it is stopped.
  */
 export class SupervisedProgram {
-  /** Resolves when it has ended and will not be restarted. */
+  /** Resolves when the program has ended and will not be restarted. */
   readonly ended: Promise<Ending>;
   /** Whether keys of the terminal reach the program without this process. */
   readonly sharesTerminal: boolean;
@@ -121,7 +121,7 @@ export class SupervisedProgram {
     this.#run?.processes.tell(name);
   }
 
-  /** Ends it without a restart. */
+  /** Ends the program without a restart. */
   stop(): Promise<Ending> {
     this.#stopping.abort();
     this.#signalStop();
@@ -159,14 +159,14 @@ export class SupervisedProgram {
     for (let run = first; ; ) {
       const ending = await run.gone;
       const next = this.#next;
-      // It may have ended because of the very change that causes the restart.
+      // The program may have failed because of the very change that causes the restart.
       const isWanted = run.wasTold || ending.code !== 0;
       if (next !== undefined && isWanted) await next.gathered;
       if (next === undefined || !isWanted || this.#stopping.signal.aborted) {
         next?.resolve(false);
         return this.#end.resolve(ending);
       }
-      // If it has failed, it may have left processes that would disturb the next run.
+      // A failed program may have left processes that would disturb the next run.
       run.processes.note();
       await this.#endRest(run.processes);
       // Later changes need another restart.
@@ -207,7 +207,7 @@ export class SupervisedProgram {
   }
 }
 
-/** Also true if input and output are redirected, because programs ask for passwords on the terminal itself. */
+/** Whether there is a controlling terminal, even with redirected streams: programs ask for passwords on it. */
 export function hasTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', 'r+'));

@@ -3,7 +3,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export interface EnvironmentOptions {
   /** Passes on only those variables of this process that any program needs. */
   readonly onlySecrets: boolean;
-  /** Variables of this process override secrets. */
+  /** Whether variables of this process override secrets. */
   readonly keepsOwn: boolean;
   /** Names that are not passed on. */
   readonly hidden: Iterable<string>;
@@ -11,7 +11,7 @@ export interface EnvironmentOptions {
 
 /** The variables that `sudo` passes on. */
 const plain = /^(?:PATH|HOME|USER|LOGNAME|SHELL|TERM|LANG|LC_\w+|TZ|TMPDIR|COLORTERM|DISPLAY)$/;
-/** Credentials of this process. The program gets its secrets anyway, and must not be able to read others. */
+/** Variables with this process's tokens. They are removed, so that the program can't read further secrets. */
 const ownTokens = ['STRONGROOM_TOKEN', 'STRONGROOM_ID_TOKEN', 'VAULT_ID_TOKEN'];
 
 /** The environment of a program. */

@@ -69,7 +69,7 @@ async function fromGitHub(env: Environment, audience: string): Promise<string> {
   throw refused(why);
 }
 
-/** Self-hosted runners may have a helper on the same machine. */
+/** Whether a URL is safe for a token: HTTPS, or this machine, where self-hosted runners may have a helper. */
 function isConfidential({ protocol, hostname }: URL): boolean {
   return (
     protocol === 'https:' ||
@@ -82,7 +82,7 @@ function tokenIn(bytes: Uint8Array): string {
     const { value } = JSON.parse(Buffer.from(bytes).toString()) as { readonly value?: unknown };
     if (typeof value === 'string' && value !== '') return value;
   } catch {
-    // Reported below.
+    // Invalid JSON is reported below.
   }
   throw refused('the answer has no token');
 }

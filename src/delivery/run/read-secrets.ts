@@ -11,12 +11,12 @@ export interface SecretSource {
 
 export interface KnownSecret {
   readonly fields: Payload;
-  /** Its location according to the vault's mounts. */
+  /** The secret's location according to the vault's mounts. */
   readonly place: SecretPlace;
   readonly revision: number;
   /** How long a copy on a disk may be used; 0: there may be none. */
   readonly copyMs: number;
-  /** A temporary login, which the requester renews. It is not read from the KV engine. */
+  /** Whether this is a temporary login, which the requester renews, instead of a KV secret. */
   readonly isLogin?: boolean;
 }
 

@@ -14,7 +14,7 @@ import {
 /** How to log in if there is no token. */
 export interface LoginSettings {
   readonly method: string;
-  /** Below `auth/`. */
+  /** The auth method's path below `auth/`. */
   readonly path: string;
   /** Parameters of the method, such as `role=shop`. */
   readonly given: readonly string[];
@@ -23,12 +23,12 @@ export interface LoginSettings {
 /** The settings in `.strongroom.yaml` for one environment. */
 export interface RunSettings extends WantedSecrets {
   readonly address?: string;
-  /** Absolute. */
+  /** Absolute path of the CA certificate. */
   readonly caCert?: string;
   readonly namespace?: string;
-  /** A text is run by the shell. */
+  /** The program to run. A single text is run by the shell. */
   readonly command?: string | readonly string[];
-  /** A duration. */
+  /** How long copies may be used while the vault is unavailable, as a duration. */
   readonly offline?: string;
   readonly login?: LoginSettings;
 }

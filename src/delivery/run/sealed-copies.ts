@@ -15,7 +15,7 @@ interface Stored {
 interface OldSecrets {
   readonly secrets: KnownSecrets;
   readonly ageMs: number;
-  /** Time until the first of them may no longer be used. */
+  /** Time until the first of the copies expires. */
   readonly leftMs: number;
 }
 
@@ -59,7 +59,7 @@ export class SealedCopies {
     const { readAtMs, secrets } = parseExactly(text.toString()) as Stored;
     const ageMs = nowMs - readAtMs;
     const mayMs = Math.min(this.#maxMs, ...secrets.map(([, { copyMs }]) => copyMs));
-    // Otherwise the copies would never expire after the clock was set back.
+    // Copies from the future are rejected, or they would never expire after the clock was set back.
     if (ageMs < 0 || ageMs > mayMs) return undefined;
     return { secrets: new Map(secrets), ageMs, leftMs: mayMs - ageMs };
   }

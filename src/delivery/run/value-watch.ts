@@ -16,7 +16,7 @@ export interface ValueWatchOptions {
   readonly known: Readonly<Record<string, string>>;
   /** Called with all values and the names of those that have changed. */
   readonly onChange: (values: Readonly<Record<string, string>>, names: readonly string[]) => void;
-  /** Called if they can't be read and a retry would not help. The next change is still read. */
+  /** Called if the values can't be read and a retry would not help. The next change is still read. */
   readonly onTrouble: (because: StrongroomError) => void;
   readonly clock?: Clock;
   readonly random?: Random;
@@ -35,7 +35,7 @@ export class ValueWatch implements Disposable {
     this.#known = options.known;
   }
 
-  /** Can be called at any time. Calls during a read cause one more read. */
+  /** Reads the values again. Calls during a read cause one more read. */
   look(): void {
     this.#isAsked = true;
     if (!this.#isReading) void this.#read();

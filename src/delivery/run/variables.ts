@@ -68,7 +68,7 @@ function noSuchField(place: SecretPlace, field: string, fields: Fields): Strongr
   );
 }
 
-/** Text stays as it is, and everything else becomes JSON. */
+/** Converts a field to a variable's value: text stays as it is, and everything else becomes JSON. */
 function fitting(name: string, value: unknown, place: SecretPlace, field: string): string {
   const plain = plainNumber(value);
   const text = typeof plain === 'string' ? plain : plain === null ? '' : stringifyExactly(plain);

@@ -19,9 +19,9 @@ export interface FieldPlace extends SecretPlace {
 
 /** The secrets that a program gets, and the names of their variables. */
 export interface WantedSecrets {
-  /** Later ones override earlier ones. */
+  /** Secrets whose fields become variables. Later ones override earlier ones. */
   readonly secrets: readonly SecretFields[];
-  /** By the names of variables. These override `secrets`. */
+  /** Single fields, by the names of their variables. These override `secrets`. */
   readonly variables: Readonly<Record<string, FieldPlace>>;
 }
 
@@ -46,7 +46,7 @@ export function parseFieldPlace(text: string, mount?: string): FieldPlace | unde
   return place === undefined || field === '' ? undefined : { ...place, field };
 }
 
-/** `secret/shop/db` for all fields, `secret/shop/db#password` for one. @returns undefined if it is neither. */
+/** Parses `secret/shop/db` (all fields) or `secret/shop/db#password` (one field). */
 export function parseFieldsPlace(
   text: string,
   mount?: string,
@@ -54,13 +54,13 @@ export function parseFieldsPlace(
   return parseFieldPlace(text, mount) ?? parsePlace(text, mount);
 }
 
-/** Each location once. */
+/** Returns the locations of the wanted secrets, without duplicates. */
 export function placesOf({ secrets, variables }: WantedSecrets): readonly SecretPlace[] {
   const all = [...secrets, ...Object.values(variables)];
   return [...new Map(all.map(({ mount, path }) => [`${mount}/${path}`, { mount, path }])).values()];
 }
 
-/** Whether shells accept the name, too. */
+/** Whether a text is a variable name that shells accept. */
 export function isVariableName(name: string): boolean {
   return /^[A-Za-z_][A-Za-z0-9_]*$/.test(name);
 }

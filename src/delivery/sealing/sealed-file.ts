@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 const CIPHER = 'aes-256-gcm';
 const SALT_BYTES = 32;
 const TAG_BYTES = 16;
-/** Safe without a random nonce, because each file has its own key, which encrypts nothing else. */
+/** A fixed nonce is safe, because each file has its own key, which encrypts nothing else. */
 const NONCE = Buffer.alloc(12);
 
 /** @param format first line of the file, which names its type. The file can't be opened as any other type. */

@@ -85,7 +85,7 @@ export class ConsulTemplate {
     this.#sure = sureNeeds(this.#template);
   }
 
-  /** Files that it always reads, whatever the responses are. */
+  /** The files that the template always reads, whatever the responses are. */
   get files(): readonly string[] {
     return this.#sure.flatMap((need) => (need.kind === 'file' ? need.path : []));
   }
@@ -112,7 +112,7 @@ export class ConsulTemplate {
     }
   }
 
-  /** Functions that store something during a rendering. */
+  /** Returns the template functions that have state during one rendering. */
   #functionsOf(reading: Reading): Functions {
     return {
       secret: this.#reader('secret', reading),

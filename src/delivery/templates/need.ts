@@ -12,7 +12,7 @@ export type Need =
 
 export type Written = Readonly<Record<string, string>>;
 
-/** All templates share needs with the same key, because a certificate and its key have to fit. */
+/** Returns the key under which all templates share a need, so that a certificate and its private key always match. */
 export function keyOfNeed(need: Need): string {
   const written =
     'written' in need

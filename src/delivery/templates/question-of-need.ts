@@ -3,7 +3,7 @@ import type { Need } from './need.ts';
 
 /** The mount that a path belongs to. */
 export interface MountOfPath {
-  /** Such as `kv/`; empty if unknown. */
+  /** The mount's path, such as `kv/`; empty if unknown. */
   readonly path: string;
   readonly isKv2: boolean;
 }
@@ -54,7 +54,7 @@ function withPart(
   return [folder, part, inside].filter((one) => one !== '').join('/');
 }
 
-/** People write `kv/app?version=2`, and "%20" for a blank. */
+/** Splits off the query and decodes the path, because people write `kv/app?version=2` and "%20" for a blank. */
 function partsOf(text: string): {
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;

@@ -77,7 +77,7 @@ class Finder {
   }
 }
 
-/** Whether it has the same value, whatever was read. */
+/** Whether an operand has the same value, whatever was read. */
 function isConstant(operand: Operand): boolean {
   switch (operand.kind) {
     case 'value':

@@ -14,9 +14,9 @@ const DAY_MS = 86_400_000;
 const FORGOTTEN_MS = 180 * DAY_MS;
 
 interface Bookmarks {
-  /** The latest first. */
+  /** Recently opened secrets, the latest first. */
   readonly recent: readonly string[];
-  /** The latest last. */
+  /** Marked secrets, the latest last. */
   readonly favourites: readonly string[];
 }
 
@@ -51,7 +51,7 @@ export function bookmarkPlugin(): Plugin {
         name: 'bookmark.put',
         summary: 'Notes that the caller has opened a secret, or marks it as a favourite',
         pathTemplate: 'sys/bookmarks',
-        // They belong to the caller, and grant no access.
+        // No capability is needed, because bookmarks belong to the caller and grant no access.
         capability: 'none',
         addsData: true,
         request: {
@@ -110,8 +110,8 @@ function bookmarksOf(c: ReadContext): Bookmarks {
 }
 
 /**
- * Tokens without an identity, such as root tokens, have bookmarks of their own, for a day. An agent that acts for a
- * person doesn't see theirs, because no policy limits this.
+ * Returns where a caller's bookmarks are stored. Tokens without an identity have their own, for a day. An agent that
+ * acts for a person doesn't see that person's, because no policy limits this.
  */
 function placeOf({ namespace, caller }: ReadContext) {
   const area = identityArea(namespace.uuid, identityKind.bookmarks);

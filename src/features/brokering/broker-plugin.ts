@@ -70,7 +70,7 @@ export function brokerPlugin(deliveries: DeliveryOutlet | undefined): Plugin {
         },
         changed(c, given, _, name) {
           const service = checkedService(name, given);
-          // Otherwise, somebody who can't read a secret could have it sent to a server of their own.
+          // The caller must be able to read the secrets, or they could have one sent to a server of their own.
           const rights = new CallerRights(c);
           for (const path of credentialPaths(c, service)) rights.demand(path, 'read');
           return service;
@@ -122,14 +122,14 @@ function use(deliveries: DeliveryOutlet | undefined): Operation {
     name: 'broker.use',
     summary: 'Asks whether one request to a service is allowed with its credential, and records it',
     pathTemplate: 'sys/broker/use/{service}',
-    // The policies decide about the secrets of the service.
+    // The handler checks the caller's rights for the service's secrets.
     capability: 'none',
     http: { isPosted: true },
     request: useRequest satisfies MessageSpec,
     response: { revision, useId },
     alsoNeeds({ service: name, method, path }, place) {
       const service = services.read(place, name);
-      // Only those who may see the service learn that there is none.
+      // Only callers who may see the service learn that it doesn't exist.
       if (service === undefined)
         return { access: [{ path: `sys/broker/services/${name}`, anyOf: ['read'] }] };
       const access = credentialPaths(place, service).map((at) => ({
@@ -173,7 +173,7 @@ function finish(): Operation {
     name: 'broker.finish',
     summary: 'Records how services have answered requests',
     pathTemplate: 'sys/broker/finished',
-    // It only adds to the audit log, and the ids are known only to the broker.
+    // No capability is needed: this only adds to the audit log, and only the broker knows the ids.
     capability: 'none',
     http: { isPosted: true },
     request: { results },

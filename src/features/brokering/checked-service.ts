@@ -62,7 +62,7 @@ function readyMade(name: string, { template, hosts }: Given): ReadyMadeService |
   return found;
 }
 
-/** Those of the request, or else of the ready-made service. A request that only names a variable changes no more than that. */
+/** Returns the request's credentials, or else the ready-made service's. A request may override just the variable. */
 function sentCredentials(
   { credentials, secret }: Given,
   ready: ReadyMadeService | undefined,
@@ -84,7 +84,7 @@ function sentCredentials(
 }
 
 function checkedHost(text: string): string {
-  // Only the path distinguishes letter case.
+  // Scheme and host are converted to lower case; only the path is case-sensitive.
   const host = text.trim().replace(/^(?:https?:\/\/)?[^/]*/i, (name) => name.toLowerCase());
   if (parseHostPattern(host) !== undefined) return host;
   throw invalidRequest(
@@ -155,7 +155,7 @@ function checkedRule(given: Given['rules'][number]): ServiceRule {
   };
 }
 
-/** Rules have the same spelling as the paths that they are compared with. */
+/** Normalises a rule's path to the spelling of the request paths that it is compared with. */
 function checkedPath(text: string): string {
   const isPrefix = text.endsWith('*');
   const path = canonicalPath(encodeURI(isPrefix ? text.slice(0, -1) : text).replace(/%25/g, '%'));

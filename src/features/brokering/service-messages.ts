@@ -3,7 +3,7 @@ import { type MessageSpec, message } from '../../vault/index.ts';
 
 const LIST_MAX = 100;
 const TEXT_MAX = 1024;
-/** Longer paths are refused by most servers. */
+/** Limit for a request's path. Most servers refuse longer ones. */
 export const PATH_MAX = 8 * 1024;
 
 const oneOf = (words: readonly string[]) => words.join(', ');

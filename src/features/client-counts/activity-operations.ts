@@ -27,7 +27,7 @@ import { mountsById } from './known-mounts.ts';
 
 const PATH = 'sys/internal/counters';
 const CLIENTS_IN_PAGE = 500;
-/** Vault has the same limit. */
+/** The longest retention of client counts, as in Vault. */
 const RETENTION_MONTHS_MAX = 60;
 
 /** Operations that count the clients of each month. */

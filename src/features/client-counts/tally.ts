@@ -17,7 +17,7 @@ export class Tally {
     }
   }
 
-  /** By mount id. */
+  /** The number of clients by mount id. */
   get mounts(): ReadonlyMap<string, { readonly entities: number; readonly tokens: number }> {
     return this.#mounts;
   }

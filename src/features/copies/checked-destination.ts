@@ -21,11 +21,11 @@ export function changedDestination(
   random: Random,
 ): Destination {
   const given = Object.fromEntries(
-    // Programs that read a destination and write it back send what was shown for a credential.
+    // Masked values are dropped, because programs that read a destination and write it back send them.
     Object.entries(asked).filter(([, value]) => value !== HIDDEN),
   );
   const endpoint = given['endpoint'] ?? before?.endpoint;
-  // Otherwise, people who can't read a credential could have it sent to a server of their own.
+  // A new endpoint needs the credentials again, or people who can't read them could have them sent to their server.
   const known = endpoint === before?.endpoint ? before : before && withoutCredentials(before);
   const fields: Fields = changedFields({ ...connectionFields, ...optionFields }, given, known);
   const usable: readonly string[] = ['endpoint', 'caCert', ...kind.fields];
@@ -61,7 +61,7 @@ function isGiven(given: Payload, name: string): boolean {
   return given[name] !== undefined;
 }
 
-/** Credentials are sent there, so it has to be encrypted, except to this machine. */
+/** Returns why an endpoint is unsafe for credentials. It must use TLS, unless it is on this machine. */
 function faultOfEndpoint(endpoint: string): string | undefined {
   if (endpoint === '') return undefined;
   const url = safeAddress(endpoint);
@@ -75,7 +75,7 @@ export function changesAccount(kind: StoreKind, before: Destination, after: Dest
   return (kind.account ?? []).some((name) => before[name] !== after[name]);
 }
 
-/** Whether a change would lead to copies at another place. */
+/** Whether a change of settings would move the copies to another location. */
 export function isMoved(kind: StoreKind, before: Destination, after: Destination): boolean {
   const names: readonly ConnectionField[] = ['endpoint', ...kind.location];
   return names.some((name) => String(before[name]) !== String(after[name]));

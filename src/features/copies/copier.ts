@@ -33,23 +33,23 @@ import { type Attempt, DestinationQueue } from './destination-queue.ts';
 import { openStore } from './open-store.ts';
 
 const ROUND_MS = 1_000;
-/** Finds what no change of a record shows, such as a version that has expired. */
+/** Interval of the full scan, which finds what no record change shows, such as a version that has expired. */
 const LOOK_MS = 30_000;
-/** While nothing is copied. */
+/** Interval of the full scan while no secrets are copied. */
 const CALM_MS = 10 * 60_000;
 /** How often a copy is compared with the store. */
 const CHECK_MS = 10 * 60_000;
-/** Checks per destination and look, because stores limit the rate of requests. */
+/** Limit for the checks of one destination in one scan, because stores limit the rate of requests. */
 const CHECKS_MAX = 10;
 const UNTROUBLED: ReadonlySet<SyncStatus> = new Set(['SYNCED', 'UNSYNCED', 'PENDING']);
-/** Changed records that wait to be looked at. Beyond it, everything is looked at again. */
+/** Limit for changed records that wait. Beyond it, a full scan runs instead. */
 const PENDING_MAX = 10_000;
 
 interface Leadership {
   readonly id: string;
   /** Aborted when another node leads, or when this one is sealed. */
   readonly stop: AbortController;
-  /** By namespace and destination. */
+  /** The copy queues, by namespace and destination. */
   readonly queues: Map<string, DestinationQueue>;
 }
 
@@ -63,7 +63,7 @@ export class Copier implements Disposable {
   readonly #metrics: { readonly attempts: Counter; readonly troubled: Gauge };
   readonly #unsubscribe: () => void;
   #job: BackgroundJob | undefined;
-  /** Undefined while another node leads. */
+  /** The state of this node's leadership; undefined while another node leads. */
   #lead: Leadership | undefined;
   /** Prefixes of the store keys of records that belong to copied secrets. */
   #followed = new Set<string>();
@@ -119,7 +119,7 @@ export class Copier implements Disposable {
     if (this.#job === undefined) return;
     if (copySettings(this.#core.records).isDisabled) return this.#lookSoon();
     const isFollowed = this.#followed.has(areaText(place, copiedKind));
-    // Looking at everything would take long if a program sets up thousands of associations.
+    // A full scan would take long if a program sets up thousands of associations.
     if (this.#lead !== undefined && isFollowed)
       this.#queueOf(destination, place).offer(place, { isChanged: true });
     else this.#lookSoon();
@@ -172,7 +172,7 @@ export class Copier implements Disposable {
     this.#pending = new Map();
     this.#takeUp([...changed.values()]);
     if (clock.monotonicMs() < this.#nextLookMs) return;
-    // A change during the look sets it to 0 again.
+    // A change during the scan sets the time to 0 again.
     this.#nextLookMs = clock.monotonicMs() + LOOK_MS;
     const isCalm = !(await this.#lookAtAll());
     if (isCalm && this.#nextLookMs > 0) this.#nextLookMs = clock.monotonicMs() + CALM_MS;
@@ -216,7 +216,7 @@ export class Copier implements Disposable {
     }
     for (const [id, queue] of this.#leading.queues)
       if (queue.isIdle) this.#leading.queues.delete(id);
-    // Changes that were applied during this look were not noticed for these.
+    // Changes during this scan were missed for newly followed mounts, so another scan follows.
     if ([...followed].some((area) => !this.#followed.has(area))) this.#lookSoon();
     this.#followed = followed;
     this.#metrics.troubled.set(troubled);
@@ -301,7 +301,7 @@ export class Copier implements Disposable {
     if (result === 'ended') this.#lookSoon();
   }
 
-  /** Whether the last change by a person was not tried yet. */
+  /** Whether a person's last change of a copy has not been attempted yet. */
   #isPending(destination: string, place: SecretPlace): boolean {
     using view = this.#core.storage.view();
     const association = copiesOf(view, place)[destination];

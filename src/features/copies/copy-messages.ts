@@ -6,13 +6,13 @@ const credential = (about: string, max = 16_384) =>
 const texts = (about: string) =>
   ({ type: { list: 'string' }, max: 100, itemMax: 256, about }) as const;
 
-/** Each type of store uses some of them. */
+/** The connection settings of all types of stores. Each type uses some of them. */
 export const connectionFields = {
   endpoint: {
     ...text(
       'The address of the store, such as https://gitlab.example.com; default: the public one',
     ),
-    // People may write a password into it.
+    // The field is sensitive, because people may write a password into it.
     sensitive: true,
   },
   caCert: text('CA certificates (PEM) for that address; default: those of the system', 65_536),
@@ -48,7 +48,7 @@ export const connectionFields = {
   ),
 } as const satisfies MessageSpec;
 
-/** These are never shown. */
+/** The fields with credentials, which responses never show. */
 export const credentialFields: ReadonlySet<string> = new Set([
   'accessToken',
   'accessKeyId',
@@ -80,7 +80,7 @@ export const place = {
   name: text('The name of the destination', 128),
 } as const;
 
-/** The fields for answers, which leave out what isn't set. */
+/** Returns the fields as responses have them: left out if they are not set. */
 function leftOut<Fields extends MessageSpec>(fields: Fields): Fields {
   const shown = Object.entries(fields).map(([name, field]) => [
     name,
@@ -143,7 +143,7 @@ const copy = message('SyncedSecret', {
   syncStatus: text(
     'PENDING, SYNCED, UNSYNCED (the secret has no value), CONFLICT (somebody else created the copy), CHANGED_BY_OTHERS, CLIENT_SIDE_ERROR (the store refuses it) or EXTERNAL_SERVICE_ERROR',
   ),
-  // It may name the copy.
+  // The reason is sensitive, because it may name the copy.
   reason: { ...text('Why it is not SYNCED'), sensitive: true, httpUnset: 'left-out' },
   version: { type: 'uint64', about: 'The version of the secret that is there; 0: none' },
   currentVersion: {

@@ -15,7 +15,7 @@ interface Comparison {
   readonly association: Association;
   readonly wanted: readonly KeyedCopy[];
   readonly digest: (value: string) => string;
-  /** Also looks at copies whose secret has not changed. */
+  /** Whether to check copies whose secret has not changed, too. */
   readonly isCheck: boolean;
   /** Whether changes by others are replaced. */
   readonly restores: boolean;
@@ -42,7 +42,7 @@ export async function stepsFor(c: Comparison): Promise<readonly CopyStep[]> {
   return steps;
 }
 
-/** Forgets all copies, and leaves them at the store. */
+/** Returns the steps that drop all copies from the vault's record, and leave them at the store. */
 export function stepsToForget({ copies }: Association): readonly CopyStep[] {
   return Object.keys(copies).map((name) => ({ kind: 'remove', name, found: undefined }));
 }
@@ -55,7 +55,7 @@ async function stepFor(c: Comparison, copy: KeyedCopy): Promise<CopyStep | undef
   const found = await store.look(copy.name);
   if (found !== undefined && !isOwn(c, known, found) && association.takesOver !== true)
     return { kind: 'trouble', copy, trouble: 'foreign' };
-  // Another version would cost money, and programs would have to read the same value again.
+  // An unchanged value is not written again, because each version costs money and makes programs read it again.
   const isThere =
     found !== undefined &&
     isOwn(c, known, found) &&
@@ -76,6 +76,6 @@ function isOwn(
 ): boolean {
   if (store.hasMarks) return mark === association.id;
   if (known === undefined || known.trouble === 'foreign') return false;
-  // It was about to be created when nobody else had one.
+  // A record without a mark is a copy that the vault was about to create, when nobody else had one.
   return known.mark === undefined || known.mark === mark;
 }

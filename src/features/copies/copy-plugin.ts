@@ -222,7 +222,7 @@ function setOperation(copier: Copier): Operation {
           const destination = requireDestination(context, asked);
           if (destination.ending !== undefined) throw inUse('it is being deleted with its copies');
           const { mount, path, copied } = secretAt(copier, context, asked);
-          // Otherwise, somebody who can't read a secret could have it sent to a place where they can.
+          // The caller must be able to read the secret, or they could have it copied to a store where they can.
           new CallerRights(c).demand(copied.policyPath(mount, path), 'read');
           const reader = { storage, mount, nowMs: c.nowMs, consumer: at(asked) };
           if (copied.current(reader, path) === undefined)
@@ -261,7 +261,7 @@ function setOperation(copier: Copier): Operation {
   });
 }
 
-/** Copies that others have changed are written again, too. */
+/** Marks the vault's copies to be written again, including those that others have changed. */
 function toWriteAgain(copies: Association['copies']): Association['copies'] {
   const again: Record<string, CopyRecord> = {};
   for (const [name, copy] of Object.entries(copies)) {
@@ -431,7 +431,7 @@ async function hasCopies({ storage, namespace }: Place, destination: string): Pr
   return false;
 }
 
-/** The copies will go to an account that the caller has chosen, so they need the right to read the secrets. */
+/** Requires the right to read the secrets, because their copies will go to an account that the caller has chosen. */
 async function requireReadable(
   copier: Copier,
   c: WriteContext,

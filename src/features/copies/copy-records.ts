@@ -12,14 +12,14 @@ import type { Connection, Granularity } from './copy-store.ts';
 
 /** Kinds of the vault's own records. They are on disk, so never renumber them. */
 export const copyKinds = {
-  /** By type and name. */
+  /** Destinations, by type and name. */
   destination: 61,
-  /** By the id of a mount and the path of a secret. */
+  /** Copied secrets, by mount id and path. */
   copiedSecret: 62,
 } as const;
 
 export interface Destination extends Connection {
-  /** For digests of the values that were copied there. */
+  /** The key for the digests of the values that were copied to this destination. */
   readonly digestKey: string;
   readonly secretNameTemplate: string;
   readonly granularity: Granularity;
@@ -29,7 +29,7 @@ export interface Destination extends Connection {
   readonly ending?: Ending;
 }
 
-/** It is deleted after its copies, or its copies stay at the store. */
+/** How a destination is deleted: after its copies, or leaving them at the store. */
 export type Ending = 'after-copies' | 'without-copies';
 
 /** A copy that the vault has written to a store. */
@@ -40,15 +40,15 @@ export interface CopyRecord {
   readonly digest: string;
   /** The version of the secret. */
   readonly version: number;
-  /** For stores without marks: what distinguishes it from a later copy of the same name. */
+  /** For stores without marks: a value that distinguishes the copy from a later one of the same name. */
   readonly mark?: string | undefined;
-  /** Absent before it is written. After a crash, nobody knows whether it was. */
+  /** The copy's revision at the store. Absent before the write; after a crash, the write may have happened anyway. */
   readonly revision?: string;
   readonly atMs: number;
   readonly trouble?: CopyTrouble;
 }
 
-/** `foreign`: somebody else created it. The others: somebody has changed the vault's copy. */
+/** Why a copy is not in sync. `foreign`: somebody else created it. Otherwise somebody changed the vault's copy. */
 export type CopyTrouble = 'foreign' | 'changed' | 'deleted';
 
 /** Vault's words for the state of copies, and two more. */
@@ -71,11 +71,11 @@ export const settledStatuses: ReadonlySet<SyncStatus> = new Set([
 
 /** The copies of one secret in one destination. */
 export interface Association {
-  /** The mark of its copies. */
+  /** The association's id, with which its copies are marked at the store. */
   readonly id: string;
   /** Grows when a person changes the association, so that work in progress notices it. */
   readonly edition: number;
-  /** How its copies are named. It stays when the secret is moved or the destination changes. */
+  /** How the copies are named. This stays the same when the secret is moved or the destination changes. */
   readonly naming: {
     readonly template: string;
     readonly granularity: Granularity;
@@ -85,15 +85,15 @@ export interface Association {
     readonly mountAccessor: string;
     readonly secretPath: string;
   };
-  /** By the name at the store. */
+  /** The copies, by their names at the store. */
   readonly copies: Readonly<Record<string, CopyRecord>>;
   readonly status: SyncStatus;
-  /** Why it isn't `SYNCED`. */
+  /** Why the status isn't `SYNCED`. */
   readonly reason: string;
   readonly updatedAtMs: number;
   /** The version for which the status holds; 0: the secret has no value, or nothing was copied yet. */
   readonly version: number;
-  /** Copies of others may be replaced once. */
+  /** Whether copies that others created may be replaced, once. */
   readonly takesOver?: true;
   readonly ending?: Ending;
   /** The process that is writing copies, and when it will have stopped at the latest. */
@@ -139,7 +139,7 @@ export function putDestination(
 /** Where a secret is. Its mount is named by its id, which stays if the mount is moved. */
 export interface SecretPlace {
   readonly namespace: Uuid;
-  /** Hex. */
+  /** The mount's id in hex. */
   readonly mountId: string;
   readonly path: string;
 }

@@ -26,10 +26,10 @@ import { REQUEST_MS_MAX, StoreFailure } from './store-requests.ts';
 import { type KeyedCopy, wantedCopies } from './wanted-copies.ts';
 
 const CHANGING_MS = 1_000;
-/** The next leader waits at most for this many requests of the previous one. */
+/** Limit for the writes of one pass, so that the next leader waits for at most this many of the previous one. */
 const WRITES_MAX = 6;
 
-/** The secret can't be copied yet. It isn't a failure. */
+/** Thrown if a secret can't be copied yet, which is not a failure. */
 export class NotYet extends Error {
   readonly pauseMs: number;
 
@@ -51,7 +51,7 @@ export interface CopyParts {
 
 interface Copying {
   readonly place: SecretPlace;
-  /** "gh/shop" */
+  /** The destination's type and name, such as "gh/shop". */
   readonly destination: string;
   readonly kind: StoreKind;
   readonly open: (destination: Destination) => CopyStore;
@@ -63,7 +63,7 @@ interface Plan {
   readonly association: Association;
   readonly destination: Destination;
   readonly wanted: readonly KeyedCopy[];
-  /** 0: the secret has no value. */
+  /** The secret's version; 0 if it has no value. */
   readonly version: number;
   readonly ending?: Ending;
 }
@@ -134,7 +134,7 @@ async function planOf(parts: CopyParts, c: Copying): Promise<Plan | undefined> {
   }
 }
 
-/** Returns `gone` if the mount was removed, or has another type now. @throws NotYet */
+/** Reads the secret's current value. Returns `gone` if the mount was removed, or has another type now. */
 async function currentOf({ engines, clock }: CopyParts, storage: StorageView, c: Copying) {
   const { place, destination: consumer } = c;
   const id = fromHex(place.mountId);

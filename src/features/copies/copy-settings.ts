@@ -25,7 +25,7 @@ const fields = {
 
 type CopySettings = MessageOf<typeof fields>;
 
-/** As in Vault. */
+/** The default settings for copies, as in Vault. */
 const USUAL: CopySettings = { isDisabled: false, queueCapacity: 1_000_000 };
 const setting = new Setting<CopySettings>('copies');
 

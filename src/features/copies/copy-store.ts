@@ -6,8 +6,8 @@ import type { StoreRequests } from './store-requests.ts';
 /** A copy as the store has it. */
 export interface FoundCopy {
   /**
-   * The id that `write` has left with it, and undefined if somebody else created it. A store without marks says when it
-   * was created, or something else that a new copy of the same name doesn't share.
+   * The id that `write` has put on the copy; undefined if somebody else created it. A store without marks returns the
+   * creation time, or another value that a new copy of the same name doesn't share.
    */
   readonly mark: string | undefined;
   /** Changes whenever somebody changes the value. */
@@ -29,7 +29,7 @@ export interface WantedCopy {
   readonly tags: Readonly<Record<string, string>>;
 }
 
-/** One place at another store that holds copies. All methods throw `StoreFailure`. */
+/** A location at another store that holds copies. All methods throw `StoreFailure`. */
 export interface CopyStore {
   /** Whether the store can mark copies. Otherwise, the vault relies on its own record of what it has created. */
   readonly hasMarks: boolean;
@@ -39,7 +39,7 @@ export interface CopyStore {
    * @param found what `look` has returned.
    */
   write(copy: WantedCopy, found: FoundCopy | undefined): Promise<FoundCopy>;
-  /** Does nothing if the copy is gone. */
+  /** Deletes a copy. Does nothing if it is gone. */
   remove(name: string, found: FoundCopy): Promise<void>;
   /** For stores whose revisions are digests of the value: the revision that this copy will have. */
   revisionOf?(copy: WantedCopy): string;
@@ -58,7 +58,7 @@ export interface StoreParts {
   readonly requests: StoreRequests;
   /** A keyed digest, which reveals nothing about the value. */
   readonly digest: (value: string) => string;
-  /** For clients that send their requests themselves. */
+  /** The addresses that may be contacted, for store clients that send their requests themselves. */
   readonly reach: Reach;
   readonly signal: AbortSignal;
   readonly clock: Clock;
@@ -66,18 +66,18 @@ export interface StoreParts {
 
 /** A kind of store, such as GitHub. Everything about it is in one file. */
 export interface StoreKind {
-  /** The fields that it has, besides `endpoint` and `caCert`. */
+  /** The store's connection settings, besides `endpoint` and `caCert`. */
   readonly fields: readonly ConnectionField[];
   /** Fields that decide who gets the copies. They can't change while there are copies. */
   readonly location: readonly ConnectionField[];
-  /** Credentials that also decide it, because they belong to an account. People who change them need more rights. */
+  /** Credentials that select an account, and so decide who gets the copies. Changing them needs more rights. */
   readonly account?: readonly ConnectionField[];
   readonly granularity: Granularity;
   /** The default template for names. */
   readonly template: { readonly [Each in Granularity]: string };
   /** @returns the reason why the fields are unusable, if there is one. */
   faultOf(connection: Connection): string | undefined;
-  /** The same name with only the letters that the store accepts. */
+  /** Reduces a name to the characters that the store accepts. */
   nameOf(text: string): string;
   open(connection: Connection, parts: StoreParts): CopyStore;
 }

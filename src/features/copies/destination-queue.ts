@@ -14,7 +14,7 @@ const SECRET_PAUSE = { minMs: 30_000, maxMs: 3_600_000 };
 const STOPPED_MS = 30_000;
 const JOB = 'copies';
 
-/** `ended`: the association doesn't exist any more. */
+/** The result of copying one secret. `ended`: the association doesn't exist any more. */
 export type Attempt = 'done' | 'failed' | 'ended';
 
 interface Waiting {
@@ -22,7 +22,7 @@ interface Waiting {
   isCheck: boolean;
   /** Whether the secret has changed since its last attempt. */
   isChanged: boolean;
-  /** Monotonic. */
+  /** The earliest time of the next attempt, on the monotonic clock. */
   notBeforeMs: number;
   failures: number;
 }
@@ -40,7 +40,7 @@ export interface QueueParts extends CopyParts, JobParts {
  */
 export class DestinationQueue {
   readonly #parts: QueueParts;
-  /** "gh/shop" */
+  /** The destination's type and name, such as "gh/shop". */
   readonly #destination: string;
   readonly #waiting = new Map<string, Waiting>();
   #isRunning = false;
@@ -51,7 +51,7 @@ export class DestinationQueue {
   /** Whether the pause follows a refusal. That may concern a single name, so secrets that change are still tried. */
   #isRefused = false;
   #wake: AbortController = new AbortController();
-  /** Reused while the settings stay the same, because it may have a token or a key of the store. */
+  /** The open store. It is reused while the settings stay the same, because it may have cached a token or key. */
   #store: { readonly settings: string; readonly open: CopyStore } | undefined;
 
   constructor(parts: QueueParts, destination: string) {
@@ -71,7 +71,7 @@ export class DestinationQueue {
     const key = `${place.mountId}/${place.path}`;
     const known = this.#waiting.get(key);
     if (known === undefined) {
-      // The next look at all copies offers it again.
+      // A secret that doesn't fit into the queue is added by the next full scan.
       if (this.#waiting.size >= this.#parts.settings().queueCapacity) return;
       this.#waiting.set(key, { place, isCheck, isChanged, notBeforeMs: 0, failures: 0 });
     } else {
@@ -95,7 +95,7 @@ export class DestinationQueue {
     this.#wake.abort();
   }
 
-  /** Never rejects, because nobody waits for it. */
+  /** Works through the queue. Never rejects, because nobody waits for it. */
   async #run(): Promise<void> {
     const { clock, signal } = this.#parts;
     for (let next = this.#next(); next !== undefined && !signal.aborted; next = this.#next()) {
@@ -129,7 +129,7 @@ export class DestinationQueue {
 
   async #copy(key: string, one: Waiting): Promise<void> {
     const { place, isCheck } = one;
-    // A change from now on adds it again.
+    // A change from now on queues the secret again.
     this.#waiting.delete(key);
     try {
       if (this.#parts.settings().isDisabled) throw new NotYet(STOPPED_MS);
@@ -145,7 +145,7 @@ export class DestinationQueue {
       this.#isBusy = false;
       this.#parts.attempted(place, result);
     } catch (error) {
-      // The namespace was deleted. The one above has its copies now.
+      // The namespace was deleted, and its parent has taken over its copies.
       if (hasCode(error, 'barrier.no-namespace-key')) return;
       this.#again(key, one, error);
       if (error instanceof NotYet) return;

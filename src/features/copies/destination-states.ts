@@ -2,7 +2,7 @@ import { defineOperation, message, type Operation, revision } from '../../vault/
 import { place } from './copy-messages.ts';
 import { type Association, copiedIn, destinationsIn, type SyncStatus } from './copy-records.ts';
 
-/** The worst first. */
+/** The states of copies, worst first. */
 const statuses: readonly SyncStatus[] = [
   'CLIENT_SIDE_ERROR',
   'EXTERNAL_SERVICE_ERROR',

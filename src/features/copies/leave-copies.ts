@@ -6,8 +6,8 @@ import { copiedIn, destinationsIn, putCopies, putDestination } from './copy-reco
 const ID_LENGTH = 8;
 
 /**
- * Leaves the copies of a namespace that ends to the one above, which deletes them. The key of the namespace is about to
- * be destroyed, and with it the credentials for its stores.
+ * Hands the copies of a deleted namespace to its parent, which deletes them. The key of the namespace is about to be
+ * destroyed, and with it the credentials for its stores.
  */
 export async function leaveCopies(
   storage: StorageTransaction,

@@ -1,7 +1,7 @@
 import { invalidRequest, unknownWord } from '../../lib/index.ts';
 import type { StoreKind } from './copy-store.ts';
 
-/** Loaded on first use, so that a vault without copies doesn't read their code. */
+/** The code of each store is loaded on first use, so that a vault without copies doesn't read it. */
 const loaders: Readonly<Record<string, () => Promise<StoreKind>>> = {
   gh: async () => (await import('./stores/github.ts')).github,
   gitlab: async () => (await import('./stores/gitlab.ts')).gitlab,
@@ -13,7 +13,7 @@ const loaders: Readonly<Record<string, () => Promise<StoreKind>>> = {
   k8s: async () => (await import('./stores/kubernetes.ts')).kubernetes,
 };
 
-/** For messages. */
+/** The stores' names for messages. */
 const names: Readonly<Record<string, string>> = {
   gh: 'GitHub',
   gitlab: 'GitLab',

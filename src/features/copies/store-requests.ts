@@ -14,12 +14,12 @@ const PAUSE_MS_MAX = 3_600_000;
  */
 type FailureKind = 'refused' | 'unavailable' | 'busy';
 
-/** A store didn't do what it was asked for. The message contains no values and no credentials. */
+/** A failed request to a store. The message contains no values and no credentials. */
 export class StoreFailure extends Error {
   readonly kind: FailureKind;
-  /** How long the store wants to be left alone; 0: it doesn't say. */
+  /** The pause that the store has requested; 0: none. */
   readonly pauseMs: number;
-  /** Whether it concerns only this copy, such as a value that is too long. */
+  /** Whether the failure concerns only this copy, such as a value that is too long. */
   readonly isOfCopy: boolean;
 
   constructor(
@@ -38,7 +38,7 @@ export class StoreFailure extends Error {
 interface StoreRequest {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;
-  /** Sent as JSON. */
+  /** The request's body, which is sent as JSON. */
   readonly json?: object;
   readonly body?: string;
   /** Statuses that the caller handles. All others are failures. */
@@ -112,7 +112,7 @@ export class StoreRequests {
     });
   }
 
-  /** An incomplete answer must not be mistaken for a copy that is gone. */
+  /** Parses a response. An incomplete one must not be mistaken for a copy that is gone. */
   #read(bytes: Uint8Array): unknown {
     if (bytes.length === 0) return undefined;
     try {
@@ -124,8 +124,8 @@ export class StoreRequests {
 }
 
 /**
- * How long a store wants to be left alone: as RFC 9110 10.2.3 has it, or by the headers of GitHub and Vercel, which
- * name the second at which requests are allowed again.
+ * Returns the pause that a store requests: by Retry-After (RFC 9110 10.2.3), or by the rate-limit reset headers of
+ * GitHub and Vercel.
  */
 function pauseIn(headers: IncomingHttpHeaders, nowMs: number): number {
   const after = headers['retry-after'];

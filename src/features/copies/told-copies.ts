@@ -13,7 +13,7 @@ import type {
 } from './copy-records.ts';
 import type { Connection } from './copy-store.ts';
 
-/** A destination for people, without its credentials. */
+/** Returns a destination for a response, without its credentials. */
 export function toldDestination(place: string, destination: Destination) {
   const [type = '', name = ''] = place.split('/');
   const { secretNameTemplate, granularity, customTags, restoresCopies } = destination;

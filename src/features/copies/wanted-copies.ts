@@ -10,7 +10,7 @@ import type { Association, Destination } from './copy-records.ts';
 import type { Granularity, StoreKind, WantedCopy } from './copy-store.ts';
 import { StoreFailure } from './store-requests.ts';
 
-/** No store accepts longer names. */
+/** Limit for the name of a copy. No store accepts longer ones. */
 const NAME_MAX = 512;
 
 type Naming = Omit<Association['naming'], 'template'>;

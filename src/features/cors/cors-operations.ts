@@ -25,7 +25,7 @@ const getResponse = {
   ...settings,
 } as const satisfies MessageSpec;
 
-/** `cors.*` */
+/** `cors.*`: configures which sites may call the API from a browser. */
 export function corsPlugin(): Plugin {
   return {
     kind: 'system',

@@ -3,9 +3,9 @@ import type { RecordCache } from '../../vault/storage/index.ts';
 
 /** The sites whose pages may call this cluster from a browser. */
 export interface CorsRecord {
-  /** Such as "https://ops.example"; "*" alone: any. */
+  /** The allowed origins, such as "https://ops.example"; "*" alone: any. */
   readonly origins: readonly string[];
-  /** In addition to the API's own headers. */
+  /** The allowed request headers, in addition to the API's own. */
   readonly headers: readonly string[];
 }
 
@@ -23,10 +23,10 @@ export const STANDARD_HEADERS = [
 /** The headers that pages need to use the API. */
 const API_HEADERS = [...STANDARD_HEADERS, 'X-Vault-Namespace', 'X-Vault-Index'] as const;
 
-/** Checked for each request from a web page. */
+/** The CORS configuration, which is checked for each request from a web page. */
 export const corsSetting = new Setting<CorsRecord>('cors');
 
-/** Returns undefined if no pages of other sites may call the API. @throws StrongroomError `seal.sealed` */
+/** Returns the CORS configuration; undefined if no pages of other sites may call the API. */
 export function corsInForce(records: RecordCache): CorsRecord | undefined {
   const record = records.read(corsSetting.kind, '');
   return record === undefined

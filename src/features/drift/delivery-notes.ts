@@ -5,7 +5,7 @@ import type { DeliveredVersion, Recipient } from '../../vault/plugin/index.ts';
 
 /** A version that a program received, as a node reports it. */
 export interface Delivery {
-  /** Hex ids. */
+  /** The ids of the namespace and the mount, in hex. */
   readonly namespace: string;
   readonly mountId: string;
   /** Path of the mount at that time. */
@@ -15,7 +15,7 @@ export interface Delivery {
   /** The name that the program gives itself, otherwise the owner of its token. */
   readonly consumer: string;
   readonly isNamed: boolean;
-  /** The owner of its token. */
+  /** The owner of the program's token. */
   readonly holder: string;
   readonly atMs: number;
 }
@@ -32,7 +32,7 @@ export function isUse({ version, consumer }: Delivery): boolean {
 
 /** Maximum number of reported deliveries to remember. When the oldest is dropped, it may be reported again. */
 const REPORTED_MAX = 65_536;
-/** While this many deliveries wait, new ones aren't noted. The program's next read will be. */
+/** Limit for unreported deliveries. Further ones are dropped, and recorded at the program's next read. */
 const WAITING_MAX = 65_536;
 /** How often to report that a program still reads the same version. */
 const AGAIN_MS = 6 * 3_600_000;

@@ -19,7 +19,7 @@ import { type Drift, driftOf, laggingIn } from './lagging.ts';
 import { areaOf, byEngine, hasOthers, holdingsOf, placeOf, usersOf } from './stored-deliveries.ts';
 
 const PATH = 'sys/drift/{path}';
-/** Maximum number of secrets in one response, because each may have many programs. */
+/** Maximum number of secrets in one response, because each may have many readers. */
 const SECRETS_MAX = 100;
 
 /** Maximum number of names in one report. */
@@ -122,7 +122,7 @@ export function driftPlugin(
   };
 }
 
-/** For clients that pass secrets on, such as an agent. Their reports are not verified, like the names of programs. */
+/** The operation with which an agent reports the secrets that it passed on. Its reports are not verified. */
 function reportOperation(
   deliveries: DeliveryOutlet | undefined,
   engines: readonly Plugin[],
@@ -170,7 +170,7 @@ function reportOperation(
   });
 }
 
-/** Also returns undefined for an invalid path, so that it doesn't fail the whole report. */
+/** Resolves a reported path. Returns undefined for an invalid one, so that it doesn't fail the whole report. */
 function placeAt({ storage, namespace }: ReadContext, path: string) {
   try {
     const at = mountAt(storage, namespace.uuid, path);

@@ -12,7 +12,7 @@ import { areaOf, type Holding, livingIn } from './stored-deliveries.ts';
 
 /** A secret and the versions that its readers have. */
 export interface Drift {
-  /** Mount and path. */
+  /** The secret's path, including its mount. */
   readonly path: string;
   readonly version: number;
   readonly changedAtMs: number;

@@ -22,22 +22,22 @@ import { type SecretUser, withUses } from './secret-users.ts';
 /** The version of a secret that a program has, as far as the cluster knows. */
 export interface Holding {
   readonly consumer: string;
-  /** The owner of its token. */
+  /** The owner of the program's token. */
   readonly holder: string;
   /** Whether the program gave itself that name. */
   readonly isNamed: boolean;
   readonly version: number;
-  /** When it first received that version. */
+  /** When the program first received that version. */
   readonly sinceMs: number;
-  /** When it last read the secret, accurate to a few hours. */
+  /** When the program last read the secret, accurate to a few hours. */
   readonly seenAtMs: number;
 }
 
 interface Deliveries {
   readonly holdings: readonly Holding[];
-  /** When a program that exceeded the limits below last read the secret. */
+  /** When the secret was last read by a program that is not listed, because of the limits on their number. */
   readonly othersAtMs?: number;
-  /** They hold no version, so they never lag. */
+  /** Users of the secret through a broker. They hold no version, so they never lag. */
   readonly users?: readonly SecretUser[];
 }
 
@@ -224,7 +224,7 @@ function mountOf(storage: StorageView, { namespace, mount, mountId }: Delivery) 
   return record?.uuid === mountId ? mountRef(uuid, mount, record) : undefined;
 }
 
-/** Returns the same list if the delivery adds nothing new. */
+/** Adds a delivery to a list. Returns the same list if it adds nothing new. */
 function withDelivery(before: readonly Holding[], shown: Delivery): readonly Holding[] {
   const { consumer, holder, isNamed, version, atMs } = shown;
   const known = before.find((one) => one.consumer === consumer && one.holder === holder);

@@ -20,7 +20,7 @@ export function explanationOf(
   return `${name} asked for ${operation}${needs}. ${reason}.`;
 }
 
-/** Returns what helps if the rule is intended, so that no other rule should be added. */
+/** Suggests what the caller can do if the denying rule is intended, so that no other rule should be added. */
 export function remedyOf({ operation, path, question, objection }: StoredRefusal): string {
   if (objection !== undefined) return objection.remedy;
   if (question?.bound?.kind === 'authorization-details')
@@ -37,7 +37,7 @@ export function remedyOf({ operation, path, question, objection }: StoredRefusal
   }
 }
 
-/** In seconds, as in the request. */
+/** Formats a rule's time limits in seconds, as in the request. */
 function boundsOf({ wrapping }: Grant): string {
   const { minMs = 0, maxMs = 0 } = wrapping ?? {};
   const least = minMs > 0 ? ` for ${minMs / 1000} s at least` : '';

@@ -38,7 +38,7 @@ export interface RightsHolder {
 
 /** A kind of record that has rights. */
 export interface HolderKind {
-  /** Also part of the position at which the next call continues. */
+  /** The kind's name, which is also part of the paging position. */
   readonly key: string;
   readonly kind: string;
   readonly area: RecordArea;
@@ -121,7 +121,7 @@ export function entityHolders(
   };
 }
 
-/** If the name was generated, returns the names that the person logs in with. */
+/** Returns the names that a person logs in with, if the entity's own name was generated. */
 function calledBy({ name, aliases }: KnownIdentity): string {
   const isMadeUp = /^entity_[0-9a-f]{20}$/.test(name) && aliases.length > 0;
   return isMadeUp ? [...new Set(aliases.map((one) => one.name))].join(', ') : name;

@@ -12,7 +12,7 @@ const ID_BYTES = 5;
 
 /** A reason against a request, other than the caller's policies. */
 export interface Objection {
-  /** A code for programs. */
+  /** The reason as a code for programs. */
   readonly because: string;
   readonly reason: string;
   /** A suggested fix; empty if unknown. */
@@ -40,7 +40,7 @@ export interface Refusal {
   /** The policy check that failed; absent if the reason was another one. */
   readonly question?: RefusedQuestion;
   readonly objection?: Objection;
-  /** Every refusal gets a new id, because the same id would reveal that the reason is still the same. */
+  /** Set if each refusal gets a new id, because the same id would reveal that the reason is still the same. */
   readonly isApart?: true;
 }
 
@@ -59,7 +59,7 @@ export class RefusalMemory {
   readonly #node: number;
   readonly #random: Random;
   readonly #max: number;
-  /** By source, then by request; the latest last. */
+  /** The refusals by source, then by request; the latest last. */
   readonly #sources = new Map<string, Map<string, StoredRefusal>>();
   readonly #byId = new Map<string, StoredRefusal>();
   /** Sources by their number of refusals. In each set, the source that reached this number first comes first. */
@@ -101,7 +101,7 @@ export class RefusalMemory {
     return stored.id;
   }
 
-  /** Returns undefined if there was none, or if it is too old. */
+  /** Finds a refusal by its id. Returns undefined if there was none, or if it is too old. */
   find(id: string, nowMs: number): StoredRefusal | undefined {
     const found = this.#byId.get(id);
     return found === undefined || nowMs - found.lastAtMs > RETENTION_MS ? undefined : found;

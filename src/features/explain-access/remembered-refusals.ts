@@ -42,7 +42,7 @@ export class RememberedRefusals implements Refusals {
     return withId(error, keep({ objection }));
   }
 
-  /** The same for a client without a valid token. The error contains an id whatever is wrong with the token. */
+  /** Returns the error for a client without a valid token. It contains an id whatever is wrong with the token. */
   toldStranger(
     error: unknown,
     refused: RefusedRequest,
@@ -64,7 +64,7 @@ export class RememberedRefusals implements Refusals {
   }
 
   /**
-   * The same for a login. The error contains an id whatever was wrong, and no more.
+   * Returns the error for a failed login. It contains an id whatever was wrong, and no details.
    * @param check which one failed, if known.
    */
   toldLogin(error: unknown, refused: RefusedRequest, check: string): unknown {
@@ -127,7 +127,7 @@ function explained(
   }
 }
 
-/** A refusal from another node already has an id. */
+/** Whether a refusal still needs an id. One from another node already has it. */
 function isUntold(error: unknown): error is StrongroomError {
   return hasCode(error, 'auth.permission-denied') && error.details['refusal'] === undefined;
 }
@@ -138,7 +138,7 @@ function withId({ code, message, details }: StrongroomError, refusal: string): S
   });
 }
 
-/** A client that creates many tokens, or logs in again and again, is a single source. */
+/** Identifies the source of a refusal. A client that creates many tokens, or logs in repeatedly, is a single source. */
 function sourceOf({ record, hash }: Holder): string {
   const { parent, issuer, displayName } = record;
   if (issuer !== undefined) return `${issuer.mount}:${displayName}`;

@@ -62,7 +62,7 @@ function answerOf(parts: WhyParts, context: ReadContext, id: string) {
   const bound = question?.bound;
   const policies = bound?.policies ?? who.policies;
   const deciding = grant === undefined ? [] : policiesWith(context, found, grant.path, policies);
-  // Nobody can change what a signed token says.
+  // No change of policies is suggested for a signed token, because nobody can change what it says.
   const isSigned = bound?.kind === 'authorization-details';
   const change = question === undefined || isSigned ? undefined : smallestChange(question);
   const silent = question === undefined ? [] : silentRules(parts, context, found, question.path);
@@ -134,7 +134,7 @@ function silentRules(
   });
 }
 
-/** Callers may learn what happened in their namespace, but nothing about policies above it. */
+/** Whether a caller may see a refusal's details: those in their namespace, but nothing about policies above it. */
 function mayKnow({ namespace }: ReadContext, { who }: StoredRefusal): boolean {
   return relativePath(namespace, who.namespace) !== undefined;
 }

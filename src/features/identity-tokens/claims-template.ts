@@ -8,7 +8,7 @@ type Texts = Readonly<Record<string, string>>;
 const OWN: ReadonlySet<string> = new Set(
   'iat aud exp nbf iss sub jti azp namespace nonce auth_time at_hash c_hash'.split(' '),
 );
-/** A placeholder. Some tools generate JSON, and therefore put quotation marks around it. */
+/** Matches a placeholder. Some tools generate JSON, and therefore put quotation marks around it. */
 const PLACE = /"\{\{\s*([^{}]*?)\s*\}\}"|\{\{\s*([^{}]*?)\s*\}\}/g;
 /** Replaces the placeholder with this number while the text is parsed as JSON. */
 const mark = (at: number) => `\0${at}`;
@@ -132,7 +132,7 @@ const UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_4
 
 const TIME = /^time\.now(?:\.(plus|minus)\.(\d{1,9}|(?:\d{1,9}[smhd])+))?$/;
 
-/** In seconds, like all times in tokens. */
+/** Returns a time in seconds, like all times in tokens. */
 function timeOf(words: string, nowMs: number): number | undefined {
   const found = TIME.exec(words);
   if (found === null) return undefined;

@@ -71,7 +71,7 @@ export const configureRequest = { issuer } as const satisfies MessageSpec;
 export const configResponse = { revision, issuer } as const satisfies MessageSpec;
 
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
-/** As OpenID Connect Discovery 1.0, 3 names them. */
+/** The fields of the discovery document (OpenID Connect Discovery 1.0, 3). */
 export const discoveryResponse = {
   issuer: { type: 'string', about: 'The issuer in the tokens' },
   jwksUri: { type: 'string', about: 'Address of the public keys' },

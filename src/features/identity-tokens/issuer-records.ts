@@ -4,7 +4,7 @@ import { decodeRecord, encodeRecord, type NamespaceRef } from '../../vault/index
 import type { RecordArea, StorageTransaction, StorageView } from '../../vault/storage/index.ts';
 import type { SigningKey } from './signing-key.ts';
 
-/** Limit for each namespace, because each request for the public keys reads all of them. */
+/** Limit for the signing keys of a namespace, because each request for the public keys reads all of them. */
 export const KEYS_MAX = 64;
 
 /** The contents and audience of one kind of token. */
@@ -17,7 +17,7 @@ export interface TokenRole {
 }
 
 interface IssuerRecord {
-  /** Such as "https://vault.example:8200"; "": the cluster's own address. */
+  /** The issuer's address, such as "https://vault.example:8200"; "": the cluster's own address. */
   readonly address: string;
 }
 const ONLY = ['issuer'] as const;

@@ -23,7 +23,7 @@ const PERIOD_MS_MIN = 60_000;
 const PERIOD_MS_MAX = 3650 * DAY_MS;
 /** Maximum number of former keys of one name whose signatures are still valid. */
 const PREVIOUS_KEYS_MAX = 64;
-/** Every namespace has this key. Its key pairs are generated when it is first needed. */
+/** The key that every namespace has. Its key pairs are generated when it is first needed. */
 export const DEFAULT_KEY = 'default';
 const USUAL = {
   algorithm: 'RS256',

@@ -9,7 +9,7 @@ import { sign } from './signing-key.ts';
 /** How an engine proves to a cloud which mount of which vault it is. */
 export interface MountIdentity {
   readonly issuer: string;
-  /** As in Vault: "plugin-identity:NAMESPACE:secret:ACCESSOR". */
+  /** The token's subject, as in Vault: "plugin-identity:NAMESPACE:secret:ACCESSOR". */
   readonly subject: string;
 }
 

@@ -16,10 +16,10 @@ export interface SigningKey {
   readonly rotationPeriodMs: number;
   /** How long signatures remain valid after a rotation. */
   readonly verificationTtlMs: number;
-  /** The clients for which it signs; "*": all. */
+  /** The clients for which the key signs; "*": all. */
   readonly allowedClientIds: readonly string[];
   readonly current: KeyPair;
-  /** Published long before it is used, so that clients which cache the keys already have it. */
+  /** The next key pair, published long before its use, so that clients which cache the keys already have it. */
   readonly next: KeyPair;
   readonly former: readonly { readonly told: JWK; readonly untilMs: number }[];
   readonly rotatesAtMs: number;
@@ -85,7 +85,7 @@ export async function sign(
 
 export interface Expected {
   readonly issuer: string;
-  /** If absent, any audience is accepted. */
+  /** The required audience. If absent, any is accepted. */
   readonly audience?: string;
   readonly typ?: string;
   readonly nowMs: number;

@@ -15,11 +15,11 @@ import { SearchPauses } from './search-pauses.ts';
 
 /** Maximum number of waiting changes. Beyond it, everything is read again. */
 const PENDING_MAX = 65_536;
-/** Records that are opened between two turns of the event loop, usually in one to two milliseconds. */
+/** Number of records that are decrypted between two turns of the event loop, usually in one to two milliseconds. */
 const STEP_RECORDS = 128;
-/** Once usage has fallen to this share, the missing records may fit. */
+/** Once the index has shrunk to this share of its capacity, the missing records are read again. */
 const RESUME_AT_SHARE = 0.9;
-/** Records that are read at once, and then opened in such steps. */
+/** Number of records that are read from the store at once, and then decrypted in several steps. */
 const READ_RECORDS = 512;
 const READ_BYTES = 1024 * 1024;
 
@@ -64,7 +64,7 @@ export class FollowedRecords<Area> implements Disposable {
   readonly #storage: StorageAccess;
   readonly #follower: Follower<Area>;
   readonly #unsubscribe: () => void;
-  /** By the prefix of their store keys. Undefined for records that are ignored. */
+  /** The indexed areas, by the prefix of their store keys. Undefined for records that are ignored. */
   readonly #areas = new Map<string, Area | undefined>();
   /** Store keys of changed records. */
   #pending = new Set<string>();
@@ -132,7 +132,7 @@ export class FollowedRecords<Area> implements Disposable {
     return true;
   }
 
-  /** Returns undefined if no such record has been read yet, or if they are ignored. */
+  /** Returns the index of one kind of record under a mount; undefined if none has been read or they are ignored. */
   of({ namespace, mount, kind }: RecordArea): Area | undefined {
     return this.#areas.get(latin1Text(sealedRange(namespace, mount, kind).start));
   }
@@ -313,7 +313,7 @@ function areaRange(head: string): Range {
   return { start, end };
 }
 
-/** Returns undefined if the namespace was just deleted, or if the record is damaged, which other code reports. */
+/** Decrypts a record. Undefined if its namespace was just deleted, or if it is damaged, which other code reports. */
 export function opened<T>(open: () => T): T | undefined {
   try {
     return open();

@@ -29,7 +29,7 @@ export class NumberList {
     else this.#grown(at >>> CHUNK_BITS, chunk)[inChunk] = value;
   }
 
-  /** Only the first chunk grows, so that small lists stay small. */
+  /** Enlarges the first chunk. Only that one grows, so that small lists stay small. */
   #grown(nth: number, before: Uint32Array | undefined): Uint32Array {
     const length = nth > 0 ? CHUNK : Math.max(FIRST, (before?.length ?? 0) * 2);
     const chunk = new Uint32Array(length).fill(this.#absent);

@@ -5,7 +5,7 @@ const TIME_SLICE_MS = 4;
 export class SearchPauses {
   #endsAt = performance.now() + TIME_SLICE_MS;
 
-  /** Check this after each part, because waiting for a promise every time would cost more. */
+  /** Whether the time slice is used up. Checking this is cheaper than awaiting a promise after each part. */
   get isOver(): boolean {
     return performance.now() >= this.#endsAt;
   }

@@ -38,7 +38,7 @@ export interface SecretQuery extends Filters {
 /** A secret or folder for the response. */
 export interface Chosen {
   readonly at: MountInventory;
-  /** A folder ends with "/". */
+  /** The path of the secret, or of a folder, which ends with "/". */
   readonly path: string;
   /** Whether its metadata is hidden from the caller. */
   readonly isHidden: boolean;
@@ -107,7 +107,7 @@ class Choice {
     );
   }
 
-  /** Yields regularly, so that other requests can run. */
+  /** Chooses secrets in the order of their paths. Yields regularly, so that other requests can run. */
   async *byPath(
     at: MountInventory,
     from: { readonly folder: string; readonly after: string },
@@ -156,7 +156,7 @@ class Choice {
     }
   }
 
-  /** Yields regularly, so that other requests can run. */
+  /** Chooses secrets in a numeric order, such as age. Yields regularly, so that other requests can run. */
   async *byNumbers(at: MountInventory, folder: string, sight: VisibleNames): AsyncGenerator<void> {
     const passing: Passing = {};
     for (const some of await at.atOnce(folder, (beginning) => sight.most(beginning))) {
@@ -214,7 +214,7 @@ class Choice {
     return this.#isAnything && this.first.mayHaveRoomFor(first, second);
   }
 
-  /** Called for many secrets, so it creates no objects. */
+  /** Whether a secret could be among the results. Called for many secrets, so it creates no objects. */
   #mayBeChosen(standing: Standing): boolean {
     const { first } = this;
     const { order } = this.#asked;
@@ -240,7 +240,7 @@ class Choice {
   }
 }
 
-/** Reading the clock costs as much as checking a name, so it isn't done for each name. */
+/** Number of names between two reads of the clock, each of which costs as much as checking a name. */
 const NAMES_A_STEP = 32;
 
 /** Returns the position at which the next page starts. */
@@ -248,7 +248,7 @@ export function placeOf({ rank: { first, second, path } }: Chosen, order: Order)
   return order === 'path' ? path : [first, second, path].join(' ');
 }
 
-/** Outlines have the earliest times of a group, and ignore deleted secrets. */
+/** Whether a query can be answered from outlines, which have a group's earliest times and ignore deleted secrets. */
 function hasOutline({ order, deleted }: SecretQuery): boolean {
   return !deleted && order !== 'newest' && order !== 'read';
 }

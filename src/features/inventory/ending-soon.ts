@@ -15,7 +15,7 @@ export type EndingSoon = Ending & {
   readonly within: '14d' | '2d';
 };
 
-/** Returns undefined if there is enough time left, or if the lifetime is short on purpose. */
+/** Returns the expiry warning that is due; undefined if enough time is left, or the lifetime is short on purpose. */
 export function warningDue(
   { createdAtMs, endsAtMs }: Pick<Ending, 'createdAtMs' | 'endsAtMs'>,
   nowMs: number,

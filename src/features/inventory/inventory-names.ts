@@ -13,7 +13,7 @@ export interface InventoryParts {
   readonly noted: ReadonlySet<string>;
 }
 
-/** For a secret of which only the name is known, or may be shown. */
+/** The facts about a secret of which only the name is known, or may be shown. */
 export const unknownStanding: Standing = {
   createdAtMs: 0,
   changedAtMs: 0,

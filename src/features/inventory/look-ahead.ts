@@ -20,7 +20,7 @@ export type { EndingSoon };
 
 export interface Ahead {
   readonly ages: ReadonlyMap<Age, number>;
-  /** The earliest in each namespace. */
+  /** The earliest expiries in each namespace. */
   readonly endings: readonly EndingSoon[];
   /** Everything that ends soon, including what is missing in `endings`. */
   readonly ending: readonly {

@@ -3,7 +3,7 @@ import { isOver } from './problems.ts';
 
 /** The facts about a secret that are in memory. */
 export interface KnownFacts extends SecretFacts {
-  /** When it was last read; 0: no read is known. */
+  /** When the secret was last read; 0: no read is known. */
   readonly readAtMs: number;
 }
 
@@ -39,7 +39,7 @@ export function isOutdated(outline: Outline, nowMs: number): boolean {
   return outline.some((one) => isOver(one, { nowMs }));
 }
 
-/** 0 means unknown or never. */
+/** Returns the earlier of two times, where 0 means unknown or never. */
 function earlier(a: number, b: number): number {
   return a === 0 || b === 0 ? Math.max(a, b) : Math.min(a, b);
 }

@@ -7,7 +7,7 @@ export type Problem = 'unowned' | 'old' | 'unread';
 
 /** The facts about a secret, as far as the caller may know them. */
 export interface Standing extends SecretFacts {
-  /** When it was last read. 0: no read is known; undefined: reads aren't recorded. */
+  /** When the secret was last read. 0: no read is known; undefined: reads aren't recorded. */
   readonly readAtMs: number | undefined;
 }
 
@@ -45,7 +45,7 @@ export function countProblems(one: Standing, at: Moment): number {
   );
 }
 
-/** Whether its value has ended or was deleted. */
+/** Whether a secret's value has expired or was deleted. */
 export function isOver({ endsAtMs }: SecretFacts, { nowMs }: Pick<Moment, 'nowMs'>): boolean {
   return endsAtMs !== 0 && endsAtMs <= nowMs;
 }
@@ -64,7 +64,7 @@ export function isAnything(filters: Filters): boolean {
   return !unowned && olderThanMs === 0 && unreadForMs === 0 && endsWithinMs === 0 && !deleted;
 }
 
-/** 0 if unknown, so that an unknown age is never a problem. */
+/** Returns a secret's age; 0 if unknown, so that an unknown age is never a problem. */
 function ageMs({ changedAtMs }: SecretFacts, { nowMs }: Moment): number {
   return changedAtMs === 0 ? 0 : nowMs - changedAtMs;
 }

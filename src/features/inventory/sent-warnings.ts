@@ -66,7 +66,7 @@ function sentInLegacyFormat(storage: StorageView, receiver: string): ReadonlySet
   return new Set(bytes === undefined ? [] : decodeRecord<readonly string[]>(bytes));
 }
 
-/** Each warning about the same thing is sent once, and again if its end changes. */
+/** Identifies a warning, so that it is sent once, and again if the expiry changes. */
 function idOf({ namespace, kind, path, name, endsAtMs, within }: EndingSoon): string {
   return [within, endsAtMs, kind, namespace, path, name].join('\n');
 }

@@ -3,14 +3,14 @@ import { decodeRecord, encodeRecord, ROOT_NAMESPACE, SYSTEM_MOUNT } from '../../
 import type { Ending } from '../../vault/plugin/index.ts';
 import type { RecordArea, StorageTransaction, StorageView } from '../../vault/storage/index.ts';
 
-/** One of the vault's own kinds of records. It is stored on disk, so never renumber it. */
+/** The record kind of the inventory. It is stored on disk, so never renumber it. */
 const INVENTORY = 72;
-/** The records of that kind, by the first part of their path. */
+/** The inventory's records, by the first part of their path. */
 const READS = 'reads';
 const ENDINGS = 'endings';
-/** Number of endings in one record, so that no record gets long. */
+/** Number of upcoming expiries in one record, so that no record gets long. */
 const ENDINGS_IN_RECORD = 100;
-/** Maximum number in one namespace. The earliest are stored. */
+/** Maximum number of stored expiries in one namespace. The earliest are stored. */
 export const ENDINGS_MAX = 1000;
 
 export function areaOf(namespace: Uuid): RecordArea {
@@ -25,7 +25,7 @@ export function readsKnownSince(storage: StorageView): number | undefined {
     : decodeRecord<{ readonly sinceMs: number }>(bytes).sinceMs;
 }
 
-/** Written once in the lifetime of a vault. */
+/** Records since when reads are tracked. Written once in the lifetime of a vault. */
 export function noteReadsKnown(storage: StorageTransaction, nowMs: number): void {
   if (readsKnownSince(storage) !== undefined) return;
   storage.put(areaOf(ROOT_NAMESPACE), [READS], encodeRecord({ sinceMs: nowMs }));
@@ -34,7 +34,7 @@ export function noteReadsKnown(storage: StorageTransaction, nowMs: number): void
 export interface StoredEndings {
   readonly endings: readonly Ending[];
   readonly more: boolean;
-  /** 0 before the first search. */
+  /** When the leader last searched for expiries; 0 before the first search. */
   readonly lookedAtMs: number;
 }
 
@@ -61,7 +61,7 @@ export function endingsOf(storage: StorageView, namespace: Uuid): StoredEndings 
 /** If nothing else has changed, the time of the last search is updated only this often. */
 const LOOKED_AGAIN_MS = 86_400_000;
 
-/** Writes only what has changed. */
+/** Stores the upcoming expiries of a namespace. Writes only what has changed. */
 export function storeEndings(
   storage: StorageTransaction,
   namespace: Uuid,

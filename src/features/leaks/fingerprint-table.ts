@@ -1,7 +1,7 @@
 import { HashChains, NO_ENTRY } from '../indexing/hash-chains.ts';
 import { NumberList } from '../indexing/number-list.ts';
 
-/** 64 bits. With a million entries, only one text in 10^13 matches by accident. */
+/** A 64-bit fingerprint of a value. With a million entries, only one text in 10^13 matches by accident. */
 export interface Print {
   readonly high: number;
   readonly low: number;
@@ -20,7 +20,7 @@ export class FingerprintTable {
     return this.#used - this.#free.length;
   }
 
-  /** Includes the names, whose size is estimated. */
+  /** The table's memory use, including an estimate for the names. */
   get bytes(): number {
     const names = this.count * NAME_BYTES;
     return this.#byPrint.bytes + this.#byName.bytes + this.#highs.bytes + names;
@@ -83,7 +83,7 @@ const CHUNK_BITS = 14;
 const CHUNK = 2 ** CHUNK_BITS;
 const NAME_BYTES = 56;
 
-/** FNV-1a is enough here, because names aren't secret and a long chain only costs time. */
+/** Hashes a name with FNV-1a, which is enough because names aren't secret and a long chain only costs time. */
 function hashOf(name: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193);

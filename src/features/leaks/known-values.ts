@@ -8,13 +8,13 @@ import { type FollowedRecord, FollowedRecords, opened } from '../indexing/follow
 import { FingerprintTable, type Print } from './fingerprint-table.ts';
 import { type RecognisedNamespaces, recognisedSetting } from './recognised-namespaces.ts';
 
-/** Limit for all secrets together, which takes about 600 MB. */
+/** Limit for the fingerprints of all secrets together, which takes about 600 MB. */
 const VALUES_MAX = 6_000_000;
 /** How often a node checks whether it has to build the index. */
 const IDLE_MS = 5_000;
 const JOB = 'fingerprints';
 const PAUSE_MS = 40;
-/** Reading all values takes at most a fifth of one processor. */
+/** The pause after each step as a multiple of its duration, so indexing takes at most a fifth of one processor. */
 const REST = 4;
 /** A value in more records is a common text, not a secret. Each version of a secret is one record. */
 const RECORDS_MAX = 64;
@@ -137,7 +137,7 @@ export class KnownValues implements Disposable {
     return hasMore ? Math.max(PAUSE_MS, REST * (clock.monotonicMs() - startMs)) : 'again';
   }
 
-  /** Never rejects, because requests wait for it, too. @returns whether more records wait. */
+  /** Indexes the next records. Never rejects, because requests wait for it, too. */
   #step(): Promise<boolean> {
     const step = this.#steps.then(async () => {
       const hasMore = await runGuarded(this.#parts, JOB, async () => {
@@ -151,7 +151,7 @@ export class KnownValues implements Disposable {
     return step;
   }
 
-  /** Returns undefined if another node leads or no namespace has this enabled. */
+  /** Returns the index; undefined if another node leads or no namespace has it enabled. */
   #followed(): FollowedRecords<Area> | undefined {
     const { backend, storage } = this.#parts;
     if (!backend.isLeader() || backend.barrier() === undefined) {

@@ -258,7 +258,7 @@ async function recognise(
   };
 }
 
-/** Many versions of a secret may have the same value, and the newest of them shows whether it is in use. */
+/** Keeps the newest matching version of each secret, which shows whether the value is still in use. */
 function newestOf<
   T extends { readonly digest: number; readonly path: string; readonly version: number },
 >(all: readonly T[]): readonly T[] {
@@ -275,7 +275,7 @@ const missing = {
   full: 'There are more secrets than the leader keeps fingerprints of: some are not recognised',
 };
 
-/** Records all of them in one transaction, and an open leak only once, however often it is found. */
+/** Records leaks in one transaction. An open leak is recorded once, however often it is found. */
 async function noteAll(
   book: LeakRegistry,
   c: ProcedureContext,

@@ -48,7 +48,7 @@ export function leakPlugin(parts: LeakParts, engines: readonly Plugin[]): Plugin
   };
 }
 
-/** Engines store the name of an account as `username` in its lease before they create the account. */
+/** Finds the leases of a leaked login. Engines store `username` in the lease before they create the account. */
 async function leasesOfLogin(
   storage: StorageView,
   { uuid }: NamespaceRef,

@@ -17,9 +17,9 @@ import { recognisedSetting } from './recognised-namespaces.ts';
 
 const DAY_MS = 86_400_000;
 const LOOK_MS = 10_000;
-/** While no leak is open, only old keys and records need attention, so all namespaces are read less often. */
+/** Check interval while no leak is open. It is long, because only old keys and records need attention then. */
 const CALM_MS = 10 * 60_000;
-/** Scanners then get a new key, so that digests that one of them has stored become useless. */
+/** Lifetime of the scanners' key. A new key makes the digests that a scanner has stored useless. */
 const KEY_MS = 30 * DAY_MS;
 const KEY_BYTES = 32;
 /** How long closed leaks are stored. */
@@ -43,7 +43,7 @@ export class LeakRegistry implements Disposable {
   readonly #metrics: ReturnType<typeof metricsOf>;
   readonly #stopping = new AbortController();
   #job: BackgroundJob | undefined;
-  /** Undefined while another node leads. */
+  /** When open leaks are checked next; undefined while another node leads. */
   #nextLookMs: number | undefined;
 
   constructor(parts: RegistryParts) {
@@ -82,7 +82,7 @@ export class LeakRegistry implements Disposable {
       return this.#updateMetrics(0, 0);
     }
     if (clock.monotonicMs() < (this.#nextLookMs ?? 0)) return;
-    // It stays undefined if this round fails, and `noted` sets it if a leak is reported meanwhile.
+    // The time stays undefined if this round fails, and `noted` sets it if a leak is reported meanwhile.
     this.#nextLookMs = undefined;
     await this.#renewKeys();
     const { open, oldestMs } = await this.#settle();
@@ -111,7 +111,7 @@ export class LeakRegistry implements Disposable {
     return { open, oldestMs };
   }
 
-  /** A leak that can't be checked now doesn't keep the others open. */
+  /** Whether a leak is over. One that can't be checked now doesn't keep the others open. */
   async #isSettled(
     view: StorageView,
     nowMs: number,
@@ -193,7 +193,7 @@ export class LeakRegistry implements Disposable {
     putLeak(tx, namespace, this.#values.carry(tx, namespace, leak, moved));
   }
 
-  /** Returns 0 if there are no versions. */
+  /** Returns the secret's current version; 0 if it has no versions. */
   currentVersion(storage: StorageView, namespace: Uuid, path: string): number {
     return this.#values.versionNow(storage, namespace, path);
   }

@@ -10,11 +10,11 @@ export type LeakSource = (typeof leakSources)[number];
 export interface Leak {
   /** Path with its mount, or another name of what leaked, such as a lease. */
   readonly path: string;
-  /** 0 if there are no versions. */
+  /** The leaked version; 0 if the secret has no versions. */
   readonly version: number;
   readonly source: LeakSource;
   readonly foundAtMs: number;
-  /** When it was replaced or revoked; 0: it may still be used. */
+  /** When the leaked value was replaced or revoked; 0: it may still be used. */
   readonly endedAtMs: number;
   /** Names of the leaked fields. Absent if all of them leaked or if they are unknown. */
   readonly fields?: readonly string[];
@@ -35,7 +35,7 @@ export function leakAt(storage: StorageView, namespace: Uuid, of: Pick<Leak, 'pa
   return bytes === undefined ? undefined : decodeRecord<Leak>(bytes);
 }
 
-/** Sorted by path. */
+/** Yields the leaks of a namespace, sorted by path. */
 export async function* leaksIn(storage: StorageView, namespace: Uuid): AsyncGenerator<Leak> {
   for await (const { value } of storage.walk(areaOf(namespace), []))
     yield decodeRecord<Leak>(value);

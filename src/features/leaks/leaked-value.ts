@@ -7,11 +7,11 @@ import { areaOf, type Leak, leakAt, placeOf, putLeak } from './leak.ts';
 
 /** Digests that identify a leaked value. They are stored under the mount of the secret, so they are sealed like it. */
 export interface LeakedValue {
-  /** Used for these digests only. */
+  /** The key for these digests, which is used for nothing else. */
   readonly key: string;
   /** For each value, digests of the value and of its parts, because a URL may contain a password. */
   readonly digests: readonly (readonly string[])[];
-  /** A temporary credential, which ends with its lease. */
+  /** Set for a temporary credential, which ends with its lease. */
   readonly isLease?: true;
 }
 
@@ -49,7 +49,7 @@ export function deleteLeakedValue(storage: StorageTransaction, namespace: Uuid, 
 interface SecretVersion {
   readonly mount: MountRef;
   readonly path: string;
-  /** 0 if there are no versions. */
+  /** The leaked version; 0 if the secret has no versions. */
   readonly version: number;
 }
 

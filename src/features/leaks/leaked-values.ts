@@ -37,7 +37,7 @@ export class LeakedValues {
     this.#random = random;
   }
 
-  /** Returns 0 if there are no versions. */
+  /** Returns the secret's current version; 0 if it has no versions. */
   versionNow(storage: StorageView, namespace: Uuid, path: string): number {
     const at = mountAt(storage, namespace, path);
     return (at && this.#inForce(storage, at))?.version ?? 0;
@@ -126,7 +126,7 @@ function digestsOf(key: Uint8Array, value: string): readonly string[] {
   return [...new Set([value, ...partsOfSecret(value)])].map((part) => hex(digestOf(key, part)));
 }
 
-/** If the leaked fields are known, each of them has to be replaced. Otherwise, one replaced value ends the leak. */
+/** Whether the leak is still open. Each known leaked field must be replaced; if they are unknown, one is enough. */
 function isAmong(
   { key, digests }: LeakedValue,
   { fields }: Leak,

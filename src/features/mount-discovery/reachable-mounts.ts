@@ -29,9 +29,7 @@ const rule = message('GrantedRule', {
 });
 const nothing = {} as const satisfies MessageSpec;
 
-/**
- * Programs find out where they are and what they may do. A caller with any right in a mount may know that it exists.
- */
+/** Lets programs find the mounts that they can use. A caller with any right in a mount may know that it exists. */
 export function mountDiscoveryPlugin(listed: ListedParts): Plugin {
   return {
     kind: 'system',

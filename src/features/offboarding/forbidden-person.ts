@@ -1,7 +1,7 @@
 import { type EntityRecord, foldedName } from '../../vault/identity/index.ts';
 import { CallerRights, type Capability } from '../../vault/index.ts';
 
-/** Below it, each name of a person has a path. */
+/** The policy path below which each name of a person has its own path. */
 export const LEAVERS = 'sys/leavers';
 
 /**

@@ -56,7 +56,7 @@ const found = {
 
 interface LeaverParts {
   readonly storage: StorageAccess;
-  /** Call it when something has just become due. */
+  /** Wakes the expiry of leases, because some have just become due. */
   readonly wake: () => void;
 }
 
@@ -145,7 +145,7 @@ function shown({ id, name }: EntityRecord, held: PersonalAccess) {
   };
 }
 
-/** After this, nothing is done in the person's name any more, even if a later step fails. */
+/** Disables the person's entity, so nothing is done in their name any more, even if a later step fails. */
 async function disable(c: ProcedureContext, name: string): Promise<void> {
   await c.transact(async (storage) => {
     const person = await findPerson(storage, c.namespace.uuid, name);
@@ -177,7 +177,7 @@ async function dropAll(c: ProcedureContext, held: PersonalAccess): Promise<void>
   await inParts(c, [...held.factors, ...held.requests], (storage, { area, path }) =>
     storage.delete(area, path),
   );
-  // They expire now, so their auth method revokes them.
+  // The secret ids expire now, so their auth method revokes them.
   await inParts(c, held.secretIds, (storage, { area, path }) => {
     const value = storage.get(area, path);
     if (value !== undefined) storage.put(area, path, value, { expiresAtMs: 1 });

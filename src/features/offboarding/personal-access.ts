@@ -30,7 +30,7 @@ export interface PersonalRecord {
 export interface PersonalAccess {
   /** The person's tokens, and those from credentials that they created. */
   readonly tokens: readonly TokenPlace[];
-  /** Also includes all tokens that were created with them. */
+  /** The person's tokens, and all tokens that were created with them. */
   readonly allTokens: readonly TokenPlace[];
   /** The leases of these tokens. */
   readonly leases: readonly PersonalRecord[];
@@ -49,7 +49,7 @@ interface LeaseEntry {
   readonly path: readonly string[];
 }
 
-/** Nobody has more tokens than this, and the limit protects the memory of the node. */
+/** Limit for the tokens of one person, which protects the node's memory. */
 const TOKENS_MAX = 200_000;
 const CHILDREN_MAX = 10_000;
 const LEASES_MAX = 10_000;

@@ -23,7 +23,7 @@ export const providers = new NamedRecords<Provider, 'namespace'>({
   builtIn: { default: { issuer: '', allowedClientIds: ['*'], scopesSupported: [] } },
 });
 
-/** Every request has this scope, which asks for a login. */
+/** The scope that makes a request an OpenID Connect login. Every request has it. */
 export const OPENID = 'openid';
 export const scopes = new NamedRecords<Scope, 'namespace'>({
   ...shared,
@@ -33,7 +33,7 @@ export const scopes = new NamedRecords<Scope, 'namespace'>({
   shownFields: messages.scope,
 });
 
-/** The assignment of all entities. */
+/** The name of the built-in assignment that includes all entities. */
 export const ALL = 'allow_all';
 export const assignments = new NamedRecords<Assignment, 'namespace'>({
   ...shared,

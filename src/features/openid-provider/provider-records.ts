@@ -7,9 +7,9 @@ import type { StorageTransaction, StorageView } from '../../vault/storage/index.
 
 /** An OpenID Connect provider, with which applications log in their users (OpenID Connect Core 1.0). */
 export interface Provider {
-  /** Scheme, host and port; "": the cluster's own address. */
+  /** The issuer's scheme, host and port; "": the cluster's own address. */
   readonly issuer: string;
-  /** "*": all. */
+  /** The applications that may use the provider; "*": all. */
   readonly allowedClientIds: readonly string[];
   readonly scopesSupported: readonly string[];
 }
@@ -28,7 +28,7 @@ export interface Assignment {
 
 export interface Application {
   readonly clientId: string;
-  /** "" for a public client, such as a mobile app, because it can't protect a secret. */
+  /** The application's secret; "" for a public client, such as a mobile app, which can't protect one. */
   readonly clientSecret: string;
   readonly clientType: 'confidential' | 'public';
   readonly key: string;
@@ -52,7 +52,7 @@ export interface LoginCode {
   readonly expiresAtMs: number;
 }
 
-/** RFC 6749 4.1.2 recommends at most 10 minutes. Browsers return immediately. */
+/** Lifetime of an authorization code. RFC 6749 4.1.2 recommends at most 10 minutes. */
 export const CODE_MS = 5 * 60_000;
 
 export function putCode(
@@ -139,7 +139,7 @@ export function providerAt(
   return `${address}/v1/${path === '' ? '' : `${path}/`}identity/oidc/provider/${name}`;
 }
 
-/** A plain hash reveals nothing, because the text is random. */
+/** Hashes a code. A plain hash reveals nothing, because the code is random. */
 function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('base64url');
 }

@@ -81,7 +81,7 @@ export function redeemOperation(parts: ProviderParts): Operation {
 const NOT_KNOWN = 'client failed to authenticate';
 const NO_GRANT = 'authorization grant is invalid or expired';
 
-/** Returns errors instead of throwing them, so that the transaction commits and a code can't be used again. */
+/** Redeems a code. Returns errors instead of throwing, so that the transaction commits and the code is used up. */
 function exchange(
   storage: StorageTransaction,
   { uuid }: NamespaceRef,
@@ -115,7 +115,7 @@ function exchange(
   return { application, key, code: { ...code, entityId: identity.id }, told };
 }
 
-/** RFC 7636 4.6. A login that began without a challenge must not end with a verifier (RFC 9700 2.1.1). */
+/** Checks the PKCE verifier (RFC 7636 4.6). A login without a challenge must not have one (RFC 9700 2.1.1). */
 function isVerified({ challenge }: LoginCode, verifier: string): boolean {
   if (challenge === '' || verifier === '') return challenge === verifier;
   return isSameSecret(challenge, createHash('sha256').update(verifier).digest('base64url'));
@@ -134,7 +134,7 @@ async function tokensFor(
   const issuedAt = Math.floor(nowMs / 1000);
   const endOf = (ttlMs: number) => issuedAt + Math.floor(ttlMs / 1000);
   const common = { iss: issuer, sub: code.entityId, iat: issuedAt };
-  // After that time, nobody could verify the signature.
+  // The token must not outlive its key's verification period, after which nobody could verify it.
   const accessTtlMs = Math.min(application.accessTokenTtlMs, key.verificationTtlMs);
   const accessToken = await sign(
     key,

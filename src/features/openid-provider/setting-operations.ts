@@ -78,7 +78,7 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
   ];
 }
 
-/** A new record with the same name would take its place. @throws StrongroomError `request.invalid` */
+/** Refuses to delete a record that others refer to, because a new one with the same name would take its place. */
 async function requireUnused<Kept>(
   users: AsyncIterable<readonly [string, Kept]>,
   name: string,

@@ -7,7 +7,7 @@ export const pageHeaders = new NamedHeaders<{
   readonly values: readonly string[];
 }>('page-headers');
 
-/** By their names in lower case. @throws StrongroomError `seal.sealed` */
+/** Returns the configured page headers, by their names in lower case. */
 export function pageHeadersInForce(records: RecordCache): Readonly<Record<string, string>> {
   const { headers } = records.read(pageHeaders.kind, '') ?? { headers: [] };
   return Object.fromEntries(

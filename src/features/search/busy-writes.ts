@@ -17,7 +17,7 @@ const SEARCHING_MS = 60_000;
 export class BusyWrites {
   readonly #clock: Clock;
   #searchingUntilMs = 0;
-  /** Number of changes at the last check, and its time. */
+  /** Number of changes at the last check, and the time of that check. */
   #looked: { readonly changes: number; readonly ms: number };
   #busyUntilMs = 0;
 

@@ -17,10 +17,10 @@ const SECONDS_MAX = 0xffff_ffff;
  * sorted without reading the disk. Two names with the same hash would be sorted wrongly, and nothing else.
  */
 export class FactTable {
-  /** For lists of adjacent names, by their entries. */
+  /** Cached outlines, by the entries of a list of adjacent names. */
   readonly #outlines = new WeakMap<Uint32Array, Outline>();
   readonly #seed: number;
-  /** By the lower half of the hash. */
+  /** The entries, by the lower half of their hash. */
   #entries = new HashChains();
   #highs = new NumberList();
   /** Times in seconds. `created` is 0 if only a read is known. Its last bit says whether the secret has an owner. */
@@ -61,7 +61,7 @@ export class FactTable {
     if (entry !== NO_ENTRY) this.#reads.set(entry, seconds(atMs));
   }
 
-  /** Returns the same number as `put`. */
+  /** Returns a secret's entry number, the same as `put` does. */
   entryOf(mount: number, path: string): number {
     return this.#find(hashOf(path, mount));
   }
@@ -134,7 +134,7 @@ export class FactTable {
     return NO_ENTRY;
   }
 
-  /** If the table is full, facts have to be read from the store. */
+  /** Finds or adds a secret's entry. If the table is full, its facts have to be read from the store. */
   #enter(mount: number, path: string): number {
     const hash = hashOf(path, mount);
     const known = this.#find(hash);

@@ -16,7 +16,7 @@ export class NameBlock {
   /** Bitmaps of the letter groups in the whole text, and in the names alone. */
   readonly #grams = new Uint32Array(GRAM_WORDS);
   readonly #nameGrams = new Uint32Array(GRAM_WORDS);
-  /** In the order of the lines. Each change creates a new array, and the old one is never modified. */
+  /** The number stored with each line, in order. Each change creates a new array; the old one is never modified. */
   #numbers: Uint32Array;
 
   constructor(lines: readonly Line[] = []) {
@@ -25,7 +25,7 @@ export class NameBlock {
     for (const { text } of lines) this.#learn(text);
   }
 
-  /** The approximate memory that it takes. */
+  /** The approximate memory that the block takes. */
   get bytes(): number {
     return this.#text.length;
   }
@@ -68,12 +68,12 @@ export class NameBlock {
     return this.#text === '' ? 0 : linesOf(this.#text).length;
   }
 
-  /** In order. Only for a settled block. */
+  /** Returns the names in order. Only for a settled block. */
   names(): readonly string[] {
     return linesOf(this.#text).map(nameOfLine);
   }
 
-  /** In the order of the names. A new array as soon as any of them has changed. Only for a settled block. */
+  /** The numbers of the names, in order: a new array as soon as any has changed. Only for a settled block. */
   get numbers(): Uint32Array {
     return this.#numbers;
   }

@@ -15,7 +15,7 @@ export interface Passing {
 
 /** Adjacent names, each with the number that was passed to `put`. */
 export interface NumberedNames {
-  /** A new array as soon as any of the names was written again. */
+  /** The names' numbers: a new array as soon as any of the names was written again. */
   readonly numbers: Uint32Array;
   /** @param nth in the same order, from 0. */
   readonly name: (nth: number) => string;

@@ -3,13 +3,13 @@ import type { Clock } from '../../lib/index.ts';
 import { BusyWrites } from './busy-writes.ts';
 import { SearchedNames } from './searched-names.ts';
 
-/** Other work is more important just after a start. */
+/** Delay before indexing begins, because other work is more important just after a start. */
 const FIRST_MS = 5_000;
 /** Pause between two steps. */
 const PAUSE_MS = 40;
-/** The pause after a slow step is this many times longer, so reading takes at most a fifth of one processor. */
+/** While reading all names, the pause is this multiple of a step's time, so it takes at most a fifth of a processor. */
 const REST_READING = 4;
-/** The same for following changes, which takes at most a twentieth. */
+/** While following changes, the pause is this multiple of a step's time: at most a twentieth of a processor. */
 const REST = 19;
 /** Pause if more than `MUCH` names wait, which is more than a busy vault lets wait. */
 const SHORT_PAUSE_MS = 4;
@@ -89,7 +89,7 @@ export class SearchPace implements Disposable {
     return Math.max(PAUSE_MS, rest * (this.#clock.monotonicMs() - startMs));
   }
 
-  /** Never rejects, because requests wait for it, too. */
+  /** Indexes the next names. Never rejects, because requests wait for it, too. */
   #step(): Promise<void> {
     this.#steps = this.#steps.then(async () => {
       const isDone = await runGuarded(this.#parts, JOB, () => this.names.step());

@@ -31,7 +31,7 @@ export class SearchedNames implements Disposable {
   readonly #records: FollowedRecords<Area>;
   /** Facts about the same secrets, for the inventory. */
   readonly facts = new FactTable();
-  /** These remove the facts of deleted mounts, step by step. */
+  /** Running tasks that remove the facts of deleted mounts, step by step. */
   #leaving: Generator<void>[] = [];
 
   constructor(
@@ -103,7 +103,7 @@ export class SearchedNames implements Disposable {
     return this.#records.step();
   }
 
-  /** Returns undefined if no record of the mount has been read yet, or if the mount can't be searched. */
+  /** Returns a mount's index; undefined if none of its records has been read yet, or if it can't be searched. */
   of(at: MountRef, { kind }: Searching): NameIndex | undefined {
     const area = this.#records.of(at.area(kind));
     return area === 'deliveries' ? undefined : area?.names;

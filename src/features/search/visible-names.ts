@@ -65,7 +65,7 @@ export class VisibleNames {
     return this.#isFolderListed;
   }
 
-  /** Whether its metadata may be read. */
+  /** Whether the caller may read a secret's metadata. */
   isRead(path: string): boolean {
     return this.#may(this.#searching.policyPath(this.#mount, path), 'read');
   }

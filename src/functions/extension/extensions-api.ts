@@ -35,8 +35,7 @@ export class ExtensionsApi {
   }
 
   /**
-   * Reports that the extension is ready, and waits for the next event. This has no time limit, because the process is
-   * frozen in between.
+   * Reports that the extension is ready, and waits for the next event. There is no timeout, as the process is frozen.
    */
   async next(): Promise<'INVOKE' | 'SHUTDOWN'> {
     const { body } = await this.#ask('GET', 'event/next', {});

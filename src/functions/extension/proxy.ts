@@ -18,7 +18,7 @@ interface ProxyParts {
   readonly settings: Pick<ExtensionSettings, 'cachesByDefault'>;
 }
 
-/** Requests with these headers have an answer of their own. */
+/** Headers that make a request bypass the cache. */
 const OWN = ['x-vault-namespace', 'x-vault-wrap-ttl'] as const;
 
 /**
@@ -71,7 +71,7 @@ async function answer(
   sendAnswer(response, await session.pass({ ...asked, body }));
 }
 
-/** Undefined for a request whose answer is not cached. */
+/** Returns the path under which a request's answer is cached; undefined if it is not cached. */
 function cachedPath({ method, path, query, token, headers }: ProxiedRequest): string | undefined {
   if (method !== 'GET' || token !== '' || OWN.some((name) => name in headers)) return undefined;
   const fields = new URLSearchParams(query).toString();

@@ -8,9 +8,9 @@ import { startProxy } from './proxy.ts';
 import { writeSecrets } from './secret-files.ts';
 import { type ExtensionSettings, logLevelIn, settingsIn } from './settings.ts';
 
-/** A function that only uses the proxy waits no longer for the first login. */
+/** How long the start of a function that only uses the proxy waits for the first login. */
 const HEAD_START_MS = 1_000;
-/** Lambda kills an extension that hasn't ended after two seconds. */
+/** Timeout for the shutdown. Lambda kills an extension that hasn't ended after two seconds. */
 const END_MS = 1_000;
 
 interface Work {

@@ -6,7 +6,7 @@ import { requireAnswer } from '../../vault-http/index.ts';
 import type { CachedAnswers } from '../cached-answers.ts';
 import type { SecretFile } from './settings.ts';
 
-/** The function runs as the same user. */
+/** Only the owner may read the files, because the function runs as the same user. */
 const MODE = 0o600;
 
 /** Writes the vault's answers to files. Each is replaced in one step, because the function may be reading it. */

@@ -25,7 +25,7 @@ export interface ExtensionSettings {
 const PROXY = '127.0.0.1:8200';
 const FOLDER = '/tmp/vault';
 const FILE = 'secret.json';
-/** A function usually starts within this time after its extension has read its secrets. */
+/** How long secrets stay fresh. A function usually starts within this time after its extension has read them. */
 const REFRESH_MS = 60_000;
 
 /**

@@ -85,7 +85,7 @@ export class AccountSession implements AsyncDisposable {
     this.#done = this.#session.run(this.#end.signal);
   }
 
-  /** Calls `ready` once it is logged in, and `failed` with each failure until then. */
+  /** Calls `ready` once the session is logged in, and `failed` with each failure until then. */
   onceReady(waiting: Waiting, signal: AbortSignal): void {
     if (this.#session.current !== undefined) return waiting.ready();
     this.#waiting.add(waiting);

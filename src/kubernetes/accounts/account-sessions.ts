@@ -64,7 +64,7 @@ export class AccountSessions implements AsyncDisposable {
   }
 }
 
-/** Includes all settings, because logins can also differ in the CA that they trust. */
+/** Identifies a login by all its settings, because logins can also differ in the CA that they trust. */
 function keyOf(login: AccountLogin): string {
   return createHash('sha256').update(JSON.stringify(login)).digest('hex');
 }

@@ -5,11 +5,11 @@ export interface TokenWish {
   readonly namespace: string;
   readonly serviceAccount: string;
   readonly audience: string;
-  /** The token expires with this pod. */
+  /** The pod that the token is bound to, and expires with. */
   readonly pod?: { readonly name: string; readonly uid: string } | undefined;
 }
 
-/** The minimum lifetime in Kubernetes. The vault only checks the token when it creates or renews the login. */
+/** The token's lifetime, the minimum in Kubernetes. The vault only checks it when it creates or renews the login. */
 const SECONDS = 600;
 
 /** Creates a token with which a service account can log in to the vault. @throws StrongroomError */

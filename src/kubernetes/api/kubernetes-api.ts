@@ -3,11 +3,11 @@ import { Agent, request as ask } from 'node:https';
 import { type Payload, StrongroomError, whyNoAnswer } from '../../lib/index.ts';
 
 export interface KubernetesApiOptions {
-  /** Such as `https://10.0.0.1:443`. */
+  /** The API server's URL, such as `https://10.0.0.1:443`. */
   readonly host: string;
   /** CA certificate of the server, in PEM. */
   readonly ca?: string | undefined;
-  /** Called for each request, because the token of a pod changes every hour. */
+  /** Returns the token. Called for each request, because the token of a pod changes every hour. */
   readonly token: () => string | Promise<string>;
 }
 
@@ -35,7 +35,7 @@ export class KubernetesApi implements Disposable {
   readonly #host: string;
   readonly #token: KubernetesApiOptions['token'];
   readonly #agent: Agent;
-  /** Separate, because streams last for minutes and would block other requests. */
+  /** A separate connection pool for streams, which last for minutes and would block other requests. */
   readonly #streams: Agent;
 
   constructor({ host, ca, token }: KubernetesApiOptions) {
@@ -139,7 +139,7 @@ function objectIn(text: string): Payload {
   }
 }
 
-/** The server's message names objects and rights, but never the content of a Secret. */
+/** Builds the error for a refused request. The server's message names objects and rights, but no Secret's content. */
 function refusal(what: string, status: number, { message, reason }: Payload): StrongroomError {
   const why = typeof message === 'string' && message !== '' ? message : 'it did not say why';
   const details = { status, reason: typeof reason === 'string' ? reason : '' };

@@ -5,7 +5,7 @@ import type { ReadSpec } from './synced-secret.ts';
 /** The data of a Secret: keys with values in base64. */
 export type SecretData = Readonly<Record<string, string>>;
 
-/** The limit of the API server, minus space for names. */
+/** Size limit of a Secret's data: that of the API server, minus space for names. */
 const BYTES_MAX = 1_000_000;
 
 /** @throws StrongroomError, TemplateError */
@@ -50,7 +50,7 @@ export function secretData(
   return { data, used, broken };
 }
 
-/** The fields of a KV 2 secret are one level deeper. */
+/** Returns a secret's fields, which are one level deeper in KV 2. */
 function fieldsOf(answer: unknown): object {
   const { data } = answer as { readonly data?: Readonly<Record<string, unknown>> | null };
   const inner = data?.['data'];

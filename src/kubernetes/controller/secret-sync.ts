@@ -114,7 +114,7 @@ export class SecretSync {
     return this.#read?.spec.target.name ?? this.#object.metadata.name;
   }
 
-  /** The vault shows this name when people look up who has which version. */
+  /** The name under which the vault shows this Secret when people look up who has which version. */
   get #consumer(): string {
     return `${this.#namespace}/${this.#object.metadata.name}`.slice(0, 128);
   }
@@ -201,7 +201,7 @@ export class SecretSync {
         signal,
       })) as unknown as ClusterSecret;
       const label = 'app.kubernetes.io/managed-by';
-      // It has just been written, and the watch has not reported it yet.
+      // The Secret has just been written, and the watch has not reported it yet.
       if (found.metadata.labels?.[label] === OURS[label]) return found;
     } catch (error) {
       if (hasCode(error, 'kubeapi.refused') && error.details['status'] === 404) return undefined;

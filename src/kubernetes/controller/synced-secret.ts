@@ -72,7 +72,7 @@ export function readSpec({ spec }: SyncedSecret): ReadSpec {
   return { spec: parsed.data, templates };
 }
 
-/** The authors of SyncedSecrets must not read or write the files of the controller. */
+/** Template options that keep the authors of SyncedSecrets from reading or writing the controller's files. */
 const options = { isStrict: true, forbidden: ['file', 'writeToFile'] };
 
 const templateOf = (key: string, text: string): ConsulTemplate =>

@@ -20,7 +20,7 @@ interface WorkloadsPorts {
   readonly signal: AbortSignal;
 }
 
-/** Secrets that change together cause a single restart. */
+/** Delay before a restart, so that secrets which change together cause only one. */
 const GATHER_MS = 2_000;
 const PAUSE = { minMs: 1_000, maxMs: 60_000 };
 const PLURALS = { Deployment: 'deployments', StatefulSet: 'statefulsets', DaemonSet: 'daemonsets' };
@@ -42,7 +42,7 @@ export class Workloads {
   restart(namespace: string, { kind, name }: Workload, secret: string, change: string): void {
     const path = `/apis/apps/v1/namespaces/${namespace}/${PLURALS[kind]}/${name}`;
     const notes = this.#wanted.get(path);
-    // Hashed, because the name of a Secret can be too long for the name of an annotation.
+    // The Secret's name is hashed, because it can be too long for the name of an annotation.
     const note = `secrets.strongroom/${createHash('sha256').update(secret).digest('hex').slice(0, 16)}`;
     if (notes !== undefined) notes.set(note, change);
     else {

@@ -3,7 +3,7 @@ import { bytesOfBase64, plainNumber, StrongroomError, stringifyExactly } from '.
 import type { MountedFile } from './messages.ts';
 import type { MountedObject } from './provider-class.ts';
 
-/** Everybody who can read the status of a volume sees the versions, and could guess passwords from a plain hash. */
+/** The key for version hashes. Versions are visible in a volume's status, and a plain hash would allow guessing. */
 const key = randomBytes(32);
 
 /** @param answer body of the vault's response. @throws StrongroomError */
@@ -43,7 +43,7 @@ function versionOf(answer: unknown): string | undefined {
 }
 
 function wholeOf(answer: unknown): string {
-  // It differs in every response.
+  // The request id is left out, because it differs in every response.
   const { request_id: _, ...rest } = answer as { readonly request_id?: unknown };
   return stringifyExactly(rest);
 }

@@ -3,13 +3,13 @@ import protobuf from 'protobufjs/minimal.js';
 const { Reader, Writer } = protobuf;
 type Reader = protobuf.Reader;
 
-/** The driver sends it when a pod starts, and then every few minutes if rotation is on. */
+/** The CSI driver's request, sent when a pod starts, and then every few minutes if rotation is on. */
 export interface MountRequest {
   /** JSON: the parameters of the SecretProviderClass, and the identity of the pod. */
   readonly attributes: string;
   /** Path of the volume on this machine. */
   readonly target: string;
-  /** JSON: a decimal number. */
+  /** The files' mode, as a decimal number in JSON. */
   readonly permission: string;
 }
 

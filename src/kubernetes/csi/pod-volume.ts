@@ -20,7 +20,7 @@ interface DeliveredFiles {
   readonly atMs: number;
 }
 
-/** The driver writes its files without a lock, so nothing else is written during this time. */
+/** How long to pause after a response, while the driver writes its files without a lock. */
 const DRIVER_MS = 2_000;
 
 /** The secrets of one service account in one pod. They are kept up to date until the pod is gone. */
@@ -67,7 +67,7 @@ export class PodVolume implements Disposable {
     this.#writing?.cancel();
     this.#writing = undefined;
     this.#given = { target, objects, mode, atMs: this.#ports.clock.monotonicMs() };
-    // It may have changed since the response to the driver.
+    // A secret may have changed since the response to the driver.
     this.#writeSoon();
   }
 

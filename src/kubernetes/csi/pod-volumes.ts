@@ -11,7 +11,7 @@ import { type MountedPod, type ProviderClass, readProviderClass } from './provid
 
 export interface PodVolumesOptions extends SessionPorts {
   readonly api: Pick<KubernetesApi, 'ask'>;
-  /** For classes that name no address. */
+  /** The vault for SecretProviderClasses that name no address. */
   readonly vault: VaultHttpOptions;
   /** The kubelet's folder for the volumes of pods. Undefined: changes are only written when the driver asks again. */
   readonly podsFolder?: string | undefined;
@@ -23,7 +23,7 @@ interface Proof {
   readonly token: string | undefined;
 }
 
-/** The kubelet waits for two minutes before it retries. */
+/** Timeout of a mount request. The kubelet waits for two minutes before it retries. */
 const MOUNT_MS = 90_000;
 const MODE = 0o644;
 
@@ -31,9 +31,9 @@ const MODE = 0o644;
 export class PodVolumes implements AsyncDisposable {
   readonly #options: PodVolumesOptions;
   readonly #sessions: AccountSessions;
-  /** By pod, then by the requested files. */
+  /** The volumes by pod, then by the requested files. */
   readonly #volumes = new Map<string, Map<string, PodVolume>>();
-  /** By service account, then by pod. The last pod that still exists is used for the login of all. */
+  /** The pods' tokens by service account, then by pod. The last pod that still exists is used for the login of all. */
   readonly #proofs = new Map<string, Map<string, Proof>>();
 
   constructor(options: PodVolumesOptions) {
@@ -77,7 +77,7 @@ export class PodVolumes implements AsyncDisposable {
     await this.#sessions[Symbol.asyncDispose]();
   }
 
-  /** Nothing else on this machine may be written to, even if another program poses as the driver. */
+  /** Whether a path is a pod's volume. Nothing else may be written, even if another program poses as the driver. */
   #isVolume(target: string): boolean {
     const { podsFolder } = this.#options;
     return podsFolder !== undefined && resolve(target).startsWith(`${resolve(podsFolder)}/`);

@@ -23,7 +23,7 @@ const fileName = z
 const objectSchema = z.object({
   objectName: fileName,
   secretPath: z.string().min(1).max(4096),
-  /** If it is missing, the file contains the whole response as JSON. */
+  /** The field to write. If it is missing, the file contains the whole response as JSON. */
   secretKey: z.string().default(''),
   method: z.enum(['GET', 'POST', 'PUT', 'get', 'post', 'put', '']).default('GET'),
   secretArgs: z.record(z.string(), z.unknown()).nullish(),
@@ -42,7 +42,7 @@ const attributesSchema = z.object({
   vaultAddress: z.string().default(''),
   vaultNamespace: z.string().default(''),
   vaultAuthMountPath: z.string().default(''),
-  /** The name in older classes. */
+  /** The auth mount's path, under the name that older classes use. */
   vaultKubernetesMountPath: z.string().default(''),
   vaultCACertPath: z.string().default(''),
   vaultTLSServerName: z.string().default(''),
@@ -75,7 +75,7 @@ export interface ProviderClass {
   readonly audience: string;
   readonly objects: readonly MountedObject[];
   readonly pod: MountedPod;
-  /** Created by the kubelet if the driver is configured to request it. */
+  /** The pod's token, which the kubelet creates if the driver is configured to request it. */
   readonly token: string | undefined;
 }
 
@@ -133,7 +133,7 @@ function jsonIn(text: string): object {
     const found: unknown = JSON.parse(text);
     if (typeof found === 'object' && found !== null) return found;
   } catch {
-    // Reported below without the text, because it contains a token.
+    // Invalid JSON is reported below without the text, because it contains a token.
   }
   throw invalid('the driver has sent attributes that are no JSON');
 }

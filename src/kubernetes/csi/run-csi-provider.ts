@@ -15,7 +15,7 @@ export interface CsiProviderOptions extends PodVolumesOptions {
   readonly node: string;
 }
 
-/** The driver accepts no larger response. */
+/** The largest response that the driver accepts. */
 const ANSWER_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Provides the files of volumes to the Secrets Store CSI driver until the signal fires. */
@@ -71,7 +71,7 @@ function providerServer(volumes: PodVolumes, { log }: CsiProviderOptions): Serve
           (error: Error) => {
             const isKnown = error instanceof StrongroomError;
             log.warn({ error: isKnown ? error.message : String(error) }, 'Cannot mount a volume');
-            // The kubelet shows it in the events of the pod.
+            // The kubelet shows this message in the events of the pod.
             const details = isKnown
               ? error.message
               : 'Cannot mount the secrets: see the log of the provider';

@@ -78,14 +78,14 @@ function replaceLink(volume: string, target: string): void {
     return true;
   };
   if (unless('EEXIST', link) === undefined) {
-    // A crash has left it.
+    // A crash has left the temporary link behind.
     unlinkSync(next);
     link();
   }
   renameSync(next, `${volume}/${DATA}`);
 }
 
-/** Most folders contain only these files, so they are removed without reading the folder. */
+/** Removes the previous folder. Most contain only the known files, so it is not listed first. */
 function removePrevious(folder: string, files: readonly MountedFile[]): void {
   const removed = unless('ENOENT', () => {
     for (const { path } of files) unlinkSync(`${folder}/${path}`);

@@ -14,7 +14,7 @@ export const places = {
 export const READY = `${places.token}-ready/written`;
 
 export interface InjectorDefaults {
-  /** Several nodes. The agent uses the first one that answers. */
+  /** The vault's nodes. The agent uses the first one that answers. */
   readonly addresses: readonly string[];
   /** CA certificate of the vault, in PEM. The pod gets it with its configuration. */
   readonly ca: string | undefined;

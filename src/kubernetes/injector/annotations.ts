@@ -2,7 +2,7 @@ import { StrongroomError } from '../../lib/index.ts';
 
 /** The prefix of Vault's injector, which people already use on their pods. */
 const PREFIX = 'vault.hashicorp.com/';
-/** Marks pods that have been processed. */
+/** The annotation that marks pods which have been processed. */
 export const STATUS = `${PREFIX}agent-inject-status`;
 
 /** One file for a pod. */
@@ -38,7 +38,7 @@ export interface Wishes {
   /** Containers that get the files; by default, all. */
   readonly containers: readonly string[];
   readonly isFirst: boolean;
-  /** The secrets are written once, before the pod starts. */
+  /** Whether the secrets are written only once, before the pod starts. */
   readonly isOnce: boolean;
   readonly tellsToken: boolean;
   readonly resources: {
@@ -47,7 +47,7 @@ export interface Wishes {
   };
   readonly runAs: { readonly user: number | undefined; readonly group: number | undefined };
   readonly logLevel: string | undefined;
-  /** The agent revokes its token when the pod ends. */
+  /** Whether the agent revokes its token when the pod ends. */
   readonly revokesToken: boolean;
   /** The format of files without a template. */
   readonly usualForm: 'map' | 'json';
@@ -83,7 +83,7 @@ const IDLE: Readonly<Record<string, string>> = {
   'auth-max-backoff': 'pauses grow by themselves',
   'agent-pre-populate': 'no pod starts without its secrets',
 };
-/** These are rejected, because the pod would start with other secrets than its author expects. */
+/** Unsupported annotations that are rejected, because the pod would get other secrets than its author expects. */
 const UNMET: Readonly<Record<string, string>> = {
   'agent-configmap':
     'configurations of your own are not read: use annotations, or run an agent as a container of the pod',
@@ -233,7 +233,7 @@ function warningsIn(given: ReadonlyMap<string, string>): readonly string[] {
 
 function isTrue(name: string, value: string | undefined): boolean {
   if (value === undefined || value === '') return false;
-  // The same values as in Go.
+  // Accepts the same spellings as Go's `ParseBool`.
   if (/^(?:1|t|true)$/i.test(value)) return true;
   if (/^(?:0|f|false|update)$/i.test(value)) return false;
   throw invalid(name, 'write "true" or "false"');

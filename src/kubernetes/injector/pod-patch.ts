@@ -79,7 +79,7 @@ export function podPatch(pod: Pod, settings: InjectorSettings): PodPatch | undef
   };
 }
 
-/** Kubernetes rejects two volumes with the same path. @throws StrongroomError `config.invalid` */
+/** Rejects a volume path that the pod already uses, because Kubernetes would reject the pod. */
 function refuseTaken(containers: readonly Container[], folders: readonly string[]): void {
   for (const { name, volumeMounts = [] } of containers)
     for (const { mountPath } of volumeMounts)
@@ -168,7 +168,7 @@ function volumesOf(
     ...(audience === undefined ? {} : { audience }),
   };
   return [
-    // In memory, and deleted with the pod.
+    // The shared volumes are in memory, and deleted with the pod.
     ...shared.map(({ name }) => ({ name, emptyDir: { medium: 'Memory' } })),
     {
       name: `${AGENT}-config`,

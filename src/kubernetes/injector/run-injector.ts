@@ -18,7 +18,7 @@ export interface InjectorOptions {
   readonly onListening?: (port: number) => void;
 }
 
-/** More than the maximum size of an object in a cluster. */
+/** Limit for an admission request, above the maximum size of an object in a cluster. */
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
 const LOOK_MS = 3_600_000;
 

@@ -71,7 +71,7 @@ async function storedIdentity(
   }
 }
 
-/** If several replicas create one at the same time, all use the first. */
+/** Creates a new certificate. If several replicas do so at the same time, all use the first. */
 async function renewed(
   service: WebhookService,
   ports: CertificatePorts,

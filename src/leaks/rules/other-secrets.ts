@@ -79,7 +79,7 @@ export const otherSecrets: readonly Rule[] = [
   {
     id: 'basic-login',
     about: 'a name and password in base64',
-    // In a header, and in the file that "docker login" writes.
+    // Basic credentials occur in headers, and in the file that "docker login" writes.
     keywords: ['basic ', '"auth"'],
     pattern: /(?:basic |"auth"\s{0,8}:\s{0,8}")(?<secret>[A-Za-z0-9+/]{12,400}={0,2})/i,
     isReal: ({ secret }) => {
@@ -169,14 +169,14 @@ function isLivingJwt({ groups, nowMs }: FoundText): boolean {
   try {
     const claims = JSON.parse(fromBase64(groups['claims'] ?? '')) as Record<string, unknown>;
     const endMs = typeof claims['exp'] === 'number' ? claims['exp'] * 1000 : Infinity;
-    // The example that everybody copies.
+    // The sample token of jwt.io, which everybody copies, is not a secret.
     return endMs > nowMs && claims['sub'] !== '1234567890';
   } catch {
     return false;
   }
 }
 
-/** Accepts both alphabets of base64. */
+/** Decodes base64 in either alphabet. */
 function fromBase64(text: string): string {
   return Buffer.from(text, 'base64').toString('latin1');
 }

@@ -1,11 +1,11 @@
 /** Describes one kind of secret in texts. */
 export interface Rule {
-  /** Used in reports, baselines and allow lists, so it must never change. */
+  /** The rule's id in reports, baselines and allow lists, which must never change. */
   readonly id: string;
   readonly about: string;
-  /** Each match begins with one of these. They are in lower case, and have at least three letters. */
+  /** The words with which a match can begin. They are in lower case, and have at least three letters. */
   readonly keywords: readonly string[];
-  /** The secret is its group `secret`, or the whole match if there is none. */
+  /** The pattern. The secret is its group `secret`, or the whole match if there is none. */
   readonly pattern: RegExp;
   /** Whether the keyword is inside the match instead of at its beginning. */
   readonly isInside?: boolean;

@@ -97,9 +97,7 @@ async function* textsOf(
   }
 }
 
-/**
- * Names have one byte per character, because not every name is valid UTF-8, and each file is opened by its exact name.
- */
+/** Yields the files below a folder. Names have one byte per character, because not every name is valid UTF-8. */
 function* filesBelow(folder: string, { from, leftOut }: ScannedFolder): Generator<string> {
   const waiting = [''];
   for (let below = waiting.pop(); below !== undefined; below = waiting.pop()) {

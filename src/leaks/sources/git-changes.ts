@@ -21,7 +21,7 @@ export const CHANGES_FORMAT = [
   '--submodule=short',
   '-M',
 ];
-/** Printed in front of the changes of each commit. */
+/** The format of the line that Git prints before the changes of each commit. */
 export const COMMIT_FORMAT = '--format=%x00%H %cI';
 
 /** Reads changes as Git prints them, and returns the added lines by commit and file. */

@@ -53,7 +53,7 @@ export async function* historyOf(
   }
 }
 
-/** In a shallow clone, Git treats the oldest commits as if they had no parents. */
+/** Whether a repository is a shallow clone, in which Git treats the oldest commits as if they had no parents. */
 function lacksOlderCommits(folder: string, range: string | undefined): boolean {
   const [isShallow, file = ''] = runGit(
     ['rev-parse', '--is-shallow-repository', '--git-path', 'shallow'],

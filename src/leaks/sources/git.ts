@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { StrongroomError } from '../../lib/index.ts';
 
-/** A repository can come from anybody, so none of its settings may make Git run a program or leave something out. */
+/** Overrides for Git's settings, so that an untrusted repository cannot make Git run a program or skip files. */
 const SETTINGS = [
   'core.fsmonitor=false',
   'core.quotePath=false',

@@ -56,7 +56,7 @@ export async function* partsOf(
   if (bytes > 0) yield part(Buffer.concat(waiting));
 }
 
-/** Windows writes logs in UTF-16, with a byte order mark. */
+/** Converts a text to UTF-8, because Windows writes logs in UTF-16 with a byte order mark. */
 async function* inUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let isFirst = true;

@@ -17,7 +17,7 @@ export function mergedRules(parts: readonly ConfigText[]): readonly RuleText[] {
   const changesDefault = parts.some(({ extend }) => extend.useDefault);
   return [...rules.values()].filter(({ id, regex, path }) => {
     if (regex !== undefined || path !== undefined) return true;
-    // It changes a default rule of gitleaks, which this scanner doesn't use.
+    // The entry changes a default rule of gitleaks, which this scanner doesn't use.
     if (changesDefault) return false;
     throw new TypeError(`rule ${JSON.stringify(id)} has neither regex nor path`);
   });

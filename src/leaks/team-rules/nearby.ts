@@ -24,7 +24,7 @@ interface Place {
 /** The matches of a rule that other rules require nearby. */
 export class FoundPlaces {
   readonly #lines: readonly number[];
-  /** Sorted, by line. */
+  /** The sorted columns of the matches, by line. */
   readonly #columns: ReadonlyMap<number, readonly number[]>;
   readonly #anyColumns: readonly number[];
 

@@ -11,14 +11,14 @@ const LINE_MAX = 2000;
 interface TeamRule {
   readonly id: string;
   readonly about: string;
-  /** Undefined: the rule matches files by `path` alone. */
+  /** The rule's expression; undefined if it matches files by `path` alone. */
   readonly regex: Expression | undefined;
   readonly group: number;
   readonly entropyMin: number;
   readonly path: Expression | undefined;
   readonly keywords: readonly string[];
   readonly allowed: readonly AllowList[];
-  /** False if only other rules require it. */
+  /** False if the rule only exists because other rules require it. */
   readonly isReported: boolean;
   readonly required: RuleText['required'];
 }
@@ -172,7 +172,7 @@ function ruleOf(rule: RuleText): TeamRule {
   }
 }
 
-/** If a rule does not name the group with the secret, the first group that is not empty is used. */
+/** Returns the first group that is not empty, for rules that do not name the group with the secret. */
 function firstGroup(matcher: ReturnType<Expression['matcher']>): number {
   for (let group = 1; group <= matcher.groupCount(); group++)
     if (matcher.end(group) > matcher.start(group)) return group;
@@ -180,7 +180,7 @@ function firstGroup(matcher: ReturnType<Expression['matcher']>): number {
 }
 
 function lineAt(text: string, from: number, to: number): string {
-  // Limited, because a line can be a whole file.
+  // The context is limited, because a line can be a whole file.
   const before = text.slice(Math.max(0, from - LINE_MAX), from);
   const after = text.slice(to, to + LINE_MAX);
   const end = after.indexOf('\n');

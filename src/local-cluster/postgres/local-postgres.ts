@@ -19,7 +19,7 @@ import { postgresPrograms } from './programs.ts';
 /** A PostgreSQL server next to a local cluster, for trying out database logins. */
 export interface LocalPostgres {
   readonly port: number;
-  /** Its files. */
+  /** The folder with the server's files. */
   readonly folder: string;
   /** The folder with PostgreSQL's programs. */
   readonly programs: string;
@@ -43,7 +43,7 @@ INSERT INTO orders (customer, paid) SELECT * FROM (VALUES ('Ana', true), ('Bo', 
 `;
 
 const noteOf = (data: string) => join(data, 'postgres.json');
-/** Exists until the vault has taken over the password. */
+/** The file with the first password, which exists until the vault has taken the password over. */
 const passwordOf = (data: string) => join(data, 'postgres-password');
 
 /** Reads the server of the cluster in a folder. Undefined if there is none. */
@@ -153,7 +153,7 @@ async function made(data: string, say: (text: string) => void): Promise<LocalPos
   return postgres;
 }
 
-/** PostgreSQL does not run as root, and its own user cannot enter root's folders. */
+/** Returns the server's folder. PostgreSQL does not run as root, and its own user cannot enter root's folders. */
 function folderFor(data: string): string {
   if (process.getuid?.() !== 0) return join(data, 'postgres');
   const name = createHash('sha256').update(data).digest('hex').slice(0, 12);

@@ -18,9 +18,9 @@ const NONCE_BYTES = 16;
 export interface AttemptParts {
   readonly clock: Clock;
   readonly random: Random;
-  /** An agreement among the cluster's share holders. */
+  /** Starts collecting the approvals of the cluster's share holders. */
   readonly newAgreement: () => Agreement;
-  /** Everyone who reaches this node may start an attempt and cancel those of others: the profile `vault-compat`. */
+  /** Whether anybody who reaches this node may start and cancel attempts, as in the profile `vault-compat`. */
   readonly isOpenToAll?: boolean;
 }
 
@@ -88,10 +88,7 @@ export function isLetIn(
   return isOpenToAll === true || context.isTrusted();
 }
 
-/**
- * An unauthenticated client can neither start an attempt, which would block others, nor cancel one. Both take a token
- * with that right, a share or the nonce.
- */
+/** The error for a client that tries to start or cancel an attempt without a token, a share or the nonce. */
 export function notAllowed(what: string, instead: string): StrongroomError {
   return new StrongroomError(
     'auth.permission-denied',

@@ -23,7 +23,7 @@ import { type Reader, readerOf } from './pgp.ts';
 
 type RekeyControls = SealControls['rekey'];
 
-/** Holds the new shares, encrypted for their holders. */
+/** The record with the new shares, encrypted for their holders. */
 const BACKUP_RECORD = 'cluster/rekey-backup';
 const WRITE_MS = 15_000;
 
@@ -31,7 +31,7 @@ interface Wish {
   readonly slot: string;
   readonly shares: number;
   readonly threshold: number;
-  /** One for each share. If there are none, the shares are returned in clear. */
+  /** The PGP key for each share. If there are none, the shares are returned in clear. */
   readonly readers: readonly Reader[];
   readonly backup: boolean;
   readonly requireVerification: boolean;
@@ -57,7 +57,7 @@ interface RekeyParts extends AttemptParts {
 /** Share holders replace the shares. The present shares stay valid until the new ones are in use. */
 export class Rekey implements RekeyControls, Disposable {
   readonly #parts: RekeyParts;
-  /** Several people may submit a share at the same time. */
+  /** Serialises submissions, because several people may send a share at the same time. */
   readonly #turns = new KeyedMutex();
   #attempt: Attempt<Wish> | undefined;
   #proof: Proof | undefined;
@@ -208,7 +208,7 @@ export class Rekey implements RekeyControls, Disposable {
     throw refused('no new shares wait to be brought back');
   }
 
-  /** From here on the previous shares are invalid. */
+  /** Puts the new shares into use. From here on the previous ones are invalid. */
   async #adopt(attempt: Attempt<Wish>, proof: Proof, signal: Cancellation): Promise<void> {
     const { nonce, wish } = attempt;
     if (wish.backup)

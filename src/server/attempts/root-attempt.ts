@@ -14,7 +14,7 @@ type RootAttemptControls = RecoveryControls['rootAttempt'];
 
 /** The length of Vault's tokens, because some clients bring a one-time pad of that length. */
 const PAD_LENGTH = 28;
-/** Each character of the token is one of 62, so 24 of them have 142 bits. */
+/** Limits for the pad's length. Each character of the token is one of 62, so 24 of them have 142 bits. */
 const PAD_LENGTHS = { min: 24, max: 128 } as const;
 
 /** Hides the token from everybody except the person who started the attempt. */

@@ -4,7 +4,7 @@ import { signedHead } from './head-records.ts';
 
 /** The committed state of a chain, which a new head has to fit. */
 export interface KnownChain {
-  /** Base64; undefined before the node's first head. */
+  /** The key that signs the chain's heads, in base64; undefined before the node's first head. */
   readonly publicKey: string | undefined;
   readonly newest: Pick<CommittedHead, 'sequence' | 'head' | 'committedAtMs'> | undefined;
 }

@@ -41,7 +41,7 @@ export class HeadKeeper {
    * @throws StrongroomError `audit.head-refused`
    */
   async accept(from: number, head: CommittedHead): Promise<void> {
-    // A node vouches for its own chains only.
+    // A node may only submit heads of its own audit chains.
     if (head.node !== from) throw refused(head, `node ${from} sent it`);
     await this.#oneByOne.run(String(head.node), () => this.#accept(head));
   }

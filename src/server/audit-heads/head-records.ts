@@ -44,7 +44,7 @@ export function recentPlaces(newest: CommittedHead, count: number): readonly str
   return Array.from({ length: taken }, (_, at) => `${of}recent/${at}`);
 }
 
-/** Whether both times are in the same hour or day. */
+/** Whether two times are in the same hour or day. */
 export function isOfSame(span: 'hour' | 'day', keptAtMs: number, nowMs: number): boolean {
   const lengthMs = span === 'hour' ? HOUR_MS : DAY_MS;
   return Math.floor(keptAtMs / lengthMs) === Math.floor(nowMs / lengthMs);

@@ -26,7 +26,7 @@ export class HeadWatch implements Disposable {
   readonly #wrong: Counter;
   readonly #unsubscribe: () => void;
   readonly #newest = new Map<string, CommittedHead>();
-  /** Names of the records seen so far. */
+  /** Names of the head records seen so far. */
   readonly #there = new Set<string>();
   #looking = Promise.resolve();
 
@@ -77,7 +77,7 @@ export class HeadWatch implements Disposable {
     else this.#check(name, stored.head, { isOld: false });
   }
 
-  /** Reported once for each record. */
+  /** Reports a deleted head, once for each record. */
   #gone(name: string): void {
     this.#there.delete(name);
     this.#reportWrongHead(name, 'it was deleted');
@@ -111,7 +111,7 @@ export class HeadWatch implements Disposable {
   }
 }
 
-/** The newest heads form a ring, so the count of the newest one shows which records must exist. */
+/** Returns the missing records of a chain. Its newest heads form a ring, so the last count shows which must exist. */
 function missingIn(heads: readonly { readonly kept: StoredHead }[]): readonly string[] {
   const newest = new Map<string, StoredHead>();
   for (const { kept } of heads) newest.set(headsOfSink(kept.head.node, kept.head.sink), kept);

@@ -110,7 +110,7 @@ export function rewrap(foundation: Foundation, { keyring }: Service): Background
   });
 }
 
-/** Runs on the leader once the key of the CA can be used. */
+/** On the leader: signs the notices for written-off nodes, once the CA's key can be used. */
 export function signNotices(foundation: Foundation, { keyring }: Service): BackgroundJob {
   const { participation } = foundation;
   return new BackgroundJob(foundation, {

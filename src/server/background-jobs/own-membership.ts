@@ -94,7 +94,7 @@ export function followKind(foundation: Foundation): BackgroundJob {
   });
 }
 
-/** For a node that had to become the only voter: see `recover/`. */
+/** Completes the recovery of a node that had to become the only voter: see `recover/`. */
 export function settle(foundation: Foundation): BackgroundJob {
   const { config, identity, participation } = foundation;
   const parts = {
@@ -110,7 +110,7 @@ export function settle(foundation: Foundation): BackgroundJob {
   });
 }
 
-/** Other nodes do not contact a node that was removed, so it has to ask. */
+/** Checks whether this node was removed. It has to ask, because the others no longer contact it then. */
 export function askWhetherRemoved(foundation: Foundation, { exchange }: Service): BackgroundJob {
   const { clock } = foundation;
   let askAtMs = 0;

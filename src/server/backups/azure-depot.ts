@@ -8,16 +8,16 @@ import { bodiesOf, bodyOf } from './store-body.ts';
 import { encodedPath, escapedXml, StoreClient, type StoreRequest } from './store-client.ts';
 
 const STORE = 'Azure Blob Storage';
-/** The resource of its tokens in all of Azure's clouds. */
+/** The OAuth resource of storage tokens, which is the same in all of Azure's clouds. */
 const RESOURCE = 'https://storage.azure.com';
 const API_VERSION = '2021-12-02';
 const MIB = 1024 * 1024;
-/** A block is held in memory while it is sent. */
+/** Size of an upload block, which is held in memory while it is sent. */
 const BLOCK_BYTES = 32 * MIB;
-/** The most that Azure accepts, which is 1.5 TiB together. */
+/** Maximum number of blocks that Azure accepts for a file, which is 1.5 TiB together. */
 const BLOCKS_MAX = 50_000;
 const PAGES_MAX = 1_000;
-/** Azure sends up to 5,000, which would take long to parse. */
+/** Number of files in a page of a listing. Azure's default of 5,000 would take long to parse. */
 const PAGE_FILES = 1_000;
 /** The type of an empty file that only replaces the blocks of an unfinished upload, and is deleted at once. */
 const DISCARDED = 'application/x-strongroom-discarded';
@@ -39,7 +39,7 @@ export class AzureDepot implements Depot {
     return found.filter(({ type }) => type !== DISCARDED);
   }
 
-  /** A file appears when its blocks are committed, and a repeated commit has the same result. */
+  /** Uploads a file in blocks. It appears when they are committed, and a repeated commit has the same result. */
   async write(
     name: string,
     chunks: AsyncIterable<Uint8Array>,
@@ -48,7 +48,7 @@ export class AzureDepot implements Depot {
     using client = this.#client();
     const key = this.#settings.prefix + name;
     const ask = (request: StoreRequest) => client.ask('write a backup', request, signal);
-    // All ids of a file have the same length. The upload's own id keeps the blocks of others out.
+    // Block ids must all have the same length. They contain this upload's id, so blocks of others can't mix in.
     const upload = randomUUID();
     const ids: string[] = [];
     try {

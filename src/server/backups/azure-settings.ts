@@ -7,9 +7,9 @@ export interface AzureStorageSettings {
   readonly container: string;
   /** Precedes the names of files, and ends with "/"; empty for the top of the container. */
   readonly prefix: string;
-  /** That of the account, without "/" at the end. */
+  /** The storage account's URL, without "/" at the end. */
   readonly endpoint: string;
-  /** PEM. If it is undefined, Node's own list of CAs is trusted. */
+  /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
   readonly ca: string | undefined;
   readonly credentials: AzureCredentials;
 }

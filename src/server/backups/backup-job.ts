@@ -26,9 +26,9 @@ import { prune } from './stored-backups.ts';
 import { takeBackup } from './take-backup.ts';
 
 const BEAT_MS = 5_000;
-/** Shorter than the leader's timeout, so that this node stops before another one gets the turn. */
+/** How long a backup continues without confirmation: less than the leader's timeout, so two nodes never overlap. */
 const GIVE_UP_MS = TURN_LOST_MS / 2;
-/** How often a node checks whether the one that has the turn is gone. */
+/** How often a node checks whether the one that is making a backup is gone. */
 const ASK_AGAIN_MS = 10_000;
 const REASON_CHARS_MAX = 500;
 const REPORT_TRIES_MAX = 10;
@@ -42,7 +42,7 @@ export interface BackupJobOptions {
   readonly recordsPerSecondMax: number;
   readonly store: Store;
   readonly records: Pick<SystemRecords, 'get'>;
-  /** Undefined while this node is sealed or behind. Other nodes make the backups then. */
+  /** Returns the root key; undefined while this node is sealed or behind. Other nodes make the backups then. */
   readonly root: () => Root | undefined;
   readonly askLeader: (request: PeerRequest) => Promise<Payload>;
   readonly clock: Clock;
@@ -103,7 +103,7 @@ export class BackupJob {
     }
   }
 
-  /** Retries while the cluster elects a leader, because a backup that is not recorded would be made again. */
+  /** Reports a backup's result. Retries during an election, because an unrecorded backup would be made again. */
   async #reportOutcome(turn: number, outcome: BackupOutcome, signal: Cancellation): Promise<void> {
     const { askLeader, clock } = this.#options;
     for (let tries = 1; ; tries++) {
@@ -121,7 +121,7 @@ export class BackupJob {
   #logged(outcome: BackupOutcome, durationMs: number): void {
     const { log } = this.#options;
     this.#metrics.duration.set(durationMs / 1000);
-    // "name" is the node's own name in every log line.
+    // The field is renamed, because "name" is the node's own name in every log line.
     const { name: backup, ...rest } = outcome;
     const facts = { backup, ...rest, durationMs };
     if (outcome.result === 'proved') log.info(facts, 'Made a backup, and restored it to prove it');
@@ -178,7 +178,7 @@ export class BackupJob {
     }
   }
 
-  /** Writes the result next to the backup, for people who have nothing left but the depot. */
+  /** Writes the result next to the backup, for people who have lost everything but the backup storage. */
   async #note(
     depot: Depot,
     { name, ...taken }: TakenBackup & { readonly name: string },
@@ -198,7 +198,7 @@ export class BackupJob {
     await depot.write(noteName, once(`${JSON.stringify(note, undefined, 2)}\n`), signal);
   }
 
-  /** Holds the turn. If the leader does not confirm it, this node gives up before another one begins. */
+  /** Sends heartbeats during a backup. Without the leader's confirmation, this node stops before another begins. */
   #beat(turn: number, own: LinkedCancel): Disposable {
     const options = this.#options;
     const { clock, askLeader, log } = options;

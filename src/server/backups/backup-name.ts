@@ -44,7 +44,10 @@ export function isDamageNote(name: string): boolean {
   return name.endsWith(DAMAGE);
 }
 
-/** The mark keeps two nodes from writing the same pack in the same second. @param mark eight hexadecimal digits */
+/**
+ * Returns the name of a pack.
+ * @param mark eight hexadecimal digits, so that two nodes never write the same pack.
+ */
 export function packName(backup: string, mark: string): string {
   return `${backup.slice(0, -BACKUP.length)}-${mark}${PACK}`;
 }

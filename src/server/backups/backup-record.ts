@@ -13,12 +13,12 @@ const REASON_CHARS_MAX = 500;
 const turnSchema = z.object({ id: count, node: count, startedAtMs: count });
 
 /**
- * How a turn ended. "unproved": the copy exists, but a restore could not be tried. "failed": there is no copy, or it is
- * damaged.
+ * How a backup ended. "unproved": the copy exists, but a restore could not be tried. "failed": there is no copy, or it
+ * is damaged.
  */
 export const outcomeSchema = z.object({
   result: z.enum(['proved', 'unproved', 'failed']),
-  /** Why it is not proved. Contains no path, address or credential. */
+  /** Why the backup is not proved. Contains no path, address or credential. */
   reason: z.string().max(REASON_CHARS_MAX).default(''),
   name: z.string().max(200).default(''),
   takenAtMs: count.default(0),
@@ -30,7 +30,7 @@ export const outcomeSchema = z.object({
 const pastSchema = outcomeSchema.extend({ node: count, endedAtMs: count });
 
 const stateSchema = z.object({
-  /** Number of turns so far. */
+  /** Number of backup attempts so far. */
   turns: count.default(0),
   /** The value of `turns` when somebody last requested a backup. */
   askedAfterTurn: count.optional(),
@@ -48,7 +48,7 @@ export function encodeBackupState(state: BackupState): Uint8Array {
   return utf8Bytes(JSON.stringify(state));
 }
 
-/** An unreadable record, such as one of a later release, counts as empty: an extra backup does no harm. */
+/** Parses the backup record. An unreadable one counts as empty, because an extra backup is harmless. */
 export function decodeBackupState(bytes: Uint8Array | undefined): BackupState {
   const nothing = { turns: 0, failures: 0 };
   if (bytes === undefined) return nothing;

@@ -7,7 +7,7 @@ type Config = NonNullable<NodeConfig['backups']>;
 
 const LATE = 2;
 
-/** One backup may fail, and the next one has time to run, before an alert wakes somebody. */
+/** Returns the age at which a backup raises an alert. One may fail, and the next has time to run before that. */
 export function provedAgeMaxMs(config: Config): number {
   return config.provedAgeMaxMs ?? LATE * config.everyMs;
 }

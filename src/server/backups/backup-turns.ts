@@ -10,9 +10,9 @@ import {
   isDue,
 } from './backup-record.ts';
 
-/** A node that is silent for this long loses its turn. It gives up by itself well before. */
+/** A node that is silent for this long loses the right to make the backup. It gives up by itself well before. */
 export const TURN_LOST_MS = 60_000;
-/** The leader has other work, so it makes a backup only if no other node has requested the turn for this long. */
+/** The leader has other work, so it makes a backup only if no other node has offered to for this long. */
 const LEADER_WAITS_MS = 20_000;
 const WRITE_MS = 15_000;
 

@@ -1,6 +1,6 @@
 import { type ErrorDetails, hasCode, StrongroomError } from '../../lib/index.ts';
 
-/** A failure at a depot. The message does not reveal where the depot is. */
+/** Builds the error for a failure of the backup storage. The message does not reveal its address. */
 export function depotFailed(
   what: string,
   why: string,

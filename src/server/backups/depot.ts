@@ -1,6 +1,6 @@
 import type { Cancellation } from '../../lib/index.ts';
 
-/** A file in a depot. Depots have no folders. */
+/** A file in the backup storage, which has no folders. */
 export interface DepotFile {
   readonly name: string;
   readonly bytes: number;
@@ -11,14 +11,14 @@ export interface DepotFile {
  * which contains neither a credential nor the depot's address.
  */
 export interface Depot {
-  /** A path, or a URL without credentials, for logs and terminals. */
+  /** The storage's path, or its URL without credentials, for logs and terminals. */
   readonly address: string;
   /** Files whose names begin with `prefix`, sorted by name. */
   list(prefix: string, signal: Cancellation): Promise<readonly DepotFile[]>;
-  /** Atomic: a partial file never appears under its name. */
+  /** Writes a file atomically, so a partial one never appears under its name. */
   write(name: string, chunks: AsyncIterable<Uint8Array>, signal: Cancellation): Promise<void>;
   read(name: string, signal: Cancellation): AsyncIterable<Uint8Array>;
-  /** Succeeds if the file is already gone. */
+  /** Deletes a file. Succeeds if it is already gone. */
   remove(name: string, signal: Cancellation): Promise<void>;
   /** Removes incomplete files whose names begin with `prefix`. */
   tidy(prefix: string, signal: Cancellation): Promise<void>;

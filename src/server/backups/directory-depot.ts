@@ -14,7 +14,7 @@ const UNFINISHED = '.unfinished';
  */
 const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
 
-/** A directory on this machine, or better one that it shares with the other nodes. */
+/** Stores backups in a directory on this machine, or better in one that it shares with the other nodes. */
 export class DirectoryDepot implements Depot {
   readonly address: string;
 

@@ -9,7 +9,7 @@ import { readBackup } from './pieces/read-backup.ts';
 import { backupsAmong } from './stored-backups.ts';
 
 export interface FoundBackup {
-  /** Its name in the searched folder, or the path that was entered for a single file. */
+  /** The backup's name in the searched folder, or the path that was entered for a single file. */
   readonly name: string;
   readonly bytes: AsyncIterable<Uint8Array>;
 }

@@ -8,7 +8,7 @@ export type GoogleStorageConfig = NonNullable<NonNullable<NodeConfig['backups']>
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const STORE = 'Google Cloud Storage';
-/** Names with dots can be longer than others. */
+/** Matches the name of a Google bucket. Names with dots can be longer than others. */
 const BUCKET = /^[a-z0-9][a-z0-9._-]{1,220}[a-z0-9]$/;
 
 /**

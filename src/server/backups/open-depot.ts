@@ -16,7 +16,7 @@ const VARIABLES =
 
 type Backups = NonNullable<NodeConfig['backups']>;
 
-/** The code for a store is imported on demand, because a node uses one at most. */
+/** Opens the backup storage. Its code is imported on demand, because a node uses one kind at most. */
 export async function openDepot(config: DepotConfig): Promise<Depot> {
   switch (config.kind) {
     case 'directory':
@@ -28,7 +28,7 @@ export async function openDepot(config: DepotConfig): Promise<Depot> {
   }
 }
 
-/** Called for each backup, because credentials change while a node runs. */
+/** Reads the settings of the backup storage. Called for each backup, because credentials change while a node runs. */
 export async function depotConfigOf(
   { to, s3 = {}, gcs = {}, azure = {} }: Pick<Backups, 'to' | 's3' | 'gcs' | 'azure'>,
   environment: Readonly<Record<string, string | undefined>> = process.env,

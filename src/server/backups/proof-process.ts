@@ -5,9 +5,9 @@ import { type Cancellation, childProgram } from '../../lib/index.ts';
 import { refusesBelow, spaceAt } from '../data-directory/space.ts';
 import type { ProofAnswer, ProofOrder } from './proof.ts';
 
-/** The limit of its heap. LevelDB and the blocks in transit need more on top. */
+/** The heap limit of the process that proves a backup. LevelDB and the blocks in transit need more on top. */
 const HEAP_MIB = 512;
-/** Space for the records as they arrive, and for a second copy while LevelDB sorts them. */
+/** Disk space that a proof needs, as a multiple of the backup: for the records, and a copy while LevelDB sorts them. */
 const SPACE_FACTOR = 2;
 const MIB = 1024 * 1024;
 
@@ -23,7 +23,7 @@ export async function proveApart(order: ProofOrder, signal: Cancellation): Promi
   }
 }
 
-/** The node writes to the same volume, so the space that it needs must stay free. */
+/** Returns why there is no space for a proof. The node writes to the same volume, so its own space must stay free. */
 async function lackOfSpace({ folder, expected }: ProofOrder): Promise<string | undefined> {
   const space = await spaceAt(dirname(folder));
   const needed = expected.bytes * SPACE_FACTOR + 2 * refusesBelow(space);

@@ -3,7 +3,7 @@ import type { DepotConfig } from './open-depot.ts';
 /** The input of the process that proves a backup. It comes through a pipe, because it contains the root key. */
 export interface ProofOrder {
   readonly depot: DepotConfig;
-  /** Variables that say how to reach the depot. */
+  /** Environment variables for reaching the backup storage. */
   readonly environment: Readonly<Record<string, string>>;
   readonly name: string;
   /** The proof creates this folder, fills it, and removes it. */
@@ -14,13 +14,13 @@ export interface ProofOrder {
   readonly root: Uint8Array;
 }
 
-/** The cluster's state when the backup was taken, and how much was sent to the depot. */
+/** The cluster's state when the backup was taken, and how many bytes were uploaded. */
 export interface TakenBackup {
   readonly takenAtMs: number;
   readonly revision: number;
   /** The size of the backup as one file. */
   readonly bytes: number;
-  /** Bytes that the depot did not have yet. */
+  /** Bytes that the backup storage did not have yet. */
   readonly sentBytes: number;
   /** The hash of the file, in hex. */
   readonly sha256: string;
@@ -40,7 +40,7 @@ export type ProofAnswer =
       /** The damaged pack, which other backups may need, too. */
       readonly pack?: string;
     }
-  /** The backup was taken under another root key than the one in the order. */
+  /** The backup was taken under another root key than the one that the proof has received. */
   | { readonly kind: 'rotated' }
   /** The restore could not be tried. */
   | { readonly kind: 'failed'; readonly reason: string };

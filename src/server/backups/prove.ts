@@ -109,8 +109,8 @@ function differenceOf(expected: Compared, found: Compared): string | undefined {
 }
 
 /**
- * Records of a namespace whose key was destroyed cannot be decrypted, which is not damage. Seal-wrapped mounts need an
- * HSM, which this process does not use, so their records are compared but not decrypted.
+ * Decrypts all records. Those of a namespace whose key was destroyed are not damage. Seal-wrapped mounts need an HSM,
+ * which this process does not use, so their records are compared but not decrypted.
  */
 async function openAll(
   order: ProofOrder,

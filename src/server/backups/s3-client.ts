@@ -10,9 +10,9 @@ const GOOGLE_SCOPES = ['https://www.googleapis.com/auth/devstorage.read_write'];
  * access token of Google.
  */
 export class S3Client extends StoreClient {
-  /** For errors, such as "the S3 store". */
+  /** The store's name in errors, such as "the S3 store". */
   readonly store: string;
-  /** Metadata of a file that was sent in parts. It names the upload that created the file. */
+  /** The metadata header that names the multipart upload which created a file. */
   readonly markHeader: string;
 
   constructor(settings: S3Settings) {

@@ -8,9 +8,9 @@ import { bodiesOf, bodyOf, type StoreBody } from './store-body.ts';
 import { escapedXml } from './store-client.ts';
 
 const MIB = 1024 * 1024;
-/** A part is held in memory while it is sent. All parts have this size, because some stores reject others. */
+/** Size of an upload part, which is held in memory. All parts have this size, because some stores reject others. */
 const PART_BYTES = 32 * MIB;
-/** The most that S3 accepts, which is 312 GiB together. */
+/** Maximum number of parts that S3 accepts for a file, which is 312 GiB together. */
 const PARTS_MAX = 10_000;
 const PAGES_MAX = 1_000;
 /** Status codes: forbidden, method not allowed, not implemented. */
@@ -84,7 +84,7 @@ export class S3Depot implements Depot {
       await this.#abortUploads(prefix, signal);
     } catch (error) {
       const isHere = hasCode(error, 'store.backup-depot-failed');
-      // Some stores do not support this, and some credentials do not allow it. Backups work without it.
+      // Some stores cannot list unfinished uploads, and some credentials may not. Backups work without that.
       if (!isHere || !NOT_OFFERED.has(Number(error.details['status']))) throw error;
     }
   }
@@ -167,7 +167,7 @@ class Upload {
     return found?.headers[this.#client.markHeader] === this.#mark;
   }
 
-  /** Errors are ignored, because `tidy` removes the upload later. */
+  /** Aborts the upload. Errors are ignored, because `tidy` removes it later. */
   async abort(): Promise<void> {
     if (this.#id === undefined) return;
     const request = { method: 'DELETE', key: this.#key, query: { uploadId: this.#id } } as const;

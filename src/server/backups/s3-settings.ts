@@ -16,7 +16,7 @@ export interface S3Settings {
   readonly endpoint: string;
   readonly region: string;
   readonly isPathStyle: boolean;
-  /** PEM. If it is undefined, Node's own list of CAs is trusted. */
+  /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
   readonly ca: string | undefined;
   readonly credentials: S3Credentials | GoogleCredentials;
 }
@@ -63,7 +63,7 @@ export async function s3Settings(
   };
 }
 
-/** Amazon's regions in China have a domain of their own. */
+/** Returns the AWS domain of a region. Those in China have their own. */
 function domainOf(region: string): string {
   return region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com';
 }

@@ -3,9 +3,9 @@ import { createHash, type Hash } from 'node:crypto';
 /** The body of a request, with its digests. */
 export interface StoreBody {
   readonly bytes: Buffer;
-  /** In base64. S3 buckets with Object Lock reject requests without a checksum, and every store supports this one. */
+  /** The MD5 in base64. S3 buckets with Object Lock require a checksum, and every store supports this one. */
   readonly md5: string;
-  /** In hex: it is part of AWS's signature. */
+  /** The SHA-256 in hex, which is part of AWS's signature. */
   readonly sha256: string;
 }
 

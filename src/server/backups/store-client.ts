@@ -16,7 +16,7 @@ import type { StoreBody } from './store-body.ts';
 import { CODE, Refused } from './store-refusal.ts';
 
 const SILENCE_MS = 30_000;
-/** About 15 seconds together, which is enough for a store to restart. */
+/** Number of attempts. They take about 15 seconds together, which is enough for a store to restart. */
 const TRIES_MAX = 8;
 const PAUSE = { minMs: 200, maxMs: 5_000 };
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
@@ -40,16 +40,16 @@ export interface StoreAnswer {
 /** A request as it is sent. */
 export interface SentRequest {
   readonly origin: URL;
-  /** Encoded, with the query. */
+  /** The encoded path, with the query. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /** One bucket of a store with an XML API. */
 export interface StoreAccess {
-  /** For errors, such as "the S3 store". */
+  /** The store's name in errors, such as "the S3 store". */
   readonly store: string;
-  /** PEM. If it is undefined, Node's own list of CAs is trusted. */
+  /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
   readonly ca: string | undefined;
   /** Adds the address and the credentials. @param headers what describes the body. */
   prepare(request: StoreRequest, headers: Readonly<Record<string, string>>): Promise<SentRequest>;
@@ -125,7 +125,7 @@ export class StoreClient implements Disposable {
           await sleep(waitingClock, backoffMs(PAUSE, tries), signal);
           continue;
         }
-        // Such as the server that issues access tokens, which says why it does not.
+        // Our own errors, such as a refused access token, already explain the cause.
         if (error instanceof StrongroomError) throw depotFailed(what, error.message, error);
         if (!(error instanceof Refused)) throw depotFailed(what, this.#unreachable(error));
         const { why, status, code } = error;

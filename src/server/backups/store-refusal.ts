@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 
 /** Status codes of a store that is busy or restarts. */
 const PASSING = new Set([408, 429, 500, 502, 503, 504]);
-/** Error codes with the same meaning, because some stores answer 200 first and report a failure at the end. */
+/** Error codes of a busy store, needed because some answer 200 first and report a failure at the end. */
 const PASSING_CODES = new Set([
   'InternalError',
   'OperationAborted',

@@ -3,11 +3,11 @@ import { type BackupName, damageName, namesOf, parseBackupName, proofName } from
 import type { Depot, DepotFile } from './depot.ts';
 
 export interface KeepFor {
-  /** Every backup that is not damaged, for this many days. */
+  /** Every backup that is not damaged is retained for this many days. */
   readonly allDays: number;
-  /** The last one of each day, for this many days. */
+  /** The last backup of each day is retained for this many days. */
   readonly dailyDays: number;
-  /** The last one of each month, for this many days. */
+  /** The last backup of each month is retained for this many days. */
   readonly monthlyDays: number;
 }
 
@@ -18,10 +18,10 @@ export interface StoredBackup extends BackupName {
 }
 
 const DAY_MS = 86_400_000;
-/** Enough to investigate the cause. */
+/** Number of damaged backups that are retained, which is enough to investigate the cause. */
 const DAMAGED_MAX = 2;
 
-/** The backups of a depot, oldest first. */
+/** Lists the stored backups, oldest first. */
 export async function listBackups(
   depot: Depot,
   prefix: string,
@@ -30,7 +30,7 @@ export async function listBackups(
   return backupsAmong(await depot.list(prefix, signal));
 }
 
-/** Oldest first. */
+/** Returns the backups among these files, oldest first. */
 export function backupsAmong(files: readonly DepotFile[]): readonly StoredBackup[] {
   const names = new Set(files.map(({ name }) => name));
   const stateOf = (name: string) => {
@@ -58,7 +58,7 @@ export function outlived(
   const lastProved = of('proved').at(-1);
   const stays = new Set(lastProved === undefined ? [] : [lastProved]);
   const lastOf = (days: number, span: (one: StoredBackup) => string) => {
-    // The last one of the span regardless of its age, so that the choice does not change from day to day.
+    // The last backup of each period is chosen regardless of its age, so that the choice does not change daily.
     const latest = new Map([...of('unproved'), ...of('proved')].map((one) => [span(one), one]));
     for (const one of latest.values()) if (nowMs - one.takenAtMs < days * DAY_MS) stays.add(one);
   };

@@ -30,8 +30,8 @@ export interface TakeBackupOptions {
 }
 
 /**
- * Streams the state into a depot. At the same time it reads the local state at the same revision, so that the copy can
- * be compared with it.
+ * Streams the state into the backup storage. At the same time it reads the local state at the same revision, so that
+ * the copy can be compared with it.
  */
 export async function takeBackup(
   options: TakeBackupOptions,
@@ -44,7 +44,7 @@ export async function takeBackup(
   const base = incremental ? await baseAmong(depot, files, clock.wallMs(), signal) : undefined;
   using reading = new LinkedCancel(signal);
   const { source, content, history } = await openBoth(options, reading);
-  // Awaited below. This avoids an unhandled rejection until then.
+  // The promise is awaited below. This avoids an unhandled rejection until then.
   content.catch(() => undefined);
   await using opened = source;
   const takenAtMs = clock.wallMs();
@@ -87,7 +87,7 @@ export async function takeBackup(
   };
 }
 
-/** Both must read the same revision, so this retries until nothing is applied between the two calls. */
+/** Opens the snapshot and a local view at one revision. Retries until nothing is applied between the two calls. */
 async function openBoth(
   { store, clock, recordsPerSecondMax }: TakeBackupOptions,
   signal: Cancellation,
@@ -129,7 +129,7 @@ async function* resting(
       workedMs = 0;
     }
     yield chunk;
-    // Time spent waiting for the depot does not count as work.
+    // Time spent waiting for the backup storage does not count as work.
     sinceMs = clock.monotonicMs();
   }
 }

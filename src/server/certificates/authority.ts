@@ -32,7 +32,7 @@ const CLOCK_SKEW_MS = 5 * 60 * 1000;
 /** The cluster's own certificate authority. */
 export interface ClusterCa {
   readonly certificatePem: string;
-  /** Store it only behind the barrier, because with this key anybody can pose as any node. */
+  /** The CA's key. Store it only behind the barrier, because with it anybody can pose as any node. */
   readonly privateKeyPem: string;
 }
 
@@ -140,7 +140,7 @@ function readCa(ca: ClusterCa) {
   }
 }
 
-/** 127 random bits: positive, unguessable, unique (RFC 5280 4.1.2.2). */
+/** Returns a serial number of 127 random bits: positive, unguessable, unique (RFC 5280 4.1.2.2). */
 function serialNumber(random: Random): string {
   const bytes = random.bytes(16);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;

@@ -3,7 +3,7 @@ import { RecentCache, StrongroomError } from '../../lib/index.ts';
 import { hostsInAltNames, identityInAltNames, type NodeIdentity } from './names.ts';
 
 export interface CertificateFacts {
-  /** Undefined for a CA. */
+  /** The node that the certificate is for; undefined for a CA. */
   readonly identity: NodeIdentity | undefined;
   /** The role of the node; undefined in a certificate of an earlier version. */
   readonly role: string | undefined;
@@ -14,7 +14,7 @@ export interface CertificateFacts {
   readonly fingerprint: string;
 }
 
-/** Cached by PEM, because a node reads its few certificates every second. */
+/** Parsed certificates by PEM, cached because a node reads its few certificates every second. */
 const described = new RecentCache<string, CertificateFacts>({ sizeMax: 32 });
 
 /** @throws StrongroomError `cluster.certificate-invalid` if `pem` is not a certificate. */

@@ -3,13 +3,13 @@ import { derOfPem, pemText } from './pem-text.ts';
 
 /** ECDSA on P-256 with SHA-256, which every TLS 1.3 stack supports. */
 export const KEY_TYPE = 'ecdsa-p256';
-/** The digest depends on the key type. */
+/** Signature options. The digest is left open, because it depends on the key type. */
 export const signature = { bits: 0, isPss: false } as const;
 const LABEL = 'PRIVATE KEY';
 
 export async function newClusterKey(): Promise<{
   readonly key: PrivateKey;
-  /** PKCS#8. */
+  /** The private key as PKCS#8. */
   readonly privateKeyPem: string;
 }> {
   const pkcs8 = await newKeyPair(KEY_TYPE);

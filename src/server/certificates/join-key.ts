@@ -44,7 +44,7 @@ export class JoinKey {
     this.#key = utf8Bytes(key);
   }
 
-  /** Takes the place of a join token. */
+  /** Returns the node's proof that it has the key, which it sends in place of a join token. */
   tokenFor(request: KeyedRequest): string {
     const proof = this.#proofOf('join', request);
     return (
@@ -60,7 +60,7 @@ export class JoinKey {
     return hex(sha256(proof)).slice(0, 32);
   }
 
-  /** The cluster's proof, without which the node would believe anybody who answers. */
+  /** Returns the cluster's proof that it has the key, without which the node would trust anybody who answers. */
   answerTo(joinToken: string, certificate: string): string {
     return hex(this.#proof('admit', utf8Bytes(joinToken), utf8Bytes(certificate)));
   }

@@ -23,7 +23,7 @@ const TTL_MS_MIN = 1000;
 
 /** The content of a join token. */
 export interface JoinToken {
-  /** Hex. Identifies the record, and is not secret. */
+  /** The token's id in hex. It identifies the record, and is not secret. */
   readonly id: string;
   readonly secret: Uint8Array;
   /** SHA-256 of the cluster CA's DER, in hex. The joining node trusts only this CA. */
@@ -34,7 +34,7 @@ export interface JoinToken {
 /** The cluster's record of a join token. The token cannot be rebuilt from it. */
 export interface JoinTokenRecord {
   readonly id: string;
-  /** Hex. */
+  /** The hash of the token's secret, in hex. */
   readonly secretHash: string;
   readonly kind: 'voter' | 'replica';
   readonly region: string;

@@ -78,12 +78,12 @@ function text(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('latin1').toLowerCase();
 }
 
-/** For hosts, a domain includes its subdomains. */
+/** Whether a host is in a domain, including its subdomains. */
 function isDomain(host: string, base: string): boolean {
   return isHost(host, base) || host.endsWith(`.${base}`);
 }
 
-/** A base that begins with a dot includes only the subdomains. */
+/** Whether a host matches a constraint. One that begins with a dot includes only the subdomains. */
 function isHost(host: string, base: string): boolean {
   return base.startsWith('.') ? host.endsWith(base) : host === base;
 }
@@ -98,7 +98,7 @@ function isMailbox(name: Uint8Array, base: Uint8Array): boolean {
   return isHost(address.slice(address.lastIndexOf('@') + 1), wanted);
 }
 
-/** The base is an address and a mask of the same length. */
+/** Whether an address is in a network, which is written as an address and a mask of the same length. */
 function isInNetwork(name: Uint8Array, base: Uint8Array): boolean {
   if (base.length !== 2 * name.length) return false;
   return name.every((byte, at) => {
@@ -116,7 +116,7 @@ export function isSameName(one: Uint8Array, other: Uint8Array): boolean {
   return comparableName(one).join() === comparableName(other).join();
 }
 
-/** Ignores letter case, repeated blanks and the type of string (RFC 5280 7.1). */
+/** Normalises a name for comparison: ignores letter case, repeated blanks and the type of string (RFC 5280 7.1). */
 function comparableName(name: Uint8Array): readonly string[] {
   return readAttributes(name).map((group) =>
     JSON.stringify(group.map(({ id, text: value }) => [id, value]))

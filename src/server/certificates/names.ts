@@ -9,9 +9,9 @@ export const NODE_SERVER_NAME = 'node.strongroom.internal';
 
 /** The node that a certificate is for. */
 export interface NodeIdentity {
-  /** 32 hex digits. */
+  /** The cluster's id, as 32 hex digits. */
   readonly clusterId: string;
-  /** Counted from 1. */
+  /** The node's id, counted from 1. */
   readonly node: number;
 }
 
@@ -118,7 +118,7 @@ export function hostsInAltNames(altNames: string | undefined): readonly string[]
   });
 }
 
-/** Node writes IPv6 addresses of certificates in full: `0:0:0:0:0:0:0:1`. */
+/** Shortens an IPv6 address, which Node writes in full in certificates: `0:0:0:0:0:0:0:1`. */
 function plainIp(ip: string): string {
   return isIP(ip) === 6 ? new URL(`http://[${ip}]`).hostname.slice(1, -1) : ip;
 }

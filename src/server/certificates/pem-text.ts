@@ -1,6 +1,6 @@
 import { pemBlocks, toPem } from '../../x509/index.ts';
 
-/** Ends with a line break, so that PEM texts can be concatenated. */
+/** Encodes a PEM block. It ends with a line break, so that PEM texts can be concatenated. */
 export function pemText(der: Uint8Array, label: string): string {
   return `${toPem(der, label)}\n`;
 }

@@ -90,7 +90,7 @@ function faultOf(
   return modulusLength < RSA_BITS_MIN ? 'its key is too short' : undefined;
 }
 
-/** Text is returned without its DER tag and length as well. */
+/** Returns an extension's value. A text is also returned without its DER tag and length. */
 function valueOf(value: Uint8Array): { readonly text: string; readonly hex: string } {
   const bytes = Buffer.from(value);
   const isText = [0x0c, 0x13, 0x16].includes(bytes[0] ?? 0) && bytes[1] === bytes.length - 2;

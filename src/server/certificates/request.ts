@@ -15,7 +15,7 @@ const REQUEST_LABEL = 'CERTIFICATE REQUEST';
 
 export interface CertificateRequest {
   readonly csrPem: string;
-  /** Never leaves the node that created it. */
+  /** The private key, which never leaves the node that created it. */
   readonly privateKeyPem: string;
 }
 
@@ -30,7 +30,7 @@ export async function createCertificateRequest(options: {
 }
 
 export interface CheckedRequest {
-  /** DER (SubjectPublicKeyInfo). */
+  /** The public key in DER (SubjectPublicKeyInfo). */
   readonly publicKey: Uint8Array;
   /** SHA-256 of the public key, hex. It identifies the node that sent the request. */
   readonly keyFingerprint: string;

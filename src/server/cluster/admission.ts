@@ -62,9 +62,9 @@ export interface JoinRequest {
   /** Region and kind in the node's own configuration; empty if that does not name them. */
   readonly region: string;
   readonly kind: string;
-  /** The newest storage format that its release can read; 0 if the release does not say. */
+  /** The newest storage format that the node's release can read; 0 if the release does not say. */
   readonly dataFormat?: number;
-  /** Additional hosts for its certificate. They only count with a join key. */
+  /** Additional hosts for the node's certificate. They only count with a join key. */
   readonly hosts?: readonly string[];
   /** The address that the request came from. */
   readonly from?: string;
@@ -73,7 +73,7 @@ export interface JoinRequest {
 /** The connection of a member that requests a new certificate. */
 export interface Shown {
   readonly from: string;
-  /** The hosts in its present certificate. */
+  /** The hosts in the member's present certificate. */
   readonly hosts: readonly string[];
 }
 
@@ -117,7 +117,7 @@ export class Admission {
     readonly random: Random;
     readonly log: Logger;
     readonly network?: HostNetwork;
-    /** Read for each request, because the file may be replaced. */
+    /** Reads the join key for each request, because its file may be replaced. */
     readonly joinKey?: () => Promise<JoinKey | undefined>;
   }) {
     this.#records = options.records;
@@ -213,7 +213,7 @@ export class Admission {
   }
 
   /**
-   * The member whose place a node takes that lost its disk: the node has the join key and the member's name, and answers
+   * Finds the member that a node replaces after losing its disk: it has the join key and the member's name, and answers
    * at the member's address.
    */
   async lostMember(request: JoinRequest): Promise<number | undefined> {
@@ -247,7 +247,7 @@ export class Admission {
           return { id, found, stored: parse(found) as StoredToken, verdict: 'again' };
         const record = {
           id,
-          // Matches no join token.
+          // This hash matches no join token.
           secretHash: '0'.repeat(64),
           kind: request.kind === 'replica' ? 'replica' : 'voter',
           region: request.region === '' ? await this.tokens.firstRegion() : request.region,
@@ -424,7 +424,7 @@ export class Admission {
     return { member, certificate };
   }
 
-  /** Reads the records, because a node that was admitted a moment ago is not in memory yet. */
+  /** Rejects a node with a member's name or address. Reads the records, because a new member is not in memory yet. */
   async #refuseTwins(member: Member): Promise<void> {
     const twin = (await readMembers(this.#records)).find(
       (one) => one.name === member.name || one.peerAddress === member.peerAddress,

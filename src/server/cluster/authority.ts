@@ -3,7 +3,7 @@ import { utf8Text } from '../../lib/index.ts';
 import { encodeJson } from './peer-request.ts';
 import type { SystemRecords } from './system-records.ts';
 
-/** Holds the cluster's CA and the progress of its replacement. Absent until the first replacement. */
+/** The record with the cluster's CA and the progress of its replacement. Absent until the first replacement. */
 export const AUTHORITY_RECORD = 'cluster/authority';
 
 /**
@@ -15,20 +15,20 @@ export const AUTHORITY_RECORD = 'cluster/authority';
  * - `done`: the previous CA is deleted.
  */
 const authoritySchema = z.object({
-  /** Number of replacements. */
+  /** How often the CA was replaced. */
   rotation: z.number().int().positive(),
   stage: z.enum(['trust', 'use', 'done']),
-  /** PEM. */
+  /** The current CA certificate, in PEM. */
   present: z.string(),
-  /** PEM; empty once the replacement is done. */
+  /** The previous CA certificate, in PEM; empty once the replacement is done. */
   former: z.string(),
-  /** The previous CA can no longer sign, so the new one signs from the start. */
+  /** Whether the previous CA can no longer sign, so that the new one signs from the start. */
   isFormerKeyLost: z.boolean(),
-  /** Clients have the new CA, so the replacement waits only for nodes. */
+  /** Whether clients have the new CA, so that the replacement waits only for nodes. */
   isFinishing: z.boolean(),
   startedAtMs: z.number(),
   stageAtMs: z.number(),
-  /** How long the replacement waits for clients, and for nodes that are off. */
+  /** Until when the replacement waits for clients, and for nodes that are off. */
   untilMs: z.number(),
 });
 

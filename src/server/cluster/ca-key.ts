@@ -7,7 +7,7 @@ import type { SystemRecords } from './system-records.ts';
 /** A CA's private key, sealed and stored among the cluster's own records. */
 export interface CaKeyRecord {
   readonly name: string;
-  /** Bound into the ciphertext. */
+  /** The record's location, which is bound into the ciphertext. */
   readonly place: Place;
 }
 

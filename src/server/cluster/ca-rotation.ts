@@ -27,12 +27,12 @@ const WRITE_MS = 15_000;
 const DAY_MS = 24 * 3600 * 1000;
 /** By default, clients and nodes that are off have this long to switch to the new CA. */
 export const PREVIOUS_CA_MS = 7 * DAY_MS;
-/** A certificate of the previous CA that is due for renewal has 30 days left at most, so the switch must be faster. */
+/** Limit for that period. A certificate of the previous CA that is due for renewal has 30 days left at most. */
 export const PREVIOUS_CA_MS_MAX = 20 * DAY_MS;
 /** A node that does not answer for this long after the deadline is left behind. */
 const ABSENT_MS = 10 * 60_000;
 
-/** A node's answer to how far it is. PEM: the CAs that it trusts, and the one that signed its certificate. */
+/** A node's progress in a CA rotation: the CAs that it trusts, and the one that signed its certificate, in PEM. */
 export interface Standing {
   readonly trusted: string;
   readonly shown: string;
@@ -42,7 +42,6 @@ export function standingOf({ caPem, certificatePem }: NodeTls): Standing {
   return { trusted: caPem, shown: issuerAmong(certificatePem, caPem) ?? '' };
 }
 
-/** The progress of a node. */
 export type Progress = 'behind' | 'trusts' | 'moved' | 'unreachable' | 'too-old';
 
 export interface CaRotationParts {
@@ -52,7 +51,7 @@ export interface CaRotationParts {
   /** The CA that the cluster was founded with. */
   readonly firstCaPem: string;
   readonly clusterId: string;
-  /** Rejects with `request.invalid` if the node's version does not know this request. */
+  /** Queries a node's progress. Rejects with `request.invalid` if its version does not know this request. */
   readonly ask: (node: number, signal: Cancellation) => Promise<Standing>;
   readonly clock: Clock;
   readonly random: Random;
@@ -197,7 +196,7 @@ export class CaRotation {
     );
   }
 
-  /** Writes only if the record has not changed since it was read, because a former leader may be at work, too. */
+  /** Writes the record if it has not changed since it was read, because a previous leader may be at work, too. */
   async #write(
     authority: Authority,
     since: Revision,

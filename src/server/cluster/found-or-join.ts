@@ -10,7 +10,7 @@ import type { Logger } from '../../telemetry/index.ts';
 import { clusterAt } from '../certificates/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 
-/** Nodes that start at the same time may answer a little later. */
+/** How long to look for an existing cluster. Nodes that start at the same time may answer a little later. */
 const ASK_MS = 15_000;
 const PAUSE_MS = 1_000;
 const CALL_MS = 5_000;
@@ -51,8 +51,8 @@ export async function founds(
 }
 
 /**
- * Nodes with a join key need nobody to start them in the right order. So the founder waits until every other node
- * answers, because one that is silent may belong to the cluster whose data this node has lost.
+ * Whether a node with a join key founds the cluster. It waits until every other node answers, because a silent one may
+ * belong to the cluster whose data this node has lost.
  */
 async function foundsWithOthers(
   { api }: NodeConfig,

@@ -10,7 +10,7 @@ const ANSWER_MS = 3_000;
 
 /** A node that requests a certificate, and its evidence for the hosts in it. */
 export interface HostRequester {
-  /** Its own addresses, `host:port`. */
+  /** The node's own addresses, as `host:port`. */
   readonly addresses: readonly string[];
   /** The IP address that the request came from; empty if it is unknown. */
   readonly from: string;
@@ -30,7 +30,7 @@ export function grantedHosts(records: Pick<SystemRecords, 'get'>, node: number):
 
 /** Access to the network, which tests replace. */
 export interface HostNetwork {
-  /** The IP addresses of a host; none if the name does not exist. */
+  /** Returns the IP addresses of a host; none if the name does not exist. */
   readonly addressesOf: (host: string) => Promise<readonly string[]>;
   /** The certificate chain of a TLS listener; empty if nothing answers. */
   readonly chainAt: (address: string) => Promise<readonly X509Certificate[]>;

@@ -16,7 +16,7 @@ const identitySchema = z.strictObject({
   founder: z.boolean(),
   /** The members when this node joined, through which it finds the cluster before it has any state. */
   contacts: z.array(memberSchema),
-  /** As in `format.json`, if it is not 1. Older releases do not read that file, but reject an unknown field here. */
+  /** The storage format as in `format.json`, unless it is 1. Older releases skip that file, but reject this field. */
   dataFormat: z.number().int().optional(),
 });
 
@@ -55,7 +55,7 @@ export async function readIdentity(dataDir: string): Promise<Identity | undefine
   return result.data;
 }
 
-/** Atomic: a crash leaves either no identity or a whole one. */
+/** Writes the node's identity atomically, so a crash leaves either none or a whole one. */
 export async function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
   await writeAtomically(file(dataDir), `${JSON.stringify(identity, undefined, 2)}\n`, 0o600);
 }

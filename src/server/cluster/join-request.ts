@@ -36,7 +36,7 @@ export async function openJoinRequest(
   return request;
 }
 
-/** Called once the node has its own TLS files. */
+/** Deletes the stored join request, once the node has its own TLS files. */
 export async function forgetJoinRequest(dataDir: string): Promise<void> {
   await rm(file(dataDir), { force: true });
 }

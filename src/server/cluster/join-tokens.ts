@@ -23,7 +23,7 @@ const AGAIN_MS = 60 * 60_000;
 export interface StoredToken {
   readonly record: JoinTokenRecord;
   readonly node?: number;
-  /** Missing in tokens that were used under the first release. */
+  /** When the token was used. Missing in tokens that were used under the first release. */
   readonly usedAtMs?: number;
 }
 
@@ -94,7 +94,7 @@ export class JoinTokens {
       .filter(({ usedBy, expiresAtMs }) => usedBy === undefined && expiresAtMs > nowMs);
   }
 
-  /** Succeeds if the token does not exist, because nobody can join with it. */
+  /** Revokes a join token. Succeeds if it does not exist, because nobody can join with it then. */
   async withdraw(id: string): Promise<void> {
     if (!/^[0-9a-f]{32}$/.test(id)) {
       throw new StrongroomError(
@@ -117,7 +117,7 @@ export class JoinTokens {
     await this.#write(new Map(spent.map(({ record }) => [joinTokenRecord(record.id), undefined])));
   }
 
-  /** The region of the oldest member, because a cluster with one region seldom calls it "local". */
+  /** Returns the region of the oldest member, because a cluster with one region seldom calls it "local". */
   async firstRegion(): Promise<string> {
     const members = await readMembers(this.#records);
     const [oldest] = members.toSorted((a, b) => a.node - b.node);

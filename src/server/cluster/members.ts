@@ -22,7 +22,7 @@ export async function readMembers(records: Pick<SystemRecords, 'list'>): Promise
 /** Where other nodes reach a member. */
 export type PeerContact = Pick<Member, 'node' | 'peerAddress'>;
 
-/** The fields of its record that a node may change itself. */
+/** The fields of a member record that the node may change itself. */
 export type Whereabouts = Pick<Member, 'peerAddress' | 'metricsAddress' | 'version'> &
   Partial<Pick<Member, 'apiAddress'>>;
 

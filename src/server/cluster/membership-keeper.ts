@@ -6,7 +6,7 @@ import type { Member } from './member.ts';
 import { encodeMember } from './members.ts';
 
 const PASS_MS = 200;
-/** While every member has its intended role. A change of the records or of the leader starts a pass earlier. */
+/** Pause while every member has its intended role. A change of the records or of the leader ends it early. */
 const REST_MS = 2_000;
 
 /**
@@ -58,7 +58,7 @@ export class MembershipKeeper implements Disposable {
     try {
       await this.#raft.changeMembership(change);
     } catch (error) {
-      // The next pass requests it again.
+      // The next pass requests the change again.
       if (!hasCode(error, 'raft.membership-refused')) throw error;
     }
     return 'again';

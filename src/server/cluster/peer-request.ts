@@ -10,22 +10,22 @@ import { address } from '../config/index.ts';
 const reportDetailsSchema = z.object({
   /** When the node's certificate expires; 0 if the node does not say. */
   certificateEndsMs: z.number().default(0),
-  /** The end of its Raft log, if it has one. */
+  /** The end of the node's Raft log, if it has one. */
   logTerm: z.number().optional(),
   logIndex: z.number().optional(),
-  /** When it last had every committed entry, in wall time; 0 if it never did since it started. */
+  /** When the node last had every committed entry, in wall time; 0 if it never did since it started. */
   completeAtMs: z.number().optional(),
-  /** It was opened with shares although the cluster has HSMs: see `BreakGlass`. */
+  /** Whether the node was unsealed with shares although the cluster has HSMs: see `BreakGlass`. */
   isGlassBroken: z.boolean().optional(),
-  /** Its seal-wrapped mounts are closed. */
+  /** Whether the node's seal-wrapped mounts are closed. */
   isSealWrapClosed: z.boolean().optional(),
   /** Why the node accepts no more data: one of its volumes is nearly full. */
   lacksRoom: z.string().optional(),
-  /** How much can be added until then. */
+  /** How many bytes can be added until the node refuses data; undefined if it does not report that. */
   roomBytes: z.number().optional(),
-  /** The newest storage format that it can read: see `DATA_FORMAT`. */
+  /** The newest storage format that the node can read: see `DATA_FORMAT`. */
   dataFormat: z.number().optional(),
-  /** When the sources of its build were last changed. Older builds do not report it. */
+  /** When the sources of the node's build were last changed. Older builds do not report it. */
   sourceDateMs: z.number().optional(),
 });
 
@@ -81,7 +81,7 @@ const sealValues = z.record(
   z.string().max(400_000).nullable(),
 );
 
-/** The most rules in one request. */
+/** Maximum number of used policy rules in one report to the leader. */
 export const RULES_AT_ONCE = 1_000;
 const usedRuleSchema = z.strictObject({
   namespace: z.string().regex(/^[0-9a-f]{32}$/),
@@ -92,7 +92,7 @@ const usedRuleSchema = z.strictObject({
     .max(8),
 });
 
-/** The most reads in one request. */
+/** Maximum number of secret reads in one report to the leader. */
 export const DELIVERIES_AT_ONCE = 500;
 const uuidSchema = z.string().regex(/^[0-9a-f]{32}$/);
 const deliverySchema = z.strictObject({
@@ -107,12 +107,12 @@ const deliverySchema = z.strictObject({
   atMs: z.number(),
 });
 
-/** The most traces in one request. */
+/** Maximum number of traces in one request. */
 export const TRACES_AT_ONCE = 200;
 
 /** The requests that nodes send to one another, except those that they forward for clients. */
 const peerRequestSchema = z.discriminatedUnion('kind', [
-  /** Gets an empty answer at once. */
+  /** A liveness check, which gets an empty answer at once. */
   z.strictObject({ kind: z.literal('alive') }),
   z.strictObject({ kind: z.literal('report'), details: z.boolean().optional() }),
   z.strictObject({
@@ -164,7 +164,7 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
     /** Base64. In `changes`, null deletes a record; in `expected`, it means that the record must be absent. */
     changes: sealValues,
     expected: sealValues,
-    /** Base64. Proves that the node may do this: see `allowedOfMember`. */
+    /** Proof in base64 that the node may change these records: see `allowedOfMember`. */
     proof: z.string().max(1_000).optional(),
   }),
 ]);

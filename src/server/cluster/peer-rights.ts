@@ -33,43 +33,43 @@ const unsealed = rightOf('unsealed', 'unsealed');
  * role needs, and can write only about itself. `docs/members.md` describes this for operators.
  */
 export const peerRights: Readonly<Record<PeerAccess, Right>> = {
-  /** Votes, leads, writes the log. */
+  /** The right to vote, lead and write the log. */
   raft: rightOf('by-certificate', 'never'),
-  /** Receives the committed log, as ciphertext. */
+  /** The right to receive the committed log, as ciphertext. */
   feed: always,
-  /** Sends read replicas the committed log, and how fresh it is. */
+  /** The right to send read replicas the committed log, and how fresh it is. */
   'feed-others': rightOf('by-certificate', 'unsealed'),
-  /** May do what the client's own token allows, as on any API. */
+  /** The right to do what a client's own token allows, as on any API. */
   'client-request': always,
-  /** The client's address, the certificate whose key the client has, and that the client gets its answer wrapped. */
+  /** The right to vouch for a client's address and certificate, and for the wrapping of its answer. */
   'client-facts': unsealed,
-  /** Receives the token of a client whose request goes to several nodes, or to a node that need not lead. */
+  /** The right to receive a client's token, if its request goes to several nodes or to one that need not lead. */
   'client-token': unsealed,
   report: always,
-  /** Makes the node do work for its leader. */
+  /** The right to make a node compute digests of its state, as its leader. */
   digests: rightOf('by-certificate', 'never'),
-  /** Only for its own audit chains. */
+  /** The right to submit heads of the member's own audit chains. */
   'audit-head': always,
-  /** Its own observations. To make them, it must be able to read the state. */
+  /** The right to report the member's own observations, for which it must be able to read the state. */
   'rule-uses': unsealed,
   deliveries: unsealed,
-  /** It knows only the ids of requests that it has forwarded. */
+  /** The right to have traces stored. A member knows only the ids of requests that it has forwarded. */
   'keep-traces': unsealed,
   alive: always,
   'show-keys': always,
   authority: always,
-  /** Its own certificate, for its own key. */
+  /** The right to renew the member's own certificate, for its own key. */
   'renew-certificate': always,
-  /** Where other nodes reach it, and its version. */
+  /** The right to announce the member's peer address and version. */
   advertise: always,
-  /** The address to which clients are sent with their tokens. */
+  /** The right to change the address to which clients are sent with their tokens. */
   'api-address': unsealed,
   'here-i-am': always,
-  /** The results of its own backups, which are sealed under the root key. */
+  /** The right to make backups, which are sealed under the root key, and to report their results. */
   'backup-begin': unsealed,
   'backup-beat': unsealed,
   'backup-end': unsealed,
-  /** The records that it needs to unseal itself: see `allowedOfMember`. */
+  /** The right to write the records that the member needs to unseal itself: see `allowedOfMember`. */
   'seal-records': always,
 };
 

@@ -33,7 +33,7 @@ export function removed(node: number): StrongroomError {
 const isRefusedAsRemoved = (error: unknown) =>
   headerOf(error, 'strongroom-code') === 'cluster.removed';
 
-/** Metadata in another node's refusal. */
+/** Reads a metadata header from another node's refusal. */
 function headerOf(error: unknown, name: string): unknown {
   const cause = error instanceof StrongroomError ? error.cause : undefined;
   const { metadata } = (cause ?? {}) as { readonly metadata?: { get(name: string): unknown[] } };

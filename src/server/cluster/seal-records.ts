@@ -56,7 +56,7 @@ export class ReplicatedSealRecords implements SealRecords {
     await catchUp(AbortSignal.timeout(WRITE_MS));
   }
 
-  /** A leader of an older version cannot read a request with a proof, and needs none. */
+  /** Sends a change to the leader with a proof. A leader of an older version can't read one, and needs none. */
   async #askWithProof(request: SealWrite, proof: Uint8Array): Promise<void> {
     const { askLeader } = this.#parts;
     try {
@@ -81,7 +81,7 @@ export class ReplicatedSealRecords implements SealRecords {
     if (allowed.size > 0) await this.writeHere(allowed, fromBase64(request.expected));
   }
 
-  /** On the leader. @throws StrongroomError `store.conflict` */
+  /** On the leader: writes changes to the seal's records. */
   async writeHere(changes: Values, expected: Values): Promise<void> {
     const reads = new Map<string, Revision>();
     for (const [name, wanted] of expected) {

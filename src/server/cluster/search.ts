@@ -2,9 +2,9 @@ import { BackgroundJob, type JobParts } from '../../jobs/index.ts';
 import type { Clock } from '../../lib/index.ts';
 import type { Members, PeerContact } from './members.ts';
 
-/** A member that has moved is found within seconds, and a healthy cluster has little to do. */
+/** Interval of the search, so a member that has moved is found within seconds at little cost. */
 const LOOK_MS = 1_000;
-/** Members that have not moved answer well within this time. Only after that are API addresses tried. */
+/** Members that have not moved answer well within this time. Only after that are their API addresses tried. */
 const ASK_AROUND_MS = 300;
 /** How often this node tries to connect to a member that is off. */
 const RECONNECT_MS = 5_000;
@@ -58,7 +58,7 @@ export class Search implements AsyncDisposable {
     });
   }
 
-  /** A healthy node has to send its address, too, because members that it reaches may not reach it. */
+  /** Checks whether to search. Even a healthy node sends its address, because members it reaches may not reach it. */
   async #look(): Promise<void> {
     const { members, self, isWell, clock } = this.#parts;
     const isKnown = members.get(self.node)?.peerAddress === self.peerAddress;

@@ -16,7 +16,7 @@ export function systemRange(prefix: string): {
 
 export interface SystemRecord {
   readonly value: Uint8Array;
-  /** 0 if the record is absent. */
+  /** The record's revision; 0 if it is absent. */
   readonly revision: Revision;
 }
 

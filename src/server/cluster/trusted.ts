@@ -15,7 +15,7 @@ export function issuerAmong(certificatePem: string, caPem: string): string | und
   });
 }
 
-/** The same authorities. The one that signed the certificate comes first. */
+/** Reorders CA certificates so that the one that signed a certificate comes first. */
 export function issuerFirst(certificatePem: string, caPem: string): string {
   const issuer = issuerAmong(certificatePem, caPem) ?? '';
   return [issuer, ...certificatesIn(caPem).filter((one) => one !== issuer)].join('');

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { name, path } from './fields.ts';
 
-/** Letters can be upper case, because Luna's variable is called ChrystokiConfigurationPath. */
+/** The name of an environment variable. Both cases are allowed, as in Luna's ChrystokiConfigurationPath. */
 const variable = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of a variable');
 
 /** How a node reaches one token, and where it gets the PIN. */

@@ -6,7 +6,7 @@ const identity = z
   .enum(['environment', 'instance'])
   .optional()
   .describe('Whose credentials the node uses: those in its environment, or those of its machine');
-/** For private endpoints. Plain HTTP is for a service on this machine, such as a proxy. */
+/** A private endpoint of the key service. Plain HTTP is for a service on this machine, such as a proxy. */
 const endpoint = z
   .url({ protocol: /^https?$/ })
   .max(300)
@@ -16,7 +16,7 @@ const region = z
   .string()
   .regex(/^[a-z0-9-]{1,64}$/, 'must be the name of a region')
   .optional();
-/** Cloud key services call a key by its full name, which is in each envelope. */
+/** Limit for the name of a cloud key. Key services use its full name, which is stored in each envelope. */
 const NAME_CHARS_MAX = 256;
 
 /** Seal slots with a key in a cloud's key management service. */

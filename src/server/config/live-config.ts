@@ -38,7 +38,7 @@ function slotOf({ seal }: NodeConfig, wanted: string): SealSlotConfig | undefine
   return seal.slots.find(({ name }) => name === wanted);
 }
 
-/** A slot in use is not changed, because the login to its token may be the last one that works. */
+/** Returns the slots in use that differ in the file. They stay, as their login may be the last that works. */
 function changedSlots(before: NodeConfig, found: NodeConfig): readonly string[] {
   return before.seal.slots
     .filter((slot) => !isDeepStrictEqual(slot, slotOf(found, slot.name)))

@@ -11,7 +11,7 @@ import { changeWebhook, endingWebhook, tracing, webhook } from './webhook-schema
 const NAME_CHARS_MAX = 64;
 const LIST_ITEMS_MAX = 32;
 const PROCESSES_MAX = 64;
-/** A hundred years. */
+/** The longest configurable lifetime: a hundred years. */
 const LIFE_MS_MAX = 100 * 365 * 86_400_000;
 
 /** `host:port`, an IPv6 host in brackets. */
@@ -48,7 +48,7 @@ const unique = (items: readonly { readonly name: string }[]) =>
 
 const days = (fallback: number) => z.int().min(1).max(36_500).default(fallback);
 
-/** Never set by the API, because the machine's administrator decides where a node writes. */
+/** Backup settings. Never set by the API, because the machine's administrator decides where a node writes. */
 const backups = z.strictObject({
   to: path.refine(
     (text) => !text.includes('://') || isStoreAddress(text),
@@ -83,14 +83,14 @@ const proxies = networks.min(1);
 
 const port = z.int().min(1).max(65_535);
 
-/** Never set by the API, because the machine's administrator decides what a node may reach. */
+/** ACME settings. Never set by the API, because the machine's administrator decides what a node may reach. */
 const acme = z.strictObject({
   allowAddresses: networks.default([]),
   httpPort: port.default(80),
   tlsPort: port.default(443),
 });
 
-/** Never set by the API, because the machine's administrator decides what a node runs and reaches. */
+/** Rotation settings. Never set by the API, because the machine's administrator decides what a node runs. */
 const rotation = z.strictObject({
   programs: z
     .array(z.strictObject({ name, path }))

@@ -25,7 +25,7 @@ const NAME_CHARACTERS_MAX = 256;
 export class AuditKey implements Disposable {
   readonly #passing = digestUnder(randomBytes(32));
   #digest: KeyedDigest | undefined;
-  /** Hashes under the present key. */
+  /** Cached hashes of names under the present key. */
   readonly #names = new RecentCache<string, string>({ sizeMax: NAMES_MAX });
 
   use(barrier: Barrier | undefined): void {
@@ -66,7 +66,7 @@ export class AuditKey implements Disposable {
   }
 }
 
-/** Overwrites `key`. */
+/** Returns the keyed digest for a key, and overwrites `key`. */
 function digestUnder(key: Uint8Array): KeyedDigest {
   const digest = new KeyedDigest(key);
   key.fill(0);

@@ -2,7 +2,7 @@ import { type FoundRecord, searchAudit } from '../../audit/index.ts';
 import type { Payload } from '../../lib/index.ts';
 import type { AuditControls } from '../../vault/index.ts';
 
-/** One call searches for this long, and the next one continues. */
+/** Time limit of one search call. The next call continues. */
 const SEARCH_MS_MAX = 2_000;
 const FOUND_MAX = 500;
 
@@ -61,7 +61,7 @@ interface Names {
   fits(path: string): boolean;
 }
 
-/** Includes the namespace, because the same path means something else in each one. */
+/** Returns a path including its namespace, because the same path means something else in each one. */
 function pathFromRoot(record: FoundRecord): string {
   const { namespace } = record;
   const above = typeof namespace === 'string' && namespace !== '' ? `${namespace}/` : '';
@@ -106,7 +106,7 @@ function textsOf(
   return who === undefined ? [] : [...who].map((one) => `${JSON.stringify(one).slice(1)}`);
 }
 
-/** An address without a port matches all its ports. */
+/** Whether a record is from an address. An address without a port matches all its ports. */
 function isFrom(shown: string, wanted: string): boolean {
   return shown === wanted || shown.slice(0, shown.lastIndexOf(':')) === wanted;
 }

@@ -3,7 +3,7 @@ import { CEREMONIES_RECORD } from '../../seal/index.ts';
 import type { Revision } from '../../store/index.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 
-/** Enough for a few ceremonies a year over decades. More would be a mistake. */
+/** Limit for recorded ceremonies: enough for a few a year over decades. */
 const CEREMONIES_MAX = 500;
 
 interface Ceremony {

@@ -20,7 +20,7 @@ export interface ClusterControlsParts {
   readonly caPem: string;
   /** Where other nodes reach this one. */
   readonly peerAddress: string;
-  /** Only voters have one. */
+  /** This node's Raft instance. Only voters have one. */
   readonly raft: RaftNode | undefined;
   readonly keeper: () => MembershipKeeper | undefined;
   readonly members: Members;
@@ -215,7 +215,7 @@ function refuseReplica(member: Member): void {
   );
 }
 
-/** A node that does not answer, or whose version can never become a voter, would block every later change. */
+/** Refuses to promote a replica that does not answer or is too old to vote, which would block every later change. */
 async function refuseOldReplica(
   parts: ClusterControlsParts,
   { node }: Member,
@@ -247,7 +247,7 @@ function fittest(
   return bestOf(reports.values(), voters, parts.self.node)?.node as NodeId | undefined;
 }
 
-/** An unfit node would hand leadership back a moment later. If a node does not answer, Raft decides. */
+/** Refuses to hand leadership to an unfit node, which would hand it back. If the node does not answer, Raft decides. */
 function refuseUnfit(node: number, report: NodeReport | undefined): void {
   if (report === undefined || isFit(report)) return;
   throw new StrongroomError(
@@ -256,7 +256,7 @@ function refuseUnfit(node: number, report: NodeReport | undefined): void {
   );
 }
 
-/** The leader does not demote or remove itself. It hands over first, and the client repeats the request. */
+/** Hands over leadership before the leader is demoted or removed. The client then repeats its request. */
 async function leaveLeadership(
   parts: ClusterControlsParts,
   node: number,

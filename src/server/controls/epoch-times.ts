@@ -19,7 +19,7 @@ export function epochSince(records: Pick<SystemRecords, 'get'>, epoch: number): 
   return epoch === FIRST_EPOCH ? (knownVersions(records)[0]?.installedAtMs ?? 0) : 0;
 }
 
-/** Write this record together with the new epoch, or right after. */
+/** Returns the record of an epoch's start time. Write it together with the new epoch, or right after. */
 export function epochNote(epoch: number, sinceMs: number): readonly [string, Uint8Array] {
   return [EPOCH_RECORD, utf8Bytes(JSON.stringify({ epoch, sinceMs }))];
 }

@@ -3,7 +3,7 @@ import { type Clock, StrongroomError, utf8Text } from '../../lib/index.ts';
 import { CEREMONIES_RECORD, sealFactsOf } from '../../seal/index.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 
-/** People who sign on their own machines may take a while, but an old transcript must not count. */
+/** Maximum age of a ceremony's signatures. People who sign on their own machines may take a while. */
 const SIGNED_WITHIN_MS = 24 * 3_600_000;
 
 interface NewSharesRequest {
@@ -20,9 +20,8 @@ interface NewSharesParts {
 }
 
 /**
- * New shares make everybody's present shares invalid, so a token alone is not enough. The holders must agree, or the
- * people of a ceremony must have signed. If one share opens the vault, one person could always do this.
- *
+ * Requires the holders' agreement or a ceremony's signatures for new shares, which invalidate all present ones. A token
+ * alone is only enough if one share opens the vault, as one person could always do this then.
  * @throws StrongroomError `seal.shares-needed`
  */
 export async function requirePeople(

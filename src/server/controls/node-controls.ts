@@ -8,7 +8,7 @@ import type { LiveConfig } from '../config/index.ts';
 import { knownVersions, VERSIONS_RECORD } from './known-versions.ts';
 import { shownConfig } from './shown-config.ts';
 
-/** Older ones are deleted. */
+/** Number of program versions in the cluster's history. Older ones are deleted. */
 const VERSIONS_MAX = 100;
 const WRITE_MS = 15_000;
 

@@ -28,7 +28,7 @@ import { requirePeople } from './new-shares.ts';
 const LIFT_RECORD = 'cluster/lift';
 const WRITE_MS = 15_000;
 
-/** By node id; undefined for a node that does not answer. */
+/** The nodes' reports by node id; undefined for a node that does not answer. */
 type Reports = ReadonlyMap<number, NodeReport | undefined>;
 
 export interface SealControlsParts {
@@ -46,7 +46,7 @@ export interface SealControlsParts {
   readonly rekey: SealControls['rekey'];
   /** Creates the first content of a new vault. */
   readonly bootstrap: () => Promise<{ readonly rootToken: string }>;
-  /** Whether that content exists. Only an unsealed node knows. */
+  /** Whether the vault's first content exists. Only an unsealed node knows. */
   readonly isBootstrapped: () => boolean;
 }
 
@@ -276,7 +276,7 @@ function statusOf(parts: SealControlsParts, reports: Reports) {
   };
 }
 
-/** Before there is a root key, this node's configuration decides. */
+/** Returns the kinds of seal slots. Before there is a root key, this node's configuration decides. */
 function kindsOf({ seal, config }: SealControlsParts) {
   const { slots, initialized } = seal.status();
   const kinds = (initialized ? slots : config().seal.slots).map(({ kind }) => kind);
@@ -294,7 +294,7 @@ const of = ({ node, seal, reason }: NodeReport) => ({
   slots: seal.slots,
 });
 
-/** If a silent node were left out, it would look healthy. */
+/** The seal status of a node that does not answer, which would look healthy if it were left out. */
 const silent = (node: number) => ({
   node,
   state: 'unreachable',
@@ -305,8 +305,7 @@ const silent = (node: number) => ({
 });
 
 /**
- * The seal checks only what the leader can open. Another node that opens no other slot would stay sealed after its next
- * restart.
+ * Refuses to remove a slot if some node opens no other one, and so would stay sealed after its next restart.
  * @throws StrongroomError `seal.last-slot`
  */
 function requireAnotherWay(reports: Reports, name: string): void {
@@ -326,7 +325,7 @@ function requireAnotherWay(reports: Reports, name: string): void {
   );
 }
 
-/** Shares do not open seal-wrapped mounts, so a node that opens them by this slot needs another HSM. */
+/** Refuses to remove a slot if a node needs it for seal-wrapped mounts, which shares do not open. */
 function requireAnotherHsm(reports: Reports, name: string): void {
   const stranded = [...reports.values()].filter((report) => {
     const hsms = report?.seal.slots.filter(
@@ -343,7 +342,7 @@ function requireAnotherHsm(reports: Reports, name: string): void {
   );
 }
 
-/** Each node has its own settings to reach a token, so a slot is configured before it is added. */
+/** Returns a slot from this node's configuration, where it must be before it is added to the seal. */
 function configuredSlot(parts: SealControlsParts, name: string, kind: string) {
   const found = parts.config().seal.slots.find((slot) => slot.name === name);
   if (found?.kind === kind) return found;
@@ -357,7 +356,7 @@ function configuredSlot(parts: SealControlsParts, name: string, kind: string) {
   );
 }
 
-/** Reports that there is nothing to lift, because an error about the token would mislead. */
+/** Requires that the cluster was sealed by hand. Otherwise, an error about the token would mislead. */
 function requireSealedByHand(seal: Seal): void {
   if (seal.status().manuallySealed) return;
   throw invalidRequest(
@@ -366,9 +365,8 @@ function requireSealedByHand(seal: Seal): void {
 }
 
 /**
- * An unauthenticated client cannot restart the count, because the holders who gave their shares may not be able to come
- * back. A client with a share can, because its holder could as well withhold it. So can the person who sealed the
- * cluster.
+ * Requires a share, or the token that sealed the cluster, to reset the unseal progress. Other clients may not, because
+ * the holders who gave their shares may not be able to come back.
  */
 function requireMayReset(
   { seal, records }: SealControlsParts,
@@ -399,7 +397,7 @@ export function isLifter(records: Pick<SystemRecords, 'get'>, token: Uint8Array)
   return wanted !== undefined && timingSafeEqual(wanted, hashOf(token));
 }
 
-/** Tokens have 256 random bits, so a plain hash cannot be reversed by guessing. */
+/** Hashes a token. It has 256 random bits, so a plain hash cannot be reversed by guessing. */
 function hashOf(token: Uint8Array): Uint8Array {
   return sha256('strongroom lift\0', token);
 }

@@ -12,7 +12,7 @@ import { writeAtomically } from '../certificates/index.ts';
 export const DATA_FORMAT = 2;
 /** The format without later additions. */
 const FIRST_FORMAT = 1;
-/** With values of seal-wrapped mounts. An older release would report damage, and write new ones without an HSM. */
+/** The format with seal-wrapped values. An older release would report damage, and write new ones without an HSM. */
 export const SEAL_WRAPPED_FORMAT = 2;
 
 const noteSchema = z.object({

@@ -46,7 +46,7 @@ export async function holdDataDirectory(
   return lock;
 }
 
-/** On a disk without a single free block, the lock can be taken only after the reserve is released. */
+/** Locks the data directory. On a completely full disk, this first needs the reserve file to be released. */
 async function lockWithReserve(dataDir: string): Promise<AsyncDisposable | undefined> {
   try {
     return await lockDirectory(lockFolder(dataDir));
@@ -89,7 +89,7 @@ function inUse(dataDir: string, holder: string): StrongroomError {
   );
 }
 
-/** If people start a service by hand as root, it leaves files behind that the service's own user cannot open. */
+/** Warns if root starts the service by hand, which leaves files that the service's own user cannot open. */
 async function warnOfOwner(dataDir: string, log: Logger): Promise<void> {
   const { uid } = await stat(dataDir);
   if (process.getuid?.() !== ROOT || uid === ROOT) return;

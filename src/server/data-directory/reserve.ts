@@ -3,10 +3,10 @@ import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, sleep } from '../../lib/index.ts';
 
-/** Enough to open a state whose last writes were already sorted, for a new log segment, and for a start's own files. */
+/** Size of the reserve file: enough to open a sorted state, for a new log segment, and for a start's own files. */
 export const RESERVE_BYTES = 16 * 1024 * 1024;
 const PIECE_BYTES = 1024 * 1024;
-/** The pause between two pieces, because the log's own syncs wait for each. */
+/** The pause between two writes of the reserve file, because the log's own syncs wait for each. */
 const PAUSE_MS = 50;
 
 const file = (dataDir: string) => join(dataDir, 'reserve');

@@ -8,12 +8,12 @@ import { refusesBelow, type Space, spaceAt, warnsBelow } from './space.ts';
 const LOOK_MS = 1_000;
 /** Folders that receive new data. */
 const DATA_FOLDERS: ReadonlySet<string> = new Set(['data', 'log', 'state']);
-/** The reserve comes later, because a start has more important things to write. */
+/** Delay before the reserve file is written, because a start has more important things to write. */
 const RESERVE_AFTER_MS = 10_000;
 /** Writes are accepted again once this many times the limit is free, so that the state does not flap. */
 const ENOUGH = 1.25;
 const MIB = 1024 * 1024;
-/** Enough for one table of all that LevelDB may not have sorted yet, and a little more. */
+/** Space that LevelDB needs for one table of all its unsorted data, and a little more. */
 const SORT_BYTES = 96 * MIB;
 
 export interface SpaceWatchOptions {
@@ -48,7 +48,7 @@ export class SpaceWatch implements AsyncDisposable {
   readonly #low = new Set<string>();
   /** Space above the limit at which writes are refused, for each folder that receives data. */
   readonly #room = new Map<string, number>();
-  /** Set by the part that can ask the other voters. */
+  /** The free space of the other voters, which the leader learns from their reports. */
   others: OtherVolumes | undefined;
   readonly #job: BackgroundJob;
   #reserveAtMs: number;

@@ -7,7 +7,7 @@ const MIB = 1024 * 1024;
  */
 const REFUSE_BYTES = 256 * MIB;
 const WARN_BYTES = 2048 * MIB;
-/** A small volume has a share instead, because the limits above would be all of it. A tiny one has a minimum. */
+/** On a small volume, the limit is this share instead of a fixed size. A tiny one has a minimum. */
 const REFUSE_SHARE = 1 / 20;
 const WARN_SHARE = 1 / 5;
 const REFUSE_BYTES_MIN = 8 * MIB;
@@ -24,13 +24,13 @@ export async function spaceAt(path: string): Promise<Space> {
   return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
 }
 
-/** If less is free, writes that add data are refused. */
+/** Returns the free space below which writes that add data are refused. */
 export function refusesBelow({ sizeBytes }: Pick<Space, 'sizeBytes'>): number {
   const share = Math.max(REFUSE_BYTES_MIN, Math.floor(sizeBytes * REFUSE_SHARE));
   return Math.min(REFUSE_BYTES, share);
 }
 
-/** If less is free, somebody should make space soon. */
+/** Returns the free space below which a node warns. */
 export function warnsBelow(space: Pick<Space, 'sizeBytes'>): number {
   const share = Math.floor(space.sizeBytes * WARN_SHARE);
   return Math.max(2 * refusesBelow(space), Math.min(WARN_BYTES, share));

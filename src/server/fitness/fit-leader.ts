@@ -29,7 +29,7 @@ export function leadOnlyFit(parts: {
   });
   let since: { readonly atMs: number; readonly because: string } | undefined;
 
-  /** Undefined while this node is fit, or may still recover by itself. */
+  /** Returns why this node cannot serve; undefined while it is fit, or may still recover by itself. */
   const unfit = (): Unfitness | undefined => {
     const found = parts.unfitness();
     fit.set(found === undefined ? 1 : 0);

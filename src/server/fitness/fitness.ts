@@ -9,17 +9,17 @@ export interface Unfitness {
   readonly because: string;
   /** How long the fault may last before anything is done about it. */
   readonly graceMs: number;
-  /** Everything works except seal-wrapped mounts, so only a voter that opens these is better. */
+  /** Set if only seal-wrapped mounts fail, so that only a voter that opens these is better. */
   readonly isForSealWrap?: boolean;
 }
 
 type SinkState = Pick<FileSink, 'name' | 'isHealthy' | 'isSynced'>;
 
-/** A node that starts unseals well within this time. */
+/** How long a leader may be sealed. A node that starts unseals well within this time. */
 const SEALED_GRACE_MS = 1_000;
-/** A sink retries every quarter of a second. */
+/** How long a leader's audit log may fail. A sink retries every quarter of a second. */
 const AUDIT_GRACE_MS = 500;
-/** An HSM opens a new key well within this time. */
+/** How long a leader's seal-wrapped mounts may be closed. An HSM opens a new key well within this time. */
 const SEAL_WRAP_GRACE_MS = 5_000;
 
 /** Why this node can record no request, and so answers none; empty if it can. */

@@ -5,14 +5,13 @@ import type { NodeReport } from '../cluster/peer-request.ts';
 import { isFit, opensSealWrapped } from './fitness.ts';
 import { type BuildReport, isNewerBuild } from './newer-build.ts';
 
-/** An older leader may go on for this long. It gives a newer node time to start and the operator time to act. */
+/** How long a leader of an older build may stay, so a newer node has time to start and the operator to act. */
 const GRACE_MS = 10_000;
 /**
- * The same while no node of the newer build has led yet. Then an update is probably under way, in which the leader is
- * restarted last.
+ * How long it may stay if the newer build has never led. That is probably an update, which restarts the leader last.
  */
 const UPDATE_MS = 600_000;
-/** The pause after a request. It doubles, because a leader that returns again and again has another cause. */
+/** The pause after asking for a hand-over. It doubles, because a leader that keeps returning has another cause. */
 const PAUSE_MS = 60_000;
 const PAUSE_MS_MAX = 3_600_000;
 
@@ -38,7 +37,7 @@ export function replaceOlderLeader(
   parts: OlderLeaderParts,
 ): (signal: Cancellation) => Promise<void> {
   const { raft, clock, log } = parts;
-  /** The build of a leader cannot change within its term. */
+  /** The leader's report, cached because its build cannot change within a term. */
   let known: { readonly term: number; readonly report: NodeReport } | undefined;
   let olderSinceMs: number | undefined;
   let nextAtMs = 0;

@@ -8,14 +8,14 @@ const KNOWN_MS = 10_000;
 interface SpaceReport {
   /** Why the voter accepts no more data; empty while it does. */
   readonly lack: string;
-  /** How much can be added until then; undefined if the voter does not report it. */
+  /** How many bytes can be added until the node refuses data; undefined if it does not report that. */
   readonly bytes: number | undefined;
   readonly atMs: number;
 }
 
 export interface VoterSpaceOptions {
   readonly self: number;
-  /** Undefined while this node is not the leader. */
+  /** Returns the voters; undefined while this node is not the leader. */
   readonly voters: () => readonly number[] | undefined;
   readonly ask: (node: number, signal: Cancellation) => Promise<Pick<NodeReport, 'details'>>;
   readonly clock: Clock;

@@ -91,7 +91,7 @@ async function startFollower(
   return follower;
 }
 
-/** Voters come first. This node is sealed, so it cannot verify a read replica: see `mayFeed`. */
+/** Sorts possible sources with voters first, because a sealed node cannot verify a read replica: see `mayFeed`. */
 export function votersFirst<One extends Pick<Member, 'kind'>>(
   members: readonly One[],
 ): readonly One[] {

@@ -29,7 +29,7 @@ export interface DigestRoundsOptions {
     node: number,
     asked: { readonly format: number; readonly revision: number; readonly scrub: number },
   ) => Promise<Digests>;
-  /** With 0, no regular pass over the whole state takes place. */
+  /** Interval of the passes over the whole state; 0 disables them. */
   readonly verifyEveryMs: number;
   readonly clock: Clock;
   readonly log: Logger;

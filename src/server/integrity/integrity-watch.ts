@@ -15,7 +15,7 @@ import {
   type Verdict,
 } from './integrity-records.ts';
 
-/** A node that is further behind is asked again in the next round. */
+/** How long to wait for a revision to be applied. A node that is further behind is asked again in the next round. */
 const APPLIED_WAIT_MS = 2_000;
 
 export interface IntegrityWatchOptions {
@@ -141,7 +141,7 @@ export class IntegrityWatch implements AsyncDisposable {
     );
   }
 
-  /** There is no majority, so each node checks its own state. The one that cannot read it is wrong. */
+  /** Handles a dispute without a majority: each node checks its own state, and the one that cannot read it is wrong. */
   #disputed(value: Uint8Array): void {
     const dispute = parseDispute(value);
     const { node, log, store } = this.#options;
@@ -161,7 +161,7 @@ export class IntegrityWatch implements AsyncDisposable {
 
   #read(revision: number): void {
     const { store, clock, log, recordsPerSecondMax } = this.#options;
-    // Opened at once, while the log is being applied, because this revision cannot be read later.
+    // The view is opened at once, while the log is being applied, because this revision cannot be read later.
     const { signal } = this.#stop;
     const startMs = clock.monotonicMs();
     let records = 0;

@@ -21,16 +21,15 @@ export type RebuildNote = z.infer<typeof noteSchema>;
 
 const noteFile = (dataDir: string) => join(dataDir, 'rebuild.json');
 const stateFolder = (dataDir: string) => join(dataDir, 'state');
-/** The old state. It stays until its successor has caught up with the cluster and needs a rebuild itself. */
+/** The folder of the damaged state. It stays until its successor has caught up and needs a rebuild itself. */
 const damagedFolder = (dataDir: string) => join(dataDir, 'state.damaged');
-/** The newest successor that was found damaged before it had caught up. */
+/** The folder of the newest rebuilt state that was found damaged before it had caught up. */
 const unfinishedFolder = (dataDir: string) => join(dataDir, 'state.damaged.unfinished');
-/** A state that is not needed any more, and is about to be removed. */
+/** The folder of a state that is not needed any more, and is about to be removed. */
 const supersededFolder = (dataDir: string) => join(dataDir, 'state.superseded');
 
 /**
- * Undefined if no rebuild was ever requested, or if the note is malformed.
- *
+ * Reads the rebuild note. Undefined if no rebuild was ever requested, or if the note is malformed.
  * @throws if the note cannot be read, because the state must not be used before its condition is known.
  */
 export async function readRebuildNote(dataDir: string): Promise<RebuildNote | undefined> {

@@ -16,7 +16,7 @@ export async function openRebuildResponder(options: {
   readonly version: string;
   readonly members: Members;
   readonly applied: () => number;
-  /** Disposed of with the responder. */
+  /** The peer port, which is disposed of with the responder. */
   readonly port: PeerPort;
   readonly listen: (port: PeerPort) => Promise<void>;
   readonly clock: Clock;

@@ -24,7 +24,7 @@ interface Hsm {
   readonly address: TokenAddress;
   readonly pin: PinSource;
   readonly options: TokenOptions;
-  /** The first call logs in. */
+  /** The HSM token, to which the first call logs in. */
   readonly token: Token;
 }
 
@@ -67,7 +67,7 @@ export class Hsms implements HsmKeys, AsyncDisposable {
     return await fresh.findKeyPair(named);
   }
 
-  /** Uses a separate login, because the creation of a key can block a login for up to a minute. */
+  /** Generates a key in the HSM. Uses a separate login, because this can block one for up to a minute. */
   async generate(hsm: string, label: string, type: KeyPairType, use: 'sign' | 'decrypt') {
     const { address, pin, options } = this.#require(hsm);
     await using token = await openToken(address, pin, options);

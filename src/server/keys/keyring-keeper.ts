@@ -47,7 +47,7 @@ export interface Root {
 
 /** The keyring of a snapshot. */
 export interface SnapshotKeyring {
-  /** The root that it is sealed under; the present one if undefined. */
+  /** The root key that the keyring is sealed under; the present one if undefined. */
   readonly root?: Root;
   readonly clusterId: string;
   readonly blob: Uint8Array;
@@ -79,7 +79,7 @@ export class KeyringKeeper implements Disposable {
   #record: Uint8Array | undefined;
   /** When this process first sealed under each epoch, by its own clock. */
   readonly #usedSinceMs = new Map<number, number>();
-  /** A whole sweep found everything sealed under this epoch; 0 before one did. */
+  /** The epoch under which a whole sweep found all records sealed; 0 before the first such sweep. */
   #cleanSince = 0;
 
   constructor(options: {
@@ -87,7 +87,7 @@ export class KeyringKeeper implements Disposable {
     readonly clusterId: string;
     readonly clock?: Clock;
     readonly random: Random;
-    /** Creates keys, which last longer than other random values. The same as `random` by default. */
+    /** The random source for keys, which last longer than other random values. Default: `random`. */
     readonly keyRandom?: Random;
     readonly sealWrapKey?: SealWrapKey;
     readonly log: Logger;
@@ -114,7 +114,7 @@ export class KeyringKeeper implements Disposable {
     return this.#epochs;
   }
 
-  /** `epochs`, and the record that contains them. */
+  /** The keyring's epochs, and the record that contains them. */
   get stored(): KeyringEpochs {
     return { epochs: this.#epochs, records: new Map([[KEYRING_RECORD, this.#record]]) };
   }
@@ -123,7 +123,7 @@ export class KeyringKeeper implements Disposable {
     return this.#root;
   }
 
-  /** Called with each new barrier, and with `undefined` when the node is sealed. */
+  /** Registers a listener for each new barrier. It gets `undefined` when the node is sealed. */
   onBarrier(listener: (barrier: Barrier | undefined) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -224,12 +224,12 @@ export class KeyringKeeper implements Disposable {
     });
   }
 
-  /** A whole sweep found nothing under epochs before this one. */
+  /** Records that a whole sweep found nothing under epochs before this one. */
   foundClean(epoch: number): void {
     this.#cleanSince = epoch;
   }
 
-  /** Everything that is still sealed under these epochs is lost: see `restedEpochs`. */
+  /** Removes epochs from the keyring. Everything that is still sealed under them is lost: see `restedEpochs`. */
   async dropEpochs(epochs: readonly number[]): Promise<void> {
     if (epochs.length === 0) return;
     for (const epoch of epochs) await this.#change((keyring) => dropEpoch(keyring, epoch));
@@ -247,7 +247,7 @@ export class KeyringKeeper implements Disposable {
   }
 
   async #addWanted(): Promise<void> {
-    // Waits for other requests of the same turn.
+    // Waits one tick, so that requests of the same tick share one change of the keyring.
     await Promise.resolve();
     await this.alone(async () => {
       const added = this.#wanted;
@@ -257,7 +257,7 @@ export class KeyringKeeper implements Disposable {
     });
   }
 
-  /** Everything in the namespace is unreadable from here on. */
+  /** Destroys a namespace's key, which makes everything in it unreadable. */
   async destroyNamespaceKey(namespace: Uuid): Promise<void> {
     await this.#change((keyring) => removeNamespaceKey(keyring, namespace));
   }
@@ -328,7 +328,7 @@ export class KeyringKeeper implements Disposable {
     }
   }
 
-  /** Root and keyring are replaced in one write, and the seal opens its envelopes only after that. */
+  /** Whether a keyring is under a root that this node has not opened yet. Both are replaced in one write. */
   #isOfNextRoot(held: Root): boolean {
     const layout = this.#records.get(LAYOUT_RECORD);
     return layout !== undefined && decodeLayout(layout.value).rootId !== held.id;

@@ -13,9 +13,9 @@ import type { HsmConfig, NodeConfig, SealSlotConfig } from '../config/index.ts';
 /** Asks the person at the terminal, without showing what they type; undefined without a terminal. */
 export type AskPin = (question: string) => Promise<string | undefined>;
 
-/** Each PIN is asked for once in the life of the process, even if a node restarts several times in it. */
+/** The PIN prompts. Each PIN is asked for once per process, even if a node restarts several times in it. */
 const prompts = new Map<string, PinSource>();
-/** There is one terminal, so only one question at a time. */
+/** Serialises prompts, because there is one terminal. */
 const terminal = new KeyedMutex();
 
 /** Converts a slot of the configuration file to the form that the seal takes. */

@@ -18,7 +18,7 @@ export async function hasFounded(dataDir: string, applied: number): Promise<bool
   return (await readCaKey(dataDir)) === undefined;
 }
 
-/** Call it once the log that starts the cluster is on disk. */
+/** Records that the cluster was founded. Call it once its first log is on disk. */
 export async function noteFounded(dataDir: string): Promise<void> {
   if (existsSync(file(dataDir))) return;
   const text = 'This node has founded its cluster. Keep this file with identity.json.\n';

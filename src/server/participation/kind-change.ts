@@ -2,7 +2,7 @@ import type { Clock } from '../../lib/index.ts';
 import { type Identity, writeIdentity } from '../cluster/identity.ts';
 import { wantRebuild } from '../integrity/rebuild-note.ts';
 
-/** Ends a node that takes part in another way from now on. */
+/** Stops a node so that it restarts in another role, such as a promoted replica. */
 export class KindChange extends Error {
   readonly kind: Identity['kind'];
 

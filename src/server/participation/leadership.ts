@@ -50,7 +50,7 @@ export class Leadership implements Disposable {
     return term !== undefined && term === this.#readyTerm;
   }
 
-  /** 0 while none is known. */
+  /** The leader's id; 0 while none is known. */
   get leader(): number {
     return this.#raft.status().leader ?? 0;
   }

@@ -29,11 +29,11 @@ export type LeaderHope = 'others' | 'this-node';
 export interface Participation extends AsyncDisposable {
   /** The identity of this process towards other nodes. */
   readonly self: SelfIdentity;
-  /** Undefined on a read replica. */
+  /** This node's Raft instance; undefined on a read replica. */
   readonly raft: RaftNode | undefined;
   /** Whether this node leads and has applied everything that was acknowledged before. */
   isLeader(): boolean;
-  /** 0 while none is known. */
+  /** The leader's id; 0 while none is known. */
   leader(): number;
   /**
    * The node for requests that only the leader can answer. It is this node itself if it is a ready leader. With

@@ -5,12 +5,12 @@ import { type LogIndex, logBegins, nodeDisk, type RaftNode } from '../../raft/in
 import type { Store } from '../../store/index.ts';
 import type { Logger } from '../../telemetry/index.ts';
 
-/** No client sends a request again after this time. */
+/** How long clients may repeat a request. */
 const REPEATED_MS = 60_000;
 
 /**
- * A new leader may have replaced entries that had no majority, at most 64 MiB. They begin in one of two files of 32
- * MiB, and their replacements are in a later file, with the same indices.
+ * Number of extra log files to read. A new leader may have replaced up to 64 MiB of entries without a majority, which
+ * begin in one of two 32 MiB files and have the same indices as their replacements.
  */
 const REPLACED_FILES = 2;
 
@@ -27,9 +27,8 @@ export async function writtenLately(
 }
 
 /**
- * A leader remembers requests for a minute, but the state of a busy cluster covers only some seconds. So a process that
- * starts right after the last one has ended reads the rest from the log, as far as that goes back.
- *
+ * Reloads recent request ids from the log. A leader remembers them for a minute, but the state of a busy cluster covers
+ * only some seconds, so a process that has just restarted needs the rest.
  * @param from the result of `writtenLately` before the log was opened.
  */
 export async function recallRequests(

@@ -5,7 +5,7 @@ import type { Freshness } from '../../replication/index.ts';
 import type { Position } from './participation.ts';
 
 const LOOK_MS = 1_000;
-/** Heartbeats confirm the state several times a second. So a state is not older than this unless there is a fault. */
+/** The normal maximum age of a voter's state, which heartbeats confirm several times a second. */
 const PUNCTUAL_MS = 3 * LOOK_MS;
 
 export interface VoterPositionOptions extends JobParts {
@@ -81,7 +81,7 @@ export class VoterPosition implements Disposable {
       : `nobody has confirmed ${since} that its state is up to date`;
   }
 
-  /** Until the first confirmation, the lag starts with the process. */
+  /** Returns how far this voter is behind. Until the first confirmation, this is counted from the process's start. */
   #lagMs(): number {
     const { clock, freshness } = this.#options;
     const ms = Math.min(freshness.stalenessMs(), clock.monotonicMs() - this.#startedMs);

@@ -157,7 +157,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
 /** The log has at least this many segments, because only whole segments are removed, and never the newest. */
 const SEGMENTS_KEPT = 4;
 
-/** A short log also needs small segments, and a state that is persisted often. */
+/** Returns the Raft tuning. A short log also needs small segments, and a state that is persisted often. */
 function tuningOf(raft: NodeConfig['raft']) {
   const share = Math.floor(raft.logKeepBytes / SEGMENTS_KEPT);
   return {

@@ -2,7 +2,7 @@ import type { ApiServerOptions, PortSettings } from '../../api/index.ts';
 import type { Logger } from '../../telemetry/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 
-/** A node that only listens on its own machine may have this profile, and a proxy can then open it to others. */
+/** The warning for a profile that is only safe on loopback, while a proxy may open the node to others. */
 const OPEN_BEHIND_PROXY =
   'Clients reach this node through a proxy, and its profile is meant for a local try-out: anybody may start and cancel new key shares and root tokens. Remove "profile" from the configuration, or in one for Vault, set disable_unauthed_rekey_endpoints = true in the listener';
 
@@ -27,8 +27,8 @@ export function apiSettings(
     },
     bounds: {
       messageBytesMax: limits.requestBytesMax,
-      // Protects the memory of a process, so each may have as many. Otherwise a node with more processes would refuse
-      // what a single one accepts, because all connections of a client may be at the same process.
+      // Each process gets the full limit, which protects its own memory. All connections of a client may be at one
+      // process, and more processes must not refuse what a single one accepts.
       nodeInFlightMax: limits.requestsInFlightMax,
       addressSharePercent: limits.addressSharePercent,
       ...(limits.requestsPerSecondMax === undefined

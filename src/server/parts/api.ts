@@ -86,9 +86,9 @@ export function openApi(
     readonly foreignSeals: ForeignSeals;
     readonly healthy: () => boolean;
     readonly onAuditHealth: (listener: () => void) => () => void;
-    /** Undefined for plain text, which is for development. */
+    /** The port's certificate; undefined for plain text, which is for development. */
     readonly identity: PortIdentity | undefined;
-    /** PEM, from `clientCaOf`. */
+    /** The CAs of clients' certificates, in PEM. */
     readonly clientCa: string | undefined;
     readonly passOn: NonNullable<ApiServerOptions['passOn']>;
   },

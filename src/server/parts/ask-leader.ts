@@ -2,9 +2,8 @@ import { hasCode } from '../../lib/index.ts';
 import type { Participation } from '../participation/participation.ts';
 
 /**
- * Has another node answer a request that only the leader can answer. A node that does not lead any more, or is cut off,
- * has done nothing, so the next node that may know the leader is asked.
- *
+ * Forwards a request that only the leader can answer. A node that does not lead any more, or is cut off, has done
+ * nothing, so the request goes on to the next node that may know the leader.
  * @returns undefined if this node has to answer itself.
  */
 export async function askLeaderOnly<Answer>(

@@ -45,7 +45,7 @@ export function backendOf(
       return keyring.barrier();
     },
     duringRestore(look) {
-      // Only for this synchronous call, so that no other code can use it.
+      // The state is only visible during this synchronous call, so that no other code can use it.
       restoring.maySee = true;
       try {
         return look();

@@ -4,7 +4,7 @@ import type { Foundation } from '../foundation.ts';
 
 /** The pause after a request for a certificate, because the leader may find that a host does not lead here. */
 const AGAIN_MS = 5 * 60_000;
-/** Until this time has passed, there may only be no leader yet. */
+/** How long after the start a missing host is not reported, because there may be no leader yet. */
 const LEADER_WAIT_MS = 30_000;
 
 /** Checks whether this node's certificate covers every host in its member record. */

@@ -94,7 +94,7 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
   };
 }
 
-/** A read replica asks any voter. A voter that is not the leader reports which node is. */
+/** Sends a request to the leader. A read replica tries any voter, which names the leader if it isn't one itself. */
 async function askThrough(calls: PeerCalls, node: number, request: PeerRequest) {
   try {
     return await calls.ask(node, request);

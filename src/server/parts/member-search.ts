@@ -11,7 +11,7 @@ import { peerChannelCredentials } from '../peers/peer-credentials.ts';
 import { PeerCalls } from '../peers/peer-exchange.ts';
 import { PeerLinks } from '../peers/peer-links.ts';
 
-/** Enough for the handshakes and an answer from the other side of the world. */
+/** Timeout of a query: enough for the handshakes and an answer from the other side of the world. */
 const ANSWER_MS = 2_000;
 
 /** Finds members whose addresses differ from their records, and sends this node's address to all of them. */
@@ -34,7 +34,7 @@ export function openMemberSearch(foundation: Foundation): Search {
   });
 }
 
-/** Uses a separate connection, because all others go to the member's known address. */
+/** Sends this node's address to a member, on a separate connection, because all others go to its known address. */
 async function report(
   { participation, identity, peers, clock }: Foundation,
   { node, peerAddress }: PeerContact,
@@ -64,7 +64,7 @@ async function report(
 
 type Located = messages.ClusterLocateResponse;
 
-/** The answer need not be trusted, because the member has to show its certificate at that address. */
+/** Finds the member behind an API address. The answer is not trusted: the member must show its certificate there. */
 async function locate(
   { config, identity, peers }: Foundation,
   apiAddress: string,

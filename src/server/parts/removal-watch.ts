@@ -50,7 +50,7 @@ export async function retireIfWrittenOff(
   return because;
 }
 
-/** Whether there is a reason to ask, because other nodes do not contact one that was removed. */
+/** Whether this node may have been removed, because the other nodes have stopped contacting it. */
 export function seemsRemoved({ records, identity, participation }: Foundation): boolean {
   return wasRemoved(records, identity.node) || !participation.position().healthy;
 }

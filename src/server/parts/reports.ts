@@ -52,7 +52,7 @@ export function reportOf(
     seal: {
       state: status.state,
       restartReady: status.restartReady,
-      // Shown next to the seal, where operators look first, unless the seal itself has a reason.
+      // The reason is shown next to the seal, where operators look first, unless the seal has its own.
       reason: status.reason || reason || crowds,
       lastProofAtMs: status.lastProofAtMs,
       slots: status.slots.map(({ name, kind, health, kekFingerprint, kekGeneration, reason }) => ({

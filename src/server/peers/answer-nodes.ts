@@ -23,7 +23,7 @@ export interface AnswerNodesParts {
   readonly vault: () => Pick<Vault, 'handle'>;
   readonly handlers: PeerHandlers;
   readonly members: Pick<Members, 'get'>;
-  /** Without it, no node counts as unsealed. */
+  /** Verifies that other nodes are unsealed. Without it, none counts as unsealed. */
   readonly keys?: Pick<KeyProof, 'of'>;
   readonly clock: Clock;
   readonly log: Logger;

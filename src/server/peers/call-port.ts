@@ -13,7 +13,7 @@ import { type Calling, IncomingCall } from './incoming-call.ts';
 
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const UNFINISHED_BYTES_MAX = 512 * 1024 * 1024;
-/** Callers use a separate connection, with one stream, for each purpose, so many streams cannot come from them. */
+/** Limit for the streams of a connection. Nodes use a separate connection with one stream for each purpose. */
 const CONNECTION_STREAMS_MAX = 100;
 const KEEP_ALIVE = { everyMs: 5_000, answerMs: 5_000 };
 
@@ -60,7 +60,7 @@ export class CallPort implements Pick<Server, 'addService'> {
     this.#answers.set(path, answer);
   }
 
-  /** Accepts services in the way of gRPC's own servers. All their methods have messages in both directions. */
+  /** Adds a service as gRPC's own servers do. All its methods must stream in both directions. */
   addService(methods: ServiceDefinition, handlers: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(methods)) {
       const answer = handlers[name] as handleBidiStreamingCall<unknown, unknown>;

@@ -31,7 +31,7 @@ export class KeyProof implements Disposable {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Called when the node is unsealed, or sealed. */
+  /** Registers a listener that is called when the node is unsealed or sealed. */
   onChange(listener: () => void): void {
     this.#listeners.add(listener);
   }

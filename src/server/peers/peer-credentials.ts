@@ -26,7 +26,7 @@ export function peerChannelCredentials(tls: NodeTls, peer: Called): ChannelCrede
 /** The node to call; any node of the cluster if undefined. */
 type Called = Pick<NodeIdentity, 'clusterId'> & { readonly node?: number };
 
-/** Cached by this node's TLS files and the called node. Each renewal creates a new `NodeTls`. */
+/** Credentials, cached by this node's TLS files and the called node. Each renewal creates a new `NodeTls`. */
 const channelCredentials = new WeakMap<NodeTls, Map<string, ChannelCredentials>>();
 
 function makeChannelCredentials(tls: NodeTls, peer: Called): ChannelCredentials {

@@ -32,11 +32,11 @@ const ANSWER_MS = 30_000;
 /** The node that sends a request, as its certificate proves, and facts about its connection. */
 export interface PeerCaller {
   readonly node: number;
-  /** The `host:port` that it calls from. */
+  /** The `host:port` that the node calls from. */
   readonly address: string;
-  /** The names in its certificate, as Node's TLS writes them. */
+  /** The names in the node's certificate, as Node's TLS writes them. */
   readonly altNames: string;
-  /** Whether it has proved that it is unsealed. */
+  /** Whether the node has proved that it is unsealed. */
   readonly hasKeys: boolean;
 }
 
@@ -72,7 +72,7 @@ export interface PeerHandlers {
   ) => Promise<void>;
 }
 
-/** Needed to send a client's token to a node that need not lead. */
+/** The checks that are needed before a client's token is sent to a node that need not lead. */
 interface Picking {
   readonly node: number;
   readonly keys: Pick<KeyProof, 'of'>;

@@ -23,10 +23,10 @@ import { legacyProtocol } from './legacy-protocol.ts';
 
 const { Hello } = internal.internal.v1;
 
-/** Contains the caller's `Hello`, because a gRPC stream has metadata before it has messages. */
+/** The header with the caller's `Hello`, because a gRPC stream has metadata before it has messages. */
 export const HELLO_HEADER = 'strongroom-hello-bin';
 
-/** A message has space for the largest request of a client and the fields that are added to it. */
+/** Size limit of a message: the largest request of a client, plus the fields that are added to it. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const bounds = {
   inFlightMax: 8192,
@@ -44,13 +44,13 @@ const channelOptions = {
 };
 
 /**
- * If a peer vanishes, this is noticed long before TCP would report it, and while clients still wait. Their requests
- * then go to another node. A peer is watched only while a request waits for it, so that idle nodes can sleep.
+ * Silence after which a peer is probed, so a lost one is noticed long before TCP would report it, while clients still
+ * wait. A peer is watched only while a request waits for it, so that idle nodes can sleep.
  */
 const SILENT_MS = 1_000;
-/** A healthy peer is not dropped if its event loop, or this one, was busy for a second or two. */
+/** Timeout of the liveness probe. It tolerates an event loop that was busy for a second or two. */
 const SIGN_MS = 2_000;
-/** Answered at once. A node of an earlier version refuses it, which is enough. */
+/** The liveness probe, which is answered at once. A node of an earlier version refuses it, which is enough. */
 const SIGN = { operation: 'node.alive', request: encodeJson({ kind: 'alive' }) };
 
 export interface PeerLinkOptions {
@@ -58,7 +58,7 @@ export interface PeerLinkOptions {
   readonly node: NodeId;
   readonly address: string;
   readonly credentials: ChannelCredentials;
-  /** Without it, this node does not prove that it is unsealed. */
+  /** Proves that this node is unsealed. Without it, no proof is sent. */
   readonly keys?: Pick<KeyProof, 'of'> | undefined;
   readonly clock: Clock;
   readonly onClosed: (failure: StrongroomError) => void;
@@ -97,7 +97,7 @@ export class PeerLink {
     return this.#options.credentials;
   }
 
-  /** Closes the connection after the last answer. It gets no new requests. */
+  /** Closes the connection after the last answer. No new requests are sent on it. */
   closeWhenIdle(): void {
     this.#isLeaving = true;
     if (!this.isAwaited) this.close();
@@ -126,7 +126,7 @@ export class PeerLink {
     }
   }
 
-  /** While a request waits for an answer, the peer has to send something from time to time. */
+  /** Probes a peer that stays silent while a request waits for its answer. */
   #watch(): void {
     if (this.#watching !== undefined) return;
     const { clock } = this.#options;

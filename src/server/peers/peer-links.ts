@@ -14,7 +14,7 @@ import { PeerLink, type PeerLinkOptions } from './peer-link.ts';
 
 export interface PeerLinksOptions {
   readonly self: SelfIdentity;
-  /** Called for each connection, because certificates are renewed while the node runs. */
+  /** Returns the TLS credentials. Called for each connection, because certificates are renewed while the node runs. */
   readonly credentials: (peer: NodeId) => ChannelCredentials;
   readonly keys?: PeerLinkOptions['keys'];
   readonly clock: Clock;
@@ -28,10 +28,10 @@ export interface PeerLinksOptions {
 }
 
 const CONNECT_TIMEOUT_MS = 3000;
-/** No request waits for this second attempt. On some machines, each handshake takes longer than callers wait. */
+/** Timeout of the background attempt to connect, for machines on which handshakes take longer than callers wait. */
 const PATIENT_TIMEOUT_MS = 60_000;
 const BACKOFF = { minMs: 50, maxMs: 2_000 };
-/** A node that restarts is back before this many failures, so there is one warning, for a node that is not. */
+/** Number of failed connections before a warning. A node that only restarts is back sooner. */
 const FAILURES_USUAL = 10;
 
 interface Peer {
@@ -159,7 +159,7 @@ export class PeerLinks implements AsyncDisposable {
     });
   }
 
-  /** An attempt to connect from before the node was back is lost, and there is no reason to wait any longer. */
+  /** Allows an immediate reconnect to a node that is back, and drops an attempt from before, which is lost. */
   #back(peer: Peer, knockedAtMs: number): void {
     const { link } = peer;
     if (link !== undefined && !link.accepted && peer.linkedAtMs < knockedAtMs) link.close();

@@ -13,7 +13,7 @@ const HTTP2 = 'h2';
 
 export interface PeerPortOptions {
   readonly tls: NodeTls;
-  /** By default, every node with a certificate of the CA may call. */
+  /** Decides which nodes may call. By default, every node with a certificate of the CA may. */
   readonly members?: PeerGate;
   readonly clock: Clock;
 }
@@ -26,7 +26,7 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
   readonly #members: PeerGate | undefined;
   readonly #calls: CallPort;
   readonly #tls;
-  /** By address and port. */
+  /** The connected callers, by address and port. */
   readonly #callers = new Map<string, Calling>();
   #gate: ConnectionGate | undefined;
   #tcp: TcpPort | undefined;

@@ -7,9 +7,9 @@ const DOMAIN = 'strongroom/end-notice/v1';
 
 const noticeSchema = z.object({
   atMs: z.number(),
-  /** Base64; absent until the cluster's CA can sign. */
+  /** The CA's signature in base64; absent until the cluster's CA can sign. */
   signature: z.string().max(200).optional(),
-  /** Whether the HSMs have been marked, too. */
+  /** Whether the node has been marked as gone in the HSMs, too. */
   isMarked: z.boolean().optional(),
 });
 
@@ -25,7 +25,7 @@ export interface Ended {
   readonly node: number;
 }
 
-/** Sent with the refusal of each call of such a node. */
+/** The header with the notice, which is sent with each refusal of a written-off node's call. */
 export const NOTICE_HEADER = 'strongroom-end-notice';
 export const NOTICE_RECORDS = 'cluster/written-off/';
 export const noticeRecord = (node: number) => `${NOTICE_RECORDS}${node}`;

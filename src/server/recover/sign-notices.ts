@@ -57,7 +57,7 @@ async function noticesThat(records: SystemRecords, isWanted: (notice: EndNotice)
   });
 }
 
-/** If the notice was changed meanwhile, the next run tries again. */
+/** Updates a stored notice. If it was changed meanwhile, the next run tries again. */
 async function replace(
   records: SystemRecords,
   name: string,

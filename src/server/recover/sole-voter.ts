@@ -28,7 +28,7 @@ async function lostVoters(dataDir: string): Promise<readonly number[] | undefine
   }
 }
 
-/** Runs before Raft starts. Does nothing if it was not requested, or is already done. */
+/** Makes this node the only voter before Raft starts. Does nothing if that was not requested, or is already done. */
 export async function becomeSoleVoter(options: {
   readonly dataDir: string;
   readonly identity: Pick<Identity, 'clusterId' | 'node'>;

@@ -11,10 +11,10 @@ export interface Surveyed {
   readonly kind: string;
   readonly apiAddress: string;
   readonly answers: boolean;
-  /** The end of its log. A node with a later term, or a later index in the same term, has more data. 0 if unknown. */
+  /** The end of the node's log; 0 if unknown. A later term, or a later index in the same term, means more data. */
   readonly logTerm: number;
   readonly logIndex: number;
-  /** At this time it certainly had everything that was acknowledged; 0 if unknown. */
+  /** When the node last certainly had everything that was acknowledged; 0 if unknown. */
   readonly completeAtMs: number;
 }
 
@@ -22,7 +22,7 @@ export interface Surveyed {
 export interface Survey {
   /** Every voter. If none of them answers, also the other nodes that do. */
   readonly nodes: readonly Surveyed[];
-  /** 0 while there is no leader. */
+  /** The leader's id; 0 while there is none. */
   readonly leader: number;
   /** Why this node must not write off the nodes that do not answer; undefined if it may. */
   readonly refusal: string | undefined;

@@ -8,14 +8,14 @@ import type { ControlKey } from './control-key.ts';
 import { recordLosses } from './sole-voter.ts';
 import { type Survey, survey } from './survey.ts';
 
-/** Enough for an election among the remaining nodes. A node that has just started asks the others first. */
+/** Timeout for an election among the remaining nodes. A node that has just started asks the others first. */
 const LEAD_MS = 30_000;
 const CHANGE_MS = 30_000;
 
 export interface SurvivorsOptions {
   readonly node: number;
   readonly key: ControlKey;
-  /** Undefined on a read replica. */
+  /** This node's Raft instance; undefined on a read replica. */
   readonly raft: RaftNode | undefined;
   /** The membership in this node's state. */
   readonly membership: () => Membership;
@@ -96,7 +96,7 @@ export class Survivors {
     }
   }
 
-  /** In one step, so that the membership follows by itself, whatever happens to this request. */
+  /** Removes the lost nodes in one write, so that the membership follows whatever happens to this request. */
   async #takeOut(gone: readonly NodeId[], signal: Cancellation): Promise<void> {
     using limit = withTimeout(signal, CHANGE_MS);
     if (!(await recordLosses(this.#options, gone, limit))) {

@@ -66,7 +66,7 @@ export class OpenedBackups implements Disposable {
     return barrier;
   }
 
-  /** A sealed node must have no keys, not even those of snapshots. */
+  /** Closes all snapshots' keyrings, because a sealed node must have no keys. */
   [Symbol.dispose](): void {
     for (const name of this.#open.keys()) this.#close(name);
   }
@@ -107,7 +107,7 @@ export class OpenedBackups implements Disposable {
   }
 }
 
-/** The name covers everything that opened the backup, so callers without the shares do not find it open. */
+/** Returns a backup's cache key. It covers everything that opened it, so callers without the shares don't find it. */
 function nameOf({ clusterId, foreign, seal, shares }: Sealed): string {
   const hash = createHash('sha256').update(`${clusterId} ${foreign}`);
   for (const { name, value } of seal)

@@ -84,7 +84,7 @@ interface States {
   readonly backup: SecretPlaces;
   readonly present: SecretPlaces;
   readonly mount: SecretMount;
-  /** The present namespace or mount is a later one with the same name, because the original was deleted. */
+  /** Whether the namespace or mount was deleted since the snapshot, and a new one has the same name. */
   readonly isAnew: boolean;
 }
 
@@ -188,7 +188,7 @@ async function shownTo(
   return { data };
 }
 
-/** Uses the caller's own token, so that policies, limits and the audit log work as always. */
+/** Runs an operation with the caller's own token, so that policies, limits and the audit log work as always. */
 function ask({ context, request, vault }: RestoreCall, operation: string, payload: object) {
   return vault.handle({
     operation,

@@ -25,7 +25,7 @@ export interface SearchedSnapshot extends AsyncDisposable {
 }
 
 const SEAL_RECORDS = 'seal/';
-/** Records about rejected PINs and about a seal by hand contain no keys. */
+/** Seal records that contain no keys: those about rejected PINs and about a manual seal. */
 const NO_KEYS = ['seal/pin/', 'seal/manual'];
 
 /** @throws StrongroomError `store.snapshot-invalid`, `store.too-new` */

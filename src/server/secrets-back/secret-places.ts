@@ -14,7 +14,7 @@ import {
 export type ReadSealed = (key: Uint8Array) => Uint8Array | undefined;
 
 interface Named {
-  /** Hex. */
+  /** The namespace's id in hex. */
   readonly uuid: string;
   readonly type?: string;
   readonly deleting?: true;

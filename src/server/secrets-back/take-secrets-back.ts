@@ -3,7 +3,7 @@ import type { RestoreSecretsRequest } from '../../vault/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { FoundRecord, KeyRange, SearchedSnapshot } from './search-snapshot.ts';
 
-/** Histories are small, and this many fit into memory. */
+/** Limit for the secrets of one restore. Their histories are small, and this many fit into memory. */
 const SECRETS_MAX = 100_000;
 /** The size of one request, without the keyring. A larger secret is sent alone. */
 const BATCH_BYTES = 512 * 1024;

@@ -11,7 +11,7 @@ export async function* checkedSnapshot(
 ): AsyncGenerator<Uint8Array> {
   const looked = new PassThrough();
   const verdict = verifySnapshotFile(looked);
-  // Awaited below. This avoids an unhandled rejection until then.
+  // The promise is awaited below. This avoids an unhandled rejection until then.
   verdict.catch(() => undefined);
   try {
     for await (const chunk of file) {

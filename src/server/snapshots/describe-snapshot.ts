@@ -15,7 +15,7 @@ export interface DescribedSnapshot {
   readonly releases: readonly string[];
   /** Undefined if the cluster had no seal yet. */
   readonly rootId: string | undefined;
-  /** Any one of them can open the snapshot. */
+  /** The seal slots, any one of which can open the snapshot. */
   readonly slots: readonly DescribedSlot[];
 }
 

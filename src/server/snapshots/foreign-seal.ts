@@ -18,7 +18,7 @@ export class ForeignSeals {
   readonly #keyring: KeyringKeeper;
   readonly #seal: Pick<Seal, 'openSnapshotSealWrap'>;
   readonly #pinGuard: PinGuard;
-  /** By cluster, so that a second try does not send a token a PIN again that it has rejected. */
+  /** The seal's notes by cluster, so that a second try does not send a token a PIN that it has already rejected. */
   readonly #notes = new Map<string, SealNotes>();
 
   /** @param pinGuard that of the node's own seal, because the PINs are the same. */
@@ -60,7 +60,7 @@ export class ForeignSeals {
     return new Map([...this.#keyring.takenOver({ root, clusterId, blob }), ...sealWrap]);
   }
 
-  /** This key is not sealed under the root key. From now on, this node's HSMs try to open it, and then protect it. */
+  /** Takes over the snapshot's seal-wrap key, which is not under the root key. This node's HSMs then try to open it. */
   async #sealWrapOf(
     read: (name: string) => Uint8Array | undefined,
   ): Promise<ReadonlyMap<string, Uint8Array>> {
@@ -107,7 +107,7 @@ export class ForeignSeals {
   }
 }
 
-/** Only reads, because nothing is written to the staged state. */
+/** Returns a read-only view, because nothing is written to the staged state. */
 function readerOf({ store }: ForeignState): (name: string) => Uint8Array | undefined {
   return (name) => {
     using view = store.view();

@@ -2,7 +2,7 @@ import type { Write } from '../../store/index.ts';
 
 export type Put = Extract<Write, { kind: 'put' }>;
 
-/** Small compared to the limit of an entry, because a restore must not delay the cluster's own writes. */
+/** Size limit of a batch. It is far below that of an entry, because a restore must not delay other writes. */
 export const BATCH_BYTES_MAX = 512 * 1024;
 /** The most that a write takes in addition to its key and value. It also limits the number of very small records. */
 const WRITE_OVERHEAD_BYTES = 32;

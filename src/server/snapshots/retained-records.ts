@@ -2,7 +2,7 @@ import { KEYRING_RECORD } from '../../vault/index.ts';
 import { systemRange } from '../cluster/system-records.ts';
 import type { StoreRange } from './token-fence.ts';
 
-/** Exists while a restore is in progress. It is the restore's own marker, so no snapshot replaces it. */
+/** The record that marks a restore in progress. No snapshot replaces it. */
 export const RESTORING_RECORD = 'cluster/restoring';
 
 /** The records that a restore does not change: the cluster's identity, not its content. */
@@ -16,14 +16,14 @@ const retained = [
   RESTORING_RECORD,
   'integrity/',
   'join-tokens/',
-  // Written last, together with everything that is sealed under it.
+  // The keyring is written last, together with everything that is sealed under it.
   KEYRING_RECORD,
   'members/',
-  // Nodes have the present root. Slots that were removed since must not open anything again.
+  // The seal stays, because nodes have the present root, and slots that were removed must not open anything again.
   'seal/',
 ] as const;
 
-/** Sorted by key. */
+/** Returns the key ranges that a restore does not change, sorted. */
 export function retainedRanges(): readonly StoreRange[] {
   return retained.map(systemRange);
 }

@@ -19,7 +19,7 @@ export async function* archived(file: AsyncIterable<Uint8Array>): AsyncGenerator
   yield* through(createGzip({ level: 1 }), entriesOf(file));
 }
 
-/** The output of `by`, or the error of any step. */
+/** Pipes data through a transform and yields its output. Throws the error of any step. */
 async function* through(
   by: Transform,
   bytes: AsyncIterable<Uint8Array>,

@@ -9,13 +9,13 @@ export const SNAPSHOT_FILE_FORMAT = 1;
 const MAGIC = `strongroom snapshot ${SNAPSHOT_FILE_FORMAT}\n`;
 /** The format of the list of a backup in pieces, which is not a snapshot by itself: see `backups/pieces/`. */
 export const PIECE_LIST_FORMAT = 2;
-/** A later format has a higher number in the same place. */
+/** Matches the first line of a snapshot in any format. A later format has a higher number. */
 const ANY_MAGIC = /^strongroom snapshot (\d{1,6})\n/;
 const LENGTH_BYTES = 4;
 const FRAME_BYTES_MAX = 1024 * 1024;
 
 const nodes = z.array(z.number().int().positive()).max(10_000);
-/** Unknown fields of a later release are ignored. If a restore needed them, the format would have another number. */
+/** The snapshot's header. Unknown fields are ignored, because any that a restore needs would be a new format. */
 const headerSchema = z.object({
   clusterId: z.string(),
   takenAtMs: z.number(),
@@ -116,7 +116,7 @@ export async function verifySnapshotFile(
   return { header, bytes };
 }
 
-/** The store's messages are for nodes that install a snapshot. These are for people who have a file. */
+/** Rewords an error of the store for people who have a snapshot file, instead of nodes that install one. */
 export function failureOfFile(error: unknown): unknown {
   const why = error instanceof StrongroomError ? error.cause : undefined;
   if (why instanceof NewerFormatError) return newer(why.message);
@@ -160,7 +160,7 @@ export function requireFormat(start: string): void {
     : invalid('it is no snapshot of Strongroom');
 }
 
-/** A separate error, because another copy would not help. */
+/** The error for a snapshot of a later release. It is separate, because another copy would not help. */
 function newer(why: string): StrongroomError {
   return new StrongroomError(
     'store.too-new',

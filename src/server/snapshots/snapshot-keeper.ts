@@ -35,17 +35,17 @@ import { invalid } from './snapshot-failure.ts';
 import { openSnapshotFile, snapshotHeader, toFile } from './snapshot-file.ts';
 import { isTokenKey, keysWithin, type StoreRange, tokenRanges } from './token-fence.ts';
 
-/** Exists during a restore, once it has ended all tokens that it must not bring back. */
+/** A record that exists during a restore, once it has ended all tokens that it must not bring back. */
 const SPARED_RECORD = 'cluster/restoring/tokens-spared';
-/** Exist during a restore, too: the key ranges of everything that can be spent or ended, in several records. */
+/** Records that exist during a restore, with the key ranges of everything that can be used up or revoked. */
 const SPENDABLE_RECORDS = 'cluster/restoring/spendable/';
-/** About 600 KB. Each mount and namespace has several ranges, and an entry of the log has space for 1.5 MB. */
+/** Number of key ranges in one record, about 600 KB. A log entry has space for 1.5 MB. */
 const RANGES_A_RECORD = 4_000;
 const PAGE = 500;
 const RANGES_A_WRITE = 64;
 const SNAPSHOT_BYTES_MAX = 1024 ** 4;
 const WRITE_MS = 60_000;
-/** While some batches are synced and applied, the next are read. */
+/** Number of batches in flight, so that the next are read while some are synced and applied. */
 const UNDER_WAY_MAX = 4;
 const EVERYTHING = { start: new Uint8Array([0]), end: new Uint8Array([0xff]) };
 
@@ -53,7 +53,7 @@ export interface SnapshotKeeperOptions {
   readonly store: Store;
   readonly commit: (transaction: Transaction, signal: Cancellation) => Promise<TransactionResult>;
   readonly clusterId: string;
-  /** For the copy that is verified before anything changes. */
+  /** The folder in which a snapshot is staged and verified before anything changes. */
   readonly folder: string;
   /**
    * Makes a snapshot readable here, even if it was taken under the root of another cluster, or of this one before a
@@ -76,7 +76,7 @@ export interface SnapshotKeeperOptions {
 export interface ForeignState {
   readonly store: Store;
   readonly clusterId: string;
-  /** Whether its keyring is sealed under the root that this cluster has now. */
+  /** Whether the snapshot's keyring is sealed under the root that this cluster has now. */
   readonly isOfPresentRoot: boolean;
 }
 
@@ -84,9 +84,9 @@ interface RestorePlan {
   readonly marker: Uint8Array;
   /** Whether tokens that ended since the snapshot become valid again, with everything else that was valid then. */
   readonly revivesTokens: boolean;
-  /** The key ranges of such things, except tokens, with the type of plug-in that each belongs to. */
+  /** The key ranges of everything but tokens that can be used up or revoked, each with its type of plug-in. */
   readonly spendable: readonly SpendableRange[];
-  /** Whether an interrupted restore has already deleted everything of that kind that must not stay. */
+  /** Whether an interrupted restore has already deleted the tokens and similar records that must not stay. */
   readonly spared: boolean;
   /** Records that are written at the end, by name. */
   readonly last: ReadonlyMap<string, Uint8Array>;
@@ -169,7 +169,7 @@ export class SnapshotKeeper {
     }
   }
 
-  /** People can repeat these changes. If the state is too damaged for this list, a restore is needed all the more. */
+  /** Lists what was revoked since the snapshot, so people can repeat that. A failure doesn't stop the restore. */
   async #endedSince(ms: number): Promise<readonly string[]> {
     const { survival, log } = this.#options;
     try {
@@ -182,7 +182,7 @@ export class SnapshotKeeper {
     }
   }
 
-  /** The ranges at the start of the restore. An interrupted one has deleted the data that they are found by. */
+  /** Returns the ranges as of the restore's start. An interrupted one has deleted the data that locates them. */
   async #spendable(): Promise<readonly SpendableRange[]> {
     if (!this.#has(RESTORING_RECORD)) return await this.#options.survival.spendable();
     using view = this.#options.store.view();
@@ -210,7 +210,7 @@ export class SnapshotKeeper {
     return view.get(systemKey(record)) !== undefined;
   }
 
-  /** The caller must be able to check the result, so their token has to last. */
+  /** Requires a token that outlasts the restore, so that the caller can check the result. */
   #requireLasting(staged: Store, token: string): void {
     const { survival, clock } = this.#options;
     const key = survival.keyOf(token, clock.wallMs());
@@ -324,7 +324,7 @@ export class SnapshotKeeper {
     await this.#write(writes);
   }
 
-  /** Each record exists once, so the order of the batches does not matter. */
+  /** Writes the snapshot's records. Each exists once, so the order of the batches does not matter. */
   async #fill(staged: Store, plan: RestorePlan): Promise<void> {
     const underWay = new Set<Promise<unknown>>();
     try {
@@ -420,7 +420,7 @@ async function* bounded(
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
-    // Checked while the file arrives, because its size is not known before, and it must not fill the disk.
+    // Space is checked while the file arrives, because its size is not known before, and it must not fill the disk.
     requireRoom?.(bytes);
     if (bytes > SNAPSHOT_BYTES_MAX) {
       throw new StrongroomError('request.too-large', 'Cannot restore a snapshot of over 1 TiB');

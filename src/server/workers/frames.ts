@@ -1,18 +1,18 @@
 import type { Socket } from 'node:net';
 
 const HEAD_BYTES = 9;
-/** Larger frames come only from a process that is broken. */
+/** Size limit of a frame. Larger ones come only from a process that is broken. */
 const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 
 /** A message on the connection for reads, which carries several for each turn of a worker's event loop. */
 export interface Frame {
   readonly kind: number;
-  /** Chosen by the caller. The answer has the same. */
+  /** The request's id, which the caller chooses and the answer repeats. */
   readonly id: number;
   readonly body: Buffer;
 }
 
-/** Length of the body, kind, id, body. gRPC would take three times as long for messages of this size. */
+/** Writes a frame: length of the body, kind, id, body. gRPC would take three times as long for such small messages. */
 export function writeFrame(
   socket: Socket,
   kind: number,

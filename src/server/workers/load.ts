@@ -3,11 +3,11 @@ import { performance } from 'node:perf_hooks';
 
 /** Above this share of its time, the main process is busy. */
 const BUSY = 0.75;
-/** Below this share, the machine has no room for another process. */
+/** If less of the machine's processor time is idle, it has no capacity for another process. */
 const IDLE_MIN = 0.2;
-/** A process needs a third of this, and more for a large state. */
+/** Free memory required for another worker, which needs a third of this, and more for a large state. */
 const MEMORY_BYTES_MIN = 512 * 1024 * 1024;
-/** How many rounds in a row it must be busy. */
+/** How many checks in a row the main process must be busy before a worker is added. */
 const ROUNDS = 10;
 
 /** Finds out whether one more process would help: this one is busy all the time, and the machine is not. */
@@ -21,7 +21,7 @@ export class Load {
     return availableParallelism();
   }
 
-  /** Call it once a second. */
+  /** Whether another worker should be started. Call it once a second. */
   needsHelp(): boolean {
     const loop = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(loop, this.#loop);

@@ -17,7 +17,7 @@ import { type Refusal, recordRefusal } from './worker-vault.ts';
 
 /** The longest path of a socket on Linux has 107 bytes; on macOS, 103. */
 const SOCKET_PATH_MAX = 100;
-/** A worker has limited the streams of its clients already. */
+/** Limit for a worker's streams. It is high, because the worker has limited those of its clients already. */
 const STREAMS_MAX = 65_536;
 const NOTHING = new Uint8Array();
 
@@ -30,7 +30,7 @@ export interface MainPortParts {
   >;
   readonly deliveries: Pick<Deliveries, 'giveBack'>;
   readonly snapshots: SnapshotControls;
-  /** An index that was committed after the call. */
+  /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   readonly readIndex: () => Promise<number>;
   /** Adds the feed of the committed log. */
   readonly feed: (port: CallPort) => void;
@@ -43,9 +43,9 @@ export interface MainPortParts {
  * could read the node's memory anyway, so a worker needs no other proof.
  */
 export class MainPort implements AsyncDisposable {
-  /** For everything but what each read needs. */
+  /** The socket for everything except the read path. */
   readonly path: string;
-  /** See `ReadLink`. */
+  /** The socket for the read path: see `ReadLink`. */
   readonly readPath: string;
   readonly #folder: string;
   readonly #calls: CallPort;

@@ -5,7 +5,7 @@ import type { NodeConfig } from '../config/index.ts';
 /** The first message to a worker. */
 export interface WorkerStart {
   readonly kind: 'start';
-  /** 1, 2 and so on. */
+  /** The worker's number, counted from 1. */
   readonly worker: number;
   readonly node: number;
   readonly clusterId: string;
@@ -15,11 +15,11 @@ export interface WorkerStart {
   readonly folder: string;
   /** The socket at which the main process answers. */
   readonly socket: string;
-  /** The one for what each read needs. */
+  /** The socket for the read path: see `ReadLink`. */
   readonly readSocket: string;
   /** How many processes of this node serve clients. They share its limits. */
   readonly processes: number;
-  /** The CAs of clients' certificates, PEM. */
+  /** The CAs of clients' certificates, in PEM. */
   readonly clientCa: string | undefined;
 }
 
@@ -49,20 +49,20 @@ export type ToWorker =
       readonly kind: 'root';
       readonly root: { readonly id: string; readonly key: Uint8Array } | undefined;
     }
-  /** Comes with the connection itself. A client may use the same port again at once, so each has a number. */
+  /** A client's connection, sent with its socket. It has a number, because a client may reuse its port at once. */
   | { readonly kind: 'connection'; readonly id: number; readonly isPlain: boolean }
   | { readonly kind: 'cut'; readonly id: number }
   | { readonly kind: 'metrics' }
   | { readonly kind: 'stop'; readonly graceMs: number };
 
 export type FromWorker =
-  /** It has the whole state, and can serve clients. */
+  /** The worker has the whole state, and can serve clients. */
   | { readonly kind: 'ready' }
   | { readonly kind: 'greeted'; readonly from: Address }
   | { readonly kind: 'closed'; readonly id: number }
   /** A line for the log of the node, as JSON. */
   | { readonly kind: 'log'; readonly line: string }
-  /** Sent every second. A worker that doesn't is ended, because its clients would wait forever. */
+  /** A heartbeat, sent every second. A worker that stops it is ended, because its clients would wait forever. */
   | { readonly kind: 'alive' }
   | { readonly kind: 'metrics'; readonly metrics: readonly object[] };
 

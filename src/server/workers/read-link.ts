@@ -45,14 +45,14 @@ export class ReadLink implements AuditSink {
     });
   }
 
-  /** An index that was committed after the call. Callers share rounds, so there is no need to cancel one. */
+  /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   async readIndex(): Promise<number> {
     return (await this.#ask(kinds.readIndex)).readDoubleLE(0);
   }
 
   /**
-   * Records are sent together: those of one turn, and those that come while the ones before are written. So the busier a
-   * worker is, the less each record costs.
+   * Sends an audit record to the main process. Those of one tick, and those that come during a write, are batched, so
+   * the busier a worker is, the less each costs.
    */
   append({ type, members }: AuditRecord): Promise<void> {
     this.#lines.push(`${type} ${members.join('')}`);

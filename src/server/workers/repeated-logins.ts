@@ -33,7 +33,7 @@ export class RepeatedLogins {
     return answer;
   }
 
-  /** A sealed node holds nothing that follows from credentials. */
+  /** Clears the cache, because a sealed node holds nothing that is derived from credentials. */
   forget(): void {
     this.#gotBatchToken.clear();
   }

@@ -46,7 +46,7 @@ export function snapshotsOfMain(link: Pick<MainLink, 'channel'>): SnapshotContro
         for await (const bytes of stream as AsyncIterable<Buffer>) return bytes;
         return undefined;
       })();
-      // Handled below, but the request may still be on its way when it fails.
+      // The rejection is handled below, but the request may still be on its way when it fails.
       answer.catch(() => undefined);
       try {
         for await (const chunk of chunks) {

@@ -1,4 +1,4 @@
-/** One more process of a node, which starts and ends it. */
+/** The entry point of a worker process, which the node's main process starts and ends. */
 import type { Socket } from 'node:net';
 import { PortIdentity } from '../../api/index.ts';
 import { hasCode } from '../../lib/index.ts';
@@ -37,7 +37,7 @@ process.on('message', (message: ToWorker, socket?: Socket) => {
   else if (message.kind === 'identity' && facts === undefined)
     identity = new PortIdentity(message.own, message.aside);
   else if (message.kind === 'facts' && facts === undefined) {
-    // The last of the messages that a worker needs to start.
+    // This is the last of the messages that a worker needs to start.
     facts = message;
     void run();
   } else early.push([message, socket]);

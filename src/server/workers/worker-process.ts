@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { childProgram, type Deferred, deferred, systemClock } from '../../lib/index.ts';
 import type { Address, FromWorker, ToWorker } from './messages.ts';
 
-/** Prometheus usually waits ten seconds for all metrics. */
+/** Timeout for a worker's metrics. Prometheus usually waits ten seconds for all of them. */
 const METRICS_MS_MAX = 1_000;
 /** A worker that was silent for longer gets no further clients. */
 const SILENT_ROUNDS_MAX = 3;
@@ -21,7 +21,7 @@ export class WorkerProcess {
   #isReady = false;
   #metrics: readonly object[] = [];
   #metricsAsked: Deferred<void> | undefined;
-  /** See `look`. */
+  /** Number of consecutive checks in which the worker has sent nothing. */
   #silentRounds = 0;
   /** Resolves with the exit status. */
   readonly ended: Promise<number | null>;
@@ -44,7 +44,7 @@ export class WorkerProcess {
       } else if (message.kind === 'log') parts.onLog(message.line);
       else this.#hear(message);
     });
-    // The process ends then, too.
+    // Errors are ignored, because the process then exits, too.
     this.#child.on('error', () => {});
     this.ended = new Promise((resolve) => {
       this.#child.once('exit', (status) => {
@@ -57,7 +57,7 @@ export class WorkerProcess {
     for (const message of parts.first) this.send(message);
   }
 
-  /** Whether it has the state and serves clients. */
+  /** Whether the worker has the state and serves clients. */
   get isReady(): boolean {
     return this.#isReady && this.#silentRounds < SILENT_ROUNDS_MAX;
   }
@@ -75,7 +75,7 @@ export class WorkerProcess {
     const id = ++this.#latestId;
     this.#clients.set(id, client);
     client.once('close', () => {
-      // The gate has closed it, or this worker has ended.
+      // The gate has closed the connection, or this worker has ended.
       if (this.#clients.delete(id)) this.send({ kind: 'cut', id });
     });
     const message: ToWorker = { kind: 'connection', id, isPlain };
@@ -99,8 +99,8 @@ export class WorkerProcess {
   }
 
   /**
-   * Call it once a second. Rounds are counted and not time, because the main process may have been stopped, too.
-   * @returns in how many rounds nothing was heard from it.
+   * Checks the worker once a second. Counts checks and not time, because the main process may have been stopped, too.
+   * @returns the number of consecutive checks in which the worker has sent nothing.
    */
   look(): number {
     return this.#isReady ? this.#silentRounds++ : 0;

@@ -12,8 +12,8 @@ import { RepeatedLogins } from './repeated-logins.ts';
 import { watchAtMain } from './watch-calls.ts';
 
 /**
- * Whether the main process decides about a request that failed in a worker. Only a secret that does not exist is no
- * refusal. All others are recorded in one place, and some failures have their reason in the worker.
+ * Whether a request that failed in a worker is repeated in the main process: all but reads of a missing secret.
+ * Refusals are recorded in one place, and some failures are caused by the worker itself.
  */
 export function isForMain(error: unknown): boolean {
   return !hasCode(error, 'kv.not-found');

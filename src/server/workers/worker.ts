@@ -33,9 +33,9 @@ import { ReadLink } from './read-link.ts';
 import { snapshotsOfMain } from './snapshot-calls.ts';
 import { isForMain, workerVault } from './worker-vault.ts';
 
-/** The main process has the number of the node. A follower needs another one, which no node ever gets. */
+/** The first follower id for workers. The main process has the node's id, and no node ever gets one this high. */
 const FIRST_NUMBER = 2 ** 32;
-/** Soon enough for people who watch who has a new password. */
+/** Interval of delivery reports, soon enough for people who watch who has a new password. */
 const DELIVERIES_MS = 500;
 const DELIVERIES_MAX = 1_000;
 const RULE_USES_MS = 60_000;
@@ -92,7 +92,7 @@ export class Worker {
     const jobs = { clock, log, metrics };
     await loadSodium();
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    // The main process counts what is applied to the state of the node, and would count it twice.
+    // The copy has no metrics, because the main process already counts what is applied to the node's state.
     const ofCopy = { clock, log, metrics: quietMetrics, onFailed: parts.end };
     const opened = { ...ofCopy, dataDir: folder };
     const { store, rebuilding } = await openState(opened);
@@ -148,7 +148,7 @@ export class Worker {
     const elsewhere = {} as never;
     const own = createVault({
       backend: { ...backend, deliveries },
-      // Their operations run in the main process.
+      // These operations run in the main process.
       seal: elsewhere,
       cluster: elsewhere,
       recovery: elsewhere,
@@ -240,7 +240,7 @@ export class Worker {
     }
   }
 
-  /** People unseal at the main process, so the clients of a sealed node have to connect again after their answer. */
+  /** Sets the root key. People unseal at the main process, so clients of a sealed worker are made to reconnect. */
   #useRoot(root: { readonly id: string; readonly key: Uint8Array } | undefined): void {
     if (root === undefined) {
       this.#keyring.close();
@@ -253,7 +253,7 @@ export class Worker {
     socket: Socket | undefined,
   ): void {
     const { tell } = this.#parts;
-    // It was closed on the way.
+    // The connection was closed while it was passed to this worker.
     if (socket === undefined) return tell({ kind: 'closed', id });
     this.#sockets.set(id, socket);
     socket.on('error', () => {});
@@ -265,7 +265,7 @@ export class Worker {
   }
 }
 
-/** Passes on what this worker has noted, so that the node reports it with its own. */
+/** Sends this worker's observations to the main process, which reports them with its own. */
 function report(
   jobs: ConstructorParameters<typeof BackgroundJob>[0],
   {

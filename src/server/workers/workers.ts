@@ -43,16 +43,16 @@ export class Workers implements AsyncDisposable {
   readonly #job: BackgroundJob;
   readonly #load = new Load();
   #port: MainPort | undefined;
-  /** All ports for clients have the same. */
+  /** The connection limits, which all ports for clients share. */
   #gate: ConnectionGate | undefined;
   #root: (ToWorker & { readonly kind: 'root' }) | undefined;
-  /** How many there should be. */
+  /** The wanted number of workers. */
   #wanted: number;
   #facts = '';
   /** The final metrics of workers that have exited. */
   #countedBefore: readonly object[] = [];
   #isStopping = false;
-  /** Rounds that ask for an index have their own time limit. */
+  /** A signal that is never aborted early, because requests for a read index have their own time limit. */
   readonly #signal = new CancelSource();
 
   constructor(foundation: Foundation, parts: WorkersParts) {
@@ -100,7 +100,7 @@ export class Workers implements AsyncDisposable {
     return true;
   }
 
-  /** Lets requests finish. */
+  /** Stops all workers after their requests have finished. */
   async stop(graceMs: number): Promise<void> {
     this.#isStopping = true;
     this.#job.stop();
@@ -174,7 +174,7 @@ export class Workers implements AsyncDisposable {
       ],
       onReady: () => {
         log.info({ worker: number }, 'A worker serves clients, too');
-        // Clients that stay connected for long are all here. Some of them have to connect again.
+        // Long-lived connections are all at the main process, so some are closed to reach the new worker.
         if (config.processes === 'auto') this.#parts.api().shed(1 / (this.#wanted + 1));
       },
       onGreeted: (from) => this.#gate?.greeted(from),
@@ -191,7 +191,7 @@ export class Workers implements AsyncDisposable {
     });
   }
 
-  /** One process counts the requests of a second, and records traces. So it does not start others by itself then. */
+  /** Whether workers may be added automatically. Not with rate limits or tracing, which need a single process. */
   get #mayGrow(): boolean {
     const { processes, limits, tracing } = this.#foundation.config;
     return (
@@ -216,7 +216,7 @@ export class Workers implements AsyncDisposable {
     return { kind: 'facts', ...this.#parts.facts() };
   }
 
-  /** Workers report these to clients. They know better than this process what they have applied. */
+  /** Sends the node's facts to all workers, which report them to clients. */
   #broadcastFacts(): void {
     if (this.#processes.size === 0) return;
     const now = this.#factsNow();

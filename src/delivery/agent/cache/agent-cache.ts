@@ -19,22 +19,20 @@ export type CachedKind = 'login' | 'read' | 'answer';
 export interface CachedItem {
   readonly name: string;
   readonly value: unknown;
-  /** Its remaining lifetime. */
+  /** The item's remaining lifetime. */
   readonly leftMs: number;
 }
 
 export interface CachedLife {
-  /** Its lifetime from now on. */
+  /** The item's lifetime from now on. */
   readonly lifeMs: number;
-  /**
-   * The mount that reports its changes. The lifetime starts again whenever the mount reports that nothing has changed.
-   */
+  /** The mount that reports the item's changes. The lifetime starts again whenever it reports that nothing changed. */
   readonly mount?: string | undefined;
 }
 
 export interface AgentCacheOptions {
   readonly config: PersistConfig;
-  /** The account and the server. Items of other owners are ignored. */
+  /** Identifies the account and the server. Cached items of other owners are ignored. */
   readonly owner: () => Promise<readonly unknown[]>;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
@@ -54,9 +52,9 @@ interface StoredRecord {
 const FORMAT = 'strongroom agent cache 1\n';
 /** Maximum lifetime of a copy. */
 export const YEAR_MS = 366 * 86_400_000;
-/** A number at the end marks an incomplete file. */
+/** Matches the cache's file names. A number at the end marks an incomplete file. */
 const FILE = /^[\da-f]{32}\.sealed(?:\.\d+)?$/;
-/** An agent that is killed can lose up to this much of a copy's lifetime. */
+/** How often confirmations are saved. An agent that is killed loses up to this much of a copy's lifetime. */
 const HEARD_EVERY_MS = 30_000;
 
 /**
@@ -70,7 +68,7 @@ export class AgentCache implements Disposable {
   readonly #former = new Map<string, StoredRecord>();
   /** Time up to which each mount has reported all changes. */
   readonly #heard = new Map<string, { readonly confirmedAtMs: number }>();
-  /** Nothing more is stored for the next agent. */
+  /** Whether the cache was handed over, after which nothing more is stored. */
   #isHandedOver = false;
   /** Items that could not be written, for example because the disk is full. */
   readonly #unwritten = new Map<string, StoredRecord>();
@@ -153,7 +151,7 @@ export class AgentCache implements Disposable {
     const heardAtMs = (heard?.value ?? {}) as Readonly<Record<string, number>>;
     for (const [place, { mount, ...record }] of this.#former) {
       const atMs = Math.max(record.atMs, heardAtMs[mount ?? ''] ?? 0);
-      // Without its mount, because changes are only reported after the next read.
+      // The mount is dropped, because its changes are only reported after the next read.
       const now = { ...record, atMs };
       this.#former.set(place, now);
       if (this.#leftMs(now) <= 0) this.drop(record.kind, record.name);
@@ -180,7 +178,7 @@ export class AgentCache implements Disposable {
 
   #leftMs({ atMs, lifeMs }: StoredRecord): number {
     const nowMs = this.#options.clock.wallMs();
-    // Otherwise the item would never expire after the clock was set back.
+    // An item from the future counts as expired, or it would never expire after the clock was set back.
     return atMs > nowMs ? 0 : atMs + lifeMs - nowMs;
   }
 
@@ -213,12 +211,12 @@ export class AgentCache implements Disposable {
       if (this.#unwritten.size === 0)
         log.error({ error: (error as Error).message }, 'Cannot write to the cache on the disk');
       this.#unwritten.set(placeOf(record.kind, record.name), record);
-      // Otherwise the next agent would use the older version.
+      // The file is removed, because the next agent would otherwise use the older version.
       this.#remove(path);
     }
   }
 
-  /** A read-only disk must not stop the agent. */
+  /** Deletes a cache file. Errors are ignored, because a read-only disk must not stop the agent. */
   #remove(path: string): void {
     try {
       rmSync(path, { force: true });
@@ -228,7 +226,7 @@ export class AgentCache implements Disposable {
     }
   }
 
-  /** The name of a file does not reveal its content. */
+  /** Returns the file of an item, under a name that does not reveal its content. */
   #fileOf(kind: StoredRecord['kind'], name: string, owner = this.#owner): string {
     const shown = `${owner}\n${placeOf(kind, name)}`;
     const mac = createHmac('sha256', this.#key).update(shown).digest('hex');

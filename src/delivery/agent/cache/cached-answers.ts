@@ -10,9 +10,9 @@ export interface IssuedAnswer {
   readonly answer: VaultAnswer;
   readonly token: string;
   readonly path: string;
-  /** For a secret that was created for this request. */
+  /** The lease, if the secret was created for this request. */
   readonly lease: Lease | undefined;
-  /** For any other secret: where its changes are reported. */
+  /** Where changes of the secret are reported, if it has no lease. */
   readonly place: Answer['followed'];
 }
 
@@ -40,7 +40,7 @@ export class CachedAnswers {
     });
   }
 
-  /** Secrets without a lease are only stored if their owner allows copies on a disk. */
+  /** Stores a response. One without a lease is only stored if the secret's owner allows copies on a disk. */
   keep(key: string, { answer, ...given }: IssuedAnswer): void {
     const { status, headers, bytes, body } = answer;
     const value: StoredAnswer = { ...given, status, headers, base64: bytes.toString('base64') };

@@ -35,9 +35,7 @@ export class CachedReads {
   }
 }
 
-/**
- * Secrets that were created for this agent are stored. Others are only stored if their owner allows copies on a disk.
- */
+/** Returns how long a secret may be cached on disk. Leased ones always may; others need their owner's consent. */
 function lifeOf(need: Need, { found, lease, goodForMs, followed }: Answer): CachedLife {
   if (lease !== undefined) return { lifeMs: lease.ttlMs };
   if (followed !== undefined) return { lifeMs: offlineTtlIn(found) ?? 0, mount: followed.mount };

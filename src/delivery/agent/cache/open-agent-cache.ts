@@ -29,7 +29,7 @@ function accountIn(path: string): string {
     const claims = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
     if (typeof claims.sub === 'string') return claims.sub;
   } catch {
-    // Any other file is identified by its text.
+    // A file that is not a JWT is identified by its text.
   }
   return createHash('sha256').update(token).digest('hex');
 }

@@ -108,7 +108,7 @@ function pingOnce(session: ClientHttp2Session): void {
   session.ping(() => clearTimeout(late));
 }
 
-/** WatchRequest */
+/** Encodes a `WatchRequest`. */
 function messageOf({ mount, path, paths = [], afterRevision = 0 }: WatchRequest): Buffer {
   return encodeFields([
     [1, mount],
@@ -137,7 +137,7 @@ function messageIn(bytes: Buffer): Buffer | undefined {
     : bytes.subarray(HEAD_BYTES, HEAD_BYTES + length);
 }
 
-/** WatchResponse */
+/** Decodes a `WatchResponse`. */
 function batchOf(message: Buffer): WatchBatch {
   const fields = decodeFields(message);
   return {
@@ -146,7 +146,7 @@ function batchOf(message: Buffer): WatchBatch {
   };
 }
 
-/** WatchEvent */
+/** Decodes a `WatchEvent`. */
 function eventOf(value: Field['value']): WatchBatch['events'][number] {
   const fields = typeof value === 'number' ? [] : decodeFields(value);
   return {

@@ -20,7 +20,7 @@ export interface FollowedSecret extends Disposable {
   readonly confirmedAtMs: number;
 }
 
-/** Notifies readings when their secrets change, with one watch for each mount. */
+/** Notifies each `Reading` when its secret changes, with one watch for each mount. */
 export class FollowedChanges implements Disposable {
   readonly #changes: SecretChanges;
   readonly #namespace: string | undefined;

@@ -6,7 +6,7 @@ export interface Field {
 
 const VARINT = 0;
 const BYTES = 2;
-/** Fixed-size types, which later versions of a message may use. */
+/** Sizes of the fixed-size wire types, which later versions of a message may use. */
 const SIZES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
 
 /** Encodes texts and numbers with the numbers of their fields. */
@@ -48,7 +48,7 @@ export function decodeFields(bytes: Buffer): readonly Field[] {
   return fields;
 }
 
-/** Only for numbers below 2^53, such as revisions. */
+/** Encodes a varint. Only for numbers below 2^53, such as revisions. */
 function varint(value: number): Buffer {
   const bytes: number[] = [];
   let left = value;

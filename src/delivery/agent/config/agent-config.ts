@@ -13,9 +13,9 @@ export interface AgentConfig {
   readonly proxy: ProxyConfig | undefined;
   readonly persist: PersistConfig | undefined;
   readonly listeners: readonly ListenerConfig[];
-  /** A signal that stops the agent also revokes its token. */
+  /** Whether the agent revokes its token when a signal stops it. */
   readonly revokesOnShutdown: boolean;
-  /** The agent ends once everything is written. */
+  /** Whether the agent exits once everything is written. */
   readonly endsWhenWritten: boolean;
   readonly pidFile: string | undefined;
   /** This file is created once everything is written. */
@@ -30,7 +30,7 @@ export interface LoginConfig {
   readonly wrapTtlMs: number | undefined;
 }
 
-/** A file with the token. */
+/** A file to which the agent writes its token. */
 export interface SinkConfig {
   readonly path: string;
   readonly mode: number | undefined;
@@ -40,12 +40,12 @@ export interface SinkConfig {
 }
 
 export interface TemplateText {
-  /** Shown in errors: the source file, or the line in the configuration. */
+  /** The template's name in errors: its source file, or its line in the configuration. */
   readonly name: string;
   readonly text: string;
   readonly left: string | undefined;
   readonly right: string | undefined;
-  /** A missing key is an error, instead of `<no value>`. */
+  /** Whether a missing key is an error, instead of `<no value>`. */
   readonly isStrict: boolean;
   readonly forbidden: readonly string[];
   readonly sandbox: string | undefined;
@@ -59,7 +59,7 @@ export interface TemplateConfig {
   readonly gid: number | undefined;
   readonly makesFolders: boolean;
   readonly keepsFormer: boolean;
-  /** Files of one set are replaced together. */
+  /** The name of a set of files that are replaced together. */
   readonly fileSet: string | undefined;
   /** How long to wait for further changes before the file is written. */
   readonly wait: WaitConfig;
@@ -68,7 +68,7 @@ export interface TemplateConfig {
 }
 
 export interface WaitConfig {
-  /** How long there must be no further change. */
+  /** How long there must be no further change before the file is written. */
   readonly minMs: number;
   readonly maxMs: number;
 }
@@ -113,9 +113,9 @@ export interface ProxyConfig {
 
 /** The cache that an agent leaves for the next one. */
 export interface PersistConfig {
-  /** A folder. */
+  /** The folder of the cache. */
   readonly path: string;
-  /** The cache is still updated after it was taken over. */
+  /** Whether the cache is still updated after the next agent has loaded it. */
   readonly keepsAfterImport: boolean;
   readonly endsOnFailure: boolean;
   /** File with the token of a service account. An agent with another account can't use the cache. */

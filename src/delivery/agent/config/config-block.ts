@@ -3,10 +3,10 @@ import { nearestWord } from '../../../lib/index.ts';
 
 /** A fault or a setting without effect, with its location. One sentence that includes the remedy. */
 export interface ConfigFault {
-  /** `FILE:LINE` */
+  /** The location as `FILE:LINE`. */
   readonly place: string;
   readonly why: string;
-  /** The agent can start anyway. */
+  /** Whether the agent can start despite the fault. */
   readonly isHarmless: boolean;
 }
 
@@ -21,7 +21,7 @@ interface Item {
  * all of them are reported at once.
  */
 export class ConfigBlock {
-  /** As users know it: `template`, or empty for the whole file. */
+  /** The block's name as users know it, such as `template`; empty for the whole file. */
   readonly name: string;
   readonly place: string;
   readonly #items: readonly Item[];
@@ -107,7 +107,7 @@ export class ConfigBlock {
     return this.#wrong(item, `are no rights of a file: write ${meant}, or "${meant}" in JSON`);
   }
 
-  /** A list, or a text with commas. */
+  /** Reads a setting that is a list, or a text with commas. */
   list(name: string): readonly string[] | undefined {
     const item = this.#last(name);
     if (item === undefined || item.value === null) return undefined;
@@ -119,7 +119,7 @@ export class ConfigBlock {
       .filter((one) => one !== '');
   }
 
-  /** A program with its arguments, or one line for the shell. */
+  /** Reads a setting that is a program with its arguments, or one line for the shell. */
   command(name: string): readonly string[] | undefined {
     const item = this.#last(name);
     if (item === undefined || item.value === null || item.value === '') return undefined;

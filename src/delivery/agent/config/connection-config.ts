@@ -33,7 +33,7 @@ export function connectionOf(
 ): VaultHttpOptions & { readonly retriesMax: number } {
   const vault = top.block('vault');
   const given = (flag: string | undefined, variable: string, setting: string) => {
-    // Read even if it is overridden, because otherwise it would be reported as unknown.
+    // The file's value is read even if it is overridden, because otherwise it would be reported as unknown.
     const inFile = vault?.text(setting);
     return flag ?? (env[`BAO_${variable}`] || env[`VAULT_${variable}`] || inFile);
   };
@@ -75,7 +75,7 @@ function addressesOf(
   top: ConfigBlock,
   vault: ConfigBlock | undefined,
 ): readonly string[] {
-  // As in our other commands: HOST:PORT of several nodes.
+  // The variable has HOST:PORT of several nodes, as for the other commands.
   const scheme = env['STRONGROOM_INSECURE_PLAINTEXT'] ? 'http' : 'https';
   const addresses = (shown ?? (env['STRONGROOM_ADDR'] || ADDRESS))
     .split(',')

@@ -263,7 +263,7 @@ function credentialIn(
 }
 
 function sinksOf(block: ConfigBlock): readonly SinkConfig[] {
-  // In JSON, they can be in a separate list.
+  // In JSON, sinks can be in a separate list.
   const lists = [block, ...block.blocks('sinks')];
   const found = lists.flatMap((one) => one.typed('sink', ['config']));
   return found.map(({ type, block: sink }) => {
@@ -289,7 +289,7 @@ function sinksOf(block: ConfigBlock): readonly SinkConfig[] {
   });
 }
 
-/** The owner by name, or by number under either setting. */
+/** Reads a file's owner: by name, or by number under either setting. */
 export function ownerIn(
   block: ConfigBlock,
   named: 'user' | 'group' | 'socket_user' | 'socket_group',

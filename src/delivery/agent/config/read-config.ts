@@ -77,7 +77,7 @@ export function readAgentConfig(
   return { config, faults };
 }
 
-/** Reports combinations of settings that are only valid by themselves. */
+/** Reports settings that are valid by themselves, but not in combination. */
 function checkWhole(config: AgentConfig, top: ConfigBlock): void {
   const { login, sinks, templates, variables, program, proxy, persist, listeners } = config;
   const usesOwn = proxy !== undefined && proxy.ownToken !== 'never';

@@ -26,7 +26,7 @@ export function templatesOf(top: ConfigBlock): readonly TemplateConfig[] {
     const read: TemplateConfig = {
       template,
       destination: block.required('destination', 'the file to write'),
-      // 0 means the same as no setting.
+      // A mode of 0 means the same as no setting.
       mode: block.mode('perms') || undefined,
       uid: ownerIn(block, 'user', 'uid'),
       gid: ownerIn(block, 'group', 'gid'),
@@ -96,7 +96,7 @@ function commandOf(block: ConfigBlock): CommandConfig | undefined {
   return { command, timeoutMs: timeoutMs || COMMAND_MS, env: custom };
 }
 
-/** `signal { pid_file = "/run/nginx.pid"  signal = "HUP" }` */
+/** Reads a block such as `signal { pid_file = "/run/nginx.pid" signal = "HUP" }`. */
 function signalOf(block: ConfigBlock): SignalConfig | undefined {
   const signal = block.block('signal');
   if (signal === undefined) return undefined;
@@ -117,7 +117,7 @@ function signalIn(block: ConfigBlock, setting: string): NodeJS.Signals | undefin
   return undefined;
 }
 
-/** `env_template "NAME" { ... }` */
+/** Reads the blocks `env_template "NAME" { ... }`. */
 export function variablesOf(top: ConfigBlock): readonly VariableConfig[] {
   const found = top.blocks('env_template').flatMap((group) =>
     group.names().flatMap((name) => {

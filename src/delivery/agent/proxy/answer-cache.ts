@@ -22,7 +22,7 @@ import { revisionIn } from '../reads/revision.ts';
 
 export interface AnswerCacheOptions {
   readonly http: VaultHttp;
-  /** Without it, secrets without a lease are never cached. */
+  /** Reports changes of secrets. Without it, secrets that have no lease are never cached. */
   readonly changes: FollowedChanges | undefined;
   /** Reports which programs received a secret from the cache. */
   readonly reports: Pick<DeliveryReports, 'note'> | undefined;
@@ -37,7 +37,7 @@ export interface AnswerCacheOptions {
 
 export interface CachedAnswer {
   readonly answer: VaultAnswer;
-  /** Undefined if the response came from the vault. */
+  /** Age of the cached response; undefined if it came from the vault. */
   readonly ageMs: number | undefined;
 }
 
@@ -45,9 +45,9 @@ interface Entry extends IssuedAnswer {
   readonly atMs: number;
   /** Whether a secret without a lease is still unchanged. */
   readonly followed: FollowedSecret | undefined;
-  /** Its mount and path, without `data/`. */
+  /** The secret's mount and path, without `data/`. */
   readonly secret: string;
-  /** How long it may be used while the vault is unavailable. */
+  /** How long the response may be used while the vault is unavailable. */
   readonly offlineMs: number;
   readonly close: () => void;
   /** Resolves when the vault has checked a lease of the previous agent. */
@@ -55,20 +55,20 @@ interface Entry extends IssuedAnswer {
 }
 
 const SIZE_MAX = 5_000;
-/** A node confirms every second or two that nothing has changed. */
+/** A response is current this long after a node confirmed that nothing changed. Nodes do so every second or two. */
 const CONFIRMED_MS = 5_000;
 /** Leases are checked again after this time, because somebody may revoke a lease or its token. */
 const LEASE_MS = 2_000;
 /** Secrets are read again after this time, because a token may lose its rights. */
 const RIGHTS_MS = 60_000;
-/** For secrets that don't define it. */
+/** How long a response may be used offline if its secret sets no limit. */
 const OFFLINE_MS = 86_400_000;
 /** Timeout for the vault if there is a cached response. */
 const FALLBACK_AFTER_MS = 3_000;
-/** Requests with these headers need their own response, which can be opened once or must not be too old. */
+/** Headers that bypass the cache, because the response can only be unwrapped once or must be fresh. */
 const OF_ONE = ['x-vault-wrap-ttl', 'x-vault-index', 'x-strongroom-consistency'];
 const REVOKING = /^(?:sys\/(?:leases\/)?revoke|auth\/token\/revoke)/;
-/** Renewals must reach the vault, and return the remaining lifetime. */
+/** Matches renewals, which must reach the vault and return the remaining lifetime. */
 const RENEWING = /(?:^|\/)renew(?:-self|-accessor)?(?:\/|$)/;
 
 /** Caches responses. Programs only share a response if they have the same token. */
@@ -121,7 +121,7 @@ export class AnswerCache {
     for (const [key, entry] of this.#entries) if (isMeant(entry)) this.#forget(key);
   }
 
-  /** The stored copies remain for the next agent. */
+  /** Closes the cache. Its copies on disk remain for the next agent. */
   close(): void {
     for (const entry of this.#entries.values()) entry.close();
     this.#entries.clear();
@@ -185,7 +185,7 @@ export class AnswerCache {
   ): Promise<void> {
     const before = this.#entries.get(key);
     if (before?.followed !== undefined && answer.status === 200) {
-      // It is already followed. If each read started this again, the secret would never be confirmed.
+      // The secret is already watched. If each read restarted the watch, it would never be confirmed.
       const atMs = this.#options.clock.wallMs();
       this.#put(key, { ...before, answer, atMs, offlineMs: offlineMsOf(answer.body) });
       return;
@@ -252,7 +252,7 @@ export class AnswerCache {
     if (!isAlive && this.#entries.get(key)?.lease?.id === lease.id) this.#forget(key);
   }
 
-  /** Somebody may have revoked the lease since the previous agent ended. */
+  /** Checks a lease of the previous agent, which somebody may have revoked since. */
   async #check(key: string, lease: Lease): Promise<void> {
     try {
       await renewLease(this.#options.http, lease, { timeoutMs: FALLBACK_AFTER_MS, retriesMax: 0 });
@@ -331,7 +331,7 @@ interface Shown {
   readonly renewable?: unknown;
 }
 
-/** The body is included, because one path can issue different certificates. */
+/** Returns a request's cache key. It includes the body, because one path can issue different certificates. */
 function keyOf({ method, path, query, body, headers }: ProxiedRequest, token: string): string {
   const { 'x-vault-namespace': namespace } = headers;
   const parts = [method, path, query, token, namespace, body.toString('base64')];
@@ -348,7 +348,7 @@ function leaseIn(body: unknown, token: string): Lease | undefined {
   return { id, ttlMs: Number(seconds ?? 0) * 1_000, isRenewable: renewable === true, token };
 }
 
-/** The owner of a secret can limit how long a copy is used. */
+/** Returns how long a copy may be used offline, which the secret's owner can limit. */
 function offlineMsOf(body: unknown): number {
   return offlineTtlIn(body) ?? OFFLINE_MS;
 }

@@ -37,7 +37,7 @@ interface Shown {
   readonly auth?: Readonly<Record<string, unknown>> | null;
 }
 
-/** A request without a token in its body refers to the token that it was sent with. */
+/** Whether a request is about the agent's token. Without a token in its body, it is about the one it was sent with. */
 function isNamed(body: Buffer, used: string, own: string): boolean {
   try {
     const { token = '' } = JSON.parse(body.toString('utf8') || '{}') as {

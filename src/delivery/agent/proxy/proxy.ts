@@ -17,21 +17,20 @@ import { withoutOwnToken } from './own-token.ts';
 
 export interface ProxyOptions {
   readonly http: VaultHttp;
-  /** For browsers; undefined if the agent reaches the vault through a socket. */
+  /** The vault's address for browsers; undefined if the agent reaches it through a socket. */
   readonly vaultAddress: string | undefined;
   readonly config: ProxyConfig;
   readonly session: LoginSession | undefined;
-  /** Undefined if caching is off. */
   readonly cache: AnswerCache | undefined;
   readonly log: Logger;
   readonly quit: () => void;
 }
 
-/** Both names are valid, as in `vault agent` and `vault proxy`. */
+/** Matches the agent's own endpoints, under the names of both `vault agent` and `vault proxy`. */
 const OWN = /^\/(?:agent|proxy)\/v1\/(.*)$/s;
-/** Enough for the longest path or token, and its type. */
+/** Body limit of a request to clear the cache: enough for the longest path or token. */
 const CLEAR_BYTES_MAX = 16 * 1024;
-/** The console, and the path that a browser requests first. */
+/** Matches the console's paths and "/", which a browser requests first. */
 const PAGE = /^\/(?:ui(?:\/.*)?)?$/;
 
 /** Answers local programs in place of the vault. */
@@ -142,7 +141,7 @@ export class Proxy {
   }
 
   /**
-   * `{"type": "all" | "request_path" | "token", "value": ...}`; any other type clears everything, which is harmless.
+   * Clears the cache by `{"type": "all" | "request_path" | "token", "value": ...}`. Any other type clears everything.
    */
   #clear(text: string): void {
     let asked: { readonly type?: unknown; readonly value?: unknown };

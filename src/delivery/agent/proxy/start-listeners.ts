@@ -37,7 +37,7 @@ export async function startListeners(
   const cache = config.hasCache
     ? new AnswerCache({ ...options, kept, reports, namespace })
     : undefined;
-  // Responses for the previous token can't be found any more. Its leases are still in use.
+  // Cached responses for the previous token are now unreachable, but its leases are still in use.
   session?.onLogin((_, former) => {
     cache?.clear(({ token, lease }) => lease === undefined && isSameToken(token, former?.token));
   });

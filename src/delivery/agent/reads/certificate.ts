@@ -5,9 +5,9 @@ const PEM = /-----BEGIN ([A-Z0-9 ]+)-----[^-]+-----END \1-----/g;
 const LEFT_PART = 1 / 9;
 
 export interface FoundCertificate {
-  /** With its key and all CAs that came with it. */
+  /** The certificate with its key and all CAs that came with it. */
   readonly pem: string;
-  /** Time until it has to be replaced; 0 if that is due. */
+  /** Time until the certificate has to be replaced; 0 if that is due. */
   readonly goodForMs: number;
 }
 

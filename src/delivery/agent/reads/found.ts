@@ -5,9 +5,9 @@ export type Found = NonNullable<unknown>;
 
 export interface Answer {
   readonly found: Found;
-  /** Ends with the token that requested it. */
+  /** The secret's lease, which ends with the token that requested it. */
   readonly lease?: Lease | undefined;
-  /** How long it is valid without another read; undefined if it can change at any time. */
+  /** How long the result is valid without another read; undefined if it can change at any time. */
   readonly goodForMs?: number | undefined;
   /** Where the server reports changes, and the revision of this answer; 0: unknown. */
   readonly followed?:

@@ -2,7 +2,7 @@ import { requireAnswer, type VaultHttp } from '../../../vault-http/index.ts';
 import { type MountOfPath, mountIn, mountQuestion, type Need } from '../../templates/index.ts';
 
 export interface Mount extends MountOfPath {
-  /** A KV mount of either version, whose secrets can be followed. */
+  /** Whether this is a KV mount of either version, whose secrets can be watched. */
   readonly isKv: boolean;
 }
 
@@ -11,7 +11,7 @@ const UNKNOWN: Mount = { path: '', isKv2: false, isKv: false };
 /** Finds the mount of a path, with one request for each mount. */
 export class MountLookup {
   readonly #http: VaultHttp;
-  /** By a path in each mount. */
+  /** The known mounts, by a path in each. */
   readonly #mounts = new Map<string, Promise<Mount>>();
 
   constructor(http: VaultHttp) {
@@ -31,7 +31,7 @@ export class MountLookup {
     this.#mounts.set(path, asked);
     try {
       const mount = await asked;
-      // Not cached, because the token may get access to it later.
+      // An unknown mount is not cached, because the token may get access to it later.
       if (mount.path === '') this.#mounts.delete(path);
       return mount;
     } catch (error) {

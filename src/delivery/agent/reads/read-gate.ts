@@ -23,7 +23,7 @@ export interface ReadGateOptions {
 }
 
 const PAUSE: Backoff = { minMs: 500, maxMs: 30_000 };
-/** Unused capacity is saved up for this long. */
+/** How long unused capacity of the rate limit is saved up for a burst. */
 const SAVED_MS = 250;
 
 /**

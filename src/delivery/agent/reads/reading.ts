@@ -25,7 +25,7 @@ export interface ReadingPorts {
   readonly former?: Answer | undefined;
   /** @returns the new lifetime. @throws StrongroomError */
   renew(lease: Lease): Promise<Life>;
-  /** Calls `changed` after each change, with its revision or 0. Returns undefined if changes are not reported. */
+  /** Calls `changed` after each change, with its revision or 0. Returns undefined if the server reports no changes. */
   follow(
     place: NonNullable<Answer['followed']>,
     changed: (revision: number) => void,
@@ -41,7 +41,7 @@ const PAUSE: Backoff = { minMs: 1_000, maxMs: 60_000 };
 const BREATH_MS = 1_000;
 const FALLBACK_AFTER_MS = 3_000;
 
-/** One thing that templates need. It is read once for all of them, and kept current as long as one of them needs it. */
+/** A secret or file that templates need. It is read once for all of them, and kept current while one needs it. */
 export class Reading {
   readonly name: string;
   readonly #ports: ReadingPorts;
@@ -52,7 +52,7 @@ export class Reading {
   #failure: StrongroomError | undefined;
   #failures = 0;
   #following: Disposable | undefined;
-  /** Can end the current pause early. */
+  /** Cancels the current pause between two reads. */
   #pause: LinkedCancel | undefined;
   #isAsked = false;
   /** Revision of the last reported change. */
@@ -96,7 +96,7 @@ export class Reading {
     this.#listeners.delete(listener);
   }
 
-  /** Reads it immediately instead of when it is due. Resolves after the attempt, even if that has failed. */
+  /** Reads the secret now instead of when it is due. Resolves after the attempt, even if that has failed. */
   askAgain(revision = 0): Promise<void> {
     this.#isAsked = true;
     this.#since = revision;
@@ -111,7 +111,7 @@ export class Reading {
     this.#following?.[Symbol.dispose]();
   }
 
-  /** Runs until it is closed. */
+  /** Reads the secret and keeps it current until `close` is called. */
   async run(): Promise<void> {
     const { clock, random, former } = this.#ports;
     const fallback = former && clock.after(FALLBACK_AFTER_MS, () => this.#take(former));
@@ -153,7 +153,7 @@ export class Reading {
       this.#following ??= this.#ports.follow(place, (revision) => void this.askAgain(revision));
   }
 
-  /** Resolves when it has to be read again. */
+  /** Resolves when the secret has to be read again. */
   async #keep({ lease, goodForMs }: Answer): Promise<void> {
     const { clock, everyMs, random } = this.#ports;
     if (lease !== undefined) return await this.#renew(lease);
@@ -164,7 +164,7 @@ export class Reading {
     await this.#wait(clock.wallMs() + Math.max(BREATH_MS, waitMs));
   }
 
-  /** Resolves when the lease has to be replaced. */
+  /** Renews the lease, and resolves when it has to be replaced. */
   async #renew(lease: Lease): Promise<void> {
     const { clock, random, log } = this.#ports;
     try {
@@ -199,7 +199,7 @@ export class Reading {
   }
 }
 
-/** Ignores the id of the request, which differs in every response. */
+/** Compares two answers. Ignores the request id, which differs in every response. */
 function isSame(a: Found | undefined, b: Found): boolean {
   return a !== undefined && textOf(a) === textOf(b);
 }
@@ -215,5 +215,5 @@ function textOf(found: Found): string {
   return text;
 }
 
-/** Cached, because hundreds of pods may compare the same answer. */
+/** The serialised form of each answer, cached because hundreds of pods may compare the same one. */
 const texts = new WeakMap<object, string>();

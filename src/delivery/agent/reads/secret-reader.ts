@@ -107,18 +107,18 @@ function leaseOf(secret: VaultSecret, token: string): Lease | undefined {
   return { id, ttlMs: seconds * SECOND_MS, isRenewable: renewable === true, token };
 }
 
-/** A secret without a lease can still contain its expiry. */
+/** Returns how long a secret is valid. One without a lease can still contain its expiry. */
 function goodForMs({ data, lease_duration: seconds = 0 }: VaultSecret): number | undefined {
   const of = (name: string) => Number(data?.[name] ?? 0);
   const endsAtS = typeof data?.['certificate'] === 'string' ? of('expiration') : 0;
   if (endsAtS > 0) return Math.max(0, endsAtS * SECOND_MS - Date.now()) * USED_PART;
-  // The next value exists a second later.
+  // A rotated value is read a second after its rotation is due.
   if (data?.['rotation_period'] !== undefined) return (of('ttl') + 1) * SECOND_MS;
   const lifeS = of('secret_id_ttl') || seconds;
   return lifeS > 0 ? lifeS * SECOND_MS * USED_PART : undefined;
 }
 
-/** A read of a certain version is not followed, because versions never change. */
+/** Returns where a secret's changes are reported. A fixed version is not watched, because it never changes. */
 function followedBy(
   { method, path, query }: VaultQuestion,
   mount: Mount,

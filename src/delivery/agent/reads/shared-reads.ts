@@ -18,7 +18,7 @@ export interface SharedReadsOptions {
   readonly gate: ReadGate;
   readonly everyMs: number;
   readonly follow: ReadingPorts['follow'];
-  /** Shared with others that have the same session. */
+  /** Answers that are shared with other readers of the same session. */
   readonly common?: CommonAnswers;
   /** Stores answers for the next agent. */
   readonly kept?: CachedReads | undefined;
@@ -54,7 +54,7 @@ export class SharedReads {
     return this.#readings.get(keyOfNeed(need))?.failure;
   }
 
-  /** How often in a row it could not be read. */
+  /** Returns how many consecutive reads of a need have failed. */
   failures(need: Need): number {
     return this.#readings.get(keyOfNeed(need))?.failures ?? 0;
   }

@@ -10,7 +10,7 @@ export interface CommandsOptions {
   readonly log: Logger;
 }
 
-/** Files that change together should notify a program once. */
+/** Delay before a command runs, so that files which change together notify a program once. */
 const GATHER_MS = 100;
 const KILL_AFTER_MS = 5_000;
 
@@ -44,7 +44,7 @@ export class Commands {
     this.#due.set(key, work);
     this.#options.clock.after(GATHER_MS, () => {
       this.#due.delete(key);
-      // One after the other, because two commands may restart the same program.
+      // Commands run one after the other, because two of them may restart the same program.
       this.#running = this.#running.then(work);
     });
   }
@@ -100,7 +100,7 @@ export class Commands {
   }
 }
 
-/** Ignores a process that has already ended. */
+/** Sends a signal to a process, and ignores one that has already ended. */
 function sendTo(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);

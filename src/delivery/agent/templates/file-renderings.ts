@@ -38,7 +38,7 @@ function fileRendering(
 ): Rendering {
   const { destination: path, mode, uid, gid, makesFolders, keepsFormer } = config;
   let isFirst = true;
-  /** Content that it has written to additional files. */
+  /** The content that the template last wrote to additional files. */
   let former = '';
   const write = async (bytes: Buffer): Promise<boolean> => {
     const file: FileToWrite = { path, content: bytes, mode, uid, gid, makesFolders, keepsFormer };

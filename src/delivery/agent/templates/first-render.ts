@@ -66,7 +66,7 @@ export class FirstRender {
   }
 }
 
-/** An unreachable server is only reported after many retries. */
+/** Whether the agent should give up on a template. An unreachable server only counts after many retries. */
 function isGivenUp(error: StrongroomError): boolean {
   return hasCode(error, 'client.unreachable');
 }

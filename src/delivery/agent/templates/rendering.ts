@@ -19,13 +19,13 @@ import type { SharedReads } from '../reads/shared-reads.ts';
 import type { CompiledTemplate, RenderedTemplate } from './compile-template.ts';
 
 export interface RenderingOptions {
-  /** As users know it: the rendered file, or the variable. */
+  /** The template's name as users know it: the rendered file, or the variable. */
   readonly name: string;
   readonly template: CompiledTemplate;
   readonly reads: SharedReads;
-  /** Uses the result. @throws any error that prevents this. */
+  /** Receives the rendered text, for example to write it. */
   readonly take: (rendered: RenderedTemplate) => Promise<void>;
-  /** Called with the reason if it could not be rendered, once for each reason. */
+  /** Called if the template could not be rendered, once for each reason. */
   readonly failed?: (why: string) => void;
   readonly wait: WaitConfig;
   /** File that may contain a certificate that is still valid. */
@@ -42,7 +42,7 @@ export interface RenderingFailure {
 }
 
 const PAUSE: Backoff = { minMs: 1_000, maxMs: 60_000 };
-/** Secrets that change together are reported one after the other. */
+/** Delay before rendering, because secrets that change together are reported one after the other. */
 const GATHER_MS = 20;
 
 /** Renders one template. If it fails, other templates continue, and its last result stays in use. */
@@ -71,7 +71,7 @@ export class Rendering {
     return this.#options.name;
   }
 
-  /** Whether it has been rendered at least once. */
+  /** Whether the template has been rendered at least once. */
   get isDone(): boolean {
     return this.#isDone;
   }
@@ -101,7 +101,7 @@ export class Rendering {
     for (const need of this.#needs.values()) this.#options.reads.drop(need, this.#changed);
   }
 
-  /** Waits a little, so that several changes are written at once. */
+  /** Schedules a rendering after a short delay, so that several changes are written at once. */
   #soon(): void {
     const { clock, wait } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -155,7 +155,7 @@ export class Rendering {
     for (const resolve of this.#onFirst.splice(0)) resolve();
   }
 
-  /** Only warns, because some existing templates contain this on purpose. */
+  /** Warns about `<no value>` in the output. This is not an error, because some templates contain it on purpose. */
   #lookForGaps(bytes: Buffer): void {
     const hadGap = this.#hasGap;
     this.#hasGap = bytes.includes('<no value>');
@@ -166,7 +166,7 @@ export class Rendering {
       );
   }
 
-  /** Only warns, because a template writes what its author says, as in Vault. */
+  /** Warns if a secret adds lines to a `.env` file. The file is still written, as in Vault. */
   #lookForLineBreaks(rendered: RenderedTemplate): void {
     const { destination = '', reads, log } = this.#options;
     const files = [{ path: destination, bytes: rendered.bytes }, ...rendered.files];

@@ -5,7 +5,7 @@ import type { ProgramConfig } from '../config/agent-config.ts';
 
 export interface SuppliedProgramOptions {
   readonly config: ProgramConfig;
-  /** Variables that must be set before it can start. */
+  /** Variables that must be set before the program can start. */
   readonly names: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly log: Logger;
@@ -32,7 +32,7 @@ export class SuppliedProgram {
     this.ended.catch(() => {});
   }
 
-  /** Sets a variable. The program starts with the last one that was missing. */
+  /** Sets a variable. The program starts as soon as no variable is missing. */
   async put(name: string, value: string): Promise<void> {
     const { names, config, log } = this.#options;
     if (this.#values.get(name) === value) return;

@@ -4,7 +4,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 export function environmentFunctions(env: Environment): Functions {
   const read = (name: string) => (Object.hasOwn(env, name) ? env[name] : undefined);
-  /** `bao agent` also finds settings under the names that they had in Vault. */
+  /** Looks a variable up under Vault's name, too, as `bao agent` does. */
   const found = (name: string) => read(name) ?? read(name.replace(/^BAO_/, 'VAULT_'));
   return {
     env: goFunction(['text'], (name) => found(name) ?? ''),

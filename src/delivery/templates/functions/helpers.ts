@@ -7,7 +7,7 @@ import { sprigFunctions } from './sprig/sprig.ts';
 import { sumFunctions } from './sums.ts';
 import { textFunctions } from './texts.ts';
 
-/** Cached by clock, because there are about a hundred functions, and an agent may have a thousand templates. */
+/** The functions, cached by clock. There are about a hundred, and an agent may have a thousand templates. */
 const known = new WeakMap<() => number, Functions>();
 
 /** The functions of consul-template that read no data. */

@@ -64,7 +64,7 @@ function unicodeEscape(letter: string): string {
   return `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
-/** All numbers become floats, as in Go, even whole ones. @throws TypeError */
+/** Parses JSON. All numbers become floats, as in Go, even whole ones. */
 export function parsedJson(text: string): Value {
   let found: unknown;
   try {

@@ -35,7 +35,7 @@ export const listFunctions: Functions = {
   }),
 };
 
-/** Like Go, this only compares values of the same type: the text "5" is not the number 5. */
+/** Whether a collection contains a value. As in Go, the text "5" is not the number 5. */
 function isIn(list: Value, value: Value): boolean {
   if (typeof list === 'string') return typeof value === 'string' && list.includes(value);
   if (!isList(list)) return false;
@@ -46,7 +46,7 @@ function isIn(list: Value, value: Value): boolean {
     : false;
 }
 
-/** `a/b: 1` becomes `a: {b: 1}`. */
+/** Turns keys with slashes into nested maps: `a/b: 1` becomes `a: {b: 1}`. */
 function exploded(map: GoMap): GoMap {
   const whole = new GoMap();
   for (const [name, value] of map.sorted()) {
@@ -65,7 +65,7 @@ function exploded(map: GoMap): GoMap {
   return whole;
 }
 
-/** Nested maps are merged, too. An empty value counts as missing. */
+/** Merges maps, including nested ones. An empty value counts as missing. */
 export function merged(to: GoMap, from: GoMap, overrides: boolean): GoMap {
   for (const [name, value] of from) {
     const old = to.get(name);

@@ -20,7 +20,7 @@ const SUMS: Readonly<Record<string, Sum>> = {
   modulo: { whole: (a, b) => a % notZero(b) },
 };
 
-/** The piped value is the first number: `5 | subtract 2` is 3. */
+/** The arithmetic functions. The piped value is the first number: `5 | subtract 2` is 3. */
 export const sumFunctions: Functions = {
   ...Object.fromEntries(
     Object.entries(SUMS).map(([name, sum]) => [
@@ -38,7 +38,7 @@ function summed({ whole, broken }: Sum, a: bigint | number, b: bigint | number):
   return broken(Number(a), Number(b));
 }
 
-/** Accepts numbers from secrets, although they are texts in Go. */
+/** Converts an operand. Numbers from secrets are accepted, although they are texts in Go. */
 function numberOf(value: Value): bigint | number {
   if (typeof value === 'bigint' || typeof value === 'number') return value;
   if (value instanceof Numeral)

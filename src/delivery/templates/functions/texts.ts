@@ -72,14 +72,14 @@ export function textFunctions(nowMs: () => number): Functions {
   };
 }
 
-/** Empty lines are not indented. */
+/** Indents every line that is not empty. */
 function indented(text: string, columns: number): string {
   const blanks = ' '.repeat(columns);
   const lines = text.split('\n').map((line) => (line === '' ? '' : blanks + line));
   return joined(lines, '\n');
 }
 
-/** With an empty separator, Go splits between letters, but JavaScript would also split surrogate pairs. */
+/** Splits a text. With an empty separator, Go splits between letters, but JavaScript would split surrogate pairs. */
 export function parts(text: string, separator: string): readonly string[] {
   return separator === '' ? Array.from(text) : text.split(separator);
 }

@@ -74,7 +74,7 @@ function valueOf(value: Value): string {
   return `{${entries.map(([name, one]) => `${nameOf(String(name))} = ${valueOf(one)}`).join(', ')}}`;
 }
 
-/** Without an exponent, and always with a decimal point. */
+/** Formats a float without an exponent, and always with a decimal point. */
 function floatOf(value: number): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? 'nan' : value > 0 ? 'inf' : '-inf';
   const text =

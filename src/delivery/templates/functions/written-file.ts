@@ -3,7 +3,7 @@ import { bytesOfText, type Callable, goFunction } from '../../../go-template/ind
 /** An additional file of a template. The caller writes it after everything was rendered. */
 export interface WrittenFile {
   readonly path: string;
-  /** Name or number; if empty, the user or group of this program. */
+  /** The file's owner by name or number; if empty, the user or group of this program. */
   readonly user: string;
   readonly group: string;
   readonly mode: number;

@@ -20,13 +20,13 @@ const COLUMNS = 80;
 const KEY_BYTES_MAX = 128;
 /** Characters that need no escape. */
 const SEEN = /^[\n\x20-\x7e\u00a0-\ud7ff\ue000-\ufefe\uff00-\ufffd]*$/;
-/** Each of them ends a line. */
+/** Characters that end a line in YAML. */
 const BREAKS = '\\n\\r\\u0085\\u2028\\u2029';
 const BREAK = new RegExp(`[${BREAKS}]`);
 const BLANK_BEFORE_BREAK = new RegExp(` [${BREAKS}]`);
 const BLANK_AFTER_BREAK = new RegExp(`[${BREAKS}] `);
 const REST_OF_BREAKS = new RegExp(`[${BREAKS}](?=[^${BREAKS}])`, 'g');
-/** Without quotes, a text with one of these would have another meaning. */
+/** Matches YAML indicators, which change the meaning of an unquoted text. */
 const INDICATOR = /^(?:---|\.\.\.|[#,[\]{}&*!|>'"%@`]|[-?:](?: |$))|:(?: |$)| #/;
 const RFC_3339 = '2006-01-02T15:04:05.999999999Z07:00';
 const ESCAPES: ReadonlyMap<string, string> = new Map(
@@ -202,7 +202,7 @@ class YamlWriter {
   }
 }
 
-/** Go writes the fields of a response in lower case. */
+/** Converts a response to a map with lower-case field names, as Go writes it. */
 function plainMap(value: Value): Value {
   if (!(value instanceof GoStruct)) return value;
   return new GoMap([...value.fields].map(([name, one]) => [name.toLowerCase(), one] as const));
@@ -210,7 +210,7 @@ function plainMap(value: Value): Value {
 
 type Block = readonly Value[] | GoMap;
 
-/** Lists and maps with entries get their own lines. */
+/** Whether a value gets its own lines, which lists and maps with entries do. */
 function isBlock(value: Value): value is Block {
   return isList(value) ? value.length > 0 : value instanceof GoMap && value.size > 0;
 }
@@ -248,7 +248,7 @@ function escaped(letter: string): string {
   return `\\${mark}${point.toString(16).toUpperCase().padStart(Number(digits), '0')}`;
 }
 
-/** Bytes that are not valid text, in lines of 70 letters. */
+/** Encodes bytes that are not valid text as base64, in lines of 70 characters. */
 function brokenBase64(text: string): string {
   const letters = bytesOfText(text).toString('base64');
   return letters.length < 70 ? letters : letters.replace(/.{1,70}/g, '$&\n');

@@ -2,7 +2,7 @@ import { type AskingAws, AwsError, askJsonService, endpointOf } from '../../../a
 import type { Connection, ConnectionField, StoreParts } from '../copy-store.ts';
 import { StoreFailure } from '../store-requests.ts';
 
-/** The fields of both stores at AWS. */
+/** The connection settings of AWS Secrets Manager and Parameter Store. */
 export const awsFields = {
   fields: ['accessKeyId', 'secretAccessKey', 'region'],
   location: ['region'],
@@ -23,7 +23,7 @@ export type AskStore = (
   absent?: readonly string[],
 ) => Promise<Readonly<Record<string, unknown>> | undefined>;
 
-/** Codes that concern a single value or name. */
+/** AWS error codes that concern a single value or name. */
 const OF_COPY = /^(?:Validation|Invalid|LimitExceeded|Parameter|Hierarchy|Malformed|Encryption)/;
 
 export function askStoreOf(

@@ -14,7 +14,7 @@ export const awsParameters: StoreKind = {
   faultOf: faultOfAws,
   nameOf(text) {
     const name = text.replace(/[^\w/.-]/g, '_');
-    // A name with folders has to begin with one.
+    // A name with slashes has to begin with one.
     return name.includes('/') && !name.startsWith('/') ? `/${name}` : name;
   },
   open(connection, parts) {
@@ -33,7 +33,7 @@ export const awsParameters: StoreKind = {
       async write({ name, value, mark, tags }, found) {
         const Tags = tagsOf(mark, tags);
         const isNew = found === undefined;
-        // Longer values than 4 KiB cost money, and AWS chooses that only if it has to.
+        // Values over 4 KiB need the paid tier, which AWS then chooses by itself.
         const parameter = {
           Name: name,
           Value: value,

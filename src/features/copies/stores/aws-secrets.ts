@@ -31,7 +31,7 @@ function openSecrets(connection: Connection, parts: StoreParts): CopyStore {
       if (found === undefined) return undefined;
       const stages = Object.entries((found['VersionIdsToStages'] ?? {}) as object);
       const [id = ''] = stages.find(([, of]) => (of as string[]).includes(CURRENT)) ?? [];
-      // Its name stays reserved for days. Until then, it can be restored.
+      // A deleted secret's name stays reserved for days. Until then, it can be restored.
       const isDeleted = Boolean(found['DeletedDate']);
       return { mark: markIn(found['Tags']), id, revision: isDeleted ? DELETED : id };
     },
@@ -62,7 +62,7 @@ function openSecrets(connection: Connection, parts: StoreParts): CopyStore {
       return written;
     },
     async remove(SecretId) {
-      // Otherwise, the value could be restored, and the name would stay reserved for at least seven days.
+      // Without force, the value could be restored, and the name would stay reserved for at least seven days.
       await ask('DeleteSecret', { SecretId, ForceDeleteWithoutRecovery: true }, ABSENT);
     },
     revisionOf: versionId,

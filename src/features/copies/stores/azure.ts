@@ -41,7 +41,7 @@ function openAzure(connection: Connection, { requests, digest, clock, reach, sig
   const { tenantId, clientId, clientSecret, cloud, endpoint } = connection;
   const vault = connection.keyVaultUri.replace(/\/+$/, '');
   const authority = endpoint || (azureCloud(cloud)?.authority ?? '');
-  // The part of a vault's address that all vaults of a cloud share is also the resource of their tokens.
+  // The resource of the access token is the part of the key vault's address that all of a cloud's vaults share.
   const [, resource = 'vault.azure.net'] = /\.(vault\.[^/]+)$/.exec(vault) ?? [];
   const credentials = {
     kind: 'client-secret',
@@ -88,7 +88,7 @@ function openAzure(connection: Connection, { requests, digest, clock, reach, sig
     revisionOf: ({ value }) => digest(value),
   };
 
-  /** The name of a deleted secret stays reserved for days. Only copies of a vault are restored, to be replaced. */
+  /** Recovers a deleted copy, whose name stays reserved for days, so that it can be replaced. */
   async function recover(name: string): Promise<void> {
     const { json } = await ask(`deletedsecrets/${name}`, { accepts: [200, 404] });
     if ((json as Secret | undefined)?.tags?.[MARK] === undefined)

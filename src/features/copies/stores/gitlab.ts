@@ -1,9 +1,9 @@
 import type { StoreKind } from '../copy-store.ts';
 
 const HINT = 'check the project or group, and that the token has the scope "api"';
-/** The description of a variable begins with it. */
+/** The prefix of a variable's description that marks it as a copy. */
 const MARK = 'Copied by Strongroom, which replaces changes: ';
-/** GitLab refuses to mask other values in the output of jobs. */
+/** Matches the values that GitLab can mask in the output of jobs. */
 const CAN_BE_MASKED = /^\S{8,}$/;
 
 interface Variable {
@@ -62,7 +62,7 @@ export const gitlab: StoreKind = {
           description: MARK + mark,
           environment_scope: scope,
           masked: CAN_BE_MASKED.test(value),
-          // Otherwise, GitLab would replace parts of the value that look like variables.
+          // Without `raw`, GitLab would replace parts of the value that look like variables.
           raw: true,
         };
         await requests.ask(found === undefined ? variables : at(name), {

@@ -2,10 +2,10 @@ import type { StoreKind } from '../copy-store.ts';
 import { StoreFailure } from '../store-requests.ts';
 
 const HINT = 'check project_id and team_id, and that the token may change the project';
-/** The comment of a variable begins with it. */
+/** The prefix of a variable's comment that marks it as a copy. */
 const MARK = 'Copied by Strongroom, which replaces changes: ';
 const environments = ['development', 'preview', 'production'];
-/** More pages than a project can have variables. */
+/** Limit for the pages of variables, which is more than a project can have. */
 const PAGES_MAX = 100;
 
 interface Variable {
@@ -48,7 +48,7 @@ export const vercel: StoreKind = {
     const team = teamId === '' ? '' : `teamId=${encodeURIComponent(teamId)}`;
     const headers = { authorization: `Bearer ${accessToken}` };
     const targets = [...deploymentEnvironments].sort();
-    // The value of a sensitive variable can't be read there again, but development doesn't have them.
+    // Sensitive variables can't be read back at Vercel, but the development environment doesn't support them.
     const type = targets.includes('development') ? 'encrypted' : 'sensitive';
 
     async function look(name: string) {
@@ -58,7 +58,7 @@ export const vercel: StoreKind = {
         const request = { headers, accepts: [200], hint: HINT };
         const { json } = await requests.ask(`${api}/v9/${path}?${query}`, request);
         const { envs, pagination } = json as Page;
-        // A variable of the same name for other environments is another one.
+        // A variable of the same name for other environments is a different variable.
         const found = envs.find(({ key, target = [] }) => {
           const theirs = typeof target === 'string' ? [target] : target;
           return key === name && theirs.some((one) => targets.includes(one));

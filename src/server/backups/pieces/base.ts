@@ -8,7 +8,7 @@ import { type Pack, type PieceList, readList } from './piece-list.ts';
 const DAY_MS = 86_400_000;
 /** Pieces in older packs are sent again even if they did not change. This limits the harm of one damaged pack. */
 const PACK_AGE_MAX_MS = 7 * DAY_MS;
-/** A restore reads all packs at the same time. */
+/** Limit for the packs of one backup, because a restore reads all of them at the same time. */
 const PACKS_MAX = 15;
 /** If less than this share of a pack is in use, the pack takes more space than it saves. */
 const USED_MIN = 0.5;

@@ -5,7 +5,7 @@ import { digestOf, type Row } from './piece-list.ts';
 /** A pack is a line that names its format, and pieces in the order of their keys, each after its length. */
 export const PACK_MAGIC = Buffer.from('strongroom pack 1\n');
 const LENGTH_BYTES = 4;
-/** A piece holds at least one whole record. */
+/** Size limit of a piece, which must hold at least one whole record. */
 const PIECE_BYTES_MAX = 32 * 1024 * 1024;
 
 export function packed(piece: Uint8Array): readonly [Uint8Array, Uint8Array] {

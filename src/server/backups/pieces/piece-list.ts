@@ -23,7 +23,7 @@ const OFFSET_BYTES = 6;
 export const ROW_BYTES = DIGEST_BYTES + 2 + OFFSET_BYTES;
 
 const size = z.number().int().nonnegative();
-/** The names come from a file and are used as paths, so only names in our own format are accepted. */
+/** A pack's name. It comes from a file and is used as a path, so only our own format is accepted. */
 const name = z.string().refine((text) => parsePackName(text) !== undefined);
 const headSchema = z.object({
   packs: z.array(z.object({ name, bytes: size, used: size })).max(2 ** 16),
@@ -36,7 +36,7 @@ const headSchema = z.object({
 export interface Pack {
   readonly name: string;
   readonly bytes: number;
-  /** How many bytes of it belong to this backup. */
+  /** How many bytes of the pack belong to this backup. */
   readonly used: number;
 }
 

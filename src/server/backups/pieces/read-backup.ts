@@ -44,7 +44,7 @@ export async function* asOneFile(
   }
 }
 
-/** A single iterator, so that the start can be read before the rest. */
+/** Yields the rest of a stream whose start was already read. */
 async function* restOf(stored: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield* stored;
 }
@@ -92,7 +92,7 @@ async function* partsOf(
   yield { kind: 'end', bytes: end };
 }
 
-/** Names the missing file, because a person may have copied the list alone. */
+/** Reads a pack next to its list. An error names the missing file, because a person may have copied the list alone. */
 async function* beside(
   name: string,
   readPack: (name: string) => AsyncIterable<Uint8Array>,

@@ -4,7 +4,7 @@ import type { Depot, DepotFile } from '../depot.ts';
 import { backupsAmong } from '../stored-backups.ts';
 import { packsOf } from './piece-list.ts';
 
-/** A list is written after its pack, perhaps by a node that lost contact. So younger packs may still get a list. */
+/** Minimum age of a pack that is swept. Its list is written later, perhaps by a node that lost contact. */
 const UNNAMED_MS = 86_400_000;
 
 /**

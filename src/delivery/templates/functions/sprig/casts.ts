@@ -1,6 +1,6 @@
 import { Numeral, printed, type Value } from '../../../../go-template/index.ts';
 
-/** Like sprig, this accepts any value. If it is not a number, the result is 0. */
+/** Converts any value to an integer, like sprig. If it is not a number, the result is 0. */
 export function toInt(value: Value): bigint {
   if (typeof value === 'bigint') return value;
   if (typeof value === 'boolean') return value ? 1n : 0n;
@@ -24,7 +24,7 @@ export function toFloat(value: Value): number {
   return /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/.test(text) ? Number(text) : 0;
 }
 
-/** For an index or a length. */
+/** Converts a value to an index or a length. */
 export function toCount(value: Value): number {
   return Number(toInt(value));
 }

@@ -10,7 +10,7 @@ import { durationOf, durationText, roundedDuration } from './durations.ts';
 
 const DAY = '2006-01-02';
 
-/** All times are in UTC, whatever time zone the machine has. */
+/** Sprig's date functions. All times are in UTC, whatever time zone the machine has. */
 export function sprigDates(nowMs: () => number): Functions {
   const momentOf = (value: Value) => {
     if (value instanceof GoTime) return value.atMs;

@@ -55,7 +55,7 @@ const chunked = goFunction(['count', 'list'], (size, list) => {
 });
 const listed = goFunction(['value...'], (...values) => values);
 
-/** In sprig, functions with the prefix "must" report errors, and the others don't. Here, both do. */
+/** Sprig's list functions. There, only those with the prefix "must" report errors. Here, all do. */
 export const sprigLists: Functions = {
   list: listed,
   tuple: listed,
@@ -95,7 +95,7 @@ export function textsOf(list: Value): readonly string[] {
   return isList(list) ? list.filter((one) => one !== undefined).map(printed) : [printed(list)];
 }
 
-/** Values have the same key if all their parts are equal. */
+/** Returns a key for comparing values, which is the same if all their parts are equal. */
 export function keyOf(value: Value): string {
   if (isList(value)) return `[${value.map(keyOf).join()}]`;
   if (value instanceof GoMap)

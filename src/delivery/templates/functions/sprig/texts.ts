@@ -15,7 +15,7 @@ import { decoded, parts, replaced } from '../texts.ts';
 import { textsOf } from './lists.ts';
 import { abbreviated, camel, separated, swapped, wrapped } from './words.ts';
 
-/** RFC 4648 6. */
+/** The Base32 alphabet (RFC 4648 6). */
 const BASE_32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 const change = (run: (text: string) => string) => goFunction(['text'], run);
 const withText = (run: (given: string, text: string) => Value) => goFunction(['text', 'text'], run);
@@ -33,7 +33,7 @@ const numbered = (texts: readonly string[]) =>
     texts.map((one, at) => [`_${at}`, one] as const),
     '',
   );
-/** Counts in bytes, as Go does. */
+/** Returns a substring by byte positions, as Go does. */
 const piece = (text: string, from: number, to?: number) =>
   textOfBytes(bytesOfText(text).subarray(from, to));
 
