@@ -155,10 +155,10 @@ export async function talliesOf(
           open.set(correlationId, (open.get(correlationId) ?? 0) + 1);
           if (error !== undefined) tally.refused++;
         } else if (type === 'response') {
-          const asked = open.get(correlationId) ?? 0;
-          if (asked === 0) tally.unasked = node;
+          const pending = open.get(correlationId) ?? 0;
+          if (pending === 0) tally.unasked = node;
           else tally.answered++;
-          open.set(correlationId, asked - 1);
+          open.set(correlationId, pending - 1);
         }
       }
   }

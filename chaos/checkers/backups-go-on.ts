@@ -14,7 +14,7 @@ export const backupsGoOn: Checker = {
   judges: [],
   async check({ cluster, signal }: Evidence): Promise<Judgement> {
     const store = cluster.controls.backups;
-    if (store === undefined || cluster.elsewhere === undefined)
+    if (store === undefined || cluster.startSecond === undefined)
       return { kind: 'not-checked', because: 'this ground has no backups, or nowhere to restore' };
     const client = await cluster.client();
     try {
@@ -29,7 +29,7 @@ export const backupsGoOn: Checker = {
         await sleep(cluster.clock, AGAIN_MS, signal);
       }
       const { bytes } = await store.find();
-      await using other = await cluster.elsewhere();
+      await using other = await cluster.startSecond();
       const restored = await other.restore(bytes);
       return compareRestored(before, await contentsOf(reader(restored, undefined, 0, signal)));
     } finally {

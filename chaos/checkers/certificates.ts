@@ -100,7 +100,7 @@ type Revocations = ReadonlyMap<string, readonly CertificateEntry[]>;
 function revocationMissedByOcsp(
   look: CertificateEntry,
   revocations: Revocations,
-  shown: { asked: number },
+  shown: { queryMs: number },
 ): Violation | undefined {
   if (look.input.kind !== 'ask' || look.output?.kind !== 'status') return undefined;
   const { serial, node } = look.input;
@@ -112,7 +112,7 @@ function revocationMissedByOcsp(
   if (status === 'revoked' && !tries.some((revocation) => mayPrecede(revocation, look)))
     return violation(`nobody had revoked ${serial}, and ${node} says so by OCSP`, look);
   if (status === 'unknown') return violation(`${node} does not know ${serial} by OCSP`, look);
-  if (revoked !== undefined) shown.asked++;
+  if (revoked !== undefined) shown.queryMs++;
   return undefined;
 }
 

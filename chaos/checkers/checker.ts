@@ -11,7 +11,7 @@ export interface JudgedHistory {
 }
 
 /** The part of an injected fault that checkers need. */
-export interface DoneFault {
+export interface InjectedFault {
   readonly id: string;
   readonly nodes: readonly string[];
   /** Whether the fault had an effect on a node. Absent if that is unknown. */
@@ -24,7 +24,7 @@ export interface Evidence {
   readonly histories: readonly JudgedHistory[];
   readonly cluster: Cluster;
   /** Every injection of a fault, ordered by time. */
-  readonly faults: readonly DoneFault[];
+  readonly faults: readonly InjectedFault[];
   /** The cluster's state after the last heal and the settling time. */
   readonly final: Observation;
   readonly signal: AbortSignal;

@@ -26,11 +26,11 @@ export type UsesOutput =
   | { readonly kind: 'left'; readonly uses: number };
 
 type UsesEntry = Entry<UsesInput, UsesOutput>;
-type Making = Entry<Extract<UsesInput, { readonly kind: 'make' }>, UsesOutput>;
+type Creation = Entry<Extract<UsesInput, { readonly kind: 'make' }>, UsesOutput>;
 
 /** One item with limited uses, and all operations on it. */
-interface Life {
-  readonly make: Making;
+interface ItemHistory {
+  readonly make: Creation;
   readonly uses: readonly UsesEntry[];
   readonly ends: readonly UsesEntry[];
   readonly looks: readonly UsesEntry[];
@@ -60,7 +60,7 @@ function countedUses(parts: {
   return checkerOfEach<UsesInput, UsesOutput>({
     ...parts,
     judge(entries) {
-      const lives = livesOf(entries);
+      const lives = historiesOf(entries);
       for (const life of lives) {
         const found = tooMany(life) ?? afterItsEnd(life) ?? refusedEarly(life) ?? miscounted(life);
         if (found !== undefined) return found;
@@ -76,7 +76,7 @@ function countedUses(parts: {
 const isOutlived = ({ input, output }: UsesEntry) =>
   input.kind === 'outlive' && output?.kind === 'left' && output.uses > 0;
 
-function about(lives: readonly Life[]): Judgement {
+function about(lives: readonly ItemHistory[]): Judgement {
   const used = lives.flatMap((life) => life.uses.filter(did('used'))).length;
   if (used === 0) return { kind: 'undecided', because: 'nothing was ever used' };
   const refused = lives.flatMap((life) => life.uses.filter(did('refused'))).length;
@@ -85,23 +85,23 @@ function about(lives: readonly Life[]): Judgement {
 
 const did = (kind: UsesOutput['kind']) => (entry: UsesEntry) => entry.output?.kind === kind;
 
-function livesOf(entries: readonly UsesEntry[]): readonly Life[] {
+function historiesOf(entries: readonly UsesEntry[]): readonly ItemHistory[] {
   return [...groupBy(entries, (entry) => entry.input.item).values()].flatMap((own) => {
-    const make = own.find((entry): entry is Making => entry.input.kind === 'make');
+    const make = own.find((entry): entry is Creation => entry.input.kind === 'make');
     if (make === undefined || !isAnswered(make)) return [];
     const of = (kind: UsesInput['kind']) => own.filter((entry) => entry.input.kind === kind);
     return [{ make, uses: of('use'), ends: of('end'), looks: of('look') }];
   });
 }
 
-function tooMany({ make, uses }: Life): Violation | undefined {
+function tooMany({ make, uses }: ItemHistory): Violation | undefined {
   const used = uses.filter(did('used'));
   const { item, uses: allowed } = make.input;
   if (used.length <= allowed) return undefined;
   return violation(`${item} has ${allowed} uses and was used ${used.length} times`, make, ...used);
 }
 
-function afterItsEnd({ make, uses, ends }: Life): Violation | undefined {
+function afterItsEnd({ make, uses, ends }: ItemHistory): Violation | undefined {
   for (const end of ends.filter(did('ended'))) {
     const late = uses.find((use) => did('used')(use) && isBefore(end, use));
     if (late !== undefined)
@@ -120,7 +120,7 @@ function mayHaveTaken(use: UsesEntry): number {
 const sum = (uses: readonly UsesEntry[]) =>
   uses.reduce((total, use) => total + mayHaveTaken(use), 0);
 
-function refusedEarly({ make, uses, ends }: Life): Violation | undefined {
+function refusedEarly({ make, uses, ends }: ItemHistory): Violation | undefined {
   for (const refusal of uses.filter(did('refused'))) {
     if (ends.some((end) => mayPrecede(end, refusal))) continue;
     const before = uses.filter((use) => use === refusal || mayPrecede(use, refusal));
@@ -131,7 +131,7 @@ function refusedEarly({ make, uses, ends }: Life): Violation | undefined {
 }
 
 /** For an item that was not revoked, the remaining uses and the consumed ones must add up to the limit. */
-function miscounted({ make, uses, ends, looks }: Life): Violation | undefined {
+function miscounted({ make, uses, ends, looks }: ItemHistory): Violation | undefined {
   if (ends.length > 0) return undefined;
   const { item, uses: allowed } = make.input;
   const used = uses.filter(did('used')).length;

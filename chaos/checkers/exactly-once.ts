@@ -84,14 +84,14 @@ function judgeVersions(
 ): Violation | undefined {
   if (read.output?.kind !== 'versions') return undefined;
   const { requests, current } = read.output;
-  const places = new Map<string, number>();
+  const versions = new Map<string, number>();
   for (const [at, request] of requests.entries()) {
     const attempts = byRequest.get(request) ?? [];
     if (attempts.length === 0)
       return violation(`${key}: nobody sent the request of version ${at + 1}`, read);
-    if (places.has(request))
+    if (versions.has(request))
       return violation(`${key}: ${request} was made twice`, ...attempts, read);
-    places.set(request, at + 1);
+    versions.set(request, at + 1);
   }
   if (current !== requests.length)
     return violation(
@@ -100,7 +100,7 @@ function judgeVersions(
     );
   for (const [request, attempts] of byRequest) {
     const answer = attempts.find(isAnswered);
-    if (answer?.output.kind !== 'put' || places.get(request) === answer.output.version) continue;
+    if (answer?.output.kind !== 'put' || versions.get(request) === answer.output.version) continue;
     return violation(
       `${key}: ${request} was acknowledged as version ${answer.output.version}, which another made or nobody`,
       answer,

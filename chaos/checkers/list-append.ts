@@ -66,8 +66,8 @@ function orderOf(operations: readonly ListEntry[]): KeyOrder {
 
 function judgeOrder(key: string, known: KeyOrder): Violation | undefined {
   const { order, longest, appends, reads } = known;
-  const places = new Map(order.map((element, at) => [element, at]));
-  if (longest !== undefined && places.size < order.length)
+  const positions = new Map(order.map((element, at) => [element, at]));
+  if (longest !== undefined && positions.size < order.length)
     return violation(`${key}: an element is there twice`, longest);
   for (const read of reads) {
     const elements = elementsOf(read);
@@ -82,14 +82,14 @@ function judgeOrder(key: string, known: KeyOrder): Violation | undefined {
   }
   for (const element of order)
     if (!appends.has(element)) return violation(`${key}: ${element} was never appended`, longest);
-  return judgeAppends(key, known, places);
+  return judgeAppends(key, known, positions);
 }
 
 /** Each acknowledged append must be at the index in its answer, in every list that is long enough. */
 function judgeAppends(
   key: string,
   { order, longest, appends, reads }: KeyOrder,
-  places: ReadonlyMap<string, number>,
+  positions: ReadonlyMap<string, number>,
 ): Violation | undefined {
   const byLength = new Map<number, ListEntry>();
   // An element that the last read to begin does not have is lost.
@@ -100,18 +100,18 @@ function judgeAppends(
   for (const [element, append] of appends) {
     if (append.output?.kind !== 'appended') continue;
     const { length } = append.output;
-    const place = places.get(element);
+    const position = positions.get(element);
     const twin = byLength.get(length);
     if (twin !== undefined)
       return violation(`${key}: two appends made element ${length}`, twin, append);
     byLength.set(length, append);
-    if (place !== undefined && place !== length - 1)
+    if (position !== undefined && position !== length - 1)
       return violation(
-        `${key}: ${element} was acknowledged as element ${length}, and is element ${place + 1}`,
+        `${key}: ${element} was acknowledged as element ${length}, and is element ${position + 1}`,
         append,
         longest,
       );
-    if (place !== undefined) continue;
+    if (position !== undefined) continue;
     if (order.length >= length || (last !== undefined && isBefore(append, last)))
       return violation(
         `${key}: ${element} is lost`,

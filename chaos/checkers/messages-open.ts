@@ -36,7 +36,7 @@ export const messagesOpen: Checker = checkerOfEach<MessageInput, MessageOutput>(
   judges: 'transit',
   judge(entries) {
     for (const own of groupBy(entries, ({ input }) => input.key).values()) {
-      const found = notAsMade(own) ?? rotationLost(own);
+      const found = unexpectedResult(own) ?? rotationLost(own);
       if (found !== undefined) return found;
     }
     return about(entries);
@@ -56,7 +56,7 @@ function about(entries: readonly MessageEntry[]): Judgement {
   };
 }
 
-function notAsMade(entries: readonly MessageEntry[]): Violation | undefined {
+function unexpectedResult(entries: readonly MessageEntry[]): Violation | undefined {
   for (const look of entries) {
     const { input, output } = look;
     if (input.kind !== 'open' && input.kind !== 'verify') continue;

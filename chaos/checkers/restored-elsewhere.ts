@@ -8,7 +8,7 @@ export const restoredElsewhere: Checker = {
   summary: 'a snapshot, restored on new hardware, has every secret, policy and mount',
   judges: [],
   async check({ cluster, signal }: Evidence): Promise<Judgement> {
-    if (cluster.elsewhere === undefined)
+    if (cluster.startSecond === undefined)
       return { kind: 'not-checked', because: 'this ground has no other machines to restore on' };
     const client = await cluster.client();
     try {
@@ -22,7 +22,7 @@ export const restoredElsewhere: Checker = {
         for await (const chunk of saving) chunks.push(chunk);
       });
       const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-      await using other = await cluster.elsewhere();
+      await using other = await cluster.startSecond();
       const restored = await step('restore it', () => other.restore(streamOf(chunks)));
       const after = await contentsOf(reader(restored, undefined, 0, signal));
       return compareRestored(before, after, bytes);
@@ -39,11 +39,11 @@ export function compareRestored(before: Contents, after: Contents, bytes?: numbe
   if (before === undefined || after === undefined)
     return { kind: 'undecided', because: 'there are too many secrets to compare' };
   if (before.size === 0) return { kind: 'undecided', because: 'there was nothing to restore' };
-  for (const place of new Set([...before.keys(), ...after.keys()])) {
-    if (!after.has(place)) return violation(`${place} is not in the cluster that was restored`);
-    if (!before.has(place)) return violation(`${place} is only in the cluster that was restored`);
-    if (before.get(place) !== after.get(place))
-      return violation(`${place} is another one in the cluster that was restored`);
+  for (const name of new Set([...before.keys(), ...after.keys()])) {
+    if (!after.has(name)) return violation(`${name} is not in the cluster that was restored`);
+    if (!before.has(name)) return violation(`${name} is only in the cluster that was restored`);
+    if (before.get(name) !== after.get(name))
+      return violation(`${name} is another one in the cluster that was restored`);
   }
   const from = bytes === undefined ? 'backup' : `snapshot of ${bytes} bytes`;
   return {

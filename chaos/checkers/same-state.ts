@@ -50,9 +50,9 @@ export function compare(contents: ReadonlyMap<string, Contents>): Judgement {
   const [firstName, one] = first;
   if (one.size === 0) return { kind: 'undecided', because: 'there is nothing to compare' };
   for (const [name, other] of others)
-    for (const place of new Set([...one.keys(), ...other.keys()]))
-      if (one.get(place) !== other.get(place))
-        return violation(`${firstName} and ${name} tell different things of ${place}`);
+    for (const key of new Set([...one.keys(), ...other.keys()]))
+      if (one.get(key) !== other.get(key))
+        return violation(`${firstName} and ${name} tell different things of ${key}`);
   return { kind: 'ok', about: `${one.size} records, the same through ${contents.size} nodes` };
 }
 

@@ -83,8 +83,8 @@ function judgeSessions(answered: readonly Done[]): Violation | undefined {
       [`${client} ${input.key}`, 'version'],
     ] as const) {
       const before = newest.get(scope);
-      const isTold = of === 'version' || output.revision > 0;
-      if (before !== undefined && isPromised && isTold && output[of] < before.output[of])
+      const isReported = of === 'version' || output.revision > 0;
+      if (before !== undefined && isPromised && isReported && output[of] < before.output[of])
         return violation(
           before.input.kind === 'write'
             ? `client ${client} did not read its own write`

@@ -54,7 +54,7 @@ function about(entries: readonly SetEntry[], sets: number): Judgement {
 }
 
 /** Everything that is known about one element. */
-interface Fate {
+interface ElementFacts {
   add: SetEntry | undefined;
   remove: SetEntry | undefined;
   /** The first read to return that saw the element. */
@@ -70,7 +70,7 @@ interface Read {
 }
 
 function judgeSet(set: string, operations: readonly SetEntry[]): Violation | undefined {
-  const fates = new Map<string, Fate>();
+  const fates = new Map<string, ElementFacts>();
   const reads: Read[] = [];
   for (const entry of operations) {
     if (entry.input.kind === 'read') {
@@ -83,7 +83,7 @@ function judgeSet(set: string, operations: readonly SetEntry[]): Violation | und
       continue;
     }
     const { element, kind } = entry.input;
-    const fate = fates.get(element) ?? noFate();
+    const fate = fates.get(element) ?? noFacts();
     fates.set(element, fate);
     if (kind === 'add' && entry.output?.kind === 'there')
       return violation(`${set}: ${element} was there before it was added`, entry);
@@ -99,14 +99,14 @@ function judgeSet(set: string, operations: readonly SetEntry[]): Violation | und
   return undefined;
 }
 
-const noFate = (): Fate => ({
+const noFacts = (): ElementFacts => ({
   add: undefined,
   remove: undefined,
   seenBy: undefined,
   missedBy: undefined,
 });
 
-type Rule = (set: string, read: Read, fates: Map<string, Fate>) => Violation | undefined;
+type Rule = (set: string, read: Read, fates: Map<string, ElementFacts>) => Violation | undefined;
 
 /** An element in a read must have been added before the read ended, and not removed before it began. */
 const judgeSeen: Rule = (set, read, fates) => {
@@ -146,7 +146,7 @@ const judgeMissed: Rule = (set, read, fates) => {
 /** If a removal of unknown outcome took effect, the element must stay away. */
 const judgeReturned: Rule = (set, read, fates) => {
   for (const element of read.elements) {
-    const { add, remove, missedBy } = fates.get(element) ?? noFate();
+    const { add, remove, missedBy } = fates.get(element) ?? noFacts();
     if (missedBy !== undefined && isBefore(missedBy.entry, read.entry))
       return violation(
         `${set}: ${element} was gone and came back`,

@@ -15,7 +15,7 @@ export class Graph {
    * result is the shortest cycle through one of its nodes.
    */
   shortestCycle(): readonly number[] | undefined {
-    const knotted = this.#knotted();
+    const knotted = this.#nodesInCycles();
     let best: readonly number[] | undefined;
     let tries = 0;
     for (const start of knotted) {
@@ -27,7 +27,7 @@ export class Graph {
   }
 
   /** Repeatedly removes nodes without predecessors and returns the rest (Kahn 1962). */
-  #knotted(): ReadonlySet<number> {
+  #nodesInCycles(): ReadonlySet<number> {
     const incoming = this.#edges.map(() => 0);
     for (const targets of this.#edges)
       for (const to of targets) incoming[to] = (incoming[to] ?? 0) + 1;

@@ -49,7 +49,7 @@ type Creation = Entry<Extract<TokenInput, { readonly kind: 'create' }>, TokenOut
 type Use = Entry<Extract<TokenInput, { readonly kind: 'use' }>, TokenOutput>;
 
 /** A token and all operations on it. */
-interface Life {
+interface ItemHistory {
   readonly create: Creation;
   readonly revokes: readonly TokenEntry[];
   readonly uses: readonly Use[];
@@ -65,7 +65,7 @@ export const tokenLifetimes: Checker = checkerOfEach<TokenInput, TokenOutput>({
   judges: 'tokens',
   judge(entries, { parameters }) {
     const bounds = parameters as TokenBounds;
-    const lives = livesOf(entries);
+    const lives = historiesOf(entries);
     const trespass = entries.find((entry) => entry.output?.kind === 'trespassed');
     if (trespass !== undefined) return judgeTrespass(trespass, lives);
     for (const life of lives.values()) {
@@ -92,7 +92,7 @@ function about(entries: readonly TokenEntry[], tokens: number): Judgement {
   };
 }
 
-function judgeTrespass(entry: TokenEntry, lives: ReadonlyMap<string, Life>): Violation {
+function judgeTrespass(entry: TokenEntry, lives: ReadonlyMap<string, ItemHistory>): Violation {
   const { input } = entry;
   const at = input.kind === 'trespass' ? input.node : 'a node';
   return violation(
@@ -102,8 +102,8 @@ function judgeTrespass(entry: TokenEntry, lives: ReadonlyMap<string, Life>): Vio
   );
 }
 
-function livesOf(entries: readonly TokenEntry[]): ReadonlyMap<string, Life> {
-  const lives = new Map<string, Life>();
+function historiesOf(entries: readonly TokenEntry[]): ReadonlyMap<string, ItemHistory> {
+  const lives = new Map<string, ItemHistory>();
   for (const [name, own] of groupBy(entries, (entry) => entry.input.token)) {
     const create = own.find((entry): entry is Creation => entry.input.kind === 'create');
     if (create === undefined || !isAnswered(create)) continue;
@@ -116,17 +116,20 @@ function livesOf(entries: readonly TokenEntry[]): ReadonlyMap<string, Life> {
   return lives;
 }
 
-function ancestorsOf({ create }: Life, lives: ReadonlyMap<string, Life>): readonly Life[] {
+function ancestorsOf(
+  { create }: ItemHistory,
+  lives: ReadonlyMap<string, ItemHistory>,
+): readonly ItemHistory[] {
   const { parent } = create.input;
   const life = parent === undefined ? undefined : lives.get(parent);
   return life === undefined ? [] : [life, ...ancestorsOf(life, lives)];
 }
 
-const usesThat = ({ uses }: Life, kind: 'used' | 'denied') =>
+const usesThat = ({ uses }: ItemHistory, kind: 'used' | 'denied') =>
   uses.filter((use) => use.output?.kind === kind);
 
 /** A token must not work after its expiry, or after the acknowledged revocation of itself or an ancestor. */
-function judgeUses(family: readonly Life[], bounds: TokenBounds): Violation | undefined {
+function judgeUses(family: readonly ItemHistory[], bounds: TokenBounds): Violation | undefined {
   const [life] = family;
   for (const use of life === undefined ? [] : usesThat(life, 'used')) {
     const lateMs = use.input.wants === 'stale' ? bounds.staleness : 0;
@@ -152,7 +155,7 @@ function judgeUses(family: readonly Life[], bounds: TokenBounds): Violation | un
 }
 
 /** A token must not be refused before its end. */
-function judgeDenials(family: readonly Life[], bounds: TokenBounds): Violation | undefined {
+function judgeDenials(family: readonly ItemHistory[], bounds: TokenBounds): Violation | undefined {
   const [life] = family;
   for (const denial of life === undefined ? [] : usesThat(life, 'denied')) {
     const mayBeOver = family.some(
@@ -174,7 +177,7 @@ function judgeDenials(family: readonly Life[], bounds: TokenBounds): Violation |
  * Whether other attempts, and earlier attempts of this call, can have consumed all uses. For a call that was refused in
  * the end, only the last attempt certainly consumed none.
  */
-function mayBeUsedUp({ create, uses }: Life, denial: Use): boolean {
+function mayBeUsedUp({ create, uses }: ItemHistory, denial: Use): boolean {
   if (create.input.uses === 0) return false;
   let taken = 0;
   for (const use of uses) {
@@ -186,7 +189,7 @@ function mayBeUsedUp({ create, uses }: Life, denial: Use): boolean {
 }
 
 /** Once a quorum has refused a token, the token must stay refused. */
-function judgeOrder(life: Life): Violation | undefined {
+function judgeOrder(life: ItemHistory): Violation | undefined {
   const linearizable = life.uses
     .filter((use) => use.input.wants === 'linearizable' && isAnswered(use))
     .sort((a, b) => a.returnedAt - b.returnedAt);
@@ -197,7 +200,7 @@ function judgeOrder(life: Life): Violation | undefined {
   return violation(`${denial.input.token} was refused and then honoured`, denial, after);
 }
 
-function judgeCount(life: Life): Violation | undefined {
+function judgeCount(life: ItemHistory): Violation | undefined {
   const { uses } = life.create.input;
   const used = usesThat(life, 'used');
   if (uses === 0 || used.length <= uses) return undefined;

@@ -29,7 +29,7 @@ export type WatchOutput =
 type WatchEntry = Entry<WatchInput, WatchOutput>;
 
 /** The events that one watcher received without a gap. */
-interface Stretch {
+interface EventRun {
   readonly watcher: number;
   readonly from: number;
   to: number;
@@ -48,7 +48,7 @@ export const watchComplete: Checker = checkerOfEach<WatchInput, WatchOutput>({
   summary: 'watchers are told every change in order, each once, over breaks and resumptions',
   judges: 'watch',
   judge(entries) {
-    const stretches: Stretch[] = [];
+    const stretches: EventRun[] = [];
     for (const watcher of new Set(watching(entries).map((entry) => entry.client))) {
       const own = entries.filter((entry) => entry.client === watcher && isAnswered(entry));
       const found = follow(watcher, own, stretches);
@@ -59,7 +59,7 @@ export const watchComplete: Checker = checkerOfEach<WatchInput, WatchOutput>({
     const { expected, found } = expectations(entries, stretches);
     return (
       found ??
-      judgeStretches(stretches, expected) ??
+      judgeEventRuns(stretches, expected) ??
       judgeEnds(stretches, expected) ??
       revisionsOutOfOrder(entries.flatMap(stampOf)) ??
       about(entries, stretches, expected.length)
@@ -78,7 +78,7 @@ const watching = (entries: readonly WatchEntry[]) =>
 
 function about(
   entries: readonly WatchEntry[],
-  stretches: readonly Stretch[],
+  stretches: readonly EventRun[],
   changes: number,
 ): Judgement {
   const watchers = new Set(stretches.map((stretch) => stretch.watcher)).size;
@@ -93,9 +93,9 @@ function about(
 function follow(
   watcher: number,
   own: readonly WatchEntry[],
-  stretches: Stretch[],
+  stretches: EventRun[],
 ): Violation | undefined {
-  let current: Stretch | undefined;
+  let current: EventRun | undefined;
   let last: WatchEntry | undefined;
   for (const entry of own) {
     const { input, output } = entry;
@@ -120,7 +120,7 @@ function follow(
 }
 
 function judgeBatch(
-  { watcher, to }: Stretch,
+  { watcher, to }: EventRun,
   entry: WatchEntry,
   { events, revision }: Extract<WatchOutput, { readonly kind: 'told' }>,
   last: WatchEntry | undefined,
@@ -147,7 +147,7 @@ function judgeBatch(
 /** Every change that watchers must receive, by revision: it was acknowledged, or some watcher received it. */
 function expectations(
   entries: readonly WatchEntry[],
-  stretches: readonly Stretch[],
+  stretches: readonly EventRun[],
 ): { readonly expected: readonly Expected[]; readonly found: Violation | undefined } {
   const byRevision = new Map<number, Expected>();
   const unknown = new Map<string, WatchEntry[]>();
@@ -192,8 +192,8 @@ const isSame = (a: ShownChange, b: ShownChange) =>
   a.kind === b.kind && a.path === b.path && a.version === b.version;
 
 /** Each stretch must contain every expected change in its range. */
-function judgeStretches(
-  stretches: readonly Stretch[],
+function judgeEventRuns(
+  stretches: readonly EventRun[],
   expected: readonly Expected[],
 ): Violation | undefined {
   for (const { watcher, from, to, batches } of stretches) {
@@ -218,7 +218,7 @@ function judgeStretches(
 
 /** Every watcher must receive all changes up to the last one. */
 function judgeEnds(
-  stretches: readonly Stretch[],
+  stretches: readonly EventRun[],
   expected: readonly Expected[],
 ): Violation | undefined {
   const last = expected.at(-1);

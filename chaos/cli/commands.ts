@@ -7,9 +7,9 @@ import {
   type LiveOptions,
 } from '../../src/cli/index.ts';
 import { StrongroomError, unknownWord } from '../../src/lib/index.ts';
-import { grounds } from '../grounds/catalogue.ts';
-import type { Ground } from '../grounds/ground.ts';
-import { liveGroundOf } from '../grounds/live/live-ground.ts';
+import { environments } from '../grounds/catalogue.ts';
+import type { Environment } from '../grounds/ground.ts';
+import { liveEnvironmentOf } from '../grounds/live/live-ground.ts';
 import { readTarget } from '../grounds/live/read-target.ts';
 import type { Target } from '../grounds/live/target.ts';
 import { healLeftOver } from '../heal/heal-left-over.ts';
@@ -19,7 +19,7 @@ import { readRecord } from '../runner/read-record.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { runScenario } from '../runner/run-scenario.ts';
 import { parseScenario } from '../scenario/parse-scenario.ts';
-import { groundNames, type Scenario } from '../scenario/scenario.ts';
+import { environmentNames, type Scenario } from '../scenario/scenario.ts';
 import { vocabulary } from '../vocabulary.ts';
 import { findScenario } from './library.ts';
 import { listView } from './list-view.ts';
@@ -40,20 +40,20 @@ export const chaosCommands: ChaosCommands = {
   },
   async run(options, console) {
     const { ground, out, live } = options;
-    groundNamed(ground);
+    environmentNamed(ground);
     const scenario = await findScenario(options.scenario);
     const seed = options.seed ?? Math.floor(Math.random() * SEEDS);
-    return runAndShow(await placeOf(scenario, ground, live, console), seed, out, console);
+    return runAndShow(await locate(scenario, ground, live, console), seed, out, console);
   },
   async simulate(options, console) {
-    const ground = groundNamed('simulation');
+    const environment = environmentNamed('simulation');
     const scenario = await findScenario(options.scenario);
-    return simulateSeeds(scenario, ground, { ...options, runs: RUNS }, console);
+    return simulateSeeds(scenario, environment, { ...options, runs: RUNS }, console);
   },
   async replay(folder, live, console) {
     const { scenario: written, ground, seed } = await readRecord(folder);
     const scenario = parseScenario(written.file, written.text, vocabulary);
-    return runAndShow(await placeOf(scenario, ground, live, console), seed, undefined, console);
+    return runAndShow(await locate(scenario, ground, live, console), seed, undefined, console);
   },
   async report({ folder, html }, console) {
     const record = await readRecord(folder);
@@ -82,28 +82,28 @@ function showUndone(undone: readonly string[], console: ChaosConsole): void {
 /** A scenario and the environment that it runs in. */
 interface Staging {
   readonly scenario: Scenario;
-  readonly ground: Ground;
+  readonly ground: Environment;
   readonly target?: Target;
 }
 
 /** For a running cluster, reads the target file, checks permissions and asks for confirmation before any change. */
-async function placeOf(
+async function locate(
   scenario: Scenario,
-  ground: string,
+  environment: string,
   live: LiveOptions,
   console: ChaosConsole,
 ): Promise<Staging> {
-  if (ground !== 'live') {
+  if (environment !== 'live') {
     if (live.target !== undefined || live.yes !== undefined)
       throw new StrongroomError('cli.usage', '--target and --yes are for --on live');
-    return { scenario, ground: groundNamed(ground) };
+    return { scenario, ground: environmentNamed(environment) };
   }
-  if (live.target === undefined) return { scenario, ground: groundNamed(ground) };
+  if (live.target === undefined) return { scenario, ground: environmentNamed(environment) };
   const names = vocabulary.faults.map((fault) => fault.name);
   const target = await readTarget(live.target, names);
   const fitted = fitScenario(scenario, target);
   await confirm(target, live.yes, console);
-  return { scenario: fitted, ground: liveGroundOf(target), target };
+  return { scenario: fitted, ground: liveEnvironmentOf(target), target };
 }
 
 async function confirm(
@@ -112,8 +112,8 @@ async function confirm(
   console: ChaosConsole,
 ): Promise<void> {
   const { name, clusterId } = target;
-  const question = `Faults will be done to the running cluster "${name}" (${clusterId}). Its name, to go on: `;
-  const typed = yes ?? (await console.ask(question));
+  const prompt = `Faults will be done to the running cluster "${name}" (${clusterId}). Its name, to go on: `;
+  const typed = yes ?? (await console.ask(prompt));
   if (typed?.trim() === name) return;
   const why =
     typed === undefined
@@ -173,15 +173,15 @@ async function refuseUsed(folder: string): Promise<void> {
   }
 }
 
-function groundNamed(name: string): Ground {
-  const found = Object.entries(grounds).find(([key]) => key === name)?.[1];
+function environmentNamed(name: string): Environment {
+  const found = Object.entries(environments).find(([key]) => key === name)?.[1];
   if (found !== undefined) return found;
-  const isKnown = (groundNames as readonly string[]).includes(name);
+  const isKnown = (environmentNames as readonly string[]).includes(name);
   throw new StrongroomError(
     'cli.usage',
     isKnown
-      ? `This build has no ground "${name}": choose ${Object.keys(grounds).join(', ')}`
-      : unknownWord('ground', name, groundNames),
+      ? `This build has no ground "${name}": choose ${Object.keys(environments).join(', ')}`
+      : unknownWord('ground', name, environmentNames),
   );
 }
 

@@ -1,7 +1,7 @@
 import { renderFittedTable, renderSection } from '../../src/cli/index.ts';
 import { checkers } from '../checkers/catalogue.ts';
 import { faults } from '../faults/catalogue.ts';
-import { grounds } from '../grounds/catalogue.ts';
+import { environments } from '../grounds/catalogue.ts';
 import { workloads } from '../workloads/catalogue.ts';
 import { findScenario, libraryNames } from './library.ts';
 
@@ -24,7 +24,7 @@ async function listDocument() {
     })),
     workloads: workloads.map(({ name, summary }) => ({ name, summary })),
     checks: checkers.map(({ name, summary }) => ({ name, summary })),
-    grounds: Object.values(grounds).map(({ name, capabilities }) => ({
+    grounds: Object.values(environments).map(({ name, capabilities }) => ({
       name,
       capabilities: [...capabilities].sort(),
     })),

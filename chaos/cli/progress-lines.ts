@@ -1,7 +1,7 @@
 import type { ChaosConsole } from '../../src/cli/index.ts';
 import type { Progress } from '../runner/progress.ts';
 import type { CheckRecord, Phase, Sample } from '../runner/record.ts';
-import { inWords } from '../runner/verdict.ts';
+import { formatAssertion } from '../runner/verdict.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 
 const SAMPLE_EVERY_MS = 2_000;
@@ -49,7 +49,7 @@ export function progressLines(
         return;
       case 'assertion':
         console.say(
-          `         ${event.result.holds ? 'ok ' : 'NOT'} ${event.what}: ${inWords(event.result)}`,
+          `         ${event.result.holds ? 'ok ' : 'NOT'} ${event.what}: ${formatAssertion(event.result)}`,
         );
         return;
       case 'check':

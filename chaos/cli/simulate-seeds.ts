@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type ChaosConsole, exitStatus } from '../../src/cli/index.ts';
-import type { Ground } from '../grounds/ground.ts';
+import type { Environment } from '../grounds/ground.ts';
 import { PAGE, writeReport } from '../report/write-report.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { runScenario } from '../runner/run-scenario.ts';
@@ -23,17 +23,17 @@ export interface SeedOptions {
 /** Runs a scenario with many seeds, stops at the first failure, shrinks it, and prints it. */
 export async function simulateSeeds(
   scenario: Scenario,
-  ground: Ground,
+  environment: Environment,
   options: SeedOptions,
   console: ChaosConsole,
 ): Promise<number> {
   const totals = { seeds: 0, operations: 0, faults: 0, simulatedMs: 0 };
   for (let seed = options.from; seed < options.from + options.seeds; seed++) {
     if (console.signal.aborted) return exitStatus.interrupted;
-    const record = await runQuietly(scenario, ground, seed, console);
+    const record = await runQuietly(scenario, environment, seed, console);
     if (record.verdict.kind === 'interrupted') return exitStatus.interrupted;
     if (record.verdict.kind === 'failed') {
-      await showFailure(scenario, ground, record, options.runs, console);
+      await showFailure(scenario, environment, record, options.runs, console);
       return exitStatus.failedCheck;
     }
     totals.seeds += 1;
@@ -55,13 +55,13 @@ export async function simulateSeeds(
 /** Runs the scenario in a temporary folder, without output. */
 async function runQuietly(
   scenario: Scenario,
-  ground: Ground,
+  environment: Environment,
   seed: number,
   console: ChaosConsole,
 ): Promise<RunRecord> {
   const folder = await mkdtemp(join(tmpdir(), 'strongroom-simulation-'));
   try {
-    return await runScenario(scenario, ground, optionsOf(seed, folder, console));
+    return await runScenario(scenario, environment, optionsOf(seed, folder, console));
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
@@ -69,7 +69,7 @@ async function runQuietly(
 
 async function showFailure(
   scenario: Scenario,
-  ground: Ground,
+  environment: Environment,
   failed: RunRecord,
   runs: string,
   console: ChaosConsole,
@@ -79,14 +79,14 @@ async function showFailure(
   const shrunk = await shrinkFailure(scenario, failed, {
     seed,
     words: vocabulary,
-    run: (smaller) => runQuietly(smaller, ground, seed, console),
+    run: (smaller) => runQuietly(smaller, environment, seed, console),
     say: (line) => console.say(`  ${line}`),
   });
   const stamp = new Date().toISOString().replaceAll(/[:.]/g, '-');
   const folder = resolve(`${runs}/${scenario.name}-${stamp}-${seed}`);
   const shown = shrunk?.scenario ?? scenario;
   // Repeats the failed run to store its record in a permanent folder. The same seed gives the same run.
-  const record = await runScenario(shown, ground, optionsOf(seed, folder, console));
+  const record = await runScenario(shown, environment, optionsOf(seed, folder, console));
   await writeFile(join(folder, 'original.yaml'), scenario.text);
   const page = join(folder, PAGE);
   await writeReport(page, record, folder);

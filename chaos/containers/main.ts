@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { renderTable } from '../../src/cli/index.ts';
 import { findScenario, libraryNames } from '../cli/library.ts';
 import { progressLines } from '../cli/progress-lines.ts';
-import { containerGround } from '../grounds/containers/container-ground.ts';
+import { containerEnvironment } from '../grounds/containers/container-ground.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { runScenario } from '../runner/run-scenario.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -45,7 +45,7 @@ async function chosen(): Promise<readonly Scenario[]> {
 async function runOne(scenario: Scenario): Promise<RunRecord | Error> {
   const folder = resolve(`chaos-runs/containers-${scenario.name}-${seed}-${Date.now()}`);
   try {
-    const record = await runScenario(scenario, containerGround, {
+    const record = await runScenario(scenario, containerEnvironment, {
       seed,
       folder,
       signal: interrupted.signal,
@@ -105,6 +105,6 @@ const [first] = await chosen();
 const why =
   first === undefined
     ? 'none of these scenarios runs in containers'
-    : await containerGround.unavailable(first.cluster, new Set());
+    : await containerEnvironment.unavailable(first.cluster, new Set());
 if (why === undefined) await main();
 else printProgress(`Skipped: ${why}`);

@@ -13,7 +13,7 @@ export const auditSink = defineFault({
   needs: () => ['audit.sink'],
   async inject({ cluster, id, nodes, parameters, undo }) {
     const audit = control(cluster, 'audit');
-    undo('let the audit log be written', () => audit.lift(id));
-    await audit.lay(id, nodes, { writes: parameters.is });
+    undo('let the audit log be written', () => audit.removeLayer(id));
+    await audit.addLayer(id, nodes, { writes: parameters.is });
   },
 });

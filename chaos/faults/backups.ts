@@ -39,7 +39,7 @@ export const backupsDamaged = defineFault({
   async inject(injection) {
     const store = control(injection.cluster, 'backups');
     injection.undo('let backups be as they were written', () => store.spare());
-    await store.spoil();
+    await store.corrupt();
     const shown = await waitForOutcome(injection);
     injection.note(`${shown}; a restore would take ${await store.inspect()}`);
   },

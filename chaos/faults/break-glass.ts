@@ -60,8 +60,8 @@ export const breakGlass = defineFault<Parameters>({
     const { lost, ...counts } = wanted;
     const { shares } = await client.call('seal.addSlot', { name: SLOT, kind: 'shamir', ...counts });
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
-    undo('let the HSM be reached', () => link.lift(id));
-    await link.lay(id, [...addresses.keys()], { blocked: 'refuse' });
+    undo('let the HSM be reached', () => link.removeLayer(id));
+    await link.addLayer(id, [...addresses.keys()], { blocked: 'refuse' });
     const view = { cluster, client, addresses };
     await reopen(injection, view, shares.slice(lost), [withChangedLetter(shares[0] ?? '')]);
     if (lost === 0) return;

@@ -9,7 +9,7 @@ const needs = () => ['clock.offset'] as const;
 const signed = z.enum(['ahead', 'back']).default('ahead');
 
 function liftLater({ cluster, id, undo }: Injection): void {
-  undo('set the clocks right', () => control(cluster, 'clock').lift(id));
+  undo('set the clocks right', () => control(cluster, 'clock').removeLayer(id));
 }
 
 export const clockJump = defineFault({
@@ -22,7 +22,7 @@ export const clockJump = defineFault({
     const { cluster, id, nodes, parameters } = injection;
     liftLater(injection);
     const offsetMs = parameters.to === 'ahead' ? parameters.by : -parameters.by;
-    await control(cluster, 'clock').lay(id, nodes, { offsetMs });
+    await control(cluster, 'clock').addLayer(id, nodes, { offsetMs });
   },
 });
 
@@ -39,7 +39,7 @@ export const clockSkew = defineFault({
   async inject(injection) {
     const { cluster, id, nodes, parameters } = injection;
     liftLater(injection);
-    await control(cluster, 'clock').lay(id, nodes, { drift: parameters.drift });
+    await control(cluster, 'clock').addLayer(id, nodes, { drift: parameters.drift });
   },
 });
 
@@ -62,13 +62,13 @@ export const clockStrobe = defineFault({
     undo('set the clocks right', async () => {
       over.abort();
       await strobing;
-      await clock.lift(id);
+      await clock.removeLayer(id);
     });
-    await clock.lay(id, nodes, { offsetMs: parameters.by });
+    await clock.addLayer(id, nodes, { offsetMs: parameters.by });
     const strobe = async () => {
       for (let isAhead = true; !over.signal.aborted; isAhead = !isAhead) {
         await sleep(cluster.clock, parameters.every, over.signal);
-        await clock.lay(id, nodes, { offsetMs: isAhead ? -parameters.by : parameters.by });
+        await clock.addLayer(id, nodes, { offsetMs: isAhead ? -parameters.by : parameters.by });
       }
     };
     strobing = strobe().catch(() => undefined);
@@ -88,6 +88,6 @@ export const certificateExpiry = defineFault({
   async inject(injection) {
     const { cluster, id, nodes, parameters } = injection;
     liftLater(injection);
-    await control(cluster, 'clock').lay(id, nodes, { offsetMs: parameters.after });
+    await control(cluster, 'clock').addLayer(id, nodes, { offsetMs: parameters.after });
   },
 });

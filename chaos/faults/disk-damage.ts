@@ -30,14 +30,14 @@ async function damage(
       // The disk is restored only if it was damaged and the node has not started since.
       if (stage.isDamaged && !stage.hasStarted) {
         await processes.kill(node);
-        await disk.putBack(node, id);
+        await disk.restoreDisk(node, id);
       }
       await processes.start(node);
       stage.hasStarted = true;
       await disk.forget(node, id);
     });
     await processes.kill(node);
-    await disk.keep(node, id);
+    await disk.copyDisk(node, id);
     stage.isDamaged = true;
     injection.note(await harm(disk, node));
     stage.hasStarted = await processes.start(node).then(
@@ -98,14 +98,14 @@ export const rollBackDisk = defineFault({
         await disk.forget(node, old);
       });
       await processes.kill(node);
-      await disk.keep(node, old);
+      await disk.copyDisk(node, old);
       await processes.start(node);
     }
     await untilHealthy(injection, nodes);
     await sleep(cluster.clock, parameters.by, signal);
     if (signal.aborted) return;
     await damage(injection, async (_, node) => {
-      await disk.putBack(node, old);
+      await disk.restoreDisk(node, old);
       return `${node} has the disk of ${formatDuration(parameters.by)} ago`;
     });
   },

@@ -42,8 +42,8 @@ export const failedSync = defineFault({
     const disk = control(cluster, 'disk');
     const processes = control(cluster, 'process');
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
-    undo('let fsync work', () => disk.liftSync(id));
-    await disk.laySync(id, nodes, { fails: true });
+    undo('let fsync work', () => disk.removeSyncLayer(id));
+    await disk.addSyncLayer(id, nodes, { fails: true });
   },
 });
 
@@ -56,7 +56,7 @@ export const slowSync = defineFault({
   needs: () => ['disk.sync'],
   async inject({ cluster, id, nodes, parameters, undo }) {
     const disk = control(cluster, 'disk');
-    undo('let fsync be quick', () => disk.liftSync(id));
-    await disk.laySync(id, nodes, { delayMs: parameters.by });
+    undo('let fsync be quick', () => disk.removeSyncLayer(id));
+    await disk.addSyncLayer(id, nodes, { delayMs: parameters.by });
   },
 });

@@ -2,7 +2,7 @@ import { sleep } from '../../src/lib/index.ts';
 import type { Injection } from './fault.ts';
 
 const HEALTHY_MS = 120_000;
-const ASK_EVERY_MS = 100;
+const POLL_MS = 100;
 /** The roles of a healthy node. Candidates, and learners that are catching up, do not help a majority. */
 const roles: readonly string[] = ['leader', 'follower', 'replica'];
 
@@ -32,6 +32,6 @@ export async function untilHealthy(
     if (leader !== undefined && nodes.every(isWell)) return;
     if (cluster.clock.monotonicMs() > deadline)
       throw new Error(`${nodes.join(', ')}: not healthy within ${HEALTHY_MS} ms`);
-    await sleep(cluster.clock, ASK_EVERY_MS, signal);
+    await sleep(cluster.clock, POLL_MS, signal);
   }
 }

@@ -23,9 +23,9 @@ export const hsmUnreachable = defineFault({
   async inject(injection) {
     const { cluster, id, parameters, undo } = injection;
     const link = control(cluster, 'hsm');
-    undo('let the HSM be reached', () => link.lift(id));
+    undo('let the HSM be reached', () => link.removeLayer(id));
     const blocked = parameters.refuse ? 'refuse' : 'drop';
-    await link.lay(id, chosen(injection), { blocked });
+    await link.addLayer(id, chosen(injection), { blocked });
   },
 });
 
@@ -39,8 +39,8 @@ export const hsmSlow = defineFault({
   async inject(injection) {
     const { cluster, id, parameters, undo } = injection;
     const link = control(cluster, 'hsm');
-    undo('let the HSM be quick', () => link.lift(id));
-    await link.lay(id, chosen(injection), { delayMs: parameters.by });
+    undo('let the HSM be quick', () => link.removeLayer(id));
+    await link.addLayer(id, chosen(injection), { delayMs: parameters.by });
   },
 });
 
@@ -107,8 +107,8 @@ export const unsealStorm = defineFault({
     const processes = control(cluster, 'process');
     const nodes = cluster.nodes.map((node) => node.name);
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
-    undo('let the HSM be reached', () => link.lift(id));
-    await link.lay(id, nodes, { blocked: parameters.refuse ? 'refuse' : 'drop' });
+    undo('let the HSM be reached', () => link.removeLayer(id));
+    await link.addLayer(id, nodes, { blocked: parameters.refuse ? 'refuse' : 'drop' });
     await Promise.all(nodes.map((node) => processes.kill(node)));
     await Promise.all(nodes.map((node) => processes.start(node)));
   },

@@ -13,8 +13,8 @@ async function shapeLinks(injection: Injection, shape: LinkShape): Promise<void>
   const changes = names.flatMap((from) =>
     names.filter((to) => to !== from && touched(from, to)).map((to) => ({ from, to, shape })),
   );
-  undo('make the links as they were', () => network.lift(id));
-  await network.lay(id, changes);
+  undo('make the links as they were', () => network.removeLayer(id));
+  await network.addLayer(id, changes);
 }
 
 const links = { danger: 'mild', targets: 'maybe', lasting: true } as const;

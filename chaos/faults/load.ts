@@ -142,7 +142,7 @@ export const fillLog = defineFault({
   async inject({ cluster, id, parameters, random, undo }) {
     const over = new AbortController();
     const client = await cluster.client();
-    const place = (key: number) => ({ mount: 'secret', path: `chaos/${id}/${key}` });
+    const secret = (key: number) => ({ mount: 'secret', path: `chaos/${id}/${key}` });
     let filling = Promise.resolve();
     let isClosed = false;
     undo('remove what was written', async () => {
@@ -150,7 +150,7 @@ export const fillLog = defineFault({
       await filling;
       if (isClosed) return;
       for (let key = 0; key < FILLED_KEYS; key++)
-        await client.call('kv.deleteMetadata', place(key)).catch(() => undefined);
+        await client.call('kv.deleteMetadata', secret(key)).catch(() => undefined);
       isClosed = true;
       await client.close();
     });
@@ -159,7 +159,7 @@ export const fillLog = defineFault({
     const data = new TextEncoder().encode(JSON.stringify({ value }));
     const fill = async () => {
       for (let count = 0; !over.signal.aborted; count++) {
-        const request = { ...place(count % FILLED_KEYS), data };
+        const request = { ...secret(count % FILLED_KEYS), data };
         await client.call('kv.put', request, { timeoutMs: CALL_MS }).catch(() => undefined);
         await sleep(cluster.clock, parameters.pause, over.signal);
       }

@@ -57,7 +57,7 @@ export const demote = defineFault({
     const changed = new Set<number>();
     undo('make them voters again', async () => {
       for (const node of changed) {
-        await untilTaken(cluster, () =>
+        await untilAccepted(cluster, () =>
           client.call('cluster.promote', { node }, { timeoutMs: CHANGE_MS }),
         );
         changed.delete(node);
@@ -81,7 +81,7 @@ const TAKEN_MS = 60_000;
 const AGAIN_MS = 250;
 
 /** Retries until the change is accepted, because a learner cannot be promoted before it has caught up. */
-async function untilTaken(cluster: Cluster, change: () => Promise<unknown>): Promise<void> {
+async function untilAccepted(cluster: Cluster, change: () => Promise<unknown>): Promise<void> {
   const deadline = cluster.clock.monotonicMs() + TAKEN_MS;
   for (;;) {
     try {

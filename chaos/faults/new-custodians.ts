@@ -47,7 +47,7 @@ export async function newCustodians(
     const { records } = await beginCeremony(
       {
         folder,
-        ground: groundOf(client, slot),
+        ground: environmentOf(client, slot),
         table: answeringTable(players, 'a game day', () => {}),
         clock: systemClock,
         random,
@@ -63,18 +63,18 @@ export async function newCustodians(
 }
 
 /** The cluster as the ceremony's machine sees it. Operations that need access to a node are refused. */
-function groundOf(client: VaultClient, slot: string) {
+function environmentOf(client: VaultClient, slot: string) {
   const refuse = () => Promise.reject(new Error('No custodian is replaced by that'));
   const connection = {
     call: client.call.bind(client),
     // The client belongs to the caller and stays open.
     [Symbol.asyncDispose]: async () => {},
   };
-  const duties = { putPin: refuse, officerPin: refuse, tryBackup: refuse };
+  const custodyActions = { putPin: refuse, officerPin: refuse, tryBackup: refuse };
   return clusterEnvironment(
     { slots: [{ name: slot, kind: 'shamir' }], hsms: [] },
     async () => connection,
-    duties,
+    custodyActions,
   );
 }
 

@@ -39,9 +39,9 @@ export const partition = defineFault<Parameters>({
     const over = new AbortController();
     undo('join the network again', async () => {
       over.abort();
-      await network.lift(id);
+      await network.removeLayer(id);
     });
-    await network.lay(id, changes);
+    await network.addLayer(id, changes);
     const { flapping } = injection.parameters;
     if (flapping !== undefined) void flap(injection, changes, flapping, over.signal);
   },
@@ -72,8 +72,8 @@ async function flap(
   for (let isCut = true; ; isCut = !isCut) {
     await sleep(cluster.clock, everyMs, over);
     if (over.aborted) return;
-    await (isCut ? network.lift(id) : network.lay(id, changes));
+    await (isCut ? network.removeLayer(id) : network.addLayer(id, changes));
     // The heal may have run while the layer was being applied.
-    if (over.aborted) await network.lift(id);
+    if (over.aborted) await network.removeLayer(id);
   }
 }

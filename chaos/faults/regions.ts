@@ -18,7 +18,7 @@ export const switchRegion = defineFault({
   async inject({ cluster, id, parameters: { region }, undo }) {
     const client = await cluster.client();
     const before = await client.call('cluster.status', {});
-    const former = before.members.find(({ role }) => role === 'leader')?.region ?? '';
+    const previousLeader = before.members.find(({ role }) => role === 'leader')?.region ?? '';
     const move = async (to: string) => {
       const deadline = cluster.clock.monotonicMs() + TAKEN_MS;
       for (;;) {
@@ -31,13 +31,13 @@ export const switchRegion = defineFault({
         }
       }
     };
-    undo(`give the votes back to ${former}`, async () => {
-      await move(former);
+    undo(`give the votes back to ${previousLeader}`, async () => {
+      await move(previousLeader);
       cluster.aftermath?.done(id);
       await client.close();
     });
-    cluster.aftermath?.plan(id, `give the votes back to ${former}`, {
-      args: ['operator', 'switch-region', former],
+    cluster.aftermath?.plan(id, `give the votes back to ${previousLeader}`, {
+      args: ['operator', 'switch-region', previousLeader],
     });
     await move(region);
   },

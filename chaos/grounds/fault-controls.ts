@@ -59,9 +59,9 @@ export interface LinkChange {
  */
 export interface NetworkControl {
   /** Adds a layer, or replaces the layer with this name. */
-  lay(layer: string, changes: readonly LinkChange[]): Promise<void>;
+  addLayer(layer: string, changes: readonly LinkChange[]): Promise<void>;
   /** Removes a layer. Does nothing if it does not exist. */
-  lift(layer: string): Promise<void>;
+  removeLayer(layer: string): Promise<void>;
 }
 
 /** Difference between a node's clock and the real time. */
@@ -74,9 +74,9 @@ export interface ClockChange {
 
 /** Works in layers like the network. The changes of several faults are added. */
 export interface ClockControl {
-  lay(layer: string, nodes: readonly string[], change: ClockChange): Promise<void>;
+  addLayer(layer: string, nodes: readonly string[], change: ClockChange): Promise<void>;
   /** Corrects the wall clock. The monotonic clock keeps its gain and then runs at normal speed. */
-  lift(layer: string): Promise<void>;
+  removeLayer(layer: string): Promise<void>;
 }
 
 /** Effect on fsync. */
@@ -93,12 +93,12 @@ export interface DiskControl {
   limit(layer: string, nodes: readonly string[], freeBytes: number): Promise<void>;
   unlimit(layer: string): Promise<void>;
   /** Requires `disk.sync`. */
-  laySync(layer: string, nodes: readonly string[], change: SyncChange): Promise<void>;
-  liftSync(layer: string): Promise<void>;
+  addSyncLayer(layer: string, nodes: readonly string[], change: SyncChange): Promise<void>;
+  removeSyncLayer(layer: string): Promise<void>;
   /** Copies the disk's contents. This and all methods below require `disk.bytes` and a stopped node. */
-  keep(node: string, copy: string): Promise<void>;
+  copyDisk(node: string, copy: string): Promise<void>;
   /** Restores the disk from a copy. Does nothing if the copy does not exist. */
-  putBack(node: string, copy: string): Promise<void>;
+  restoreDisk(node: string, copy: string): Promise<void>;
   forget(node: string, copy: string): Promise<void>;
   /**
    * Flips random bits in the newest file of this part that the node reads again.
@@ -121,8 +121,8 @@ export interface HsmLinkChange {
 }
 
 export interface HsmControl {
-  lay(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void>;
-  lift(layer: string): Promise<void>;
+  addLayer(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void>;
+  removeLayer(layer: string): Promise<void>;
   /**
    * Closes open sessions; nodes may open new ones. This and all methods below require `hsm.token`.
    * @returns the number of closed connections.
@@ -142,8 +142,8 @@ export interface AuditChange {
 }
 
 export interface AuditControl {
-  lay(layer: string, nodes: readonly string[], change: AuditChange): Promise<void>;
-  lift(layer: string): Promise<void>;
+  addLayer(layer: string, nodes: readonly string[], change: AuditChange): Promise<void>;
+  removeLayer(layer: string): Promise<void>;
 }
 
 /** The directory or store that contains a cluster's backups. */
@@ -151,7 +151,7 @@ export interface BackupControl {
   takeAway(): Promise<void>;
   bringBack(): Promise<void>;
   /** Changes a byte of each new backup. */
-  spoil(): Promise<void>;
+  corrupt(): Promise<void>;
   spare(): Promise<void>;
   /** Returns the backup that a restore would use. */
   find(): Promise<{ readonly name: string; readonly bytes: AsyncIterable<Uint8Array> }>;

@@ -1,7 +1,7 @@
 import type { StrongroomClient } from '../../src/client/index.ts';
 import type { Clock } from '../../src/lib/index.ts';
 import type { HealPlan } from '../heal/heal-plan.ts';
-import type { ClusterShape, GroundName, PlannedNode } from '../scenario/scenario.ts';
+import type { ClusterShape, EnvironmentName, PlannedNode } from '../scenario/scenario.ts';
 import type { Capability } from './capabilities.ts';
 import type { FaultControls } from './fault-controls.ts';
 import type { Observation } from './observation.ts';
@@ -39,7 +39,7 @@ export interface Cluster extends AsyncDisposable {
    * Returns a node's log output since a mark, which is the `length` of an earlier result. Absent if the environment has
    * no logs.
    */
-  saidSince?(
+  logSince?(
     node: string,
     mark: number,
   ): Promise<{ readonly text: string; readonly length: number }>;
@@ -49,9 +49,9 @@ export interface Cluster extends AsyncDisposable {
    * For faults that use the API on a cluster that outlives the run. Writes the `strongroom` command that undoes a
    * change to disk before the change. Absent if the cluster is deleted after the run.
    */
-  readonly aftermath?: Aftermath;
+  readonly aftermath?: UndoCommands;
   /** Starts another cluster of the same shape on other disks. It can reach the same HSM. */
-  elsewhere?(): Promise<SecondCluster>;
+  startSecond?(): Promise<SecondCluster>;
   /** Lifts, resumes and starts everything that faults have left. Safe at any time, and safe to repeat. */
   heal(): Promise<void>;
   /** Returns a violated guarantee that the environment itself has detected, if it checks for that. */
@@ -60,7 +60,7 @@ export interface Cluster extends AsyncDisposable {
   collect(folder: string): Promise<void>;
 }
 
-export interface Aftermath {
+export interface UndoCommands {
   /** Records the command that undoes a change. `unless` is the error code that means that there is nothing to undo. */
   plan(
     id: string,
@@ -91,8 +91,8 @@ export interface StartOptions {
 }
 
 /** An environment in which scenarios can run. */
-export interface Ground {
-  readonly name: GroundName;
+export interface Environment {
+  readonly name: EnvironmentName;
   readonly capabilities: ReadonlySet<Capability>;
   /** The workloads that can run there. Absent if all can. */
   readonly workloads?: ReadonlySet<string>;

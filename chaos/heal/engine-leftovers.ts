@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
 
-const ASK_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** Label of every container and network that a run creates. Its value is unique to the run. */
 export const runLabel = 'strongroom.chaos.run';
@@ -55,7 +55,7 @@ async function list(socket: string, path: string): Promise<readonly string[]> {
  */
 function ask(socket: string, method: string, path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const asked = request({ socketPath: socket, method, path, timeout: ASK_MS }, (answer) => {
+    const input = request({ socketPath: socket, method, path, timeout: TIMEOUT_MS }, (answer) => {
       const chunks: Buffer[] = [];
       answer.on('data', (chunk: Buffer) => chunks.push(chunk));
       answer.on('error', () => resolve(undefined));
@@ -64,8 +64,8 @@ function ask(socket: string, method: string, path: string): Promise<string | und
         resolve(isFine ? Buffer.concat(chunks).toString('utf8') : undefined);
       });
     });
-    asked.on('timeout', () => asked.destroy());
-    asked.on('error', () => resolve(undefined));
-    asked.end();
+    input.on('timeout', () => input.destroy());
+    input.on('error', () => resolve(undefined));
+    input.end();
   });
 }

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { StrongroomError } from '../../src/lib/index.ts';
-import { type HealState, healScriptFile, healStateFile, wayBack } from './heal-plan.ts';
-import { type HealStep, takeStep } from './heal-step.ts';
+import { type HealState, healScriptFile, healStateFile, undoOrder } from './heal-plan.ts';
+import { type HealStep, runStep } from './heal-step.ts';
 import { isRunning } from './process-identity.ts';
 
 /**
@@ -20,10 +20,10 @@ export async function healLeftOver(folder: string): Promise<readonly string[]> {
       `The run in ${folder} still goes on (process ${state.runner.pid}): stop it with Ctrl-C, it heals by itself`,
     );
   }
-  const steps = wayBack(state.steps);
+  const steps = undoOrder(state.steps);
   const failed: { step: HealStep; why: string }[] = [];
   for (const step of steps) {
-    const why = await takeStep(step);
+    const why = await runStep(step);
     if (why !== undefined) failed.push({ step, why });
   }
   if (failed.length > 0) {

@@ -81,7 +81,7 @@ export class HealPlan {
  * Returns the steps from last to first, but those that need the cluster come at the end. No node can unseal while an
  * earlier fault still blocks its HSM or its peers.
  */
-export function wayBack(steps: readonly HealStep[]): readonly HealStep[] {
+export function undoOrder(steps: readonly HealStep[]): readonly HealStep[] {
   const [needy, free] = [true, false].map((needs) =>
     steps.filter((step) => needsCluster(step) === needs).reverse(),
   );
@@ -92,6 +92,6 @@ const needsCluster = (step: HealStep) =>
   step.kind === 'strongroom' || (step.kind === 'hook' && step.startsNode === true);
 
 function scriptOf(steps: readonly HealStep[]): string {
-  const lines = wayBack(steps).map((step) => `# ${step.what}\n${shellOf(step)}\n`);
+  const lines = undoOrder(steps).map((step) => `# ${step.what}\n${shellOf(step)}\n`);
   return `#!/bin/sh\n# Undoes what this chaos run has left. Safe to run again.\n${lines.join('\n')}`;
 }

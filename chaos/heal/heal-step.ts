@@ -58,7 +58,7 @@ const STRONGROOM_MS = 120_000;
  * Runs one undo step.
  * @returns the reason if it failed, otherwise undefined.
  */
-export async function takeStep(step: HealStep): Promise<string | undefined> {
+export async function runStep(step: HealStep): Promise<string | undefined> {
   switch (step.kind) {
     case 'end-processes':
       endProcesses(step.folder);
@@ -119,8 +119,8 @@ const STDERR_MAX = 400;
 function failureOf(result: ReturnType<typeof spawnSync>): string | undefined {
   if (result.status === 0) return undefined;
   const how = result.error?.message ?? `exit status ${result.status ?? result.signal}`;
-  const said = String(result.stderr ?? '').trim();
-  return said === '' ? how : `${how}: ${said.slice(-STDERR_MAX)}`;
+  const output = String(result.stderr ?? '').trim();
+  return output === '' ? how : `${how}: ${output.slice(-STDERR_MAX)}`;
 }
 
 /** Returns an undo step as a shell command. */

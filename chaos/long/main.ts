@@ -4,7 +4,7 @@ import { runScript } from '../../scripts/run-script.ts';
 import { exitStatus } from '../../src/cli/index.ts';
 import { programVersion } from '../../src/lib/index.ts';
 import { findScenario, libraryNames } from '../cli/library.ts';
-import { processGround } from '../grounds/processes/process-ground.ts';
+import { processEnvironment } from '../grounds/processes/process-ground.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import { mergedRuns } from './merge.ts';
 import { objectiveRows } from './objective-rows.ts';
@@ -34,7 +34,7 @@ async function main(words: readonly string[]): Promise<number> {
   const results = await ResultsFile.open(options.folder);
   say(`Results go to ${options.folder}`);
   await runLong(options, {
-    ground: processGround,
+    ground: processEnvironment,
     results,
     signal: interrupted.signal,
     say,

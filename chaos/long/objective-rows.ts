@@ -1,7 +1,7 @@
 import { plural } from '../report/format.ts';
 import { statisticOf } from '../runner/statistics.ts';
 import { formatDuration } from '../scenario/units.ts';
-import { recoveryWords } from './recovery-rows.ts';
+import { formatRecovery } from './recovery-rows.ts';
 import type { FaultResult, RunResult } from './result.ts';
 
 /** An objective that every standard scenario must meet, with the measured value. */
@@ -66,7 +66,7 @@ function recovery(
   const over = statistic === 'max' ? values.filter((one) => one >= boundMs).length : 0;
   return {
     objective: `${objective} < ${formatDuration(boundMs)}`,
-    measured: value === undefined ? 'nothing to measure' : recoveryWords(value),
+    measured: value === undefined ? 'nothing to measure' : formatRecovery(value),
     of: `${plural(values.length, 'fault')}${over === 0 ? '' : `, ${over} beyond it`}`,
     holds: value === undefined ? undefined : value < boundMs,
   };

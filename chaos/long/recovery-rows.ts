@@ -72,7 +72,7 @@ function recoveries(runs: readonly RunResult[], after: string): readonly number[
 }
 
 /** Formats a recovery time: "1.20 s", "never", "none" if no client was held up, or "" if nothing was measured. */
-export function recoveryWords(ms: number | undefined): string {
+export function formatRecovery(ms: number | undefined): string {
   if (ms === undefined) return '';
   if (ms === 0) return 'none';
   return Number.isFinite(ms) ? formatDuration(ms) : 'never';

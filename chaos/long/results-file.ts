@@ -38,7 +38,10 @@ export class ResultsFile {
   }
 
   /** Returns how long a scenario has already run, and its next seed. */
-  so(scenario: string, fromSeed: number): { readonly ranMs: number; readonly nextSeed: number } {
+  progressOf(
+    scenario: string,
+    fromSeed: number,
+  ): { readonly ranMs: number; readonly nextSeed: number } {
     const own = this.runs.filter((one) => one.scenario === scenario);
     return {
       ranMs: own.reduce((sum, one) => sum + one.durationMs, 0),

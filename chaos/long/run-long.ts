@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findScenario } from '../cli/library.ts';
-import type { Ground } from '../grounds/ground.ts';
+import type { Environment } from '../grounds/ground.ts';
 import { healLeftOver, isHealed } from '../heal/heal-left-over.ts';
 import { writeReport } from '../report/write-report.ts';
 import { runScenario } from '../runner/run-scenario.ts';
@@ -15,7 +15,7 @@ import type { ResultsFile } from './results-file.ts';
 const BROKEN_IN_A_ROW_MAX = 3;
 
 export interface LongParts {
-  readonly ground: Ground;
+  readonly ground: Environment;
   readonly results: ResultsFile;
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
@@ -29,36 +29,36 @@ export async function runLong(options: LongOptions, parts: LongParts): Promise<v
   for (const [at, name] of options.scenarios.entries()) {
     if (signal.aborted) return;
     const scenario = await findScenario(name);
-    const place = `[${at + 1}/${options.scenarios.length}] ${name}`;
+    const label = `[${at + 1}/${options.scenarios.length}] ${name}`;
     if (!scenario.grounds.includes(ground.name)) {
-      say(`${place}: is not for ${ground.name}`);
+      say(`${label}: is not for ${ground.name}`);
       continue;
     }
-    await runFor(scenario, place, options, parts);
+    await runFor(scenario, label, options, parts);
   }
 }
 
 async function runFor(
   scenario: Scenario,
-  place: string,
+  label: string,
   options: LongOptions,
   parts: LongParts,
 ): Promise<void> {
   const { results, say, signal } = parts;
   let broken = 0;
   while (!signal.aborted) {
-    const { ranMs, nextSeed } = results.so(scenario.name, options.fromSeed);
+    const { ranMs, nextSeed } = results.progressOf(scenario.name, options.fromSeed);
     if (ranMs >= options.forMs) return;
     say(
-      `${place}, seed ${nextSeed}: ${formatDuration(ranMs)} of ${formatDuration(options.forMs)} done`,
+      `${label}, seed ${nextSeed}: ${formatDuration(ranMs)} of ${formatDuration(options.forMs)} done`,
     );
     const result = await runOnce(scenario, nextSeed, options, parts);
     if (result === undefined) return;
     await results.add(result);
-    say(`${place}, seed ${nextSeed}: ${result.verdict}${reasons(result)}`);
+    say(`${label}, seed ${nextSeed}: ${result.verdict}${reasons(result)}`);
     broken = result.verdict === 'broke' ? broken + 1 : 0;
     if (broken === BROKEN_IN_A_ROW_MAX) {
-      say(`${place}: given up, it broke ${broken} times in a row`);
+      say(`${label}: given up, it broke ${broken} times in a row`);
       return;
     }
   }

@@ -50,7 +50,7 @@ export function rowOf(scenario: string, runs: readonly RunResult[]): ScenarioRow
 }
 
 /** Formats seeds as ranges, such as "31-34, 40". */
-export function seedWords(seeds: readonly number[]): string {
+export function formatSeeds(seeds: readonly number[]): string {
   const ranges: { readonly from: number; to: number }[] = [];
   for (const seed of seeds) {
     const last = ranges.at(-1);

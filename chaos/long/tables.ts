@@ -1,11 +1,11 @@
 import { renderSection, renderTable } from '../../src/cli/index.ts';
-import { countWords, plural } from '../report/format.ts';
+import { formatCount, plural } from '../report/format.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { objectiveRows } from './objective-rows.ts';
-import { type RecoveryRow, recoveryRows, recoveryWords } from './recovery-rows.ts';
+import { type RecoveryRow, recoveryRows, formatRecovery } from './recovery-rows.ts';
 import type { RunResult } from './result.ts';
-import { rowOf, type ScenarioRow, scenarioRows, seedWords } from './scenario-rows.ts';
+import { rowOf, type ScenarioRow, scenarioRows, formatSeeds } from './scenario-rows.ts';
 
 export type TableFormat = 'table' | 'markdown';
 
@@ -88,11 +88,11 @@ function scenarioCells(row: ScenarioRow, tellsSeeds = true): readonly string[] {
   return [
     row.scenario,
     String(row.runs),
-    tellsSeeds ? seedWords(row.seeds) : '',
+    tellsSeeds ? formatSeeds(row.seeds) : '',
     String(row.passed),
     String(row.failed),
     (row.durationMs / MINUTE_MS).toFixed(1),
-    countWords(row.operations),
+    formatCount(row.operations),
     String(row.faults),
     String(row.notFelt),
     checks.join(', '),
@@ -105,8 +105,8 @@ function recoverySection(rows: readonly RecoveryRow[]): Section {
     scenario,
     after,
     String(faults),
-    recoveryWords(medianMs),
-    recoveryWords(worstMs),
+    formatRecovery(medianMs),
+    formatRecovery(worstMs),
     bounds
       .map((one) => {
         const statistic = one.statistic === 'max' ? 'worst' : one.statistic;

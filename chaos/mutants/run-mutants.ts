@@ -89,9 +89,9 @@ export class MutantWorkshop implements Disposable {
   async judge(mutant: Mutant): Promise<Verdict> {
     const path = join(this.folder, 'src', mutant.file);
     const original = readFileSync(join(this.#project, 'src', mutant.file), 'utf8');
-    const places = original.split(mutant.search).length - 1;
-    if (places !== 1) {
-      return { mutant, caught: false, by: `the text to change occurs ${places} times` };
+    const occurrences = original.split(mutant.search).length - 1;
+    if (occurrences !== 1) {
+      return { mutant, caught: false, by: `the text to change occurs ${occurrences} times` };
     }
     writeFileSync(
       path,
@@ -128,11 +128,11 @@ async function run(
     env: { ...process.env, STRONGROOM_SCHEDULES: '400' },
   });
   let output = '';
-  const keep = (chunk: Buffer): void => {
+  const collect = (chunk: Buffer): void => {
     if (output.length < OUTPUT_CHARACTERS_MAX) output += chunk.toString('utf8');
   };
-  child.stdout.on('data', keep);
-  child.stderr.on('data', keep);
+  child.stdout.on('data', collect);
+  child.stderr.on('data', collect);
   return await new Promise((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (status) => resolve({ status, output }));

@@ -1,7 +1,7 @@
 import { differingBuilds } from '../grounds/differing-builds.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { table } from './findings.ts';
-import { momentWords } from './format.ts';
+import { formatMoment } from './format.ts';
 import { html, type Markup } from './markup.ts';
 
 /** Returns the build as a fact of the run, if all nodes ran the same one. */
@@ -20,7 +20,7 @@ export function buildTable({ builds = [], cluster }: RunRecord): Markup | undefi
     const own = builds.filter((one) => one.node === node);
     const words = own.map((one, at) => {
       const since =
-        at === 0 ? '' : html` <span class="unit">from ${momentWords(one.from)} on</span>`;
+        at === 0 ? '' : html` <span class="unit">from ${formatMoment(one.from)} on</span>`;
       return html`${at === 0 ? '' : ', then '}<code>${one.build}</code>${since}`;
     });
     return [html`<code>${node}</code>`, own.length === 0 ? 'did not say' : html`${words}`];

@@ -1,6 +1,6 @@
 import type { FaultRecord } from '../runner/record.ts';
 import { formatDuration } from '../scenario/units.ts';
-import { momentWords, plural, shortened } from './format.ts';
+import { formatMoment, plural, shortened } from './format.ts';
 import { html, type Markup } from './markup.ts';
 import { panel } from './plot.ts';
 import { labelFit, stretch, type Timeline } from './timeline.ts';
@@ -133,5 +133,5 @@ function titleOf(fault: NumberedFault): string {
   const lasted = formatDuration(endOf(fault) - injectedAt);
   const did = notes.length === 0 ? '' : `: ${shortened(notes.join('; '), 300)}`;
   const went = error === undefined ? '' : `; it went wrong: ${shortened(error, 300)}`;
-  return `${number}. ${kind} ${nodes.join(', ')} at ${momentWords(injectedAt)} for ${lasted}${did}${went}`;
+  return `${number}. ${kind} ${nodes.join(', ')} at ${formatMoment(injectedAt)} for ${lasted}${did}${went}`;
 }

@@ -1,7 +1,7 @@
 import type { AssertionRecord, FaultRecord, RunRecord } from '../runner/record.ts';
 import { type Assertion, parseAssertion } from '../scenario/assertion.ts';
 import { formatQuantity, measures } from '../scenario/measures.ts';
-import { countWords, plural, shortened } from './format.ts';
+import { formatCount, plural, shortened } from './format.ts';
 import { html, type Markup, type Part } from './markup.ts';
 
 /** Parses the sentence in a record to get its bound and its measure. */
@@ -87,9 +87,9 @@ export function workloadTable({ workloads }: RunRecord): Markup {
     ['Clients', 'Answered', 'Outcome unknown', 'Not done', 'Failures'],
     workloads.map(({ workload, label, ok, maybe, no, errors }) => [
       label === workload ? label : `${label} (${workload})`,
-      countWords(ok),
-      countWords(maybe),
-      countWords(no),
+      formatCount(ok),
+      formatCount(maybe),
+      formatCount(no),
       Object.entries(errors).length === 0
         ? 'none'
         : Object.entries(errors)

@@ -1,21 +1,21 @@
 import type { ClusterShape } from '../scenario/scenario.ts';
 
 /** Formats a moment of a run in seconds, or in minutes and seconds: "12.5 s", "3:05". */
-export function momentWords(ms: number): string {
+export function formatMoment(ms: number): string {
   if (ms < 99_950) return `${Number((ms / 1_000).toFixed(ms < 1_000 ? 3 : 1))} s`;
   const seconds = Math.round(ms / 1_000);
   return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 }
 
 /** Formats a count, such as "1,204". */
-export const countWords = (count: number) => count.toLocaleString('en-GB');
+export const formatCount = (count: number) => count.toLocaleString('en-GB');
 
 /** Formats a count with its noun, such as "3 faults" or "1 fault". */
 export const plural = (count: number, one: string, many = `${one}s`) =>
-  `${countWords(count)} ${count === 1 ? one : many}`;
+  `${formatCount(count)} ${count === 1 ? one : many}`;
 
 /** Describes a cluster, such as "3 voters in local; replicas: 2 in west". */
-export function clusterWords({ nodes }: ClusterShape): string {
+export function describeCluster({ nodes }: ClusterShape): string {
   const byRegion = (kind: 'voter' | 'replica') => {
     const counts = new Map<string, number>();
     for (const node of nodes)

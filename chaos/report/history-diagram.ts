@@ -1,6 +1,6 @@
 import type { Entry } from '../history/history.ts';
 import { table } from './findings.ts';
-import { momentWords, plural } from './format.ts';
+import { formatMoment, plural } from './format.ts';
 import { html, type Markup } from './markup.ts';
 import { OperationWords, relatedTo } from './operation-words.ts';
 
@@ -121,7 +121,7 @@ function barOf({ entry, lane, labels, from, to }: Bar, width: number, isCulprit:
     to === undefined
       ? ''
       : html`<line class="end" x1="${end}" x2="${end}" y1="${y - 3}" y2="${y + BAR + 3}"/>`;
-  return html`<g class="${kind}"><title>client ${entry.client}, called at ${momentWords(entry.calledAt)}</title><rect x="${from}" y="${y}" width="${end - from}" height="${BAR}"/><line class="end" x1="${from}" x2="${from}" y1="${y - 3}" y2="${y + BAR + 3}"/>${edge}<text x="${from}" y="${y - 6}">${isCulprit ? '✗ ' : ''}${labels[0]}</text><text class="answer" x="${from}" y="${y + BAR + 13}">→ ${labels[1]}</text></g>
+  return html`<g class="${kind}"><title>client ${entry.client}, called at ${formatMoment(entry.calledAt)}</title><rect x="${from}" y="${y}" width="${end - from}" height="${BAR}"/><line class="end" x1="${from}" x2="${from}" y1="${y - 3}" y2="${y + BAR + 3}"/>${edge}<text x="${from}" y="${y - 6}">${isCulprit ? '✗ ' : ''}${labels[0]}</text><text class="answer" x="${from}" y="${y + BAR + 13}">→ ${labels[1]}</text></g>
 `;
 }
 

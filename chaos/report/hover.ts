@@ -1,6 +1,6 @@
 import type { OperationStats } from '../runner/record.ts';
 import { formatDuration } from '../scenario/units.ts';
-import { momentWords } from './format.ts';
+import { formatMoment } from './format.ts';
 import { jsonMarkup, type Markup } from './markup.ts';
 import { percentAt, type Timeline } from './timeline.ts';
 
@@ -13,7 +13,7 @@ export function hoverData(timeline: Timeline): Markup {
     const p99 = ({ latency }: OperationStats) =>
       latency === undefined ? '–' : formatDuration(latency.p99);
     const words = [
-      momentWords(at),
+      formatMoment(at),
       `writes ${writes.perSecond.toFixed(0)}/s (p99 ${p99(writes)})`,
       `reads ${reads.perSecond.toFixed(0)}/s (p99 ${p99(reads)})`,
       `failed ${writes.failed + reads.failed}`,

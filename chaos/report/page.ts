@@ -5,11 +5,11 @@ import { formatDuration } from '../scenario/units.ts';
 import { buildFacts, buildTable } from './builds.ts';
 import { numberedFaults } from './fault-bands.ts';
 import { assertionTable, checkList, workloadTable } from './findings.ts';
-import { clusterWords, countWords, plural, shellWord, shortened } from './format.ts';
+import { describeCluster, formatCount, plural, shellWord, shortened } from './format.ts';
 import { historyDiagram } from './history-diagram.ts';
 import { hoverData, hoverScript } from './hover.ts';
 import { html, Markup } from './markup.ts';
-import { heldUpWords, recoveryTable } from './recovery.ts';
+import { describeHeldUp, recoveryTable } from './recovery.ts';
 import { course } from './run-charts.ts';
 import { style } from './style.ts';
 import { timelineOf } from './timeline.ts';
@@ -35,7 +35,7 @@ export function reportPage(record: RunRecord, folder: string): string {
 <body>
 <main>
 <header>
-<p class="over">Strongroom game day · ${record.startedAt.slice(0, 16).replace('T', ' ')} UTC · ${record.target === undefined ? '' : `the running cluster “${record.target.name}”: `}${clusterWords(record.cluster)}</p>
+<p class="over">Strongroom game day · ${record.startedAt.slice(0, 16).replace('T', ' ')} UTC · ${record.target === undefined ? '' : `the running cluster “${record.target.name}”: `}${describeCluster(record.cluster)}</p>
 <h1>${scenario.title}</h1>
 <p class="purpose">${scenario.purpose}</p>
 ${verdictBox(record)}
@@ -46,7 +46,7 @@ ${figures(record)}
 <p class="note">Bands behind the curves are the faults, numbered in order; each kind has a pattern of its own; a band lasts until the heal is done. Times count from the start of the run.</p>
 ${course(timeline, record, faults)}</section>
 <section id="recovery"><h2>Recovery after each fault</h2>
-<p class="note">The time from the fault, and from its heal, until every client’s writes are acknowledged again: until the last operation that failed or was held up has been followed by a write. ${heldUpWords(record)} The upright line is the bound that the scenario sets for the slowest.</p>
+<p class="note">The time from the fault, and from its heal, until every client’s writes are acknowledged again: until the last operation that failed or was held up has been followed by a write. ${describeHeldUp(record)} The upright line is the bound that the scenario sets for the slowest.</p>
 ${recoveryTable(record, faults)}</section>
 <section id="objectives"><h2>Objectives</h2>
 ${record.objectives.length === 0 ? noObjectives(record) : assertionTable(record.objectives, record.faults, ['met', 'missed'])}</section>
@@ -110,9 +110,9 @@ function figures({ faults, objectives, checks, workloads }: RunRecord): Markup {
   const slowest = recoveries.length === 0 ? '–' : formatDuration(Math.max(...recoveries));
   const of = (good: number, all: number) => (all === 0 ? '–' : `${good} of ${all}`);
   const list: readonly (readonly [string, string])[] = [
-    [countWords(answered), 'operations answered'],
-    [countWords(unanswered), 'not answered'],
-    [countWords(faults.length), faults.length === 1 ? 'fault' : 'faults'],
+    [formatCount(answered), 'operations answered'],
+    [formatCount(unanswered), 'not answered'],
+    [formatCount(faults.length), faults.length === 1 ? 'fault' : 'faults'],
     [isNever ? 'never' : slowest, 'slowest recovery of writes after a fault'],
     [of(objectives.filter((one) => one.holds).length, objectives.length), 'objectives met'],
     [of(checks.filter((one) => one.kind === 'ok').length, checks.length), 'checks hold'],
@@ -145,7 +145,7 @@ function runSection(record: RunRecord, folder: string): Markup {
   const facts: readonly (readonly [string, string])[] = [
     ['Scenario', `${scenario.name} (${scenario.file})`],
     ['Ground', ground],
-    ['Cluster', `${clusterWords(cluster)}, seal ${cluster.seal}`],
+    ['Cluster', `${describeCluster(cluster)}, seal ${cluster.seal}`],
     ...(link === undefined
       ? []
       : [

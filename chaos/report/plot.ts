@@ -1,4 +1,4 @@
-import { momentWords } from './format.ts';
+import { formatMoment } from './format.ts';
 import { html, type Markup, type Part } from './markup.ts';
 import type { Scale } from './scale.ts';
 import { type Bucket, percentAt, type Timeline } from './timeline.ts';
@@ -77,7 +77,7 @@ export function panel({ timeline, title, about, height, ...parts }: PanelParts):
   const times = timeline.scale.ticks.map((tick) => {
     const x = percentAt(timeline, tick);
     const anchor = x < 3 ? 'start' : x > 96 ? 'end' : 'middle';
-    return html`<line class="grid" x1="${x}%" x2="${x}%" y1="0" y2="${height}"/><text class="time ${anchor}" x="${x}%" y="${height + 13}">${momentWords(tick)}</text>`;
+    return html`<line class="grid" x1="${x}%" x2="${x}%" y1="0" y2="${height}"/><text class="time ${anchor}" x="${x}%" y="${height + 13}">${formatMoment(tick)}</text>`;
   });
   return html`<figure class="panel"><figcaption><h3>${title}</h3>${parts.key}</figcaption>
 <div class="plot"><svg class="labels" height="${full}" aria-hidden="true">${parts.labels}</svg><svg class="area" height="${full}" role="img" aria-label="${about}">${parts.isBare === true ? '' : html`<svg x="0" y="0" width="100%" height="${height}"><use href="#bands" width="100%" height="100%"/></svg>`}${times}${parts.area}<line class="cursor" x1="0" x2="0" y1="0" y2="${height}"/></svg></div>${parts.note === undefined ? '' : html`<p class="note">${parts.note}</p>`}</figure>

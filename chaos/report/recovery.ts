@@ -3,7 +3,7 @@ import type { Assertion } from '../scenario/assertion.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { FAULTS_SHOWN_MAX, type NumberedFault } from './fault-bands.ts';
 import { assertionOf, bullet, table } from './findings.ts';
-import { momentWords, shortened } from './format.ts';
+import { formatMoment, shortened } from './format.ts';
 import { html, type Markup, type Part } from './markup.ts';
 
 /** Fault parameters that are durations. */
@@ -21,7 +21,7 @@ const DURATIONS = new Set([
 const FIXED = 7;
 
 /** Explains from which latency on an operation of this run counts as held up. */
-export function heldUpWords({ workloads }: RunRecord): string {
+export function describeHeldUp({ workloads }: RunRecord): string {
   const bounds = workloads.flatMap(({ heldUpOver }) => heldUpOver ?? []);
   if (bounds.length === 0) return 'Held up is what took longer than 0.4 s.';
   const least = formatDuration(Math.min(...bounds.map((one) => one.least)));
@@ -41,7 +41,7 @@ export function recoveryTable(record: RunRecord, faults: readonly NumberedFault[
       html`<span class="chip look-${look}">${number}</span>`,
       html`<code>${fault.fault}</code>${parametersOf(fault.parameters)}`,
       shortened(nodes.join(', '), 200) || 'the whole cluster',
-      momentWords(injectedAt),
+      formatMoment(injectedAt),
       isOver ? 'over at once' : formatDuration(healedAt - injectedAt),
       against(recovery?.injection, boundFor(bounds, fault.fault, 'injection')),
       against(recovery?.heal, boundFor(bounds, fault.fault, 'heal')),

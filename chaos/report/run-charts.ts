@@ -2,7 +2,7 @@ import type { OperationStats, RunRecord } from '../runner/record.ts';
 import { formatQuantity } from '../scenario/measures.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { bandDefinitions, faultPanel, type NumberedFault } from './fault-bands.ts';
-import { countWords } from './format.ts';
+import { formatCount } from './format.ts';
 import { html, type Markup } from './markup.ts';
 import { rolePanel, sealPanel, stateDefinitions } from './node-strips.ts';
 import { type Curve, panel, plot } from './plot.ts';
@@ -74,7 +74,7 @@ function throughput(timeline: Timeline): Markup {
       { name: 'reads', look: 'second', value: rate('reads') },
     ],
     scale: (_, max) => linearScale(0, max),
-    words: (value) => countWords(Number(value.toFixed(1))),
+    words: (value) => formatCount(Number(value.toFixed(1))),
   });
 }
 
@@ -130,7 +130,7 @@ function commitIndex(timeline: Timeline): Markup {
       { name: 'applied by the slowest node that answers', look: 'second', value: applied },
     ],
     scale: (min, max) => linearScale(min, max),
-    words: countWords,
+    words: formatCount,
   });
 }
 

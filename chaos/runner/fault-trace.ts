@@ -15,7 +15,7 @@ export class FaultTrace {
 
   constructor(cluster: Cluster, { felt }: Fault) {
     this.#cluster = cluster;
-    this.#pattern = cluster.saidSince === undefined ? undefined : felt;
+    this.#pattern = cluster.logSince === undefined ? undefined : felt;
   }
 
   /**
@@ -50,6 +50,6 @@ export class FaultTrace {
   }
 
   async #logSince(node: string, mark: number) {
-    return (await this.#cluster.saidSince?.(node, mark)) ?? { text: '', length: 0 };
+    return (await this.#cluster.logSince?.(node, mark)) ?? { text: '', length: 0 };
   }
 }

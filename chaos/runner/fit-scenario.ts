@@ -19,7 +19,7 @@ export function fitScenario(scenario: Scenario, target: Target): Scenario {
     ...tooSmall(scenario, target).map((why) => `${scenario.file}:1:1: ${why}`),
     ...fitted.timeline.flatMap((step) => {
       const why = refusal(step, fitted, target);
-      return why === undefined ? [] : [`${placeOf(scenario, step)}: ${why}`];
+      return why === undefined ? [] : [`${locate(scenario, step)}: ${why}`];
     }),
     ...harmsMajority(fitted, target),
   ];
@@ -27,8 +27,8 @@ export function fitScenario(scenario: Scenario, target: Target): Scenario {
   throw invalidFile(problems);
 }
 
-const placeOf = ({ file }: Scenario, { place }: TimelineStep) =>
-  `${file}:${place.line}:${place.column}`;
+const locate = ({ file }: Scenario, { position }: TimelineStep) =>
+  `${file}:${position.line}:${position.column}`;
 
 /** Replaces the scenario's name for a node with the operator's name. */
 function renamed(step: TimelineStep, target: Target): TimelineStep {
@@ -77,8 +77,8 @@ function beyond(
   scenario: Scenario,
   { file, name, nodes }: Target,
 ): string | undefined {
-  const { place, longestMs, atOnce } = allowance;
-  const where = `${file}:${place.line}`;
+  const { position, longestMs, atOnce } = allowance;
+  const where = `${file}:${position.line}`;
   const radius = blastRadiusOf(step, nodes);
   const isAllowed = (node: (typeof nodes)[number]) =>
     (allowance.nodes?.includes(node.name) ?? true) &&
@@ -108,6 +108,6 @@ function harmsMajority(scenario: Scenario, target: Target): readonly string[] {
   if (mostAtOnce(timeline, durationMs, harm) <= minorityOf(voters)) return [];
   const worst = timeline.reduce((most, step) => (harm(step) > harm(most) ? step : most));
   return [
-    `${placeOf(scenario, worst)}: this scenario may keep a majority of "${name}" from its work: its operator must say "may-harm-majority: true"`,
+    `${locate(scenario, worst)}: this scenario may keep a majority of "${name}" from its work: its operator must say "may-harm-majority: true"`,
   ];
 }

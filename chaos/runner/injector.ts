@@ -121,14 +121,14 @@ export class Injector {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { cluster, now, progress } = this.#parts;
-    const askedAt = now();
+    const startedAt = now();
     try {
       await Promise.all(before);
       await untilHealthy(
         { cluster, signal },
         cluster.nodes.map((node) => node.name),
       );
-      const waitedMs = Math.round(now() - askedAt);
+      const waitedMs = Math.round(now() - startedAt);
       if (waitedMs >= REPORTED_WAIT_MS_MIN)
         progress({
           kind: 'remark',

@@ -1,7 +1,7 @@
 import type { Judgement } from '../checkers/checker.ts';
 import type { Observation } from '../grounds/observation.ts';
 import type { Assertion } from '../scenario/assertion.ts';
-import type { ClusterShape, GroundName } from '../scenario/scenario.ts';
+import type { ClusterShape, EnvironmentName } from '../scenario/scenario.ts';
 
 /** Version of the record's format. It is increased when older programs would misread a new record. */
 export const RECORD_VERSION = 1;
@@ -21,7 +21,7 @@ export interface RunRecord {
     /** The original file, for replay. */
     readonly text: string;
   };
-  readonly ground: GroundName;
+  readonly ground: EnvironmentName;
   /** The running cluster on which the scenario ran. Absent if a cluster was created for the run. */
   readonly target?: { readonly name: string; readonly cluster: string };
   readonly seed: number;

@@ -54,12 +54,13 @@ function recoveredAt(
   from: number,
   until: number,
 ): number | undefined {
-  const tells = ({ effect }: Entry) => effect === 'write' || (effect === 'read' && readsFromLeader);
+  const needsLeader = ({ effect }: Entry) =>
+    effect === 'write' || (effect === 'read' && readsFromLeader);
   // An operation in flight when the next fault begins is attributed to that fault, unless it had already waited too
   // long.
   const isHeldUp = (one: Entry) => Math.min(one.returnedAt, until) - one.calledAt > heldUpOver(one);
   const isDisturbed = (one: Entry) =>
-    tells(one) &&
+    needsLeader(one) &&
     one.returnedAt > from &&
     one.calledAt < until &&
     (isHeldUp(one) || (one.outcome !== 'ok' && one.returnedAt <= until));

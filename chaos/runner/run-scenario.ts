@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { SeededRandom, StrongroomError } from '../../src/lib/index.ts';
 import { faultNamed } from '../faults/catalogue.ts';
 import type { Capability } from '../grounds/capabilities.ts';
-import type { Ground, StartOptions } from '../grounds/ground.ts';
+import type { Environment, StartOptions } from '../grounds/ground.ts';
 import { HealPlan } from '../heal/heal-plan.ts';
 import type { HealStep } from '../heal/heal-step.ts';
 import { writeHistory } from '../history/history-file.ts';
@@ -38,27 +38,27 @@ export interface RunOptions {
  */
 export async function runScenario(
   scenario: Scenario,
-  ground: Ground,
-  given: RunOptions,
+  environment: Environment,
+  input: RunOptions,
 ): Promise<RunRecord> {
   const needs = needsOf(scenario);
-  await refuseUnfit(scenario, ground, needs);
-  const { folder, seed } = given;
+  await refuseUnfit(scenario, environment, needs);
+  const { folder, seed } = input;
   const startedAt = new Date().toISOString();
-  const about = { scenario: scenario.name, ground: ground.name, startedAt };
+  const about = { scenario: scenario.name, ground: environment.name, startedAt };
   await mkdir(join(folder, 'histories'), { recursive: true });
   await writeFile(join(folder, 'scenario.yaml'), scenario.text);
   const healPlan = new HealPlan(folder, about);
-  using stop = watchForStop(folder, given.stopFile);
-  const signal = AbortSignal.any([given.signal, stop.signal]);
-  const options = { ...given, signal };
+  using stop = watchForStop(folder, input.stopFile);
+  const signal = AbortSignal.any([input.signal, stop.signal]);
+  const options = { ...input, signal };
   const say = (text: string) => options.progress({ kind: 'remark', text });
-  const cluster = await startOn(ground, scenario, { healPlan, seed, needs, signal, say });
+  const cluster = await startOn(environment, scenario, { healPlan, seed, needs, signal, say });
   let record: RunRecord;
   try {
     const run = new ScenarioRun(scenario, cluster, new SeededRandom(seed), options);
     const times = await run.go();
-    record = recordOf(scenario, ground, run, times, { ...options, startedAt });
+    record = recordOf(scenario, environment, run, times, { ...options, startedAt });
     if (record.verdict.kind !== 'passed') await cluster.collect(join(folder, 'logs'));
     for (const { label, history } of run.uses)
       await writeHistory(join(folder, 'histories', `${label}.ndjson`), history.entries);
@@ -72,9 +72,9 @@ export async function runScenario(
   return record;
 }
 
-async function startOn(ground: Ground, scenario: Scenario, options: StartOptions) {
+async function startOn(environment: Environment, scenario: Scenario, options: StartOptions) {
   try {
-    return await ground.start(scenario.cluster, options);
+    return await environment.start(scenario.cluster, options);
   } catch (error) {
     // The run was refused before any change, so there is nothing to heal.
     if (options.healPlan.steps.length === 0) options.healPlan.done();
@@ -103,25 +103,27 @@ function needsOf(scenario: Scenario): ReadonlySet<Capability> {
 
 async function refuseUnfit(
   scenario: Scenario,
-  ground: Ground,
+  environment: Environment,
   needs: ReadonlySet<Capability>,
 ): Promise<void> {
-  if (!scenario.grounds.includes(ground.name)) {
+  if (!scenario.grounds.includes(environment.name)) {
     throw new StrongroomError(
       'cli.usage',
-      `${scenario.file} is for ${scenario.grounds.join(', ')}, not for ${ground.name}`,
+      `${scenario.file} is for ${scenario.grounds.join(', ')}, not for ${environment.name}`,
     );
   }
-  const foreign = scenario.workloads.find((use) => ground.workloads?.has(use.workload) === false);
+  const foreign = scenario.workloads.find(
+    (use) => environment.workloads?.has(use.workload) === false,
+  );
   if (foreign !== undefined) {
     throw new StrongroomError(
       'cli.usage',
-      `Cannot run on ${ground.name}: the workload ${foreign.workload} needs a real vault`,
+      `Cannot run on ${environment.name}: the workload ${foreign.workload} needs a real vault`,
     );
   }
-  const why = await ground.unavailable(scenario.cluster, needs);
+  const why = await environment.unavailable(scenario.cluster, needs);
   if (why !== undefined)
-    throw new StrongroomError('cli.usage', `Cannot run on ${ground.name}: ${why}`, {
+    throw new StrongroomError('cli.usage', `Cannot run on ${environment.name}: ${why}`, {
       details: {
         next: 'in a clone, "node scripts/setup.mjs --system --test" installs all that scenarios need',
       },
@@ -130,7 +132,7 @@ async function refuseUnfit(
 
 function recordOf(
   scenario: Scenario,
-  ground: Ground,
+  environment: Environment,
   run: ScenarioRun,
   times: PhaseTimes,
   options: RunOptions & { readonly startedAt: string },
@@ -139,7 +141,7 @@ function recordOf(
   return {
     version: RECORD_VERSION,
     scenario: { name, title, purpose, file, text },
-    ground: ground.name,
+    ground: environment.name,
     ...(options.target === undefined ? {} : { target: options.target }),
     seed: options.seed,
     program: { version: options.programVersion, node: process.version },

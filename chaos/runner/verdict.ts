@@ -26,8 +26,10 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
       : [
           `nodes ran differing builds, which this scenario does not ask for: ${found.unlikeBuilds}`,
         ]),
-    ...failed(found.steadyState).map((one) => `no steady state to begin with: ${inWords(one)}`),
-    ...(found.aborted === undefined ? [] : [`aborted: ${inWords(found.aborted)}`]),
+    ...failed(found.steadyState).map(
+      (one) => `no steady state to begin with: ${formatAssertion(one)}`,
+    ),
+    ...(found.aborted === undefined ? [] : [`aborted: ${formatAssertion(found.aborted)}`]),
     ...found.faults.flatMap(({ fault, nodes, error }) =>
       error === undefined
         ? []
@@ -42,7 +44,7 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
         ? []
         : [`${check.name} is ${check.kind}: ${check.because}`],
     ),
-    ...failed(found.objectives).map((one) => `objective missed: ${inWords(one)}`),
+    ...failed(found.objectives).map((one) => `objective missed: ${formatAssertion(one)}`),
   ];
   if (interrupted) return { kind: 'interrupted' };
   if (because.length > 0) return { kind: 'failed', because };
@@ -58,7 +60,7 @@ export function verdictOf(found: Findings, { interrupted }: { interrupted: boole
 const failed = (assertions: readonly AssertionRecord[]) => assertions.filter((one) => !one.holds);
 
 /** Formats an assertion with its result, such as "write-rate > 5/s (measured 3.2/s)". */
-export function inWords({ text, measure, value }: AssertionRecord): string {
+export function formatAssertion({ text, measure, value }: AssertionRecord): string {
   const measured =
     value === null
       ? 'nothing to measure'

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { groundNames, sealKinds } from './scenario.ts';
+import { environmentNames, sealKinds } from './scenario.ts';
 import { duration, ratio } from './units.ts';
 
 const NODES_MAX = 20;
@@ -47,9 +47,9 @@ export const fileSchema = z.strictObject({
       .optional(),
   }),
   grounds: z
-    .array(z.enum(groundNames))
+    .array(z.enum(environmentNames))
     .min(1)
-    .default([...groundNames]),
+    .default([...environmentNames]),
   steady: z
     .strictObject({ for: duration().default(3_000), expect: sentences })
     .default({ for: 3_000, expect: [] }),

@@ -20,12 +20,12 @@ export async function readScenario(file: string, words: Vocabulary): Promise<Sce
  */
 export function parseScenario(file: string, text: string, words: Vocabulary): Scenario {
   const { raw, problems } = parseYaml(file, text, fileSchema);
-  const scenario = understand(file, text, raw, words, problems);
+  const scenario = validate(file, text, raw, words, problems);
   problems.throwIfAny();
   return scenario;
 }
 
-function understand(
+function validate(
   file: string,
   text: string,
   raw: ScenarioFile,

@@ -9,7 +9,7 @@ export class Problems {
   readonly #file: string;
   readonly #document: Document;
   readonly #lines: LineCounter;
-  readonly #found: { readonly place: FilePosition; readonly message: string }[] = [];
+  readonly #found: { readonly position: FilePosition; readonly message: string }[] = [];
 
   constructor(file: string, document: Document, lines: LineCounter) {
     this.#file = file;
@@ -50,16 +50,18 @@ export class Problems {
     this.add(this.placeOf(path), message);
   }
 
-  add(place: FilePosition, message: string): void {
-    this.#found.push({ place, message });
+  add(position: FilePosition, message: string): void {
+    this.#found.push({ position, message });
   }
 
   /** @throws StrongroomError `config.invalid`, with one line for each problem, in the order of the file. */
   throwIfAny(): void {
     if (this.#found.length === 0) return;
     const lines = [...this.#found]
-      .sort((a, b) => a.place.line - b.place.line || a.place.column - b.place.column)
-      .map(({ place, message }) => `${this.#file}:${place.line}:${place.column}: ${message}`);
+      .sort((a, b) => a.position.line - b.position.line || a.position.column - b.position.column)
+      .map(
+        ({ position, message }) => `${this.#file}:${position.line}:${position.column}: ${message}`,
+      );
     throw invalidFile(lines);
   }
 }

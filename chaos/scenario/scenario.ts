@@ -1,8 +1,8 @@
 import type { Assertion } from './assertion.ts';
 import type { Selector } from './selector.ts';
 
-export const groundNames = ['simulation', 'processes', 'containers', 'live'] as const;
-export type GroundName = (typeof groundNames)[number];
+export const environmentNames = ['simulation', 'processes', 'containers', 'live'] as const;
+export type EnvironmentName = (typeof environmentNames)[number];
 
 export const sealKinds = ['dev', 'pkcs11', 'shamir'] as const;
 
@@ -41,7 +41,7 @@ export interface WorkloadUse {
 }
 
 export interface TimelineStep {
-  readonly place: FilePosition;
+  readonly position: FilePosition;
   readonly fault: string;
   readonly on: Selector | undefined;
   readonly parameters: unknown;
@@ -67,7 +67,7 @@ export interface Scenario {
   readonly title: string;
   readonly purpose: string;
   readonly cluster: ClusterShape;
-  readonly grounds: readonly GroundName[];
+  readonly grounds: readonly EnvironmentName[];
   /** How long the steady state is observed before the first fault. */
   readonly steadyMs: number;
   /** Length of the timeline. */

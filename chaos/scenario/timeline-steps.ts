@@ -1,9 +1,9 @@
 import { nearestWord, unknownWord } from '../../src/lib/index.ts';
 import type { FileStep, ScenarioFile } from './file-schema.ts';
 import type { Problems } from './problems.ts';
-import type { GroundName, PlannedNode, TimelineStep } from './scenario.ts';
+import type { EnvironmentName, PlannedNode, TimelineStep } from './scenario.ts';
 import { parseSelector, type Selector, selectorForms } from './selector.ts';
-import type { FaultWords, Vocabulary } from './vocabulary.ts';
+import type { FaultSyntax, Vocabulary } from './vocabulary.ts';
 import { parametersOf } from './zod-issues.ts';
 
 const EVERY_MS_MIN = 100;
@@ -27,7 +27,7 @@ export function readTimeline(
       return [];
     }
     const parameters = parametersOf(fault.parameters, step.with, [...path, 'with'], problems);
-    checkGrounds(step, parameters, raw.grounds, words, path, problems);
+    checkEnvironments(step, parameters, raw.grounds, words, path, problems);
     return [
       {
         place: problems.placeOf([...path, 'fault']),
@@ -69,25 +69,25 @@ function checkHeals(
     );
 }
 
-function checkGrounds(
+function checkEnvironments(
   step: FileStep,
   parameters: unknown,
-  grounds: readonly GroundName[],
+  environments: readonly EnvironmentName[],
   words: Vocabulary,
   path: readonly PropertyKey[],
   problems: Problems,
 ): void {
   // Invalid parameters were already reported.
   if (parameters === undefined) return;
-  for (const ground of grounds) {
-    const why = words.impossible(step.fault, parameters, ground);
+  for (const environment of environments) {
+    const why = words.impossible(step.fault, parameters, environment);
     if (why !== undefined) problems.at([...path, 'fault'], why);
   }
 }
 
 function readTarget(
   step: FileStep,
-  fault: FaultWords,
+  fault: FaultSyntax,
   nodes: readonly PlannedNode[],
   path: readonly PropertyKey[],
   problems: Problems,
@@ -155,7 +155,7 @@ export function impossibleNode(
 
 function readTimes(
   step: FileStep,
-  fault: FaultWords,
+  fault: FaultSyntax,
   durationMs: number,
   path: readonly PropertyKey[],
   problems: Problems,

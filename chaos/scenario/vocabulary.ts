@@ -1,8 +1,8 @@
 import type { z } from 'zod';
-import type { GroundName } from './scenario.ts';
+import type { EnvironmentName } from './scenario.ts';
 
 /** The properties of a fault that the scenario parser needs. */
-export interface FaultWords {
+export interface FaultSyntax {
   readonly name: string;
   readonly parameters: z.ZodType;
   /** `nodes`: `on` is required. `maybe`: `on` is optional. `none`: `on` is not allowed. */
@@ -11,12 +11,12 @@ export interface FaultWords {
   readonly lasting: boolean;
 }
 
-export interface WorkloadWords {
+export interface WorkloadSyntax {
   readonly name: string;
   readonly parameters: z.ZodType;
 }
 
-export interface CheckerWords {
+export interface CheckerSyntax {
   readonly name: string;
   /** Workloads whose histories it can judge. Empty if it inspects the cluster itself. */
   readonly judges: readonly string[];
@@ -24,13 +24,13 @@ export interface CheckerWords {
 
 /** The names that scenarios may use. They are passed in, so the parser does not depend on any implementation. */
 export interface Vocabulary {
-  readonly faults: readonly FaultWords[];
-  readonly workloads: readonly WorkloadWords[];
-  readonly checkers: readonly CheckerWords[];
+  readonly faults: readonly FaultSyntax[];
+  readonly workloads: readonly WorkloadSyntax[];
+  readonly checkers: readonly CheckerSyntax[];
   /** Returns the reason if `ground` does not support `fault` with these parameters, otherwise undefined. */
   readonly impossible: (
     fault: string,
     parameters: unknown,
-    ground: GroundName,
+    environment: EnvironmentName,
   ) => string | undefined;
 }

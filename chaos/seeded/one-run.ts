@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
-import { groundOf } from '../grounds/processes/process-ground.ts';
-import { simulationGround } from '../grounds/simulation/simulation-ground.ts';
+import { environmentOf } from '../grounds/processes/process-ground.ts';
+import { simulationEnvironment } from '../grounds/simulation/simulation-ground.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { runScenario } from '../runner/run-scenario.ts';
 import { readScenario } from '../scenario/parse-scenario.ts';
@@ -29,7 +29,7 @@ export async function runOnce(options: SeededRunOptions): Promise<RunRecord> {
   try {
     return await runScenario(
       scenario,
-      ground === 'simulation' ? simulationGround : groundOf(program),
+      ground === 'simulation' ? simulationEnvironment : environmentOf(program),
       { seed, folder, signal, progress: () => {}, programVersion: 'seeded' },
     );
   } finally {

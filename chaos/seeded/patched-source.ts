@@ -7,9 +7,11 @@ import type { Patch } from './seeded-fault.ts';
  * @throws Error if the text to replace does not occur exactly once.
  */
 export function patched(source: string, { file, search, replacement }: Patch): string {
-  const places = source.split(search).length - 1;
-  if (places !== 1)
-    throw new Error(`src/${file}.ts holds ${places} times, not once: ${JSON.stringify(search)}`);
+  const occurrences = source.split(search).length - 1;
+  if (occurrences !== 1)
+    throw new Error(
+      `src/${file}.ts holds ${occurrences} times, not once: ${JSON.stringify(search)}`,
+    );
   return source.replace(search, () => replacement);
 }
 

@@ -1,4 +1,4 @@
-import type { GroundName } from '../scenario/scenario.ts';
+import type { EnvironmentName } from '../scenario/scenario.ts';
 
 /** A change of one file of the product. */
 export interface Patch {
@@ -13,7 +13,7 @@ export interface Patch {
 export interface Trial {
   /** Name of a file in `scenarios/`. */
   readonly scenario: string;
-  readonly ground: Extract<GroundName, 'simulation' | 'processes'>;
+  readonly ground: Extract<EnvironmentName, 'simulation' | 'processes'>;
   /** The checks whose violation counts: those of the scenario, or `PROMISES`. */
   readonly by: readonly string[];
 }

@@ -32,7 +32,7 @@ export function piecesOf(scenario: Scenario, seed: number): Pieces {
  * Builds a scenario file from these pieces.
  * @throws StrongroomError `config.invalid` if the result is invalid.
  */
-export function putTogether(scenario: Scenario, pieces: Pieces, words: Vocabulary): Scenario {
+export function assembleScenario(scenario: Scenario, pieces: Pieces, words: Vocabulary): Scenario {
   const raw = plainOf(scenario);
   const workloads = (raw['workloads'] as readonly Payload[]).map((use) =>
     pieces.clients === undefined

@@ -1,7 +1,7 @@
 import type { RunRecord } from '../runner/record.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { Vocabulary } from '../scenario/vocabulary.ts';
-import { type Pieces, piecesOf, putTogether } from './explicit-scenario.ts';
+import { type Pieces, piecesOf, assembleScenario } from './explicit-scenario.ts';
 import { minimise } from './minimise.ts';
 
 const FAULT_TRIES_MAX = 60;
@@ -37,7 +37,7 @@ export async function shrinkFailure(
   let runs = 0;
   const fails = async (pieces: Pieces) => {
     runs += 1;
-    const record = await options.run(putTogether(scenario, pieces, options.words));
+    const record = await options.run(assembleScenario(scenario, pieces, options.words));
     return waysOfFailing(record).some((way) => wanted.includes(way));
   };
   let best = piecesOf(scenario, options.seed);
@@ -56,7 +56,7 @@ export async function shrinkFailure(
   options.say(
     `${best.durationMs} ms of faults${best.clients === undefined ? '' : `, ${best.clients} clients`}`,
   );
-  const shrunk = putTogether(scenario, best, options.words);
+  const shrunk = assembleScenario(scenario, best, options.words);
   return { scenario: shrunk, faults: steps.length, faultsBefore, runs };
 }
 

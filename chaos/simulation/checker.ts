@@ -37,7 +37,7 @@ export class Checker {
   readonly #appliedData = new Set<string>();
   /** The votes that each node has sent, from `node/term` to the candidate. */
   readonly #votes = new Map<string, NodeId>();
-  readonly #saidTerm = new Map<NodeId, number>();
+  readonly #reportedTerm = new Map<NodeId, number>();
   #appliedUpTo = 0;
   #ackedUpTo = 0;
   acked = 0;
@@ -87,7 +87,7 @@ export class Checker {
   sent(message: Message): void {
     const { from, to, term, kind } = message;
     if (!PROMISES.has(kind)) return;
-    this.#saidTerm.set(from, Math.max(term, this.#saidTerm.get(from) ?? 0));
+    this.#reportedTerm.set(from, Math.max(term, this.#reportedTerm.get(from) ?? 0));
     if (kind !== 'vote-response' || message.reject) return;
     const other = this.#votes.get(`${from}/${term}`);
     if (other !== undefined && other !== to) {
@@ -101,18 +101,18 @@ export class Checker {
    * cluster's guarantees must still hold: one leader per term, and no loss of acknowledged writes.
    */
   forgot(node: NodeId): void {
-    this.#saidTerm.delete(node);
+    this.#reportedTerm.delete(node);
     for (const key of this.#votes.keys()) {
       if (key.startsWith(`${node}/`)) this.#votes.delete(key);
     }
   }
 
   started(status: RaftStatus): void {
-    const said = this.#saidTerm.get(status.node) ?? 0;
+    const lastTerm = this.#reportedTerm.get(status.node) ?? 0;
     this.#termOf.set(status.node, status.term);
-    if (status.term >= said) return;
+    if (status.term >= lastTerm) return;
     throw new Violation(
-      `Node ${status.node} came back in term ${status.term}, it had acted in ${said}`,
+      `Node ${status.node} came back in term ${status.term}, it had acted in ${lastTerm}`,
     );
   }
 

@@ -7,7 +7,7 @@ const LOOK_MS = 20;
 export const forgetting = {
   'with witnesses': forgetfulMachine,
   'without the leader': absentWitness,
-  'under a former leader': formerLeader,
+  'under a former leader': staleLeader,
 } as const;
 
 /**
@@ -109,18 +109,20 @@ const STILL_MS = 4_000;
  * commit has lost its disk, and it can only reach the old leader. It must not help the old leader to commit anything
  * else.
  */
-function formerLeader(cluster: SimulatedCluster): void {
+function staleLeader(cluster: SimulatedCluster): void {
   const { random, scheduler, network } = cluster;
-  const former = cluster.leader();
-  if (former === undefined) return;
+  const previousLeader = cluster.leader();
+  if (previousLeader === undefined) return;
   network.heal();
-  former.pause(STILL_MS);
+  previousLeader.pause(STILL_MS);
   scheduler.after(STILL_MS - 300, () => {
     const next = cluster.leader();
     const nodes = [...cluster.nodes.values()];
-    const forgets = nodes.find((one) => one !== former && one !== next && one.phase === 'up');
+    const forgets = nodes.find(
+      (one) => one !== previousLeader && one !== next && one.phase === 'up',
+    );
     const isFit = !cluster.isCalm && !nodes.some((node) => node.isDamaged);
-    if (next === undefined || next === former || forgets === undefined || !isFit) return;
+    if (next === undefined || next === previousLeader || forgets === undefined || !isFit) return;
     forgets.kill();
     forgets.empty(random.below(2) === 0);
     forgets.isDamaged = true;

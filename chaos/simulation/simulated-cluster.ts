@@ -5,7 +5,7 @@ import type { Logger } from '../../src/telemetry/index.ts';
 import { Checker } from './checker.ts';
 import { followCommitted } from './follow-committed.ts';
 import { Scheduler } from './scheduler.ts';
-import type { DiskFate, DiskFates } from './simulated-disk.ts';
+import type { DiskOutcome, DiskOutcomes } from './simulated-disk.ts';
 import { SimulatedNetwork } from './simulated-network.ts';
 import { type NodeWorld, SimulatedNode } from './simulated-node.ts';
 import type { SwarmConfig } from './swarm.ts';
@@ -147,7 +147,7 @@ export class SimulatedCluster {
     this.scheduler.after(forMs, () => this.#full.delete(node));
   }
 
-  #diskFate(operation: Parameters<DiskFates['next']>[0], node: NodeId): DiskFate {
+  #diskFate(operation: Parameters<DiskOutcomes['next']>[0], node: NodeId): DiskOutcome {
     const { diskMsMean, diskErrorOnceIn, diskStallOnceIn } = this.config;
     const delayMs = -Math.log(1 - this.random.float()) * diskMsMean;
     if (this.isCalm) return { delayMs: Math.min(delayMs, 5) };

@@ -47,7 +47,7 @@ interface Connection {
  */
 export class SimulatedConnections {
   readonly #world: ConnectionWorld;
-  readonly #standing = new Set<Connection>();
+  readonly #established = new Set<Connection>();
   /** Pending handshakes of each process. The first one is in progress. */
   readonly #handshakes = new Map<unknown, Handshake[]>();
 
@@ -79,7 +79,7 @@ export class SimulatedConnections {
 
   /** Closes all connections at once, as after a pause that exceeded their keep-alive time. */
   loseAll(): void {
-    for (const connection of this.#standing) connection.lose('nothing was heard by it');
+    for (const connection of this.#established) connection.lose('nothing was heard by it');
   }
 
   /** Replaces `Knocks`. A plain connection takes no time, so only a cut link does not respond at once. */
@@ -106,10 +106,10 @@ export class SimulatedConnections {
     let isClosed = false;
     const close = () => {
       isClosed = true;
-      this.#standing.delete(connection);
+      this.#established.delete(connection);
     };
     const lose = (why: string) => {
-      this.#standing.delete(connection);
+      this.#established.delete(connection);
       time.after(0, () => {
         if (isClosed) return;
         close();
@@ -122,7 +122,7 @@ export class SimulatedConnections {
       if (this.#isApart(node, to) || processOf(to) !== process) return;
       time.after(0, () => {
         if (isClosed) return;
-        this.#standing.add(connection);
+        this.#established.add(connection);
         listener.onAccepted({ accepted: true, reminders: [] });
       });
     };

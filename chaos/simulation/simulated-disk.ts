@@ -5,19 +5,19 @@ import type { AppendFile, Disk, OverwriteFile } from '../../src/raft/driver/disk
 const SECTOR_BYTES = 512;
 
 /** The delay of one disk operation, and its error, if any. */
-export interface DiskFate {
+export interface DiskOutcome {
   readonly delayMs: number;
   readonly error?: 'EIO' | 'ENOSPC';
 }
 
-export interface DiskFates {
-  next(operation: 'append' | 'sync' | 'overwrite' | 'read' | 'other', bytes: number): DiskFate;
+export interface DiskOutcomes {
+  next(operation: 'append' | 'sync' | 'overwrite' | 'read' | 'other', bytes: number): DiskOutcome;
   /** Runs `then` after `delayMs` of simulated time, or at once if it is zero. */
   after(delayMs: number, then: () => void): void;
 }
 
 /** A disk that never fails and takes no time. */
-export const perfectDisk: DiskFates = {
+export const perfectDisk: DiskOutcomes = {
   next: () => ({ delayMs: 0 }),
   after: (_delayMs, then) => then(),
 };
@@ -40,7 +40,7 @@ export class SimulatedDisk {
   #durableNames = new Map<string, File>();
   #life = 0;
 
-  attach(fates: DiskFates = perfectDisk): Disk {
+  attach(fates: DiskOutcomes = perfectDisk): Disk {
     const life = this.#life;
     return new AttachedDisk(this.#files, fates, {
       isAlive: () => life === this.#life,
@@ -63,8 +63,8 @@ export class SimulatedDisk {
    */
   crash(random: Random): void {
     this.#life += 1;
-    const keepNames = random.below(2) === 0;
-    const names = keepNames ? new Map(this.#files) : new Map(this.#durableNames);
+    const namesSurvive = random.below(2) === 0;
+    const names = namesSurvive ? new Map(this.#files) : new Map(this.#durableNames);
     for (const file of new Set(names.values())) tear(file, random);
     this.#replaceNames(names);
   }
@@ -133,10 +133,10 @@ interface Owner {
 
 class AttachedDisk implements Disk {
   readonly #files: Map<string, File>;
-  readonly #fates: DiskFates;
+  readonly #fates: DiskOutcomes;
   readonly #owner: Owner;
 
-  constructor(files: Map<string, File>, fates: DiskFates, owner: Owner) {
+  constructor(files: Map<string, File>, fates: DiskOutcomes, owner: Owner) {
     this.#files = files;
     this.#fates = fates;
     this.#owner = owner;
@@ -236,7 +236,11 @@ class AttachedDisk implements Disk {
   }
 
   /** The operation takes effect when its result is returned. If the process has died, neither happens. */
-  #run<T>(operation: Parameters<DiskFates['next']>[0], bytes: number, effect: () => T): Promise<T> {
+  #run<T>(
+    operation: Parameters<DiskOutcomes['next']>[0],
+    bytes: number,
+    effect: () => T,
+  ): Promise<T> {
     const fate = this.#fates.next(operation, bytes);
     return new Promise<T>((resolve, reject) => {
       this.#fates.after(fate.delayMs, () => {

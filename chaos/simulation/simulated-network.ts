@@ -182,8 +182,9 @@ export class SimulatedNetwork {
     this.#greet(from, to, sender);
     if (this.#isCut(from, to) || this.#isLost(from, to)) {
       // Sometimes the sender notices the failure.
-      const isTold = this.#random.below(4) === 0 || this.#linkFaults(from, to)?.isRefused === true;
-      if (isTold) this.#reportUnreachable(from, to, sender.time);
+      const isNoticed =
+        this.#random.below(4) === 0 || this.#linkFaults(from, to)?.isRefused === true;
+      if (isNoticed) this.#reportUnreachable(from, to, sender.time);
       return;
     }
     this.#deliver(message, sender.incarnation);

@@ -12,7 +12,7 @@ import {
 import { type Logger, quietLogger, quietMetrics } from '../../src/telemetry/index.ts';
 import { DigestMachine, type DigestState, DigestStorage } from './digest-machine.ts';
 import { ProcessTime, type Scheduler } from './scheduler.ts';
-import { type DiskFate, type DiskFates, SimulatedDisk } from './simulated-disk.ts';
+import { type DiskOutcome, type DiskOutcomes, SimulatedDisk } from './simulated-disk.ts';
 
 export const CLUSTER_ID = '5e'.repeat(16);
 
@@ -21,7 +21,7 @@ export interface NodeWorld {
   readonly random: SeededRandom;
   readonly tuning: Partial<RaftTuning>;
   readonly transportOf: (node: NodeId, time: ProcessTime, incarnation: number) => Transport;
-  readonly diskFate: (operation: Parameters<DiskFates['next']>[0], node: NodeId) => DiskFate;
+  readonly diskFate: (operation: Parameters<DiskOutcomes['next']>[0], node: NodeId) => DiskOutcome;
   /** Time to install a snapshot. */
   readonly installMs?: number;
   readonly skewPercent: number;
@@ -91,7 +91,7 @@ export class SimulatedNode {
     });
     // Alternates between idle and busy. A busy leader batches more entries and sends fewer messages.
     const load = (this.id + start) % 2;
-    const fates: DiskFates = {
+    const fates: DiskOutcomes = {
       next: (operation) => this.#world.diskFate(operation, this.id),
       after: (delayMs, then) => time.after(delayMs, then),
     };

@@ -91,7 +91,7 @@ class Simulation {
     cluster.isCalm = true;
     cluster.network.calm();
     if (!failed() && config.writesGoOn) await this.#catchUp(failed);
-    if (!failed()) await this.#comeTogether(failed);
+    if (!failed()) await this.#converge(failed);
     if (failed()) throw cluster.violation;
     const [anyone] = cluster.members();
     return {
@@ -108,13 +108,13 @@ class Simulation {
   }
 
   /** Ends the faults. A new write must then reach all members, and their states must be equal. */
-  async #comeTogether(failed: () => boolean): Promise<void> {
+  async #converge(failed: () => boolean): Promise<void> {
     const cluster = this.#cluster;
     const { scheduler, checker } = cluster;
     let agreed = false;
     const check = () => {
       for (const node of cluster.nodes.values()) if (!node.isRemoved) node.start();
-      agreed = this.#isTogether();
+      agreed = this.#isConverged();
       if (!agreed) scheduler.after(200, check);
     };
     check();
@@ -169,7 +169,7 @@ class Simulation {
   }
 
   /** Proposes writes until one succeeds and every member has applied it. */
-  #isTogether(): boolean {
+  #isConverged(): boolean {
     const { checker } = this.#cluster;
     const leader = this.#cluster.leader();
     const members = this.#cluster.members();
@@ -187,7 +187,6 @@ class Simulation {
       return isUp && own.applied === at && machine?.digest === leader.machine?.digest;
     });
   }
-
 
   #propose(): void {
     const cluster = this.#cluster;

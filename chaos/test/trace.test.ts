@@ -54,8 +54,8 @@ function quiet(): TraceEvent[] {
 }
 
 const nth = (events: readonly TraceEvent[], name: TraceName, which = 0): number => {
-  const places = events.flatMap((event, at) => (event.name === name ? [at] : []));
-  return places[which] ?? -1;
+  const positions = events.flatMap((event, at) => (event.name === name ? [at] : []));
+  return positions[which] ?? -1;
 };
 
 describe('the reference model', () => {

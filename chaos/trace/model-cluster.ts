@@ -262,8 +262,8 @@ export class ModelCluster {
   #answerVote(node: ModelNode, message: TraceMessage): void {
     if (message.to !== node.id && !message.reject) {
       const request = node.inbox;
-      const asked = request?.type === 'MsgVote' && request.from === message.to;
-      demand(asked && request.term === node.term, 'nobody asked for this vote');
+      const isRequested = request?.type === 'MsgVote' && request.from === message.to;
+      demand(isRequested && request.term === node.term, 'nobody asked for this vote');
       demand(node.vote === '0' || node.vote === message.to, `its vote is node ${node.vote}'s`);
       demand(node.isUpToDate(request.index, request.logTerm), 'the candidate lacks entries');
       node.vote = message.to;
@@ -308,8 +308,8 @@ export class ModelCluster {
     );
     if (differs >= 0) {
       demand(request.index + differs >= node.commit, 'a committed entry is replaced');
-      const keep = node.log.slice(0, request.index + differs);
-      node.log = [...keep, ...request.body.slice(differs)];
+      const retained = node.log.slice(0, request.index + differs);
+      node.log = [...retained, ...request.body.slice(differs)];
     }
     node.commit = Math.max(node.commit, Math.min(request.commit, last));
   }

@@ -49,8 +49,8 @@ export const agentFiles = defineWorkload<Parameters>({
     await connectDatabase(cluster, client);
     for (const id of idsOf(work)) {
       await client.call('kv.put', secretOf(label, id, 0));
-      const place = { mount: 'secret', path: `${label}/${id}` };
-      await client.call('kv.patchMetadata', { ...place, offlineTtlMs: COPY_MS });
+      const secret = { mount: 'secret', path: `${label}/${id}` };
+      await client.call('kv.patchMetadata', { ...secret, offlineTtlMs: COPY_MS });
     }
     const login = await loginOf(client, label);
     await agentOf(cluster).supply(login, [
@@ -185,8 +185,8 @@ async function compare({ cluster, label }: Work<Parameters>, actor: Actor): Prom
     effect: 'read',
     input: { kind: 'compare' } satisfies FilesInput,
     async call(options: ActorOptions) {
-      const place = { mount: 'secret', path: `${label}/${actor.id}` };
-      const { data } = await actor.client.call('kv.get', place, options);
+      const secret = { mount: 'secret', path: `${label}/${actor.id}` };
+      const { data } = await actor.client.call('kv.get', secret, options);
       const { number } = decodeJson(data) as { readonly number: number };
       const found = await foundIn(cluster, actor.id);
       return {

@@ -4,7 +4,7 @@ import { mountOnce } from '../grounds/mount-once.ts';
 import { nodeAddresses } from '../grounds/node-addresses.ts';
 import { duration } from '../scenario/units.ts';
 import { Actor, concludeAs, runActors } from './actor.ts';
-import { OcspQuestions, plainSerial, serialsIn, statusIn } from './ocsp.ts';
+import { OcspRequests, plainSerial, serialsIn, statusIn } from './ocsp.ts';
 import { defineWorkload, type Work } from './workload.ts';
 
 const parameters = z.strictObject({
@@ -38,8 +38,8 @@ export const certificates = defineWorkload<Parameters>({
   async prepare({ cluster }) {
     const client = await cluster.client();
     if (await mountOnce(client, mount, 'pki')) {
-      const asked = { commonName: 'Chaos', keyType: 'ec', ttlMs: 30 * TTL_MS };
-      await client.call('pki.generateRoot', { mount, exported: 'internal', ...asked });
+      const request = { commonName: 'Chaos', keyType: 'ec', ttlMs: 30 * TTL_MS };
+      await client.call('pki.generateRoot', { mount, exported: 'internal', ...request });
       await client.call('pki.putRole', { mount, name: role, allowAnyName: true, keyType: 'ec' });
     }
     await client.close();
@@ -54,13 +54,13 @@ export const certificates = defineWorkload<Parameters>({
   },
   conclude: (work) =>
     concludeAs(work, async (actor) => {
-      await (await Holder.of(work, actor)).askForAll(work.history.entries.map(revokedIn));
+      await (await Holder.of(work, actor)).queryAll(work.history.entries.map(revokedIn));
     }),
 });
 
 const revokedIn = ({ input, outcome }: { readonly input: unknown; readonly outcome: string }) => {
-  const asked = input as CertificateInput;
-  return asked.kind === 'revoke' && outcome === 'ok' ? asked.serial : undefined;
+  const request = input as CertificateInput;
+  return request.kind === 'revoke' && outcome === 'ok' ? request.serial : undefined;
 };
 
 /**
@@ -70,28 +70,28 @@ const revokedIn = ({ input, outcome }: { readonly input: unknown; readonly outco
 class Holder {
   readonly #work: Work<Parameters>;
   readonly #maker: Actor;
-  readonly #asker: Actor;
+  readonly #querier: Actor;
   readonly #addresses: ReadonlyMap<string, string>;
-  readonly #questions: OcspQuestions;
+  readonly #questions: OcspRequests;
   readonly #good: string[] = [];
   readonly #revoked: string[] = [];
 
   static async of(work: Work<Parameters>, maker: Actor): Promise<Holder> {
     const addresses = await nodeAddresses(maker.client);
     const { certificate } = await maker.client.call('pki.getCertificate', { mount, serial: 'ca' });
-    return new Holder(work, maker, addresses, new OcspQuestions(certificate));
+    return new Holder(work, maker, addresses, new OcspRequests(certificate));
   }
 
   private constructor(
     work: Work<Parameters>,
     maker: Actor,
     addresses: ReadonlyMap<string, string>,
-    questions: OcspQuestions,
+    questions: OcspRequests,
   ) {
     const { client, random } = maker;
     this.#work = work;
     this.#maker = maker;
-    this.#asker = new Actor(work, { id: work.parameters.clients + 1 + maker.id, client, random });
+    this.#querier = new Actor(work, { id: work.parameters.clients + 1 + maker.id, client, random });
     this.#addresses = addresses;
     this.#questions = questions;
   }
@@ -107,7 +107,7 @@ class Holder {
   }
 
   /** After everything is healed, queries every node about the latest revocations. */
-  async askForAll(revoked: readonly (string | undefined)[]): Promise<void> {
+  async queryAll(revoked: readonly (string | undefined)[]): Promise<void> {
     const last = revoked.filter((one) => one !== undefined).slice(-KNOWN_MAX);
     for (const { name } of this.#work.cluster.nodes) {
       for (const serial of last) await this.#ask(serial, name);
@@ -122,12 +122,12 @@ class Holder {
       effect: 'write',
       input: { kind: 'issue', name } satisfies CertificateInput,
       call: async (options) => {
-        const asked = { mount, role, commonName: name, ttlMs: TTL_MS };
-        const { serial } = await this.#maker.client.call('pki.issue', asked, options);
+        const request = { mount, role, commonName: name, ttlMs: TTL_MS };
+        const { serial } = await this.#maker.client.call('pki.issue', request, options);
         return { kind: 'issued', serial: plainSerial(serial) };
       },
     });
-    if (output?.kind === 'issued') keep(this.#good, output.serial);
+    if (output?.kind === 'issued') remember(this.#good, output.serial);
   }
 
   async #revoke(): Promise<void> {
@@ -135,7 +135,7 @@ class Holder {
     const [serial] = this.#good.splice(at, 1);
     if (serial === undefined) return;
     // This includes a certificate whose revocation was not answered. Any status is then correct.
-    keep(this.#revoked, serial);
+    remember(this.#revoked, serial);
     await this.#maker.act<CertificateOutput>({
       effect: 'write',
       input: { kind: 'revoke', serial } satisfies CertificateInput,
@@ -148,24 +148,28 @@ class Holder {
 
   async #ask(serial: string, node: string): Promise<void> {
     const request = this.#questions.about(serial);
-    await this.#asker.act<CertificateOutput>({
+    await this.#querier.act<CertificateOutput>({
       effect: 'read',
       input: { kind: 'ask', serial, node } satisfies CertificateInput,
       call: async (options) => {
-        const asked = { ...options, ...this.#only(node) };
-        const answer = await this.#asker.client.call('pki.askOcsp', { mount, request }, asked);
+        const callOptions = { ...options, ...this.#only(node) };
+        const answer = await this.#querier.client.call(
+          'pki.askOcsp',
+          { mount, request },
+          callOptions,
+        );
         return { kind: 'status', status: statusIn(answer.response) };
       },
     });
   }
 
   async #list(node: string): Promise<void> {
-    await this.#asker.act<CertificateOutput>({
+    await this.#querier.act<CertificateOutput>({
       effect: 'read',
       input: { kind: 'list', node } satisfies CertificateInput,
       call: async (options) => {
-        const asked = { ...options, ...this.#only(node) };
-        const { body } = await this.#asker.client.call('pki.readCrlFile', { mount }, asked);
+        const callOptions = { ...options, ...this.#only(node) };
+        const { body } = await this.#querier.client.call('pki.readCrlFile', { mount }, callOptions);
         return { kind: 'serials', serials: body.length === 0 ? [] : serialsIn(body) };
       },
     });
@@ -178,8 +182,8 @@ class Holder {
       call: async (options) => {
         const serials: string[] = [];
         for (let after = ''; ; ) {
-          const asked = { mount, after };
-          const page = await this.#maker.client.call('pki.listCertificates', asked, options);
+          const request = { mount, after };
+          const page = await this.#maker.client.call('pki.listCertificates', request, options);
           serials.push(...page.keys.map(plainSerial));
           const last = page.keys.at(-1);
           if (!page.more || last === undefined) return { kind: 'serials', serials };
@@ -191,7 +195,7 @@ class Holder {
 
   #anyNode(): string {
     const { nodes } = this.#work.cluster;
-    return nodes[this.#asker.random.below(nodes.length)]?.name ?? '';
+    return nodes[this.#querier.random.below(nodes.length)]?.name ?? '';
   }
 
   #only(node: string) {
@@ -199,7 +203,7 @@ class Holder {
   }
 }
 
-function keep(serials: string[], one: string): void {
+function remember(serials: string[], one: string): void {
   serials.push(one);
   if (serials.length > KNOWN_MAX) serials.shift();
 }

@@ -54,8 +54,8 @@ class Logins {
       usesMax: USES_MAX,
       async make({ client }, numUses, options) {
         const { roleId } = await client.call('approle.getRoleId', { mount, role }, options);
-        const asked = { mount, role, numUses };
-        const { secretId } = await client.call('approle.createSecretId', asked, options);
+        const request = { mount, role, numUses };
+        const { secretId } = await client.call('approle.createSecretId', request, options);
         return { secretId, roleId };
       },
       use: ({ client }, held, options) =>
@@ -68,8 +68,8 @@ class Logins {
       end: ({ client }, { secretId }, options) =>
         orAbsent(client.call('approle.destroySecretId', { mount, role, secretId }, options), {}),
       async look({ client }, { secretId }, options) {
-        const asked = client.call('approle.lookupSecretId', { mount, role, secretId }, options);
-        return (await orAbsent(asked, { secretIdNumUses: 0 })).secretIdNumUses;
+        const pending = client.call('approle.lookupSecretId', { mount, role, secretId }, options);
+        return (await orAbsent(pending, { secretIdNumUses: 0 })).secretIdNumUses;
       },
     });
   }

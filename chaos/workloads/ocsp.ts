@@ -11,7 +11,7 @@ const SHA1 = Buffer.from('300906052b0e03021a0500', 'hex');
  * Builds OCSP requests, which identify a certificate by its issuer's name and key and its serial number (RFC 6960
  * 4.1.1).
  */
-export class OcspQuestions {
+export class OcspRequests {
   readonly #issuer: Uint8Array;
 
   /** @param issuer certificate of the issuer, in PEM. */
@@ -52,11 +52,11 @@ export function statusIn(answer: Uint8Array): 'good' | 'revoked' | 'unknown' {
   const response = derInside(answer)[1];
   if (response === undefined) throw new RangeError('The responder answers nothing');
   const [, basic] = derInside(response.content);
-  const said = derInside(
+  const responses = derInside(
     derInside(basic?.content ?? new Uint8Array(0))[0]?.whole ?? new Uint8Array(0),
   );
   const [single] = derValues(
-    said.find(({ tag }) => tag === SEQUENCE)?.content ?? new Uint8Array(0),
+    responses.find(({ tag }) => tag === SEQUENCE)?.content ?? new Uint8Array(0),
   );
   const status = derValues(single?.content ?? new Uint8Array(0))[1]?.tag ?? 0;
   return statuses[status] ?? 'unknown';

@@ -92,15 +92,15 @@ async function perform(
   input: SecretInput,
   options: CallOptions,
 ): Promise<SecretOutput> {
-  const place = { mount: 'secret', path: input.key };
+  const secret = { mount: 'secret', path: input.key };
   try {
     if (input.kind === 'put') {
       const data = encodeJson({ value: input.value });
       const cas = input.cas === undefined ? {} : { cas: input.cas };
-      const answer = await client.call('kv.put', { ...place, data, ...cas }, options);
+      const answer = await client.call('kv.put', { ...secret, data, ...cas }, options);
       return { kind: 'put', ...versionIn(answer) };
     }
-    const answer = await client.call('kv.get', place, options);
+    const answer = await client.call('kv.get', secret, options);
     const { value } = decodeJson(answer['data']) as { readonly value: string };
     return { kind: 'got', value, ...versionIn(answer) };
   } catch (error) {

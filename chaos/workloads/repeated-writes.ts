@@ -32,9 +32,9 @@ const REQUESTS_A_KEY = 8;
 /** Maximum number of attempts for a request that is not answered. */
 const ATTEMPTS_MAX = 8;
 /** Number of acknowledged requests that are kept for later repetition, spread over the run. */
-const KEPT_MAX = 40;
+const SAVED_MAX = 40;
 /** One in this many acknowledged requests is kept. */
-const KEPT_EVERY = 4;
+const SAVE_EVERY = 4;
 
 /** Repeats writes with the same request ids through other nodes. The check is `exactly-once`. */
 export const once = defineWorkload<Parameters>({
@@ -70,7 +70,7 @@ class Sender {
   readonly #work: Work<Parameters>;
   readonly #actor: Actor;
   readonly #twin: Actor;
-  readonly #kept: Sent[] = [];
+  readonly #saved: Sent[] = [];
   #count = 0;
 
   static async of(work: Work<Parameters>, actor: Actor): Promise<Sender> {
@@ -90,7 +90,7 @@ class Sender {
     const { random, id } = this.#actor;
     const { label, parameters } = this.#work;
     const chance = (share: number) => random.below(1_000) / 1_000 < share;
-    const old = chance(parameters.late) ? this.#kept[random.below(this.#kept.length)] : undefined;
+    const old = chance(parameters.late) ? this.#saved[random.below(this.#saved.length)] : undefined;
     if (old !== undefined) return void (await attempt(this.#twin, old));
     const number = this.#count++;
     const sent: Sent = {
@@ -105,13 +105,13 @@ class Sender {
     for (let tries = 1; !isAnswered && tries < ATTEMPTS_MAX; tries++)
       isAnswered = (await attempt(tries % 2 === 0 ? this.#actor : this.#twin, sent)) !== undefined;
     if (isRepeated) await attempt(this.#twin, sent);
-    if (isAnswered && number % KEPT_EVERY === 0) this.#keep(sent);
+    if (isAnswered && number % SAVE_EVERY === 0) this.#saveForLater(sent);
   }
 
   /** Stores some requests for much later, so that a node has to recognise them from its disk and not from memory. */
-  #keep(sent: Sent): void {
-    if (this.#kept.length < KEPT_MAX) this.#kept.push(sent);
-    else this.#kept[this.#actor.random.below(KEPT_MAX)] = sent;
+  #saveForLater(sent: Sent): void {
+    if (this.#saved.length < SAVED_MAX) this.#saved.push(sent);
+    else this.#saved[this.#actor.random.below(SAVED_MAX)] = sent;
   }
 
   close(): Promise<void> {
@@ -136,15 +136,15 @@ function attempt(actor: Actor, { key, request, requestId }: Sent): Promise<OnceO
 }
 
 function readAll(actor: Actor, key: string): Promise<OnceOutput | undefined> {
-  const place = { mount: 'secret', path: key };
+  const secret = { mount: 'secret', path: key };
   return actor.act({
     effect: 'read',
     input: { kind: 'read', key } satisfies OnceInput,
     call: async (options): Promise<OnceOutput> => {
-      const about = await orAbsent(actor.client.call('kv.getMetadata', place, options), undefined);
+      const about = await orAbsent(actor.client.call('kv.getMetadata', secret, options), undefined);
       const requests: string[] = [];
       for (const { version } of about?.versions ?? []) {
-        const one = { ...place, version };
+        const one = { ...secret, version };
         const { data } = await actor.client.call('kv.get', one, options);
         requests.push(String((decodeJson(data) as { readonly request: unknown }).request));
       }

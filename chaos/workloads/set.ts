@@ -62,7 +62,7 @@ function stepOf({ label, parameters: { reads, removes, elements } }: Work<Parame
 }
 
 function change(actor: Actor, input: Change): Promise<SetOutput | undefined> {
-  const place = { mount: 'secret', path: `${input.set}/${input.element}` };
+  const secret = { mount: 'secret', path: `${input.set}/${input.element}` };
   return actor.act({
     effect: 'write',
     input,
@@ -70,8 +70,12 @@ function change(actor: Actor, input: Change): Promise<SetOutput | undefined> {
       try {
         const { revision } =
           input.kind === 'add'
-            ? await actor.client.call('kv.put', { ...place, data: encodeJson({}), cas: 0 }, options)
-            : await actor.client.call('kv.deleteMetadata', place, options);
+            ? await actor.client.call(
+                'kv.put',
+                { ...secret, data: encodeJson({}), cas: 0 },
+                options,
+              )
+            : await actor.client.call('kv.deleteMetadata', secret, options);
         return { kind: 'done', revision };
       } catch (error) {
         if (hasCode(error, 'kv.check-and-set-mismatch')) return { kind: 'there' };

@@ -135,8 +135,8 @@ class TokenHolder {
     if (made === undefined) return;
     const { token, revision } = made;
     const held = { name, token, parent: parent?.name, uses, revision };
-    if (ttlMs < LONG_MS) keep(this.#brief, held);
-    keep(ttlMs === LONG_MS ? this.#alive : this.#ended, held);
+    if (ttlMs < LONG_MS) remember(this.#brief, held);
+    remember(ttlMs === LONG_MS ? this.#alive : this.#ended, held);
   }
 
   async #revoke(): Promise<void> {
@@ -167,7 +167,7 @@ class TokenHolder {
 
   /** @returns the token and all its descendants, which end with it. */
   #bury(held: Held): readonly Held[] {
-    keep(this.#ended, held);
+    remember(this.#ended, held);
     const children = this.#alive.filter(isChildOf(held));
     for (const child of children) this.#alive.splice(this.#alive.indexOf(child), 1);
     return [held, ...children.flatMap((child) => this.#bury(child))];
@@ -185,8 +185,8 @@ class TokenHolder {
       input: { kind: 'trespass', token: name, node } satisfies TokenInput,
       call: async (options) => {
         const { probe: timeoutMs } = this.#work.parameters;
-        const asked = { ...options, timeoutMs, token, address };
-        const answer = this.#user.client.call('kv.get', { mount: 'secret', path }, asked);
+        const callOptions = { ...options, timeoutMs, token, address };
+        const answer = this.#user.client.call('kv.get', { mount: 'secret', path }, callOptions);
         try {
           await orAbsent(answer, undefined);
           return { kind: 'trespassed' };
@@ -220,9 +220,9 @@ class TokenHolder {
       isHarmless: () => uses === 0,
       call: async (options) => {
         const { probe: timeoutMs } = this.#work.parameters;
-        const asked = { ...options, timeoutMs, token, consistency, address };
+        const callOptions = { ...options, timeoutMs, token, consistency, address };
         try {
-          await client.call('token.lookupSelf', {}, asked);
+          await client.call('token.lookupSelf', {}, callOptions);
           return { kind: 'used' };
         } catch (error) {
           if (isDenied(error)) return { kind: 'denied' };
@@ -235,7 +235,7 @@ class TokenHolder {
 
 const isChildOf = (parent: Held) => (one: Held) => one.parent === parent.name;
 
-function keep(held: Held[], one: Held): void {
+function remember(held: Held[], one: Held): void {
   held.push(one);
   if (held.length > HELD_MAX) held.shift();
 }

@@ -18,7 +18,7 @@ type Parameters = z.output<typeof parameters>;
 
 const mount = 'chaos-transit';
 /** Number of messages that are checked repeatedly. At the end all of them are checked. */
-const KEPT_MAX = 400;
+const SAVED_MAX = 400;
 
 interface Stored {
   readonly kind: 'open' | 'verify';
@@ -78,8 +78,8 @@ async function step(
   if (known !== undefined && random.below(2) === 0) return await look(actor, known);
   const made = await make(actor, key, `m${id}-${count}`, isCipher);
   // Some old messages stay, so that keys of every age are used.
-  if (made !== undefined && stored.length < KEPT_MAX) stored.push(made);
-  else if (made !== undefined) stored[random.below(KEPT_MAX)] = made;
+  if (made !== undefined && stored.length < SAVED_MAX) stored.push(made);
+  else if (made !== undefined) stored[random.below(SAVED_MAX)] = made;
 }
 
 async function make(
@@ -95,10 +95,10 @@ async function make(
     effect: 'read',
     input: { kind: isCipher ? 'encrypt' : 'sign', key, message } satisfies MessageInput,
     async call(options) {
-      const asked = { mount, name: key };
+      const request = { mount, name: key };
       const answer = isCipher
-        ? await client.call('transit.encrypt', { ...asked, plaintext: bytes }, options)
-        : await client.call('transit.sign', { ...asked, input: bytes }, options);
+        ? await client.call('transit.encrypt', { ...request, plaintext: bytes }, options)
+        : await client.call('transit.sign', { ...request, input: bytes }, options);
       made = ('ciphertext' in answer ? answer.ciphertext : signatureIn(answer)) ?? '';
       return { kind: 'made', version: answer.keyVersion ?? 0 };
     },
@@ -126,11 +126,11 @@ async function isAsMade(
   options: ActorOptions,
 ): Promise<boolean> {
   if (kind === 'verify') {
-    const asked = { mount, name, input: utf8Bytes(message), signature: made };
-    return (await client.call('transit.verify', asked, options)).valid === true;
+    const request = { mount, name, input: utf8Bytes(message), signature: made };
+    return (await client.call('transit.verify', request, options)).valid === true;
   }
-  const asked = { mount, name, ciphertext: made };
-  const { plaintext } = await client.call('transit.decrypt', asked, options);
+  const input = { mount, name, ciphertext: made };
+  const { plaintext } = await client.call('transit.decrypt', input, options);
   return plaintext !== undefined && utf8Text(plaintext) === message;
 }
 
@@ -152,8 +152,8 @@ async function rotate(actor: Actor, key: string): Promise<void> {
     effect: 'write',
     input: { kind: 'rotate', key } satisfies MessageInput,
     async call(options) {
-      const asked = { mount, name: key };
-      const { latestVersion } = await actor.client.call('transit.rotateKey', asked, options);
+      const request = { mount, name: key };
+      const { latestVersion } = await actor.client.call('transit.rotateKey', request, options);
       return { kind: 'rotated', version: latestVersion };
     },
   });

@@ -43,7 +43,7 @@ export const watch = defineWorkload<Parameters>({
     return withActors(work, watcherIds(work), whereToWatch(work), async (actor) => {
       const watcher = new Watcher(work, actor);
       const end = await watcher.newest();
-      await watcher.watch(() => watcher.told >= end || clock.monotonicMs() > deadlineMs);
+      await watcher.watch(() => watcher.receivedUpTo >= end || clock.monotonicMs() > deadlineMs);
     });
   },
 });
@@ -102,8 +102,8 @@ function remove(actor: Actor, { path, version }: Put): Promise<WatchOutput | und
     effect: 'write',
     input: { kind: 'delete', path } satisfies WatchInput,
     call: async (options): Promise<WatchOutput> => {
-      const place = { mount: 'secret', path };
-      const { revision } = await actor.client.call('kv.delete', place, options);
+      const secret = { mount: 'secret', path };
+      const { revision } = await actor.client.call('kv.delete', secret, options);
       return { kind: 'changed', version, revision };
     },
   });

@@ -24,7 +24,7 @@ export class Watcher {
   }
 
   /** The watcher has received everything up to this revision. */
-  get told(): number {
+  get receivedUpTo(): number {
     return this.#after ?? 0;
   }
 

@@ -17,9 +17,13 @@ import {
 import { mountField } from './names.ts';
 
 /** The configuration of a whole mount of an auth method, such as the address of its identity provider. */
-export interface MountConfig<Kept> {
-  readonly read: (storage: Pick<StorageView, 'get'>, mount: MountRef) => Kept | undefined;
-  readonly write: (storage: Pick<StorageTransaction, 'put'>, mount: MountRef, stored: Kept) => void;
+export interface MountConfig<Stored> {
+  readonly read: (storage: Pick<StorageView, 'get'>, mount: MountRef) => Stored | undefined;
+  readonly write: (
+    storage: Pick<StorageTransaction, 'put'>,
+    mount: MountRef,
+    stored: Stored,
+  ) => void;
   /** Operations that write the configuration, and read it back without its secrets. */
   readonly operations: readonly Operation[];
 }
@@ -27,7 +31,7 @@ export interface MountConfig<Kept> {
 const AT = ['config'] as const;
 export const warnings = { type: { list: 'string' }, about: 'Warnings' } as const;
 
-export function mountConfig<Kept extends object>(options: {
+export function mountConfig<Stored extends object>(options: {
   /** Type of the auth method. */
   readonly auth: string;
   readonly kind: number;
@@ -39,37 +43,37 @@ export function mountConfig<Kept extends object>(options: {
   readonly summaries: readonly [put: string, get: string];
   /** Fields that can be written, and read back unless they are secrets. */
   readonly fields: MessageSpec;
-  readonly alsoGiven?: MessageSpec;
-  readonly alsoTold?: MessageSpec;
+  readonly requestOnly?: MessageSpec;
+  readonly responseOnly?: MessageSpec;
   /** Defaults. They also apply to fields that older records lack. */
-  readonly usual: Kept;
+  readonly usual: Stored;
   readonly http?: OperationFace['http'];
   /** Whether the defaults are returned before anybody has written a configuration. */
-  readonly isToldAtFirst?: boolean;
+  readonly showsDefaults?: boolean;
   /** Returns the configuration to store. @throws StrongroomError if it is invalid. */
   checked(
-    stored: Kept,
+    stored: Stored,
     c: WriteContext,
-    asked: Payload,
-    before: Kept | undefined,
-  ): Kept | Promise<Kept>;
+    request: Payload,
+    before: Stored | undefined,
+  ): Stored | Promise<Stored>;
   /** Warnings about settings that are accepted but risky. They are returned to the caller and logged. */
-  doubts?(stored: Kept, asked: Payload): readonly string[];
+  warnings?(stored: Stored, request: Payload): readonly string[];
   /** Returned fields that are not stored in that form. */
-  shown?(stored: Kept): object;
-}): MountConfig<Kept> {
+  shown?(stored: Stored): object;
+}): MountConfig<Stored> {
   const { auth, kind, fields, usual, http, path = 'config', what = '' } = options;
   const pathTemplate = `auth/{mount}/${path}`;
-  const read: MountConfig<Kept>['read'] = (storage, mount) => {
+  const read: MountConfig<Stored>['read'] = (storage, mount) => {
     const bytes = storage.get(mount.area(kind), AT);
-    return bytes === undefined ? undefined : { ...usual, ...decodeRecord<Kept>(bytes) };
+    return bytes === undefined ? undefined : { ...usual, ...decodeRecord<Stored>(bytes) };
   };
-  const write: MountConfig<Kept>['write'] = (storage, mount, stored) =>
+  const write: MountConfig<Stored>['write'] = (storage, mount, stored) =>
     storage.put(mount.area(kind), AT, encodeRecord(stored));
-  const request = { ...changeOf(fields), ...options.alsoGiven };
+  const request = { ...changeOf(fields), ...options.requestOnly };
   const own = Object.fromEntries(Object.entries(request).filter(([name]) => name in usual));
   const open = Object.entries(fields).filter(([, { sensitive }]) => sensitive !== true);
-  const shown: MessageSpec = { ...Object.fromEntries(open), ...options.alsoTold };
+  const shown: MessageSpec = { ...Object.fromEntries(open), ...options.responseOnly };
   return {
     read,
     write,
@@ -85,15 +89,15 @@ export function mountConfig<Kept extends object>(options: {
         response: { revision, warnings },
         run: {
           kind: 'write',
-          async handle(c, asked: Payload) {
+          async handle(c, input: Payload) {
             const before = read(c.storage, c.mount);
-            const changed = changedFields<MessageSpec>(own, asked, before, usual);
-            const wanted: Kept = { ...usual, ...before, ...changed };
-            const stored = await options.checked(wanted, c, asked, before);
+            const changed = changedFields<MessageSpec>(own, input, before, usual);
+            const wanted: Stored = { ...usual, ...before, ...changed };
+            const stored = await options.checked(wanted, c, input, before);
             write(c.storage, c.mount, stored);
-            const doubts = options.doubts?.(stored, asked) ?? [];
-            for (const doubt of doubts) c.log.warn({ mount: c.mount.path }, doubt);
-            return { warnings: doubts };
+            const notes = options.warnings?.(stored, input) ?? [];
+            for (const warning of notes) c.log.warn({ mount: c.mount.path }, warning);
+            return { warnings: notes };
           },
         },
       }),
@@ -109,7 +113,7 @@ export function mountConfig<Kept extends object>(options: {
         run: {
           kind: 'read',
           handle({ storage, mount }) {
-            const found = read(storage, mount) ?? (options.isToldAtFirst ? usual : undefined);
+            const found = read(storage, mount) ?? (options.showsDefaults ? usual : undefined);
             if (found === undefined) return {};
             const stored = Object.entries(found).filter(([name]) => name in shown);
             return { ...Object.fromEntries(stored), ...options.shown?.(found) };

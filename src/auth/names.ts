@@ -15,11 +15,11 @@ export const nameField = {
 
 /** @param about describes valid names, and completes "it has" in the error message. */
 export function namesLike(form: RegExp, about: string): NameForm {
-  const isName = (given: string) => form.test(given) && given !== '.' && given !== '..';
+  const isName = (input: string) => form.test(input) && input !== '.' && input !== '..';
   return {
     isName,
-    check(given) {
-      if (isName(given)) return given;
+    check(input) {
+      if (isName(input)) return input;
       throw invalidRequest(`Cannot take the name: it has ${about}`);
     },
   };
@@ -32,6 +32,6 @@ export const roleNames = namesLike(
 );
 
 /** The name as it is stored. @throws StrongroomError `request.invalid` */
-export function roleName(given: string): string {
-  return roleNames.check(given).toLowerCase();
+export function roleName(input: string): string {
+  return roleNames.check(input).toLowerCase();
 }

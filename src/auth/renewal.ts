@@ -10,8 +10,8 @@ export function requireSamePolicies(
   { tokenPolicies }: Pick<TokenSettings, 'tokenPolicies'>,
   held: readonly string[],
 ): void {
-  const given = new Set([...tokenPolicies, 'default']);
-  const isSame = held.every((name) => given.delete(name));
-  given.delete('default');
-  if (!isSame || given.size > 0) throw wrongCredentials('Its policies are others by now');
+  const granted = new Set([...tokenPolicies, 'default']);
+  const isSame = held.every((name) => granted.delete(name));
+  granted.delete('default');
+  if (!isSame || granted.size > 0) throw wrongCredentials('Its policies are others by now');
 }

@@ -52,10 +52,10 @@ export const shownTokenSettings = {
   tokenType: { type: 'string', max: 32, about: '"service", "batch" or "default" (of the mount)' },
 } as const satisfies MessageSpec;
 
-const given = changeOf(shownTokenSettings);
-const { tokenPolicies, ...others } = given;
-const olderName = <Name extends keyof typeof given>(name: Name) => ({
-  ...given[name],
+const changeFields = changeOf(shownTokenSettings);
+const { tokenPolicies, ...others } = changeFields;
+const olderName = <Name extends keyof typeof changeFields>(name: Name) => ({
+  ...changeFields[name],
   olderNameFor: name,
   about: `An older name for ${name}`,
 });
@@ -76,11 +76,11 @@ export type RequestedSettings = Partial<MessageOf<typeof tokenSettings>>;
 
 /** @throws StrongroomError `request.invalid` for the policy "root", however it is written. */
 export function settingsFrom(
-  asked: RequestedSettings,
+  request: RequestedSettings,
   before: TokenSettings | undefined,
 ): TokenSettings {
-  const { tokenPolicies: policies } = asked;
-  const wanted = { ...asked, tokenPolicies: policies && { items: assignable(policies.items) } };
+  const { tokenPolicies: policies } = request;
+  const wanted = { ...request, tokenPolicies: policies && { items: assignable(policies.items) } };
   const settings = changedFields(shownTokenSettings, wanted, before, { tokenType: 'default' });
   if (!TYPES.includes(settings.tokenType)) {
     throw invalidRequest(`invalid 'token_type' value: it is one of ${TYPES.slice(1).join(', ')}`);

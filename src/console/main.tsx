@@ -1,12 +1,12 @@
 import { render } from 'preact';
 import { App } from './app/app.tsx';
 import { followAddress } from './parts/address.ts';
-import { askSession } from './parts/session.ts';
+import { loadSession } from './parts/session.ts';
 
-const place = document.getElementById('console');
-if (place !== null) {
-  place.textContent = '';
-  render(<App />, place);
+const container = document.getElementById('console');
+if (container !== null) {
+  container.textContent = '';
+  render(<App />, container);
   followAddress();
-  void askSession();
+  void loadSession();
 }

@@ -9,7 +9,7 @@ export {
   readAgentConfig,
   runAgent,
 } from './agent/index.ts';
-export { CommonAnswers } from './agent/reads/common-answers.ts';
+export { SharedAnswers } from './agent/reads/common-answers.ts';
 export { ReadGate } from './agent/reads/read-gate.ts';
 export type { ReadingPorts } from './agent/reads/reading.ts';
 export { SharedReads } from './agent/reads/shared-reads.ts';

@@ -54,14 +54,14 @@ export class AccessTokens {
  */
 export async function requestAccessToken(
   url: URL,
-  question: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
+  request: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
   nowMs: number,
 ): Promise<AccessToken> {
   let status: number;
   let answer: Readonly<Record<string, unknown>>;
   try {
     const { bytes, ...found } = await askOutside(url, {
-      ...question,
+      ...request,
       answerBytesMax: ANSWER_BYTES_MAX,
       signal: AbortSignal.timeout(ANSWER_MS_MAX),
     });

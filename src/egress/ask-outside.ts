@@ -38,24 +38,15 @@ export interface HttpAnswer {
  *
  * @throws Error if the request fails or the response is incomplete.
  */
-export async function askOutside(url: URL, question: HttpQuestion): Promise<HttpAnswer> {
-  const {
-    method = 'GET',
-    headers = {},
-    body,
-    ca,
-    reach,
-    lookup = reach?.lookup,
-    signal,
-  } = question;
-  const { answerBytesMax = ANSWER_BYTES_MAX, mayUseProxy = question.lookup === undefined } =
-    question;
+export async function askOutside(url: URL, query: HttpQuestion): Promise<HttpAnswer> {
+  const { method = 'GET', headers = {}, body, ca, reach, lookup = reach?.lookup, signal } = query;
+  const { answerBytesMax = ANSWER_BYTES_MAX, mayUseProxy = query.lookup === undefined } = query;
   const host = url.hostname.replace(/^\[|\]$/g, '');
   reach?.require(host);
   const ask = url.protocol === 'https:' ? askSecure : askPlain;
   const agent = (mayUseProxy ? await egressAgent(url) : undefined) ?? false;
   return await new Promise((resolve, reject) => {
-    const asked = ask(
+    const request = ask(
       url,
       {
         method,
@@ -75,7 +66,7 @@ export async function askOutside(url: URL, question: HttpQuestion): Promise<Http
         let bytes = 0;
         answer.on('data', (piece: Buffer) => {
           bytes += piece.length;
-          if (bytes > answerBytesMax) asked.destroy(new Error('The answer is too long'));
+          if (bytes > answerBytesMax) request.destroy(new Error('The answer is too long'));
           else pieces.push(piece);
         });
         answer.on('error', reject);
@@ -88,7 +79,7 @@ export async function askOutside(url: URL, question: HttpQuestion): Promise<Http
         );
       },
     );
-    asked.on('error', reject);
-    asked.end(body);
+    request.on('error', reject);
+    request.end(body);
   });
 }

@@ -20,7 +20,7 @@ export async function connectThroughProxy(
   const user = [proxy.username, proxy.password].map(decodeURIComponent).join(':');
   const ask = proxy.protocol === 'https:' ? askSecure : askPlain;
   return await new Promise((resolve, reject) => {
-    const asked = ask({
+    const request = ask({
       host: proxy.hostname.replace(/^\[(.*)\]$/, '$1'),
       port: proxy.port || (proxy.protocol === 'https:' ? 443 : 80),
       method: 'CONNECT',
@@ -37,8 +37,8 @@ export async function connectThroughProxy(
         'client.unreachable',
         `Cannot connect to ${authority}: the proxy in HTTPS_PROXY answers with ${status}`,
       );
-    asked.once('error', reject);
-    asked.once('connect', (answer, socket, head) => {
+    request.once('error', reject);
+    request.once('connect', (answer, socket, head) => {
       if (answer.statusCode !== 200) {
         socket.destroy();
         reject(refused(answer.statusCode));
@@ -47,10 +47,10 @@ export async function connectThroughProxy(
       if (head.length > 0) socket.unshift(head);
       resolve(socket);
     });
-    asked.once('response', (answer) => {
+    request.once('response', (answer) => {
       answer.destroy();
       reject(refused(answer.statusCode));
     });
-    asked.end();
+    request.end();
   });
 }

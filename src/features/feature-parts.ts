@@ -2,7 +2,7 @@ import { outsideReach } from '../egress/index.ts';
 import type { Networks } from '../lib/index.ts';
 import type { VaultCore, VaultFeatures } from '../vault/index.ts';
 import { Copier } from './copies/copier.ts';
-import { leaveCopies } from './copies/leave-copies.ts';
+import { handOverCopies } from './copies/leave-copies.ts';
 import { corsInForce } from './cors/cors-record.ts';
 import { RememberedRefusals } from './explain-access/remembered-refusals.ts';
 import { Inventory } from './inventory/look-ahead.ts';
@@ -16,7 +16,7 @@ export interface FeatureParts extends Omit<VaultFeatures, 'plugins'> {
   readonly core: VaultCore;
   readonly pace: SearchPace;
   readonly values: KnownValues;
-  readonly book: LeakRegistry;
+  readonly leakRegistry: LeakRegistry;
   readonly refusals: RememberedRefusals;
   readonly copier: Copier;
   /** Reports what expires soon, how old secrets are, and how many of them each person can read. */
@@ -30,14 +30,14 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
   const { backend, engines, random, hash, records } = core;
   const pace = new SearchPace(core);
   const values = new KnownValues(core);
-  const book = new LeakRegistry(core);
+  const leakRegistry = new LeakRegistry(core);
   const copier = new Copier(core, outsideReach(allowAddresses));
   const noted = new Set(backend.deliveries?.delivering.map(({ engine }) => engine));
   return {
     core,
     pace,
     values,
-    book,
+    leakRegistry,
     copier,
     noted,
     refusals: new RememberedRefusals({ node: backend.node ?? 0, random, hash }),
@@ -46,11 +46,11 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
       cors: () => corsInForce(records),
       pageHeaders: () => pageHeadersInForce(records),
     },
-    namespaceEnds: leaveCopies,
+    namespaceEnds: handOverCopies,
     start() {
       pace.start();
       values.start();
-      book.start();
+      leakRegistry.start();
       copier.start();
     },
     forget() {
@@ -61,7 +61,7 @@ export function openFeatureParts(core: VaultCore, allowAddresses: Networks): Fea
     stop() {
       pace[Symbol.dispose]();
       values[Symbol.dispose]();
-      book[Symbol.dispose]();
+      leakRegistry[Symbol.dispose]();
       copier[Symbol.dispose]();
     },
   };

@@ -53,7 +53,7 @@ export class CachedAnswers {
     const isUsable = () => copy !== undefined && Date.now() < copy.usableUntilMs;
     try {
       const answer = await this.#read(path);
-      return copy !== undefined && isPassing(answer) && isUsable() ? copy.answer : answer;
+      return copy !== undefined && isTemporary(answer) && isUsable() ? copy.answer : answer;
     } catch (error) {
       if (copy !== undefined && !isRefusal(error) && isUsable()) return copy.answer;
       throw error;
@@ -77,7 +77,7 @@ export class CachedAnswers {
     const nowMs = Date.now();
     const answers = await this.#session.read([...paths]);
     for (const [path, answer] of answers)
-      if (!isPassing(answer)) this.#copies.set(path, this.#copyOf(answer, nowMs));
+      if (!isTemporary(answer)) this.#copies.set(path, this.#copyOf(answer, nowMs));
     return answers;
   }
 
@@ -99,6 +99,6 @@ export class CachedAnswers {
 }
 
 /** Whether the node can't answer now, which says nothing about the secret. */
-function isPassing({ status }: VaultAnswer): boolean {
+function isTemporary({ status }: VaultAnswer): boolean {
   return status >= 500 || status === 412 || status === 429;
 }

@@ -43,9 +43,9 @@ export interface FunctionSecrets extends Disposable {
 /** Creates the client for a function's secrets. Sends nothing yet. */
 export function openSecrets(options: SecretsOptions = {}): FunctionSecrets {
   const usual = connectionIn(process.env);
-  const { addresses, refreshMs = REFRESH_MS, offlineMs = 0, paths = [], ...given } = options;
+  const { addresses, refreshMs = REFRESH_MS, offlineMs = 0, paths = [], ...input } = options;
   const session = new VaultSession({
-    ...given,
+    ...input,
     addresses: addresses?.flatMap(addressesIn) ?? usual.addresses,
     ca: options.ca ?? usual.ca,
     namespace: options.namespace ?? usual.namespace,

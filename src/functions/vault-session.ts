@@ -106,15 +106,15 @@ export class VaultSession implements Disposable {
   }
 
   /** Sends a request of another program, with this session's token if it has none. @throws StrongroomError */
-  async pass(question: VaultQuestion): Promise<VaultAnswer> {
-    if ((question.token ?? '') !== '') return await this.#send(question);
+  async pass(request: VaultQuestion): Promise<VaultAnswer> {
+    if ((request.token ?? '') !== '') return await this.#send(request);
     if (this.#isDue) await this.#read([]);
     const used = this.#token;
-    const answer = await this.#send({ ...question, token: used?.value });
+    const answer = await this.#send({ ...request, token: used?.value });
     if (answer.status !== 403 || !this.#mayBeRevoked(used)) return answer;
     // A refused request did nothing, so it can be repeated.
     await this.#logIn([]);
-    return await this.#send({ ...question, token: this.#token?.value });
+    return await this.#send({ ...request, token: this.#token?.value });
   }
 
   /** Drops the token, so that the next request logs in again. */
@@ -211,23 +211,23 @@ export class VaultSession implements Disposable {
   }
 
   /** Tries each node once, and a single node again if it has just closed the connection. */
-  async #send(question: VaultQuestion, isRead = question.method === 'GET'): Promise<VaultAnswer> {
+  async #send(request: VaultQuestion, isRead = request.method === 'GET'): Promise<VaultAnswer> {
     const { stalenessMs } = this.#options;
     const headers = {
       ...(stalenessMs === undefined
         ? {}
         : { 'x-strongroom-consistency': `bounded:${stalenessMs}` }),
-      ...question.headers,
+      ...request.headers,
     };
     if (Date.now() - this.#usedAtMs > IDLE_MS_MAX) this[Symbol.dispose]();
     for (let left = Math.max(1, this.#nodes.length - 1); ; left--) {
       const startMs = Date.now();
       const http = this.#nodes[this.#node] as VaultHttp;
       try {
-        const answer = await http.ask({ ...question, headers });
+        const answer = await http.ask({ ...request, headers });
         this.#usedAtMs = Date.now();
-        const isPassing = answer.status >= 500 || answer.status === 412;
-        if (left === 0 || !isRead || !isPassing || this.#nodes.length === 1) return answer;
+        const isTemporary = answer.status >= 500 || answer.status === 412;
+        if (left === 0 || !isRead || !isTemporary || this.#nodes.length === 1) return answer;
       } catch (error) {
         const mayRepeat = isRead || hasCode(error, 'client.unreachable');
         const isOver = this.#nodes.length === 1 && Date.now() - startMs > CLOSED_MS;
@@ -286,10 +286,10 @@ function answerOf({ status, code, body }: Item): VaultAnswer {
 
 /** @throws StrongroomError `request.invalid` */
 function targetOf(path: string): Pick<VaultQuestion, 'path' | 'query'> {
-  const [place = '', query = ''] = path.split('?', 2);
+  const [position = '', query = ''] = path.split('?', 2);
   try {
     const fields = Object.fromEntries(new URLSearchParams(query));
-    return { path: decodeURIComponent(place), query: fields };
+    return { path: decodeURIComponent(position), query: fields };
   } catch {
     throw invalidRequest('The path has an invalid % escape');
   }

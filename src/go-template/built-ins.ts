@@ -81,11 +81,11 @@ function itemOf(whole: Value, at: Value): Value {
     return value.fields.get(at);
   if (!isList(value) && typeof value !== 'string')
     throw new TypeError(`it looks into a list or a map, and got ${kindOf(value)}`);
-  const place = typeof at === 'bigint' ? at : -1n;
+  const index = typeof at === 'bigint' ? at : -1n;
   if (typeof at !== 'bigint') throw new TypeError(`${kindOf(at)} is no place in a list`);
-  if (place < 0n || place >= BigInt(sizeOf(value))) throw new RangeError('index out of range');
-  if (isList(value)) return value[Number(place)];
-  return BigInt(bytesOfText(value)[Number(place)] ?? 0);
+  if (index < 0n || index >= BigInt(sizeOf(value))) throw new RangeError('index out of range');
+  if (isList(value)) return value[Number(index)];
+  return BigInt(bytesOfText(value)[Number(index)] ?? 0);
 }
 
 function sliceOf(whole: Value, from = 0, to?: number): Value {

@@ -34,7 +34,7 @@ interface Context {
 }
 
 /** Ends one iteration of a range, or the whole range. */
-type Leap = 'break' | 'continue' | undefined;
+type LoopExit = 'break' | 'continue' | undefined;
 
 export class Evaluation {
   readonly #template: ParsedTemplate;
@@ -77,11 +77,11 @@ export class Evaluation {
     this.#nodes(found, { dot, scope });
   }
 
-  #nodes(nodes: readonly Node[], place: Context): Leap {
+  #nodes(nodes: readonly Node[], context: Context): LoopExit {
     this.#enter();
     for (const node of nodes) {
       this.#step();
-      const leap = this.#node(node, place);
+      const leap = this.#node(node, context);
       if (leap !== undefined) {
         this.#depth--;
         return leap;
@@ -91,7 +91,7 @@ export class Evaluation {
     return undefined;
   }
 
-  #node(node: Node, place: Context): Leap {
+  #node(node: Node, context: Context): LoopExit {
     if (node.kind === 'text') {
       this.#write(node.text);
       return undefined;
@@ -99,7 +99,7 @@ export class Evaluation {
     this.#line = node.line;
     switch (node.kind) {
       case 'output': {
-        const value = this.#pipe(node.pipe, place);
+        const value = this.#pipe(node.pipe, context);
         if (node.pipe.variables.length > 0) return undefined;
         const isNil = value === undefined && this.#isNilPointer;
         this.#write(this.#written(isNil ? '<nil>' : this.#textOf(value)));
@@ -109,19 +109,19 @@ export class Evaluation {
       case 'continue':
         return node.kind;
       case 'template':
-        this.#invoke(node.name, node.pipe && this.#pipe(node.pipe, place));
+        this.#invoke(node.name, node.pipe && this.#pipe(node.pipe, context));
         return undefined;
       case 'range':
-        return this.#range(node, place);
+        return this.#range(node, context);
       case 'if':
       case 'with':
-        return this.#branch(node, place);
+        return this.#branch(node, context);
     }
   }
 
   /** Evaluates a chain of `else if` in a loop, so that a long one is not nested deeply. */
-  #branch(first: Block, place: Context): Leap {
-    let inner = place;
+  #branch(first: Block, context: Context): LoopExit {
+    let inner = context;
     for (let block = first; ; ) {
       inner = { ...inner, scope: emptyScope(inner.scope) };
       this.#step();
@@ -136,9 +136,9 @@ export class Evaluation {
     }
   }
 
-  #range({ pipe, body, otherwise }: Block, place: Context): Leap {
-    const scope = emptyScope(place.scope);
-    const value = this.#pipe({ ...pipe, variables: [] }, { ...place, scope });
+  #range({ pipe, body, otherwise }: Block, context: Context): LoopExit {
+    const scope = emptyScope(context.scope);
+    const value = this.#pipe({ ...pipe, variables: [] }, { ...context, scope });
     const [first, second] = pipe.variables;
     let isEmpty = true;
     for (const [key, item] of this.#items(value)) {
@@ -153,7 +153,7 @@ export class Evaluation {
       const leap = this.#nodes(body, { dot: item, scope: own });
       if (leap === 'break') break;
     }
-    return isEmpty ? this.#nodes(otherwise, { ...place, scope }) : undefined;
+    return isEmpty ? this.#nodes(otherwise, { ...context, scope }) : undefined;
   }
 
   *#items(value: Value): Iterable<readonly [Value, Value]> {
@@ -166,14 +166,14 @@ export class Evaluation {
     else throw this.#error('range wants a list or a map');
   }
 
-  #pipe({ variables, isAssignment, commands }: Pipe, place: Context): Value {
+  #pipe({ variables, isAssignment, commands }: Pipe, context: Context): Value {
     this.#enter();
     let value: Value;
     for (const [at, command] of commands.entries())
-      value = this.#command(command, place, at === 0 ? [] : [value]);
+      value = this.#command(command, context, at === 0 ? [] : [value]);
     for (const name of variables) {
-      if (isAssignment) this.#assign(name, value, place.scope);
-      else place.scope.variables.set(name, value);
+      if (isAssignment) this.#assign(name, value, context.scope);
+      else context.scope.variables.set(name, value);
     }
     this.#depth--;
     return value;
@@ -187,60 +187,60 @@ export class Evaluation {
       }
   }
 
-  #command([first, ...others]: Command, place: Context, piped: readonly Value[]): Value {
+  #command([first, ...others]: Command, context: Context, piped: readonly Value[]): Value {
     this.#step();
-    const given = [
-      ...others.map((one) => () => this.#operand(one, place)),
+    const args = [
+      ...others.map((one) => () => this.#operand(one, context)),
       ...piped.map((one) => () => one),
     ];
-    return this.#operand(first, place, given);
+    return this.#operand(first, context, args);
   }
 
   /** @param given the arguments, if the operand is called. */
-  #operand(operand: Operand, place: Context, given: readonly (() => Value)[] = []): Value {
+  #operand(operand: Operand, context: Context, args: readonly (() => Value)[] = []): Value {
     this.#line = operand.line;
     const { path } = operand;
     if (operand.kind === 'function') {
-      const own = path.length === 0 ? given : [];
-      return this.#inside(this.#function(operand.name, own), operand, given);
+      const own = path.length === 0 ? args : [];
+      return this.#inside(this.#function(operand.name, own), operand, args);
     }
-    if (given.length > 0 && path.length === 0)
+    if (args.length > 0 && path.length === 0)
       throw this.#error('a value is given to what is no function');
-    return this.#inside(this.#start(operand, place), operand, given);
+    return this.#inside(this.#start(operand, context), operand, args);
   }
 
-  #start(operand: Exclude<Operand, { kind: 'function' }>, place: Context): Value {
+  #start(operand: Exclude<Operand, { kind: 'function' }>, context: Context): Value {
     switch (operand.kind) {
       case 'value':
         return operand.value;
       case 'dot':
-        return place.dot;
+        return context.dot;
       case 'pipe':
-        return this.#pipe(operand.pipe, place);
+        return this.#pipe(operand.pipe, context);
       case 'variable': {
-        let scope: Scope | undefined = place.scope;
+        let scope: Scope | undefined = context.scope;
         while (scope !== undefined && !scope.variables.has(operand.name)) scope = scope.outer;
         return scope?.variables.get(operand.name);
       }
     }
   }
 
-  #function(name: string, given: readonly (() => Value)[]): Value {
+  #function(name: string, args: readonly (() => Value)[]): Value {
     if (name !== 'and' && name !== 'or')
       return this.#call(
         name,
-        given.map((one) => one()),
+        args.map((one) => one()),
       );
     // `and` and `or` evaluate only as many arguments as necessary.
     let value: Value;
-    for (const one of given) {
+    for (const one of args) {
       value = one();
       if (isTrue(value) === (name === 'or')) break;
     }
     return value;
   }
 
-  #inside(start: Value, { path, ...operand }: Operand, given: readonly (() => Value)[]): Value {
+  #inside(start: Value, { path, ...operand }: Operand, args: readonly (() => Value)[]): Value {
     let found = start;
     let isField = false;
     for (const [at, name] of path.entries()) {
@@ -255,11 +255,11 @@ export class Evaluation {
       const method = methods?.get(name);
       isField = found instanceof GoStruct;
       if (method !== undefined) {
-        const values = isLast ? given.map((one) => one()) : [];
+        const values = isLast ? args.map((one) => one()) : [];
         found = this.#run(`${before()}.${name}`, () => method.call(values));
         continue;
       }
-      if (isLast && given.length > 0)
+      if (isLast && args.length > 0)
         throw this.#error(`${before()}.${name} is no function, and takes no values`);
       if (found === undefined && at === 0 && !this.#isStrict) {
         this.#isNilPointer = false;

@@ -37,10 +37,10 @@ export function formattedFloat(value: number, form: 'f' | 'e' | 'g', precision: 
     if (precision < 0) return withExponent(short, short.digits.length - 1);
     return withExponent(significant(value, precision + 1), precision);
   }
-  const places = precision === 0 ? 1 : precision;
-  const found = places < 0 ? short : trimmed(significant(value, places));
+  const decimals = precision === 0 ? 1 : precision;
+  const found = decimals < 0 ? short : trimmed(significant(value, decimals));
   const exponent = found.point - 1;
-  const limit = places < 0 ? SHORT_MAX : places;
+  const limit = decimals < 0 ? SHORT_MAX : decimals;
   if (exponent < -4 || exponent >= limit) return withExponent(found, found.digits.length - 1);
   return plain(found, Math.max(found.digits.length - found.point, 0));
 }
@@ -65,7 +65,7 @@ function trimmed({ digits, point }: Digits): Digits {
 }
 
 /** Rounds exactly to this many decimal places. Halves go to the even digit, as in Go. */
-function rounded(value: number, places: number): Digits {
+function rounded(value: number, decimals: number): Digits {
   const view = new DataView(new ArrayBuffer(8));
   view.setFloat64(0, value);
   const bits = view.getBigUint64(0);
@@ -73,26 +73,27 @@ function rounded(value: number, places: number): Digits {
   const fraction = bits & (2n ** 52n - 1n);
   const mantissa = power === 0 ? fraction : fraction + 2n ** 52n;
   const exponent = Math.max(power, 1) - 1075;
-  const above = mantissa * 2n ** BigInt(Math.max(exponent, 0)) * 10n ** BigInt(Math.max(places, 0));
-  const below = 2n ** BigInt(Math.max(-exponent, 0)) * 10n ** BigInt(Math.max(-places, 0));
+  const above =
+    mantissa * 2n ** BigInt(Math.max(exponent, 0)) * 10n ** BigInt(Math.max(decimals, 0));
+  const below = 2n ** BigInt(Math.max(-exponent, 0)) * 10n ** BigInt(Math.max(-decimals, 0));
   const whole = above / below;
   const twice = (above % below) * 2n;
   const isUp = twice > below || (twice === below && whole % 2n === 1n);
   const digits = String(isUp ? whole + 1n : whole);
-  return { digits, point: digits.length - places };
+  return { digits, point: digits.length - decimals };
 }
 
-function plain({ digits, point }: Digits, places: number): string {
+function plain({ digits, point }: Digits, decimals: number): string {
   const whole = point > 0 ? digits.slice(0, point).padEnd(point, '0') : '0';
   const after = (point > 0 ? digits.slice(point) : '0'.repeat(-point) + digits)
-    .slice(0, places)
-    .padEnd(places, '0');
+    .slice(0, decimals)
+    .padEnd(decimals, '0');
   return after === '' ? whole : `${whole}.${after}`;
 }
 
-function withExponent({ digits, point }: Digits, places: number): string {
+function withExponent({ digits, point }: Digits, decimals: number): string {
   const exponent = /^0*$/.test(digits) ? 0 : point - 1;
-  const after = digits.slice(1).padEnd(places, '0').slice(0, places);
+  const after = digits.slice(1).padEnd(decimals, '0').slice(0, decimals);
   const power = String(Math.abs(exponent)).padStart(2, '0');
   return `${digits.charAt(0)}${after === '' ? '' : `.${after}`}e${exponent < 0 ? '-' : '+'}${power}`;
 }

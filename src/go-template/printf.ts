@@ -36,8 +36,8 @@ export function formatted(format: string, values: readonly Value[]): string {
     const [flags = '', index, wide, point, pointIndex, precise, lastIndex, verb] = found;
     let isGood = pick(index);
     let fault = '';
-    const size = (given: string | undefined, none: number, name: string): number => {
-      if (given !== '*') return given === undefined ? none : Number(given);
+    const size = (input: string | undefined, none: number, name: string): number => {
+      if (input !== '*') return input === undefined ? none : Number(input);
       const value = values[next++];
       if (typeof value === 'bigint' && value >= -1_000_000n && value <= 1_000_000n)
         return Number(value);

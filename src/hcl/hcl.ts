@@ -33,9 +33,9 @@ export function parseHcl(text: string): HclBlock {
   } catch (error) {
     // Only the position is used, because some messages of V8 quote the text.
     const at = /at position (\d+)/.exec(String(error))?.[1];
-    const place = at === undefined ? '' : `${placeIn(json, Number(at))}: `;
+    const position = at === undefined ? '' : `${positionIn(json, Number(at))}: `;
     throw new HclError(
-      `${place}it begins with "{" but is not JSON, which has no comments and no comma after the last`,
+      `${position}it begins with "{" but is not JSON, which has no comments and no comma after the last`,
     );
   }
   return new Reader(json, true).document();
@@ -295,11 +295,11 @@ class Reader {
   }
 
   #wrong(why: string): HclError {
-    return new HclError(`${placeIn(this.#text, this.#at)}: ${why}`);
+    return new HclError(`${positionIn(this.#text, this.#at)}: ${why}`);
   }
 }
 
-function placeIn(text: string, at: number): string {
+function positionIn(text: string, at: number): string {
   const before = text.slice(0, at).split('\n');
   return `line ${before.length}, column ${(before.at(-1) ?? '').length + 1}`;
 }

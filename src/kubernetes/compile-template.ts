@@ -8,7 +8,7 @@ import { StrongroomError } from '../lib/index.ts';
  * @throws StrongroomError `config.invalid`
  */
 export function compileTemplate(
-  place: string,
+  source: string,
   text: string,
   options: Omit<ConstructorParameters<typeof ConsulTemplate>[1], 'env'> = {},
 ): ConsulTemplate {
@@ -17,6 +17,6 @@ export function compileTemplate(
     return new ConsulTemplate(text, { ...options, env: {} });
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    throw new StrongroomError('config.invalid', `${place}: ${error.message}`);
+    throw new StrongroomError('config.invalid', `${source}: ${error.message}`);
   }
 }

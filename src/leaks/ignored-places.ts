@@ -22,8 +22,8 @@ export class IgnoredPlaces {
         unknown.push(line);
         continue;
       }
-      const place = `${path.replaceAll('\\', '/').replace(/^\.\//, '')}:${Number(nth)}`;
-      this.#commits.set(place, [...(this.#commits.get(place) ?? []), commit]);
+      const key = `${path.replaceAll('\\', '/').replace(/^\.\//, '')}:${Number(nth)}`;
+      this.#commits.set(key, [...(this.#commits.get(key) ?? []), commit]);
     }
     this.unknown = unknown;
   }

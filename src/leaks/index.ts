@@ -3,7 +3,7 @@ export { candidatesIn, partsOfSecret } from './candidates.ts';
 export { DIGEST_BYTES, digestOf } from './digests.ts';
 export { type Finding, maskedSecret } from './finding.ts';
 export { IgnoredPlaces } from './ignored-places.ts';
-export { packedTexts } from './packed-texts.ts';
+export { encodedTexts } from './packed-texts.ts';
 export { sarifReport } from './sarif.ts';
 export { textsBelow } from './sources/files.ts';
 export { outputOfGit, repositoryOf } from './sources/git.ts';

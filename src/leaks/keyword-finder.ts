@@ -45,7 +45,7 @@ export class KeywordFinder<T> {
       }
       const at = end - HEAD + 1;
       for (const { bytes, of } of this.#byBlock.get(block) ?? [])
-        if (standsAt(text, at, bytes)) found(at, of);
+        if (matchesAt(text, at, bytes)) found(at, of);
       end++;
     }
   }
@@ -55,7 +55,7 @@ function blockAt(text: Uint8Array, end: number): number {
   return ((lower[text[end - 1] ?? 0] ?? 0) << 8) | (lower[text[end] ?? 0] ?? 0);
 }
 
-function standsAt(text: Uint8Array, at: number, word: Uint8Array): boolean {
+function matchesAt(text: Uint8Array, at: number, word: Uint8Array): boolean {
   for (let i = 0; i < word.length; i++) if (lower[text[at + i] ?? 0] !== word[i]) return false;
   return true;
 }

@@ -8,7 +8,7 @@ const isBase64 = new Uint8Array(256);
 for (const char of 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/-_')
   isBase64[char.charCodeAt(0)] = 1;
 
-export interface PackedText {
+export interface EncodedText {
   /** Position of the encoded text. */
   readonly at: number;
   readonly end: number;
@@ -16,8 +16,8 @@ export interface PackedText {
 }
 
 /** Finds texts in base64, such as the values of Kubernetes Secrets, because base64 protects nothing. */
-export function packedTexts(text: Buffer): readonly PackedText[] {
-  const found: PackedText[] = [];
+export function encodedTexts(text: Buffer): readonly EncodedText[] {
+  const found: EncodedText[] = [];
   let start = 0;
   for (let at = 0; at <= text.length; at++) {
     if (at < text.length && isBase64[text[at] ?? 0] === 1) continue;

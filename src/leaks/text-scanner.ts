@@ -1,11 +1,11 @@
 import type { Finding, TextOrigin } from './finding.ts';
 import { KeywordFinder } from './keyword-finder.ts';
 import { KUBERNETES_SECRET, kubernetesSecrets } from './kubernetes-secrets.ts';
-import { packedTexts } from './packed-texts.ts';
+import { encodedTexts } from './packed-texts.ts';
 import { isLockFile } from './passed-over.ts';
 import { ownRules } from './rules/own-rules.ts';
 import type { Rule } from './rules/rule.ts';
-import { isStandIn } from './rules/strength.ts';
+import { isPlaceholder } from './rules/strength.ts';
 
 /** If the keyword is inside a token, the token can begin this far before it. */
 const BEFORE = 160;
@@ -27,10 +27,10 @@ export interface MoreRules {
   /** @param text with one byte per character. */
   find(
     text: string,
-    place: TextOrigin,
+    origin: TextOrigin,
   ): Iterable<Omit<Applied, 'rule'> & { readonly rule: Pick<Rule, 'id' | 'about'> }>;
   /** Rules that match a file only by its path. */
-  findFile(place: TextOrigin): Iterable<Pick<Rule, 'id' | 'about'>>;
+  findFile(origin: TextOrigin): Iterable<Pick<Rule, 'id' | 'about'>>;
 }
 
 /** The data by which an allow list decides. */
@@ -38,7 +38,7 @@ export interface AllowedText {
   readonly rule: string;
   readonly secret: string;
   readonly line: string;
-  readonly place: TextOrigin;
+  readonly origin: TextOrigin;
 }
 
 interface ScannerOptions {
@@ -80,38 +80,38 @@ export class TextScanner {
    */
   scan(
     bytes: Uint8Array,
-    place: TextOrigin,
+    origin: TextOrigin,
     lineOf: (nth: number) => number = (nth) => nth + 1,
   ): Finding[] {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     // With one byte per character, positions in the text and in the bytes are equal.
     const text = buffer.toString('latin1');
     const found = [
-      ...this.#apply(buffer, text, place),
+      ...this.#apply(buffer, text, origin),
       ...(this.#readsManifests ? kubernetesSecrets(text) : []),
-      ...(this.#more?.find(text, place) ?? []),
+      ...(this.#more?.find(text, origin) ?? []),
     ];
-    for (const packed of packedTexts(buffer)) {
-      for (const inner of this.#apply(packed.bytes, packed.bytes.toString('latin1'), place))
+    for (const packed of encodedTexts(buffer)) {
+      for (const inner of this.#apply(packed.bytes, packed.bytes.toString('latin1'), origin))
         found.push({ ...inner, at: packed.at, end: packed.end });
     }
     return [
-      ...Array.from(this.#more?.findFile(place) ?? [], ({ id: rule, about }) => ({
+      ...Array.from(this.#more?.findFile(origin) ?? [], ({ id: rule, about }) => ({
         rule,
         about,
-        ...place,
+        ...origin,
         line: 1,
         column: 1,
         endColumn: 1,
         secret: '',
       })),
-      ...placed(withoutDoubles(found, this.#rank), buffer, text, place, lineOf, this.#allows),
+      ...placed(withoutDuplicates(found, this.#rank), buffer, text, origin, lineOf, this.#allows),
     ];
   }
 
-  #apply(bytes: Uint8Array, text: string, place: TextOrigin): Applied[] {
+  #apply(bytes: Uint8Array, text: string, origin: TextOrigin): Applied[] {
     const found: Applied[] = [];
-    const isLocked = isLockFile(place.path);
+    const isLocked = isLockFile(origin.path);
     this.#finder.find(bytes, (at, rules) => {
       for (const rule of rules) {
         if (isLocked && !rule.isKnownForm) continue;
@@ -120,7 +120,7 @@ export class TextScanner {
         const groups = one.groups ?? {};
         const secret = secretIn(one);
         if (rule.isKnownForm && !isAlone(text, one)) continue;
-        if (rule.isKnownForm && secret.length < 1000 && isStandIn(secret)) continue;
+        if (rule.isKnownForm && secret.length < 1000 && isPlaceholder(secret)) continue;
         if (rule.isReal?.({ secret, groups, nowMs: this.#nowMs }) === false) continue;
         const start = one.index + one[0].indexOf(secret);
         found.push({ rule, at: start, end: start + secret.length, secret });
@@ -163,7 +163,7 @@ function isAlone(text: string, { index, 0: all }: RegExpExecArray): boolean {
 }
 
 /** Removes duplicates: if several rules find the same secret, only the most specific one reports it. */
-function withoutDoubles<
+function withoutDuplicates<
   T extends { readonly at: number; readonly end: number; readonly rule: { readonly id: string } },
 >(found: readonly T[], rank: ReadonlyMap<string, number>): readonly T[] {
   const rankOf = ({ rule }: T) => rank.get(rule.id) ?? rank.size;
@@ -182,7 +182,7 @@ function placed(
   found: readonly (Omit<Applied, 'rule'> & { readonly rule: Pick<Rule, 'id' | 'about'> })[],
   bytes: Buffer,
   text: string,
-  place: TextOrigin,
+  origin: TextOrigin,
   lineOf: (nth: number) => number,
   allows: ScannerOptions['allows'],
 ): Finding[] {
@@ -210,12 +210,12 @@ function placed(
       Math.min(isLong ? endOfLine(end) : lineEnd, end + LINE_MAX),
     );
     if (ALLOW.test(lines)) continue;
-    if (allows?.({ rule: rule.id, secret, line: lines, place }) === true) continue;
+    if (allows?.({ rule: rule.id, secret, line: lines, origin }) === true) continue;
     const column = before + 1;
     findings.push({
       rule: rule.id,
       about: rule.about,
-      ...place,
+      ...origin,
       line: lineOf(nth),
       column,
       endColumn: column + letters(at, isLong ? lineEnd : end),

@@ -31,7 +31,7 @@ export const launchHere: Launch = (program) => Promise.resolve(spawnProgram([], 
  * Starts a process that continues without this one. It has its own process group, which Ctrl-C in the terminal does not
  * reach, and does not keep this process alive.
  */
-export const launchApart: Launch = (program) => Promise.resolve(spawnProgram([], program, true));
+export const launchDetached: Launch = (program) => Promise.resolve(spawnProgram([], program, true));
 
 /** Like `launchHere`, but `words` is a command that runs the program, such as `nsenter`. */
 export function launchBy(words: readonly string[], program: Program): Promise<Launched> {

@@ -110,17 +110,19 @@ function readClusterFile(data: string): LocalCluster {
 /** Creates the folders, ports, the HSM token and one configuration for each node. Nothing is started. */
 export async function layOutCluster(options: LocalOptions): Promise<LocalCluster> {
   mkdirSync(options.data, { recursive: true, mode: 0o700 });
-  hideCluster(options.data, placesOf(options));
+  hideCluster(options.data, placementsOf(options));
   const slots = await makeSlots(options).catch((error: unknown) => {
     removeCluster({ options, nodes: [] });
     throw error;
   });
   const nodes: LocalNode[] = [];
-  for (const place of placesOf(options)) {
-    nodes.push(layOutNode(options, slots, place.name, place.region, place.kind, nodes.length));
+  for (const placement of placementsOf(options)) {
+    nodes.push(
+      layOutNode(options, slots, placement.name, placement.region, placement.kind, nodes.length),
+    );
   }
   writeFileSync(foundingFile(options.data), '', { mode: 0o600 });
-  return keep({ options, nodes });
+  return writeClusterFile({ options, nodes });
 }
 
 /** Adds the nodes that `options` has and the cluster does not. Only the numbers of nodes may differ, and only grow. */
@@ -131,7 +133,7 @@ export function growCluster(cluster: LocalCluster, options: LocalOptions): Local
   const slots = (JSON.parse(readFileSync(founder.configFile, 'utf8')) as NodeConfigInput).seal
     .slots;
   const spare = [...nodes];
-  for (const { region, kind } of placesOf(options)) {
+  for (const { region, kind } of placementsOf(options)) {
     const at = spare.findIndex((node) => node.kind === kind && node.region === region);
     if (at >= 0) spare.splice(at, 1);
     else
@@ -139,7 +141,7 @@ export function growCluster(cluster: LocalCluster, options: LocalOptions): Local
         layOutNode(options, slots, freeName(nodes, region, kind), region, kind, nodes.length),
       );
   }
-  return keep({ options, nodes });
+  return writeClusterFile({ options, nodes });
 }
 
 function freeName(nodes: readonly LocalNode[], region: string, kind: LocalNode['kind']): string {
@@ -183,20 +185,20 @@ export function removeCluster(cluster: LocalCluster): void {
 }
 
 /** Writes the cluster's description. This comes last, so that an interrupted layout starts again. */
-function keep(cluster: LocalCluster): LocalCluster {
+function writeClusterFile(cluster: LocalCluster): LocalCluster {
   const text = `${JSON.stringify(cluster, undefined, 2)}\n`;
   writeWhole(clusterFile(cluster.options.data), text);
   return cluster;
 }
 
 /** Returns the planned nodes. Voters come first, and replicas are numbered within their region. */
-function placesOf({ voters, replicas }: LocalOptions) {
-  const places = [
+function placementsOf({ voters, replicas }: LocalOptions) {
+  const planned = [
     ...Array.from({ length: voters }, () => ({ region: 'local', kind: 'voter' as const })),
     ...replicas.map((region) => ({ region, kind: 'replica' as const })),
   ];
-  return places.map(({ region, kind }, at) => {
-    const before = places.slice(0, at).filter((one) => one.kind === kind && one.region === region);
+  return planned.map(({ region, kind }, at) => {
+    const before = planned.slice(0, at).filter((one) => one.kind === kind && one.region === region);
     return { name: nameOf(kind, region, before.length + 1), region, kind };
   });
 }

@@ -36,8 +36,8 @@ export async function inviteNode(
   client: StrongroomClient,
   { name, region, kind, tokenFile }: PlannedNode & { readonly tokenFile: string },
 ): Promise<void> {
-  const asked = { kind, region, name, ttlMs: JOIN_TTL_MS };
-  const { joinToken } = await client.call('cluster.createJoinToken', asked);
+  const request = { kind, region, name, ttlMs: JOIN_TTL_MS };
+  const { joinToken } = await client.call('cluster.createJoinToken', request);
   writeSecret(tokenFile, joinToken);
 }
 

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { StrongroomError, sleep, waitingClock } from '../lib/index.ts';
-import { launchApart } from './launch.ts';
+import { launchDetached } from './launch.ts';
 import type { LocalNode } from './layout.ts';
 import { lastReady, launchNode, type Ready, untilServing } from './start-node.ts';
 
@@ -61,7 +61,7 @@ export async function startNodeProcess(
       return startNodeProcess(node, program, signal);
     }
   }
-  const launched = await launchNode(node, { program, launch: launchApart });
+  const launched = await launchNode(node, { program, launch: launchDetached });
   try {
     return { ready: await untilServing(node, launched, { signal }), isOwn: true };
   } catch (error) {

@@ -33,7 +33,7 @@ export async function untilSettled(
 ): Promise<{ readonly roles: ReadonlyMap<number, string>; readonly unsettled: string }> {
   const began = performance.now();
   let members: readonly MemberState[] = [];
-  for (let saidAt = began; ; ) {
+  for (let reportedAt = began; ; ) {
     await beforeLook?.();
     const found = await membersOrReason(read, signal);
     if (typeof found !== 'string') members = found;
@@ -42,9 +42,9 @@ export async function untilSettled(
     if (unsettled === '' || now - began > settleMs) {
       return { roles: new Map(members.map((one) => [one.node, one.role])), unsettled };
     }
-    if (now - saidAt > PROGRESS_EVERY_MS) {
+    if (now - reportedAt > PROGRESS_EVERY_MS) {
       say?.(`Waiting: ${unsettled}`);
-      saidAt = now;
+      reportedAt = now;
     }
     await sleep(waitingClock, LOOK_MS, signal);
     signal?.throwIfAborted();

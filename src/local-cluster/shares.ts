@@ -21,7 +21,7 @@ export async function unsealWithShares(
   if (!existsSync(file)) return;
   const shares = readFileSync(file, 'utf8').trim().split('\n');
   await using client = await clientOf(cluster, [node]);
-  const give = async (share: string) => {
+  const submit = async (share: string) => {
     const deadline = performance.now() + LAYOUT_MS;
     for (;;) {
       try {
@@ -34,5 +34,5 @@ export async function unsealWithShares(
       }
     }
   };
-  for (const share of shares.slice(0, SHARES.threshold)) await give(share);
+  for (const share of shares.slice(0, SHARES.threshold)) await submit(share);
 }

@@ -82,14 +82,14 @@ function searchFor(forms: readonly Uint8Array[]): State {
     state.found = state.depth;
   }
   // States are visited breadth first, so that shorter prefixes are complete first.
-  const turn = [...start.next.values()];
-  for (const state of turn) {
+  const queue = [...start.next.values()];
+  for (const state of queue) {
     for (const [byte, next] of state.next) {
       let back = state.back;
       while (back !== undefined && !back.next.has(byte)) back = back.back;
       next.back = back?.next.get(byte) ?? start;
       next.found = Math.max(next.found, next.back.found);
-      turn.push(next);
+      queue.push(next);
     }
   }
   return start;

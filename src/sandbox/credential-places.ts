@@ -24,8 +24,10 @@ const inSystem =
  * @param path an absolute path.
  */
 export function credentialsAt(path: string, home: string): string | undefined {
-  const places = [...inHome.map((place) => join(home, place)), ...inSystem];
-  return places.find((place) => isBelow(place, path) || isBelow(path, place));
+  const paths = [...inHome.map((credentialPath) => join(home, credentialPath)), ...inSystem];
+  return paths.find(
+    (credentialPath) => isBelow(credentialPath, path) || isBelow(path, credentialPath),
+  );
 }
 
 /** Whether a path is a folder or lies in it. */

@@ -64,8 +64,8 @@ export function fileView(options: ViewOptions): FileView {
   const isVisible = (file: string) =>
     [...folders, ...readable].some((one) => isBelow(file, one)) &&
     !emptied.some((one) => isBelow(file, one));
-  const filesIn = (places: readonly string[], names: readonly string[]) =>
-    realFilesIn(places, names).filter(isVisible);
+  const filesIn = (paths: readonly string[], names: readonly string[]) =>
+    realFilesIn(paths, names).filter(isVisible);
   const settings = filesIn(repositories, SETTINGS);
   const others = searched.flatMap((one) => one.repositories).flatMap(gitFoldersIn);
   const allSettings = new Set([...settings, ...filesIn(others, SETTINGS)]);

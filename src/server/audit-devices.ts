@@ -59,7 +59,7 @@ export type SideDevice = Pick<
 export class AuditDevices implements Devices, AsyncDisposable {
   readonly #parts: AuditDevicesParts;
   readonly #open = new Map<string, FileSink | SideDevice>();
-  readonly #turns = new KeyedMutex();
+  readonly #mutex = new KeyedMutex();
 
   constructor(parts: AuditDevicesParts) {
     this.#parts = parts;
@@ -73,10 +73,10 @@ export class AuditDevices implements Devices, AsyncDisposable {
     return [...this.#open.values()].flatMap((one) => (isFile(one) ? [] : [one]));
   }
 
-  enable(...[{ signal }, asked]: Parameters<Devices['enable']>) {
-    return this.#turns.run('', async () => {
-      const { name, type, description, sync } = asked;
-      const path = isSide(asked.path) ? asked.path.toLowerCase() : asked.path;
+  enable(...[{ signal }, request]: Parameters<Devices['enable']>) {
+    return this.#mutex.run('', async () => {
+      const { name, type, description, sync } = request;
+      const path = isSide(request.path) ? request.path.toLowerCase() : request.path;
       const device = { name, path, description, sync };
       if (type !== 'file')
         throw refused(`unknown backend type: ${JSON.stringify(type)}; there is "file"`);
@@ -92,17 +92,17 @@ export class AuditDevices implements Devices, AsyncDisposable {
       if (sinks.some((one) => one.target === path)) throw refused('another writes to this file');
       // The device is opened first, so that the caller gets the error if this fails.
       await this.#begin(device);
-      await this.#keep([...devices, device], signal);
+      await this.#store([...devices, device], signal);
       return {};
     });
   }
 
   disable(...[{ signal }, { name }]: Parameters<Devices['disable']>) {
-    return this.#turns.run('', async () => {
+    return this.#mutex.run('', async () => {
       const devices = this.#wanted();
       const left = devices.filter((one) => one.name !== name);
       if (left.length < devices.length) {
-        await this.#keep(left, signal);
+        await this.#store(left, signal);
         await this.#remove(name);
       } else if (this.#parts.sinks.some((one) => one.name === name))
         throw refused("it stands in the node's configuration, and is taken away there");
@@ -112,7 +112,7 @@ export class AuditDevices implements Devices, AsyncDisposable {
 
   /** Opens and closes devices that were changed on another node. */
   follow(): Promise<void> {
-    return this.#turns.run('', async () => {
+    return this.#mutex.run('', async () => {
       const wanted = this.#wanted().filter(({ path }) => this.#isAllowed(path));
       for (const name of this.#open.keys())
         if (!wanted.some((one) => one.name === name)) await this.#remove(name);
@@ -159,7 +159,7 @@ export class AuditDevices implements Devices, AsyncDisposable {
     return found === undefined ? [] : devicesSchema.parse(JSON.parse(utf8Text(found.value)));
   }
 
-  async #keep(devices: readonly Device[], signal: Cancellation): Promise<void> {
+  async #store(devices: readonly Device[], signal: Cancellation): Promise<void> {
     signal.throwIfAborted();
     const changes = new Map([[DEVICES_RECORD, utf8Bytes(JSON.stringify(devices))]]);
     if (await this.#parts.records.update(changes, AbortSignal.timeout(WRITE_MS))) return;

@@ -26,7 +26,7 @@ const TLS = 'tls';
  */
 export class AuthorityFollower {
   readonly #parts: AuthorityFollowerParts;
-  readonly #turns = new KeyedMutex();
+  readonly #mutex = new KeyedMutex();
   #isLeftBehind = false;
 
   constructor(parts: AuthorityFollowerParts) {
@@ -35,12 +35,12 @@ export class AuthorityFollower {
 
   /** Trusts the same CAs as the cluster, and gets a certificate of the new CA once that is in use. */
   follow(): Promise<void> {
-    return this.#turns.run(TLS, () => this.#follow());
+    return this.#mutex.run(TLS, () => this.#follow());
   }
 
   /** Gets a new certificate, from the CA that is in use by then. */
   renew(): Promise<void> {
-    return this.#turns.run(TLS, () => this.#renew());
+    return this.#mutex.run(TLS, () => this.#renew());
   }
 
   async #follow(): Promise<void> {

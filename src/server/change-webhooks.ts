@@ -59,15 +59,15 @@ export async function openChangeWebhooks(
     });
   }
   let lead = new CancelSource();
-  let telling: readonly Promise<void>[] = [];
+  let senders: readonly Promise<void>[] = [];
   const stop = () => lead.abort(new StrongroomError('raft.not-leader', 'Another node sends them'));
   const begin = () => {
     stop();
     const mine = new CancelSource();
     lead = mine;
-    const former = telling;
-    telling = hooks.map(async ({ hook, address }) => {
-      await Promise.all(former);
+    const previous = senders;
+    senders = hooks.map(async ({ hook, address }) => {
+      await Promise.all(previous);
       await runWebhook(parts, hook, address, mine);
     });
   };
@@ -77,7 +77,7 @@ export async function openChangeWebhooks(
     async [Symbol.asyncDispose]() {
       unlisten();
       stop();
-      await Promise.all(telling);
+      await Promise.all(senders);
     },
   };
 }
@@ -110,7 +110,7 @@ async function sendChanges(
   hook: Webhook,
   address: ReceiverAddress,
   signal: Cancellation,
-  onTold: () => void,
+  onSent: () => void,
 ): Promise<void> {
   const { namespace, path, name } = hook;
   let noted = markOf(parts.records, name);
@@ -123,7 +123,7 @@ async function sendChanges(
         .map(({ kind, ...event }) => ({ event: kind, ...event }));
       await post(parts, address, { webhook: name, namespace, below: path, changes });
     }
-    if (events.length > 0) onTold();
+    if (events.length > 0) onSent();
     // A new receiver starts at the current revision, because it does not need earlier changes.
     const isDue = events.length > 0 || noted === 0 || revision - noted >= QUIET_REVISIONS;
     if (!isDue || revision <= noted) continue;

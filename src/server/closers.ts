@@ -14,7 +14,7 @@ export class Closers {
   }
 
   /** Adds something disposable, and returns it. */
-  keep<T extends Disposable | AsyncDisposable>(name: string, thing: T): T {
+  own<T extends Disposable | AsyncDisposable>(name: string, thing: T): T {
     this.add(name, async () => {
       if (Symbol.asyncDispose in thing) await thing[Symbol.asyncDispose]();
       else thing[Symbol.dispose]();

@@ -20,14 +20,14 @@ export function reportDeliveries(
   foundation: Foundation,
   { exchange, deliveries: noted }: Service,
 ): BackgroundJob {
-  const tell = async () => {
+  const report = async () => {
     for (let batch = 0; batch < BATCHES_MAX; batch++) {
       const deliveries = noted.take(DELIVERIES_AT_ONCE);
       if (deliveries.length === 0) break;
       try {
         await exchange.askLeader({ kind: 'deliveries', deliveries: [...deliveries] });
       } catch (error) {
-        noted.giveBack(deliveries);
+        noted.requeue(deliveries);
         throw error;
       }
     }
@@ -36,7 +36,7 @@ export function reportDeliveries(
     name: 'delivery-reports',
     everyMs: REPORT_MS,
     restFactor: REPORT_PAUSE_FACTOR,
-    run: tell,
+    run: report,
   });
 }
 

@@ -59,7 +59,7 @@ export interface Platform {
   readonly version: string;
   /** When the sources of this build were last changed. */
   readonly sourceDateMs: number | undefined;
-  readonly kept: RetainedRoot;
+  readonly retainedRoot: RetainedRoot;
   readonly askPin: AskPin;
   readonly firstRootToken: string | undefined;
   /** Prepares the vault before clients can connect. For development only. */
@@ -108,14 +108,14 @@ export async function openFoundation(
   const { dataDir } = config;
   const opened = await openState({ dataDir, clock, log, metrics, onFailed: fail });
   const { store } = opened;
-  closers.keep('store', store);
+  closers.own('store', store);
   const late: { participation?: Participation } = {};
   const records = new SystemRecords(store, (transaction, signal) => {
     if (late.participation !== undefined) return late.participation.commit(transaction, signal);
     throw new StrongroomError('raft.stopped', 'Cannot write yet: the node is starting');
   });
   const peers = openPeerPort(platform, records, closers);
-  const members = closers.keep(
+  const members = closers.own(
     'members',
     new Members(records, (await readContacts(dataDir)) ?? identity.contacts, config.peer.routes, {
       log,
@@ -123,7 +123,7 @@ export async function openFoundation(
     }),
   );
   await members.reload();
-  const integrity = closers.keep(
+  const integrity = closers.own(
     'integrity',
     new IntegrityWatch({
       store,
@@ -140,9 +140,9 @@ export async function openFoundation(
       },
     }),
   );
-  const space = closers.keep('space', watchSpace(platform, store));
-  const knocks = closers.keep('knocks', new ReachabilityProbes({ clock, lookup: sharedLookup }));
-  const keys = closers.keep('proof of the keys', new KeyProof());
+  const space = closers.own('space', watchSpace(platform, store));
+  const knocks = closers.own('knocks', new ReachabilityProbes({ clock, lookup: sharedLookup }));
+  const keys = closers.own('proof of the keys', new KeyProof());
   const options = {
     ...platform,
     store,
@@ -162,11 +162,10 @@ export async function openFoundation(
   const start = identity.kind === 'replica' ? startReplica : startVoter;
   const participation = await start(options);
   late.participation = participation;
-  closers.keep('participation', participation);
+  closers.own('participation', participation);
   // The port opens early, because the nodes that this one has called call back at once, and would pause if refused.
   await peers.listen();
-  if (rebuilding !== undefined)
-    closers.keep('rebuild', new RebuildEnd(dataDir, participation, log));
+  if (rebuilding !== undefined) closers.own('rebuild', new RebuildEnd(dataDir, participation, log));
   return {
     ...platform,
     store,
@@ -234,7 +233,7 @@ function openPeerPort(platform: Platform, records: SystemRecords, closers: Close
   const unwatch = records.onChange(MEMBER_RECORDS, () => members.recheck());
   closers.add('peer gate', unwatch);
   // Closed late, so that other nodes still get answers while this one hands over leadership.
-  const port = closers.keep('peer port', new PeerPort({ tls, members, clock }));
+  const port = closers.own('peer port', new PeerPort({ tls, members, clock }));
   return {
     port,
     tls: () => tls,

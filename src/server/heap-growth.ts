@@ -9,7 +9,7 @@ const BLOCK_BYTES = 64 * 1024;
  * Lets the heap grow further between full collections. V8 allows less if few new objects survive, down to a tenth, so a
  * follower under load marked its whole heap more than twice a second.
  */
-export function letHeapGrow(): void {
+export function tuneHeapGrowth(): void {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`);
   Buffer.poolSize = BLOCK_BYTES;
 }

@@ -9,12 +9,12 @@ export {
   readNodeConfig,
 } from './config/index.ts';
 export { removeAbandoned } from './data-directory/remove-abandoned.ts';
-export { letHeapGrow } from './heap-growth.ts';
+export { tuneHeapGrowth } from './heap-growth.ts';
 export { holdRoot } from './keys/root-holder.ts';
 export { engineHsmOf, slotConfigOf } from './keys/slots.ts';
 export { surviveLostConnections } from './lost-connections.ts';
 export { type RunningNode, startNode } from './node.ts';
-export { beginsAgain, KindChange } from './participation/kind-change.ts';
+export { shouldRestart, KindChange } from './participation/kind-change.ts';
 export { needsSudoAt, policyRuleFor } from './policy-rule-for.ts';
 export { policyWarnings } from './policy-warnings.ts';
 export { type LocalNode, localNode } from './recover/local-node.ts';

@@ -76,14 +76,14 @@ export async function inventoryLook(
     const theirs = all.filter(
       (one) => namespace === '' || `${one.namespace}/`.startsWith(`${namespace}/`),
     );
-    const untold = await inventory.untold(name, theirs);
-    for (let at = 0; at < untold.length; at += ENDINGS_IN_MESSAGE) {
-      const some = untold.slice(at, at + ENDINGS_IN_MESSAGE);
+    const unsent = await inventory.unsent(name, theirs);
+    for (let at = 0; at < unsent.length; at += ENDINGS_IN_MESSAGE) {
+      const some = unsent.slice(at, at + ENDINGS_IN_MESSAGE);
       const endings = some.map(shownOf);
       const message = utf8Bytes(JSON.stringify({ webhook: name, event: 'ending', endings }));
       await sendByPost(address, 'application/json', message);
       posts.add(1, { outcome: 'taken' });
-      await inventory.noteTold(name, some, theirs, signal);
+      await inventory.noteSent(name, some, theirs, signal);
     }
   }
 }

@@ -38,7 +38,7 @@ import { Tracing } from './tracing.ts';
 const HAND_OVER_MS = 5_000;
 const FAREWELL_MS = 10_000;
 /** How long to wait for the reports of possible leaders. Raft chooses among those that do not answer. */
-const ASK_MS = 300;
+const QUERY_MS = 300;
 
 /** A node that is running. */
 export interface RunningNode {
@@ -67,7 +67,7 @@ export async function startNode(
     readonly log: ClosableLogger;
     readonly metrics: PromMetrics;
     readonly signal: Cancellation;
-    readonly kept: RetainedRoot;
+    readonly retainedRoot: RetainedRoot;
     /** Asks for the PIN of seal slots with `pinPrompt`. */
     readonly askPin: AskPin;
     /** The root token of a vault that is set up on this node. For development only. */
@@ -100,7 +100,7 @@ async function start(
   options: Parameters<typeof startNode>[1],
   closers: Closers,
 ): Promise<RunningNode> {
-  const { signal, kept, askPin, firstRootToken, setUp } = options;
+  const { signal, retainedRoot, askPin, firstRootToken, setUp } = options;
   const config = live.current;
   const version = programVersion();
   const random = new SystemRandom();
@@ -108,9 +108,9 @@ async function start(
   const log = tracing?.log(options.log) ?? options.log;
   const metrics = tracing?.metrics(options.metrics) ?? options.metrics;
   // The lock comes first, because until then the node's files and ports may belong to another process.
-  closers.keep('data directory', await holdDataDirectory(config.dataDir, { version, log }));
-  const reload = closers.keep('reload', new Reload(live, askPin, log));
-  const agentsAhead = closers.keep('agents of HSMs', new PrestartedAgents(systemClock));
+  closers.own('data directory', await holdDataDirectory(config.dataDir, { version, log }));
+  const reload = closers.own('reload', new Reload(live, askPin, log));
+  const agentsAhead = closers.own('agents of HSMs', new PrestartedAgents(systemClock));
   const platform = {
     clock: systemClock,
     random,
@@ -120,7 +120,7 @@ async function start(
     tracing,
     version,
     sourceDateMs: sourceDateMs(),
-    kept,
+    kept: retainedRoot,
     askPin,
     firstRootToken,
     setUp,
@@ -147,7 +147,7 @@ async function start(
       ready: () => state.ready,
       healthy: () => state.ready && (state.service?.healthy() ?? false),
     });
-    closers.keep('metrics', server);
+    closers.own('metrics', server);
   }
   refuseRetired(config.dataDir);
   const { identity, tls } = await openIdentity(config, addresses, { ...platform, signal });
@@ -159,9 +159,9 @@ async function start(
     signal,
   );
   const service = await openService(foundation, closers);
-  closers.keep('room watch', watchVoterSpace(foundation, service.exchange.calls));
-  const duties = await startBackgroundJobs(foundation, service, addresses);
-  closers.keep('duties', duties);
+  closers.own('room watch', watchVoterSpace(foundation, service.exchange.calls));
+  const jobs = await startBackgroundJobs(foundation, service, addresses);
+  closers.own('duties', jobs);
   if (setUp !== undefined) {
     await setUpAlone(service, foundation, setUp);
     await listenForClients(service.api, foundation);
@@ -213,7 +213,7 @@ async function endOf(
   while (!limit.aborted) {
     const retired = await retireIfRemoved(foundation, exchange, limit);
     if (retired !== undefined) return { because: retired };
-    await new Promise<void>((resolve) => systemClock.after(ASK_MS, resolve));
+    await new Promise<void>((resolve) => systemClock.after(QUERY_MS, resolve));
   }
   return { because };
 }
@@ -224,7 +224,7 @@ async function startTracing(
   closers: Closers,
 ): Promise<Tracing | undefined> {
   if (config.tracing === undefined) return undefined;
-  return closers.keep(
+  return closers.own(
     'tracing',
     await Tracing.start(config.tracing, { ...parts, clock: systemClock }),
   );
@@ -245,7 +245,7 @@ async function handOver(
   if (raft?.status().role !== 'leader') return;
   const limit = new Promise<void>((resolve) => systemClock.after(HAND_OVER_MS, resolve));
   try {
-    const reports = await service.reports(AbortSignal.timeout(ASK_MS));
+    const reports = await service.reports(AbortSignal.timeout(QUERY_MS));
     const { node, membership } = raft.status();
     const next = bestOf(reports.values(), membership.voters, node)?.node as NodeId | undefined;
     await Promise.race([raft.transferLeadership(next), limit]);

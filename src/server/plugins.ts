@@ -144,7 +144,7 @@ export function features(core: VaultCore, allowAddresses = new Networks([])): Fe
 }
 
 function featurePlugins(parts: FeatureParts): readonly Plugin[] {
-  const { core, pace, values, book, refusals, noted } = parts;
+  const { core, pace, values, leakRegistry, refusals, noted } = parts;
   const { backend, engines, storage } = core;
   const address = () => core.cluster.address();
   return [
@@ -162,7 +162,7 @@ function featurePlugins(parts: FeatureParts): readonly Plugin[] {
     whyPlugin({ ...core, refusals }),
     driftPlugin(backend.deliveries, engines),
     leaverPlugin(core, engines),
-    leakPlugin({ values, book, storage }, engines),
+    leakPlugin({ values, leakRegistry, storage }, engines),
     issuerPlugin({ ...core, address }),
     providerPlugin({ ...core, address }),
   ];

@@ -14,13 +14,13 @@ type Uses = (PeerRequest & { readonly kind: 'rule-uses' })['uses'];
 /** Reports to the leader which policy rules were used on this node. Parts that it does not accept are sent again. */
 export async function reportRuleUses(
   ruleUses: Pick<RunningVault['ruleUses'], 'take' | 'giveBack'>,
-  tell: (uses: Uses) => Promise<unknown>,
+  report: (uses: Uses) => Promise<unknown>,
 ): Promise<void> {
   const seen = ruleUses.take();
   // An empty report is sent as well, because the leader records since when uses are counted.
   for (let at = 0; at === 0 || at < seen.length; at += RULES_AT_ONCE) {
     try {
-      await tell(seen.slice(at, at + RULES_AT_ONCE) as Uses);
+      await report(seen.slice(at, at + RULES_AT_ONCE) as Uses);
     } catch (error) {
       ruleUses.giveBack(seen.slice(at));
       throw error;

@@ -66,7 +66,9 @@ export interface Service {
   /** Which program has got which version of a secret. */
   readonly deliveries: Deliveries;
   /** Changes below a path, for the receivers in this node's configuration. */
-  readonly changes: (asked: Parameters<typeof watchForNode>[2]) => ReturnType<typeof watchForNode>;
+  readonly changes: (
+    request: Parameters<typeof watchForNode>[2],
+  ) => ReturnType<typeof watchForNode>;
   readonly sinks: readonly FileSink[];
   readonly api: ApiServer;
   readonly portIdentity: PortIdentity | undefined;
@@ -87,7 +89,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const late: { service?: Service; exchange?: Exchange; seal?: Seal } = {};
   const vaultOf = () => late.service?.vault;
   const keyRandom = new MixedRandom();
-  const keyring = closers.keep(
+  const keyring = closers.own(
     'keyring',
     new KeyringKeeper({
       records,
@@ -115,8 +117,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const pinGuard = createPinGuard(random);
   const seal = openSeal(foundation, { keyring, records: sealRecords, pinGuard }, closers);
   late.seal = seal;
-  const hsms = closers.keep('HSMs', openHsms(foundation, seal));
-  const auditKey = closers.keep('audit key', new AuditKey());
+  const hsms = closers.own('HSMs', openHsms(foundation, seal));
+  const auditKey = closers.own('audit key', new AuditKey());
   keyring.onBarrier((barrier) => auditKey.use(barrier));
   keyring.onBarrier((barrier) => foundation.keys.use(barrier));
   const { sinks, devices, targets } = await openAuditLog(foundation, closers);
@@ -133,7 +135,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   });
   const admission = openAdmission(foundation, keyring);
   const report = () => reportOf(foundation, seal, sinks);
-  const exchange = closers.keep(
+  const exchange = closers.own(
     'exchange',
     openExchange(foundation, {
       admission,
@@ -150,16 +152,16 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   const reports = (signal: Cancellation) =>
     collectReports(foundation, report, (node, limit) => exchange.calls.report(node, limit), signal);
   const controlKey = await ControlKey.make(config.dataDir, random);
-  const standing = backendOf(
+  const nodeBackend = backendOf(
     foundation,
     keyring,
     exchange.calls,
     (signal) => prepareSealWrap({ records, seal, keyring, reports }, signal),
     vaultOf,
   );
-  const deliveries = new Deliveries(handedOut, standing, clock);
+  const deliveries = new Deliveries(handedOut, nodeBackend, clock);
   const { tracing } = foundation;
-  const ownBackend = { ...standing, deliveries };
+  const ownBackend = { ...nodeBackend, deliveries };
   const backend = tracing?.backend(ownBackend) ?? ownBackend;
   const caRotation = openCaRotation(foundation, keyring, exchange);
   const foreignSeals = new ForeignSeals(foundation, keyring, seal, pinGuard);
@@ -198,7 +200,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       version: foundation.version,
       reports,
       caRotation,
-      rekey: closers.keep('rekey', new Rekey({ ...attempts, seal, records })),
+      rekey: closers.own('rekey', new Rekey({ ...attempts, seal, records })),
       bootstrap: () => bootstrap(foundation, admission, vault),
       isBootstrapped: () => vault.isBootstrapped(),
     }),
@@ -227,8 +229,8 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
       clock,
       random,
       newRootToken: (ttlMs) => vault.makeRootToken(ttlMs),
-      agreement: closers.keep('agreement', attempts.newAgreement()),
-      rootAttempt: closers.keep(
+      agreement: closers.own('agreement', attempts.newAgreement()),
+      rootAttempt: closers.own(
         'root attempt',
         new RootAttempt({
           ...attempts,
@@ -262,7 +264,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   });
   const vault = tracing?.vault(ownVault) ?? ownVault;
   closers.add('vault', () => vault.stop());
-  closers.keep('randomness of HSMs', mixInHsm(foundation, { keyring, hsms, random: keyRandom }));
+  closers.own('randomness of HSMs', mixInHsm(foundation, { keyring, hsms, random: keyRandom }));
   keyring.onBarrier((barrier) => {
     if (barrier !== undefined) return;
     vault.forget();
@@ -290,7 +292,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     clientCa,
     passOn: (client, gate, isPlain) => workers.passOn(client, gate, isPlain),
   });
-  const workers = closers.keep(
+  const workers = closers.own(
     'workers',
     new Workers(foundation, {
       vault,
@@ -310,7 +312,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     vault,
     inventory: ownVault.features.inventory,
     deliveries,
-    changes: (asked) => watchForNode(backend, engines, asked),
+    changes: (request) => watchForNode(backend, engines, request),
     sinks,
     api,
     portIdentity,
@@ -334,11 +336,11 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   closers.add('api', async () => {
     await Promise.all([api.stop(API_GRACE_MS), workers.stop(API_GRACE_MS)]);
   });
-  closers.keep('member search', openMemberSearch(foundation));
-  closers.keep('CA', followAuthority(foundation, service));
-  if (devices !== undefined) closers.keep('audit device watch', followDevices(foundation, devices));
+  closers.own('member search', openMemberSearch(foundation));
+  closers.own('CA', followAuthority(foundation, service));
+  if (devices !== undefined) closers.own('audit device watch', followDevices(foundation, devices));
   if (certificate !== undefined)
-    closers.keep('certificate watch', followCertificate(foundation, certificate));
+    closers.own('certificate watch', followCertificate(foundation, certificate));
   vault.start();
   // A node that was off when it was removed can still reach its keys, so it must not unseal.
   const because = await removal;
@@ -380,7 +382,7 @@ function openSeal(
     metrics,
     pinGuard,
     nodeSecret: utf8Bytes(foundation.peers.tls().privateKeyPem),
-    kept: foundation.kept,
+    kept: foundation.retainedRoot,
     agentsAhead: foundation.agentsAhead,
     onWrittenOff() {
       void runGuarded(foundation, 'retirement', () =>
@@ -388,7 +390,7 @@ function openSeal(
       ).then(() => foundation.end(removed(identity.node)));
     },
   });
-  closers.keep('seal', seal);
+  closers.own('seal', seal);
   seal.onUnsealed((key, id) => keyring.open({ key, id }));
   seal.onSealed(() => keyring.close());
   seal.onUnsealed(keepKeysAhead);
@@ -456,7 +458,7 @@ async function bootstrap(
   const { dataDir, join } = foundation.config;
   const caKey = await readCaKey(dataDir);
   if (caKey !== undefined) {
-    await admission.keepCaKey(caKey);
+    await admission.storeCaKey(caKey);
     // The founder's certificate already has these hosts. They are recorded for its next one.
     if (join !== undefined && join.hosts.length > 0)
       await admission.allowHosts(foundation.identity.node, join.hosts);

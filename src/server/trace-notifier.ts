@@ -10,7 +10,7 @@ export type NotifyNode = (node: number, traceIds: Iterable<string>) => Promise<u
 
 /** Notifies other nodes of the traces that this one stores, so that no parts are missing. Failures are ignored. */
 export class TraceNotifier implements Disposable {
-  tell: NotifyNode | undefined;
+  notify: NotifyNode | undefined;
   readonly #clock: Clock;
   readonly #waiting = new Map<number, Set<string>>();
   readonly #passedOverUntilMs = new Map<number, number>();
@@ -38,7 +38,7 @@ export class TraceNotifier implements Disposable {
     this.#timer = undefined;
     for (const [node, ids] of this.#waiting) {
       if ((this.#passedOverUntilMs.get(node) ?? 0) > this.#clock.monotonicMs()) continue;
-      this.tell?.(node, ids).catch((error: unknown) => {
+      this.notify?.(node, ids).catch((error: unknown) => {
         if (hasCode(error, 'request.invalid'))
           this.#passedOverUntilMs.set(node, this.#clock.monotonicMs() + NOT_KNOWN_MS);
       });

@@ -24,12 +24,12 @@ export class Tracing implements Disposable {
   node = 0;
   readonly #tracer: Tracer;
   readonly #exporter: SpanExporter;
-  readonly #kept: TraceNotifier;
+  readonly #notifier: TraceNotifier;
 
   private constructor(tracer: Tracer, exporter: SpanExporter, stored: TraceNotifier) {
     this.#tracer = tracer;
     this.#exporter = exporter;
-    this.#kept = stored;
+    this.#notifier = stored;
   }
 
   static async start(
@@ -48,31 +48,37 @@ export class Tracing implements Disposable {
     const send = (body: Uint8Array) => sendByPost(address, PROTOBUF, body);
     const exporter = new SpanExporter({ ...others, send, source });
     const { share, slowMs } = config;
-    const keep = exporter.add.bind(exporter);
+    const exportTrace = exporter.add.bind(exporter);
     const stored = new TraceNotifier(others.clock);
-    const tellNodes = stored.add.bind(stored);
-    const tracer = new Tracer({ ...others, share, slowMs, keep, tellNodes });
+    const notifyNodes = stored.add.bind(stored);
+    const tracer = new Tracer({
+      ...others,
+      share,
+      slowMs,
+      keep: exportTrace,
+      tellNodes: notifyNodes,
+    });
     const tracing: Tracing = new Tracing(tracer, exporter, stored);
     return tracing;
   }
 
   [Symbol.dispose](): void {
-    this.#kept[Symbol.dispose]();
+    this.#notifier[Symbol.dispose]();
     this.#exporter[Symbol.dispose]();
   }
 
   /** Records in the trace that the current request goes to another node. */
-  asks(node: number): void {
+  forwardsTo(node: number): void {
     this.#tracer.asks(node);
   }
 
   /** Sets how other nodes are asked to store their parts of a trace. */
-  tellBy(tell: NotifyNode): void {
-    this.#kept.tell = tell;
+  setNotifier(notify: NotifyNode): void {
+    this.#notifier.notify = notify;
   }
 
   /** Stores this node's parts of traces, at the request of another node. */
-  keepParts(traceIds: readonly string[]): void {
+  storeParts(traceIds: readonly string[]): void {
     this.#tracer.keepParts(traceIds);
   }
 

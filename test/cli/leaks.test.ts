@@ -39,7 +39,7 @@ describe.skipIf(!hasPostgres)('on a bad day', () => {
     duties = setInterval(() => {
       v.clock.advance(20);
       const told = v.deliveries.take(100);
-      if (told.length > 0) void v.deliveries.keep(told, new AbortController().signal);
+      if (told.length > 0) void v.deliveries.store(told, new AbortController().signal);
     }, 20);
     await v.call('namespace.mount', { path: mount, type: 'database' });
     await v.call('database.putConnection', { ...connection(), name: 'main' });

@@ -67,7 +67,7 @@ describe.skipIf(chromiumPath === undefined)('services in the console', { timeout
     const request = { service: 'github', method: 'GET', host: 'api.github.com:443', path: '/user' };
     await vault.call('broker.use', request, { token });
     await vault.call('broker.use', request, { token: await vault.tokenWith(policy) });
-    await vault.deliveries.keep(vault.deliveries.take(100), new AbortController().signal);
+    await vault.deliveries.store(vault.deliveries.take(100), new AbortController().signal);
     const entities = async () => (await vault.call('identity.listEntities', {}))['items'];
     const before = await entities();
 

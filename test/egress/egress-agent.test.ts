@@ -5,7 +5,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { sendByPost } from '../../src/audit/ship/http-receiver.ts';
-import { askHttps } from '../../src/auth/outside/ask-https.ts';
+import { requestJson } from '../../src/auth/outside/ask-https.ts';
 import { egressAgent } from '../../src/egress/index.ts';
 import { CancelSource } from '../../src/lib/index.ts';
 import { S3Client } from '../../src/server/backups/s3-client.ts';
@@ -58,7 +58,7 @@ it('issuers, S3 stores and HTTP targets are asked through the proxy that HTTPS_P
   vi.stubEnv('HTTPS_PROXY', `http://me:pass@127.0.0.1:${port}`);
   vi.stubEnv('NO_PROXY', 'elsewhere.example.org');
   const url = new URL(`https://${HOST}/json`);
-  const shown = await askHttps(url, { ca, signal: AbortSignal.timeout(120_000) });
+  const shown = await requestJson(url, { ca, signal: AbortSignal.timeout(120_000) });
   expect(shown).toEqual({ status: 200, json: { is: 'here' } });
   await sendByPost({ to: url.href, ca }, 'application/json', Buffer.from('{}'));
   using client = new S3Client({

@@ -85,7 +85,7 @@ export class Neighbours implements AsyncDisposable {
     }
     // A node does this every half second.
     const { deliveries } = this.vault;
-    await deliveries.keep(deliveries.take(1000), new AbortController().signal);
+    await deliveries.store(deliveries.take(1000), new AbortController().signal);
     return this.remember();
   }
 

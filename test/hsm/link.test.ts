@@ -51,7 +51,7 @@ describe.skipIf(!softHsmInstalled || !canLink)('a token across a link', () => {
     await expect(token.unwrap(kek, wrapped, context)).rejects.toMatchObject({
       code: expect.stringMatching(/^hsm\.(unavailable|token-missing)$/),
     });
-    link.mend();
+    link.reconnect();
     expect(await token.unwrap(kek, wrapped, context)).toEqual(secret);
   });
 
@@ -59,7 +59,7 @@ describe.skipIf(!softHsmInstalled || !canLink)('a token across a link', () => {
     const kek = await token.generateKek('kek', 'rsa-oaep-sha1');
     const wrapped = await token.wrap(kek, secret, context);
     link.cut();
-    link.mend();
+    link.reconnect();
     expect(await token.unwrap(kek, wrapped, context)).toEqual(secret);
   });
 
@@ -73,7 +73,7 @@ describe.skipIf(!softHsmInstalled || !canLink)('a token across a link', () => {
     for (const outcome of outcomes) {
       expect(outcome).toMatchObject({ status: 'rejected', reason: { code: 'hsm.timeout' } });
     }
-    link.mend();
+    link.reconnect();
     expect(await token.unwrap(kek, wrapped, context)).toEqual(secret);
   });
 });

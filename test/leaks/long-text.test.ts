@@ -14,8 +14,8 @@ async function* inChunks(text: string, bytes: number): AsyncGenerator<Uint8Array
 async function linesFound(text: string, chunkBytes = 65_521): Promise<readonly number[]> {
   const scanner = new TextScanner({ nowMs: 0 });
   const found: number[] = [];
-  for await (const { bytes, place, lineOf } of partsOf({ path: '-' }, inChunks(text, chunkBytes)))
-    found.push(...scanner.scan(bytes, place, lineOf).map(({ line }) => line));
+  for await (const { bytes, origin, lineOf } of partsOf({ path: '-' }, inChunks(text, chunkBytes)))
+    found.push(...scanner.scan(bytes, origin, lineOf).map(({ line }) => line));
   return found;
 }
 

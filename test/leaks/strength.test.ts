@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { isStandIn, looksRandom } from '../../src/leaks/rules/strength.ts';
+import { isPlaceholder, looksRandom } from '../../src/leaks/rules/strength.ts';
 import { SeededRandom } from '../../src/lib/index.ts';
 
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
@@ -35,6 +35,6 @@ it('an example is none, but a word inside a random text hides nothing', () => {
     'xxxxxxxxxxxxxxxx',
     '1234567890',
   ])
-    expect(isStandIn(text)).toBe(true);
-  expect(isStandIn('q7Zk2LxWv9example0TpRb4Hs')).toBe(false);
+    expect(isPlaceholder(text)).toBe(true);
+  expect(isPlaceholder('q7Zk2LxWv9example0TpRb4Hs')).toBe(false);
 });

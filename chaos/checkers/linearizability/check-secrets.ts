@@ -16,7 +16,7 @@ interface Unseen {
   readonly kind: 'unseen';
   readonly key: string;
   /** Position among the writes without a compare-and-set, in the order of their calls. */
-  readonly place?: number;
+  readonly position?: number;
   readonly cas?: number;
 }
 
@@ -26,11 +26,11 @@ interface Seen {
   readonly version: number;
 }
 
-type EasedInput = SecretInput | Unseen;
-type EasedOutput = SecretOutput | Seen;
-type EasedStep = Placeable<EasedInput, EasedOutput>;
+type ReducedInput = SecretInput | Unseen;
+type ReducedOutput = SecretOutput | Seen;
+type ReducedStep = Placeable<ReducedInput, ReducedOutput>;
 
-interface EasedState {
+interface ReducedState {
   readonly secret: SecretState;
   /** Number of unseen writes without a compare-and-set that took effect. */
   readonly unseen: number;
@@ -50,7 +50,7 @@ export function checkSecrets(
   return decideEachKey(
     secretModel.keyOf,
     (steps, budget) => {
-      const eased = ease(steps);
+      const eased = reduce(steps);
       return eased === undefined
         ? searchOrder(secretModel, steps, budget)
         : searchOrder(eased.model, eased.steps, budget);
@@ -61,14 +61,14 @@ export function checkSecrets(
 }
 
 /** @returns undefined if two writes have the same value, because a read does not show which one it saw. */
-function ease(steps: readonly Step[]) {
+function reduce(steps: readonly Step[]) {
   const puts = steps.filter(({ input }) => input.kind === 'put');
   if (new Set(puts.map(valueOf)).size < puts.length) return undefined;
   const answered = steps.filter(({ output }) => output !== undefined);
   const reads = firstReads(answered);
   const isMissing = missingVersions(answered);
   const unanswered = puts.filter(({ output }) => output === undefined);
-  const seen = unanswered.flatMap((step): readonly EasedStep[] => {
+  const seen = unanswered.flatMap((step): readonly ReducedStep[] => {
     const read = reads.get(valueOf(step));
     if (read === undefined) return [];
     return [
@@ -80,7 +80,7 @@ function ease(steps: readonly Step[]) {
     ];
   });
   const unseen = unanswered.filter((step) => !reads.has(valueOf(step)));
-  return { model: easedModel(isMissing), steps: [...answered, ...seen, ...sparesOf(unseen)] };
+  return { model: reducedModel(isMissing), steps: [...answered, ...seen, ...sparesOf(unseen)] };
 }
 
 const valueOf = ({ input }: Step) => (input.kind === 'put' ? input.value : undefined);
@@ -116,15 +116,16 @@ function missingVersions(answered: readonly Step[]): (version: number) => boolea
   return (version) => version <= last + 1 && !shown.has(version);
 }
 
-function sparesOf(unseen: readonly Step[]): readonly EasedStep[] {
+function sparesOf(unseen: readonly Step[]): readonly ReducedStep[] {
   const ordered = unseen.toSorted((a, b) => a.calledAt - b.calledAt);
   const expected = new Set<number>();
-  let place = 0;
-  return ordered.flatMap(({ input, ...step }): readonly EasedStep[] => {
+  let position = 0;
+  return ordered.flatMap(({ input, ...step }): readonly ReducedStep[] => {
     if (input.kind !== 'put') return [];
     const { key, cas } = input;
     const spare = { ...step, output: undefined, isSpare: true };
-    if (cas === undefined) return [{ ...spare, input: { kind: 'unseen', key, place: place++ } }];
+    if (cas === undefined)
+      return [{ ...spare, input: { kind: 'unseen', key, position: position++ } }];
     // Only one write can replace a given version: the first, if any.
     if (expected.has(cas)) return [];
     expected.add(cas);
@@ -132,9 +133,9 @@ function sparesOf(unseen: readonly Step[]): readonly EasedStep[] {
   });
 }
 
-function easedModel(
+function reducedModel(
   isMissing: (version: number) => boolean,
-): Model<EasedState, EasedInput, EasedOutput> {
+): Model<ReducedState, ReducedInput, ReducedOutput> {
   return {
     keyOf: (input) => input.key,
     initial: { secret: secretModel.initial, unseen: 0 },
@@ -143,7 +144,7 @@ function easedModel(
       const { secret, unseen } = state;
       if (input.kind === 'unseen') {
         const isNext =
-          input.cas === undefined ? input.place === unseen : input.cas === secret.version;
+          input.cas === undefined ? input.position === unseen : input.cas === secret.version;
         if (!isNext || !isMissing(secret.version + 1)) return undefined;
         const made = { ...secret, version: secret.version + 1, value: UNSEEN };
         return { secret: made, unseen: input.cas === undefined ? unseen + 1 : unseen };

@@ -46,10 +46,10 @@ export function searchOrder<State, Input, Output>(
     if (event?.returns !== undefined) {
       const operation = operations[event.operation];
       const next = operation && model.step(state, operation.input, operation.output);
-      const place = operation?.isSpare === true ? undefined : event.operation;
-      if (next !== undefined && placed.addIfNew(place, model.describe(next))) {
+      const position = operation?.isSpare === true ? undefined : event.operation;
+      if (next !== undefined && placed.addIfNew(position, model.describe(next))) {
         stack.push({ call: event, state });
-        if (place !== undefined) awaited--;
+        if (position !== undefined) awaited--;
         state = next;
         lift(event);
         event = head.next;

@@ -78,7 +78,7 @@ export class Cable {
   }
 
   /** @throws Error if the container does not start or cannot shape traffic. */
-  static async lay(parts: CableParts, options: CableOptions): Promise<Cable> {
+  static async addLayer(parts: CableParts, options: CableOptions): Promise<Cable> {
     const { host, beside = '', environment = {} } = options;
     const folder = folderOf(parts, host);
     const gateway = await parts.router.join(networkOf(host));
@@ -92,7 +92,7 @@ export class Cable {
       sees: [{ path: parts.folder, mode: 'rw' }],
       mayShape: true,
     });
-    const means = await meansOf(folder, parts);
+    const means = await shapingMethodOf(folder, parts);
     const address = await parts.containers.addressOf(container, networkOf(host));
     const cable = new Cable({ ...host, address }, container, parts, means);
     void parts.containers.ended(container).then(
@@ -170,7 +170,7 @@ echo "emulator $tables" >means.new && mv means.new means
 exec ${emulator === undefined ? 'false' : `'${emulator}' table ${seed}`} 2>said`;
 }
 
-async function meansOf(
+async function shapingMethodOf(
   folder: string,
   { emulator }: CableParts,
 ): Promise<readonly [string, string]> {

@@ -38,7 +38,7 @@ export class CabledHsm implements HsmRoutes {
     network: CabledNetwork,
   ): Promise<CabledHsm> {
     const { module, label, environment } = token.address;
-    const { host } = await site.lay({
+    const { host } = await site.addLayer({
       host: { name: hsmHost, region: undefined },
       beside: serving(module, label),
       environment: { ...environment, XDG_RUNTIME_DIR: '/tmp' },
@@ -46,7 +46,7 @@ export class CabledHsm implements HsmRoutes {
     const there = `TCP:${host.address}:${PORT},connect-timeout=2,nodelay`;
     site.beside = ({ name }) => {
       const here = `UNIX-LISTEN:${socketOf(site.parts.folder, name)},fork,unlink-early,mode=600`;
-      return forEver(`socat ${here} ${there}`);
+      return restartLoop(`socat ${here} ${there}`);
     };
     return new CabledHsm(label, site, network);
   }
@@ -59,33 +59,33 @@ export class CabledHsm implements HsmRoutes {
     return Promise.resolve({ module: clientModule, label: this.#label, environment });
   }
 
-  lay(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void> {
+  addLayer(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void> {
     const changes = nodes.flatMap((node): LinkChange[] => [
       { from: node, to: hsmHost, shape: change },
       { from: hsmHost, to: node, shape: change },
     ]);
-    return this.#network.lay(`hsm ${layer}`, changes);
+    return this.#network.addLayer(`hsm ${layer}`, changes);
   }
 
-  lift(layer: string): Promise<void> {
-    return this.#network.lift(`hsm ${layer}`);
+  removeLayer(layer: string): Promise<void> {
+    return this.#network.removeLayer(`hsm ${layer}`);
   }
 
   /** The HSM links are layers of the network, so this lifts all other network faults, too. */
-  liftAll(): Promise<void> {
-    return this.#network.liftFaults();
+  removeLayers(): Promise<void> {
+    return this.#network.removeFaults();
   }
 
-  async breakOff(nodes: readonly string[]): Promise<number> {
+  async disconnect(nodes: readonly string[]): Promise<number> {
     const { containers } = this.#site.parts;
     const ended = await Promise.all(
       nodes.map(async (node) => {
         // One socat process listens, and each of the others carries one connection. All are restarted at once.
-        const said = await containers.run(
+        const output = await containers.run(
           this.#site.cable(node).container,
           'pkill -c -x socat || true',
         );
-        return Math.max(0, Number(said.trim()) - 1);
+        return Math.max(0, Number(output.trim()) - 1);
       }),
     );
     return ended.reduce((sum, count) => sum + count, 0);
@@ -100,13 +100,14 @@ export class CabledHsm implements HsmRoutes {
 const socketOf = (folder: string, node: string) => join(folder, 'cables', node, 'hsm.sock');
 
 /** Wraps a shell command in a background loop that restarts it whenever it exits. */
-const forEver = (command: string) => `( while :; do ${command} 2>/dev/null || sleep 0.05; done ) &`;
+const restartLoop = (command: string) =>
+  `( while :; do ${command} 2>/dev/null || sleep 0.05; done ) &`;
 
 function serving(module: string, label: string): string {
   const socket = '/tmp/p11-kit.sock';
   return [
     `${server} -f -p '${module}' -n ${socket} 'pkcs11:token=${label}' >/dev/null 2>&1 &`,
     `while [ ! -S ${socket} ]; do sleep 0.05; done`,
-    forEver(`socat TCP-LISTEN:${PORT},fork,reuseaddr,nodelay UNIX-CONNECT:${socket}`),
+    restartLoop(`socat TCP-LISTEN:${PORT},fork,reuseaddr,nodelay UNIX-CONNECT:${socket}`),
   ].join('\n');
 }

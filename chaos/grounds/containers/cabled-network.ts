@@ -1,5 +1,5 @@
 import type { LinkChange, LinkShape } from '../fault-controls.ts';
-import { type ClusterNetwork, groundLayer } from '../processes/cluster-network.ts';
+import { type ClusterNetwork, baseLayer } from '../processes/cluster-network.ts';
 import type { Between, Cable } from './cable.ts';
 import { wholeOf } from './link-plan.ts';
 
@@ -12,20 +12,20 @@ export class CabledNetwork implements ClusterNetwork {
     this.#cables = cables;
   }
 
-  async lay(layer: string, changes: readonly LinkChange[]): Promise<void> {
+  async addLayer(layer: string, changes: readonly LinkChange[]): Promise<void> {
     const before = this.#layers.get(layer) ?? [];
     this.#layers.set(layer, changes);
     await this.#apply([...before, ...changes]);
   }
 
-  async lift(layer: string): Promise<void> {
+  async removeLayer(layer: string): Promise<void> {
     const before = this.#layers.get(layer) ?? [];
     this.#layers.delete(layer);
     await this.#apply(before);
   }
 
-  async liftFaults(): Promise<void> {
-    for (const layer of this.#layers.keys()) if (layer !== groundLayer) await this.lift(layer);
+  async removeFaults(): Promise<void> {
+    for (const layer of this.#layers.keys()) if (layer !== baseLayer) await this.removeLayer(layer);
   }
 
   async #apply(touched: readonly LinkChange[]): Promise<void> {

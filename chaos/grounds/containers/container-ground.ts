@@ -3,8 +3,8 @@ import { StrongroomError } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { ClusterShape, PlannedNode } from '../../scenario/scenario.ts';
 import type { Capability } from '../capabilities.ts';
-import type { Cluster, Ground, StartOptions } from '../ground.ts';
-import { groundLayer, linksBetweenRegions } from '../processes/cluster-network.ts';
+import type { Cluster, Environment, StartOptions } from '../ground.ts';
+import { baseLayer, linksBetweenRegions } from '../processes/cluster-network.ts';
 import { Interposers, missingAnywhere } from '../processes/interposers.ts';
 import { LocalCluster } from '../processes/local-cluster.ts';
 import { ProcessCluster } from '../processes/process-cluster.ts';
@@ -28,7 +28,7 @@ export const containerCapabilities: ReadonlySet<Capability> = new Set<Capability
 ]);
 
 /** Runs nodes in containers of a real engine, with a network for each region, a router between them, and an HSM. */
-export const containerGround: Ground = {
+export const containerEnvironment: Environment = {
   name: 'containers',
   capabilities: containerCapabilities,
   unavailable: async (shape, needs) => missingAnywhere(shape, needs) ?? (await missingForEngine()),
@@ -80,7 +80,7 @@ async function startCluster(shape: ClusterShape, options: StartOptions): Promise
       },
     });
     const parts = { local, network, interposers, healPlan, engine, site };
-    await network.lay(groundLayer, linksBetweenRegions(shape)).catch(async (error: unknown) => {
+    await network.addLayer(baseLayer, linksBetweenRegions(shape)).catch(async (error: unknown) => {
       await local[Symbol.asyncDispose]();
       throw error;
     });

@@ -31,15 +31,15 @@ export class ContainerSite implements Site {
   }
 
   async prepare(nodes: readonly PlannedHost[]): Promise<void> {
-    await Promise.all(nodes.map((host) => this.lay({ host, beside: this.beside(host) })));
-    await this.#checkWays();
+    await Promise.all(nodes.map((host) => this.addLayer({ host, beside: this.beside(host) })));
+    await this.#checkRoutes();
   }
 
   /**
    * Tests the connection between every two networks, so a firewall that blocks them is reported clearly.
    * @throws Error if two networks cannot reach each other.
    */
-  async #checkWays(): Promise<void> {
+  async #checkRoutes(): Promise<void> {
     const cables = [...this.cables.values()];
     const first = cables.filter(
       ({ host }, at) => cables.findIndex((one) => one.host.region === host.region) === at,
@@ -51,9 +51,9 @@ export class ContainerSite implements Site {
     await Promise.all(
       pairs.map(async ({ from, to }) => {
         const ask = `socat -u /dev/null TCP:${to.host.address}:${ports.probe},connect-timeout=3 2>&1 || true`;
-        const said = await containers.run(from.container, ask);
+        const output = await containers.run(from.container, ask);
         // Nothing listens on this port, so a refusal proves that the host was reached.
-        if (said.includes('refused')) return;
+        if (output.includes('refused')) return;
         throw new Error(
           `${from.host.name} does not reach ${to.host.name} through the router: does this machine's firewall keep bridges apart?`,
         );
@@ -62,8 +62,8 @@ export class ContainerSite implements Site {
   }
 
   /** Creates the network of a host. */
-  async lay(options: CableOptions): Promise<Cable> {
-    const cable = await Cable.lay(this.parts, options);
+  async addLayer(options: CableOptions): Promise<Cable> {
+    const cable = await Cable.addLayer(this.parts, options);
     this.cables.set(options.host.name, cable);
     return cable;
   }
@@ -88,7 +88,7 @@ export class ContainerSite implements Site {
         network: this.cable(name).container,
         command,
         environment,
-        sees: [{ path: folder, mode: 'rw' }, ...seenOfProgram()],
+        sees: [{ path: folder, mode: 'rw' }, ...programMounts()],
       });
       return new LaunchedContainer(containers, container);
     };
@@ -102,7 +102,7 @@ export class ContainerSite implements Site {
 }
 
 /** Mounts the program at the same paths as on this machine. Symbolic links are resolved to folders. */
-function seenOfProgram() {
+function programMounts() {
   return program.map((name) => {
     const path = join(project, name);
     return { path, source: realpathSync(path), mode: 'ro' as const };

@@ -27,7 +27,7 @@ const storage: readonly (readonly string[])[] = [[], ['--storage-driver=vfs']];
 const addresses = '--default-address-pool=base=10.213.0.0/16,size=24';
 
 const START_MS = 30_000;
-const ASK_EVERY_MS = 50;
+const POLL_MS = 50;
 const LOG_CHARS = 1_000;
 
 /** Returns why no engine can be started here, or undefined if it can be tried. */
@@ -57,7 +57,7 @@ export async function startDockerd(files: EngineFiles): Promise<void> {
   const logFile = join(files.state, 'log');
   for (const extra of storage) {
     const child = launch(files, logFile, [...firewall(), ...extra]);
-    if (await comesUp(child, files.socket)) return;
+    if (await untilUp(child, files.socket)) return;
     child.kill('SIGKILL');
   }
   const log = readFileSync(logFile, 'utf8').slice(-LOG_CHARS);
@@ -100,12 +100,12 @@ function launch(files: EngineFiles, logFile: string, extra: readonly string[]): 
   return child;
 }
 
-async function comesUp(child: ChildProcess, socket: string): Promise<boolean> {
+async function untilUp(child: ChildProcess, socket: string): Promise<boolean> {
   const deadline = performance.now() + START_MS;
   while (performance.now() < deadline && child.exitCode === null && child.signalCode === null) {
     if (await answers(socket)) return true;
     await new Promise((resolve) => {
-      setTimeout(resolve, ASK_EVERY_MS);
+      setTimeout(resolve, POLL_MS);
     });
   }
   return false;

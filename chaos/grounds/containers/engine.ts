@@ -23,16 +23,16 @@ export async function missingForEngine(): Promise<string | undefined> {
   if (process.platform !== 'linux')
     return 'containers need Linux: their network is reached directly';
   if (process.getuid?.() !== 0) return 'containers need root: run as root';
-  const wished = process.env['DOCKER_HOST'];
-  if (wished !== undefined && !wished.startsWith(`${scheme}/`))
-    return `containers need an engine on this machine, and DOCKER_HOST is ${wished}`;
+  const configured = process.env['DOCKER_HOST'];
+  if (configured !== undefined && !configured.startsWith(`${scheme}/`))
+    return `containers need an engine on this machine, and DOCKER_HOST is ${configured}`;
   const hasLibrary = await import('testcontainers').then(
     () => true,
     () => false,
   );
   if (!hasLibrary) return 'containers need the npm package "testcontainers": npm install';
   if ((await answeringSocket()) !== undefined) return undefined;
-  if (wished !== undefined) return `no container engine answers at ${wished}`;
+  if (configured !== undefined) return `no container engine answers at ${configured}`;
   return missingForDockerd();
 }
 
@@ -83,18 +83,21 @@ async function runtimeAt(socket: string): Promise<Runtime> {
 
 /** Returns the socket of a running engine, or undefined if there is none. */
 export async function answeringSocket(): Promise<string | undefined> {
-  const wished = process.env['DOCKER_HOST']?.slice(scheme.length);
-  const candidates = [...(wished === undefined ? [usualSocket] : [wished]), ownEngine.socket];
+  const configured = process.env['DOCKER_HOST']?.slice(scheme.length);
+  const candidates = [
+    ...(configured === undefined ? [usualSocket] : [configured]),
+    ownEngine.socket,
+  ];
   for (const socket of candidates) if (await answers(socket)) return socket;
   return undefined;
 }
 
 const END_MS = 15_000;
-const ASK_EVERY_MS = 100;
+const POLL_MS = 100;
 
 async function untilSilent(socket: string): Promise<void> {
-  for (let waited = 0; waited < END_MS && (await answers(socket)); waited += ASK_EVERY_MS)
+  for (let waited = 0; waited < END_MS && (await answers(socket)); waited += POLL_MS)
     await new Promise((resolve) => {
-      setTimeout(resolve, ASK_EVERY_MS);
+      setTimeout(resolve, POLL_MS);
     });
 }

@@ -21,7 +21,7 @@ export class HookSwitch {
   readonly #name: HookName;
   readonly #hook: Hook;
   readonly #healPlan: HealPlan;
-  readonly #places = new Map<string, HookState>();
+  readonly #targets = new Map<string, HookState>();
 
   constructor(name: HookName, hook: Hook, healPlan: HealPlan) {
     this.#name = name;
@@ -30,32 +30,32 @@ export class HookSwitch {
   }
 
   /** Adds a layer to a target. `words` are the placeholder values for the commands. */
-  async lay(key: string, layer: string, words: Words): Promise<void> {
-    const place = this.#places.get(key) ?? { layers: new Map<string, Words>(), words };
-    this.#places.set(key, place);
-    place.layers.delete(layer);
-    place.layers.set(layer, words);
-    await this.#inject(key, place, words);
+  async addLayer(key: string, layer: string, words: Words): Promise<void> {
+    const state = this.#targets.get(key) ?? { layers: new Map<string, Words>(), words };
+    this.#targets.set(key, state);
+    state.layers.delete(layer);
+    state.layers.set(layer, words);
+    await this.#inject(key, state, words);
   }
 
   /** Removes a layer from one target. Does nothing if it does not exist. */
-  async lift(key: string, layer: string): Promise<void> {
-    const place = this.#places.get(key);
-    if (place === undefined) return;
-    place.layers.delete(layer);
-    const newest = [...place.layers.values()].at(-1);
-    if (newest === undefined) return this.#heal(key, place);
-    await this.#inject(key, place, newest);
+  async removeLayer(key: string, layer: string): Promise<void> {
+    const state = this.#targets.get(key);
+    if (state === undefined) return;
+    state.layers.delete(layer);
+    const newest = [...state.layers.values()].at(-1);
+    if (newest === undefined) return this.#heal(key, state);
+    await this.#inject(key, state, newest);
   }
 
   /** Removes a layer from all targets. */
-  async liftAll(layer: string): Promise<void> {
-    const keys = [...this.#places].filter(([, place]) => place.layers.has(layer));
+  async removeLayers(layer: string): Promise<void> {
+    const keys = [...this.#targets].filter(([, state]) => state.layers.has(layer));
     await allOf(
       keys.map(
         ([key]) =>
           () =>
-            this.lift(key, layer),
+            this.removeLayer(key, layer),
       ),
     );
   }
@@ -63,16 +63,16 @@ export class HookSwitch {
   /** Heals every target that still has a fault. */
   async heal(): Promise<void> {
     await allOf(
-      [...this.#places].map(
-        ([key, place]) =>
+      [...this.#targets].map(
+        ([key, state]) =>
           () =>
-            this.#heal(key, place),
+            this.#heal(key, state),
       ),
     );
   }
 
-  async #inject(key: string, place: HookState, words: Words): Promise<void> {
-    place.words = words;
+  async #inject(key: string, state: HookState, words: Words): Promise<void> {
+    state.words = words;
     const { inject, heal, timeoutMs } = this.#hook;
     const [program = '', ...args] = fillIn(heal, words);
     this.#healPlan.add({
@@ -86,9 +86,9 @@ export class HookSwitch {
     await runCommand(fillIn(inject, words), timeoutMs);
   }
 
-  async #heal(key: string, place: HookState): Promise<void> {
-    await runCommand(fillIn(this.#hook.heal, place.words), this.#hook.timeoutMs);
-    this.#places.delete(key);
+  async #heal(key: string, state: HookState): Promise<void> {
+    await runCommand(fillIn(this.#hook.heal, state.words), this.#hook.timeoutMs);
+    this.#targets.delete(key);
     this.#healPlan.remove(this.#id(key));
   }
 

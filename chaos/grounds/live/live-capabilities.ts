@@ -51,6 +51,6 @@ export async function runCommand(command: readonly string[], timeoutMs: number):
     });
   });
   if (how === '') return;
-  const said = complaint.trim() === '' ? '' : `: ${complaint.trim()}`;
-  throw new Error(`${command.join(' ')} failed (${how})${said}`);
+  const output = complaint.trim() === '' ? '' : `: ${complaint.trim()}`;
+  throw new Error(`${command.join(' ')} failed (${how})${output}`);
 }

@@ -62,7 +62,7 @@ function textIn(file: string): string {
  * @returns the API address of each node.
  * @throws StrongroomError `cli.usage` if they differ; other errors come from the cluster.
  */
-export async function meet(
+export async function verifyTarget(
   target: Target,
   admin: StrongroomClient,
 ): Promise<ReadonlyMap<string, string>> {

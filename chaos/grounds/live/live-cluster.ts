@@ -5,18 +5,18 @@ import type { StrongroomClient } from '../../../src/client/index.ts';
 import { hasCode, sleep } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { FaultControls } from '../fault-controls.ts';
-import type { Aftermath, Cluster, VaultClient, VaultClientOptions } from '../ground.ts';
+import type { UndoCommands, Cluster, VaultClient, VaultClientOptions } from '../ground.ts';
 import { machineClock } from '../machine-clock.ts';
 import { type Observation, observationOf } from '../observation.ts';
 import { observeNode } from '../observe-node.ts';
-import { clientOf, meet, withinNamespace } from './live-client.ts';
+import { clientOf, verifyTarget, withinNamespace } from './live-client.ts';
 import { LiveControls } from './live-controls.ts';
 import { localAuditFile } from './read-target.ts';
 import type { Target } from './target.ts';
 
 const CALL_MS = 10_000;
 const UP_MS = 60_000;
-const ASK_EVERY_MS = 200;
+const POLL_MS = 200;
 const NAME_BYTES = 6;
 const NAMESPACE_STEP = 'namespace';
 
@@ -28,11 +28,11 @@ export class LiveCluster implements Cluster {
   readonly clock = machineClock;
   readonly nodes: Target['nodes'];
   readonly controls: FaultControls;
-  readonly aftermath: Aftermath;
+  readonly aftermath: UndoCommands;
   readonly namespace: string;
   readonly #target: Target;
   readonly #healPlan: HealPlan;
-  readonly #hands: LiveControls;
+  readonly #controls: LiveControls;
   readonly #clients: StrongroomClient[] = [];
   readonly #admin: StrongroomClient;
   readonly #addresses: ReadonlyMap<string, string>;
@@ -44,7 +44,7 @@ export class LiveCluster implements Cluster {
   static async open(target: Target, healPlan: HealPlan): Promise<LiveCluster> {
     const admin = await clientOf(target);
     try {
-      const addresses = await meet(target, admin);
+      const addresses = await verifyTarget(target, admin);
       const namespace = `chaos-${randomBytes(NAME_BYTES).toString('hex')}`;
       const cluster = new LiveCluster(target, healPlan, { admin, addresses, namespace });
       try {
@@ -78,8 +78,8 @@ export class LiveCluster implements Cluster {
     this.namespace = parts.namespace;
     this.nodes = target.nodes;
     const untilUp = (node: string) => this.#untilUp(node);
-    this.#hands = new LiveControls({ target, healPlan, untilUp });
-    this.controls = this.#hands.controls;
+    this.#controls = new LiveControls({ target, healPlan, untilUp });
+    this.controls = this.#controls.controls;
     this.aftermath = {
       plan: (id, what, command) => this.#plan(`fault ${id}`, what, command),
       done: (id) => healPlan.remove(`fault ${id}`),
@@ -113,7 +113,7 @@ export class LiveCluster implements Cluster {
 
   async heal(): Promise<void> {
     // Failed steps stay in the plan, which the runner checks at the end.
-    await this.#hands.heal().catch(() => undefined);
+    await this.#controls.heal().catch(() => undefined);
   }
 
   async collect(folder: string): Promise<void> {
@@ -133,7 +133,7 @@ export class LiveCluster implements Cluster {
     await this.#admin.close();
   }
 
-  #plan(id: string, what: string, command: Parameters<Aftermath['plan']>[2]): void {
+  #plan(id: string, what: string, command: Parameters<UndoCommands['plan']>[2]): void {
     const { addresses, caFile, tokenFile, insecurePlaintext } = this.#target;
     const { args, ...rest } = command;
     const connection = [
@@ -175,7 +175,7 @@ export class LiveCluster implements Cluster {
       if (up) return;
       if (this.clock.monotonicMs() > deadline)
         throw new Error(`${node} does not answer ${UP_MS / 1_000} s after its heal`);
-      await sleep(this.clock, ASK_EVERY_MS);
+      await sleep(this.clock, POLL_MS);
     }
   }
 }

@@ -35,7 +35,7 @@ export class LiveControls {
     this.controls = {
       process: this.#process(),
       network: {
-        lay: (layer, changes) =>
+        addLayer: (layer, changes) =>
           allOf(
             changes.map(
               ({ from, to, shape }) =>
@@ -43,20 +43,21 @@ export class LiveControls {
                   this.#layLink(layer, from, to, shape),
             ),
           ),
-        lift: (layer) => this.#lift(layer, ['network.cut', 'network.delay', ...lossy]),
+        removeLayer: (layer) =>
+          this.#removeLayer(layer, ['network.cut', 'network.delay', ...lossy]),
       },
       audit: {
-        lay: (layer, nodes, { writes }) =>
+        addLayer: (layer, nodes, { writes }) =>
           this.#layNodes('audit.sink', layer, nodes, { how: writes }),
-        lift: (layer) => this.#lift(layer, ['audit.sink']),
+        removeLayer: (layer) => this.#removeLayer(layer, ['audit.sink']),
       },
       hsm: {
-        lay: (layer, nodes, { blocked, delayMs }) =>
+        addLayer: (layer, nodes, { blocked, delayMs }) =>
           this.#layNodes('hsm.link', layer, nodes, {
             how: blocked ?? 'slow',
             delay: String(delayMs ?? 0),
           }),
-        lift: (layer) => this.#lift(layer, ['hsm.link']),
+        removeLayer: (layer) => this.#removeLayer(layer, ['hsm.link']),
         endSessions: noHook,
         removeToken: noHook,
         returnToken: noHook,
@@ -95,13 +96,13 @@ export class LiveControls {
       stop: (node) => on('process.stop', node, () => local?.stop(node)),
       pause: (node) => on('process.pause', node, () => local?.pause(node)),
       start: async (node) => {
-        await this.#switches.get('process.kill')?.lift(node, ONLY);
-        await this.#switches.get('process.stop')?.lift(node, ONLY);
+        await this.#switches.get('process.kill')?.removeLayer(node, ONLY);
+        await this.#switches.get('process.stop')?.removeLayer(node, ONLY);
         await local?.start(node);
         await this.#untilBack(node);
       },
       resume: async (node) => {
-        await this.#switches.get('process.pause')?.lift(node, ONLY);
+        await this.#switches.get('process.pause')?.removeLayer(node, ONLY);
         await local?.resume(node);
         await this.#untilBack(node);
       },
@@ -118,7 +119,7 @@ export class LiveControls {
     await allOf(
       nodes.map((key) => () => {
         const { host, region } = this.#node(key);
-        return hook.lay(key, layer, { node: key, host, region, ...words });
+        return hook.addLayer(key, layer, { node: key, host, region, ...words });
       }),
     );
   }
@@ -131,13 +132,13 @@ export class LiveControls {
       'to-host': this.#node(to).host,
     };
     for (const [name, more] of commandsOf(shape))
-      await this.#switch(name).lay(`${from} > ${to}`, layer, { ...words, ...more });
+      await this.#switch(name).addLayer(`${from} > ${to}`, layer, { ...words, ...more });
   }
 
-  #lift(layer: string, names: readonly HookName[]): Promise<void> {
+  #removeLayer(layer: string, names: readonly HookName[]): Promise<void> {
     return allOf(
       names.map((name) => async () => {
-        await this.#switches.get(name)?.liftAll(layer);
+        await this.#switches.get(name)?.removeLayers(layer);
       }),
     );
   }

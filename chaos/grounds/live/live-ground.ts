@@ -1,4 +1,4 @@
-import type { Ground } from '../ground.ts';
+import type { Environment } from '../ground.ts';
 import { capabilitiesOf, liveCapabilities } from './live-capabilities.ts';
 import { LiveCluster } from './live-cluster.ts';
 import type { Target } from './target.ts';
@@ -7,7 +7,7 @@ import type { Target } from './target.ts';
  * A running cluster that its operator has described. Without a target, it has the capabilities that any target could
  * have. `fitScenario` must adapt a scenario to the target first.
  */
-export function liveGroundOf(target: Target | undefined): Ground {
+export function liveEnvironmentOf(target: Target | undefined): Environment {
   return {
     name: 'live',
     capabilities: target === undefined ? liveCapabilities : capabilitiesOf(target),

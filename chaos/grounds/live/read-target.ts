@@ -37,12 +37,12 @@ export async function readTarget(file: string, faults: readonly string[]): Promi
   if (raw.local !== undefined && local === undefined)
     problems.at(['local'], `no cluster of "strongroom up" is in ${at(raw.local)}`);
   problems.throwIfAny();
-  const target = understand(file, { raw, problems, at, local }, faults);
+  const target = validate(file, { raw, problems, at, local }, faults);
   problems.throwIfAny();
   return target;
 }
 
-function understand(file: string, reading: Reading, faults: readonly string[]): Target {
+function validate(file: string, reading: Reading, faults: readonly string[]): Target {
   const { raw, problems, at, local } = reading;
   const data = local?.options.data;
   const nodes = nodesOf(reading);
@@ -138,7 +138,7 @@ function readAllowance(
   );
   check('regions', [...new Set(nodes.map((node) => node.region))]);
   return {
-    place: problems.placeOf(path),
+    position: problems.placeOf(path),
     fault: one.fault,
     nodes: one.nodes,
     regions: one.regions,

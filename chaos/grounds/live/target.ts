@@ -12,7 +12,7 @@ export interface TargetNode extends PlannedNode {
 
 /** A fault that the operator allows, with its limits. */
 export interface Allowance {
-  readonly place: FilePosition;
+  readonly position: FilePosition;
   readonly fault: string;
   /** The nodes that the fault may affect; undefined: all. */
   readonly nodes: readonly string[] | undefined;

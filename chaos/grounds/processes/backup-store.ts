@@ -44,7 +44,7 @@ export class BackupStore implements BackupControl {
     return moved(this.#away, this.#share);
   }
 
-  async spoil(): Promise<void> {
+  async corrupt(): Promise<void> {
     if (this.#spoiling !== undefined) return;
     const end = new AbortController();
     const known = new Set(await this.#backups());
@@ -69,7 +69,7 @@ export class BackupStore implements BackupControl {
     return findBackup(this.address, {}, new AbortController().signal);
   }
 
-  async liftAll(): Promise<void> {
+  async removeLayers(): Promise<void> {
     await this.bringBack();
     await this.spare();
   }

@@ -4,11 +4,11 @@ import type { LinkChange, NetworkControl } from '../fault-controls.ts';
 /** The network of a cluster that was started for the run. */
 export interface ClusterNetwork extends NetworkControl {
   /** Removes all layers except `groundLayer`. */
-  liftFaults(): Promise<void>;
+  removeFaults(): Promise<void>;
 }
 
 /** The layer with the network's normal properties, which are not faults. */
-export const groundLayer = 'ground';
+export const baseLayer = 'ground';
 
 /** Returns the scenario's normal link properties between regions. */
 export function linksBetweenRegions({

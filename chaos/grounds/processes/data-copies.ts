@@ -20,7 +20,7 @@ export class DataCopies {
   }
 
   /** Copies a node's disk. The copy appears atomically, so an incomplete one is never restored. */
-  async keep(node: string, copy: string): Promise<void> {
+  async copyDisk(node: string, copy: string): Promise<void> {
     const path = this.#pathOf(node, copy);
     await rm(path, { recursive: true, force: true });
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
@@ -28,7 +28,7 @@ export class DataCopies {
     await rename(`${path}.new`, path);
   }
 
-  async putBack(node: string, copy: string): Promise<void> {
+  async restoreDisk(node: string, copy: string): Promise<void> {
     const path = this.#pathOf(node, copy);
     if ((await stat(path).catch(() => undefined)) === undefined) return;
     await empty(this.#dataDir(node));
@@ -42,20 +42,20 @@ export class DataCopies {
   /** @returns a description, such as "3 bits of voter-1's log/segment-1.log, at bytes 5, 17, 204 of 4096". */
   async flipBits(node: string, part: DataPart, bits: number, random: Random): Promise<string> {
     const path = await this.#newest(node, part);
-    const places: number[] = [];
+    const positions: number[] = [];
     const { size } = await stat(path);
     await using file = await open(path, 'r+');
     const byte = Buffer.alloc(1);
     for (let count = 0; count < bits; count++) {
       const at = random.below(size);
-      places.push(at);
+      positions.push(at);
       await file.read(byte, 0, 1, at);
       byte.writeUInt8(byte.readUInt8() ^ (1 << random.below(8)));
       await file.write(byte, 0, 1, at);
     }
     await file.sync();
-    const shown = places.slice(0, POSITIONS_LISTED_MAX).sort((a, b) => a - b);
-    const more = places.length > shown.length ? ' and more' : '';
+    const shown = positions.slice(0, POSITIONS_LISTED_MAX).sort((a, b) => a - b);
+    const more = positions.length > shown.length ? ' and more' : '';
     return `${bits} bits of ${this.#nameOf(node, path)}, at bytes ${shown.join(', ')}${more} of ${size}`;
   }
 

@@ -37,20 +37,20 @@ export class DiskFaults implements DiskControl {
     return this.#parts.space.unlimit(layer);
   }
 
-  laySync(layer: string, nodes: readonly string[], change: SyncChange): Promise<void> {
-    return this.#parts.faults.laySync(layer, nodes, change);
+  addSyncLayer(layer: string, nodes: readonly string[], change: SyncChange): Promise<void> {
+    return this.#parts.faults.addSyncLayer(layer, nodes, change);
   }
 
-  liftSync(layer: string): Promise<void> {
-    return this.#parts.faults.liftSync(layer);
+  removeSyncLayer(layer: string): Promise<void> {
+    return this.#parts.faults.removeSyncLayer(layer);
   }
 
-  keep(node: string, copy: string): Promise<void> {
-    return this.#copies.keep(node, copy);
+  copyDisk(node: string, copy: string): Promise<void> {
+    return this.#copies.copyDisk(node, copy);
   }
 
-  putBack(node: string, copy: string): Promise<void> {
-    return this.#copies.putBack(node, copy);
+  restoreDisk(node: string, copy: string): Promise<void> {
+    return this.#copies.restoreDisk(node, copy);
   }
 
   forget(node: string, copy: string): Promise<void> {

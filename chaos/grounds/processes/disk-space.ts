@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /** Size of a disk that is not meant to fill up. A tmpfs only uses as much memory as it contains. */
-const ROOMY_BYTES = 2 * 1024 ** 3;
+const DISK_BYTES = 2 * 1024 ** 3;
 const PAGE_BYTES = 4_096;
 const SHRINKS_MAX = 50;
 
@@ -14,7 +14,7 @@ export function missingForFullDisk(): string | undefined {
   if (process.platform !== 'linux') return 'a full disk needs Linux';
   const probe = mkdtempSync(join(tmpdir(), 'strongroom-mount-'));
   try {
-    mount(probe, ROOMY_BYTES);
+    mount(probe, DISK_BYTES);
     unmount(probe);
     return undefined;
   } catch {
@@ -35,7 +35,7 @@ export class DiskSpace {
   /** @throws Error if the file system cannot be mounted. */
   async mount(node: string, folder: string): Promise<void> {
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    mount(folder, ROOMY_BYTES);
+    mount(folder, DISK_BYTES);
     this.#folders.set(node, folder);
   }
 
@@ -44,7 +44,7 @@ export class DiskSpace {
    * @throws RangeError for an invalid number of bytes.
    */
   async limit(layer: string, nodes: readonly string[], free: number): Promise<void> {
-    if (!(free >= 0 && free <= ROOMY_BYTES)) throw new RangeError(`No disk has ${free} bytes free`);
+    if (!(free >= 0 && free <= DISK_BYTES)) throw new RangeError(`No disk has ${free} bytes free`);
     const before = this.#layers.get(layer)?.nodes ?? [];
     this.#layers.set(layer, { nodes, free });
     await this.#apply([...before, ...nodes]);
@@ -56,7 +56,7 @@ export class DiskSpace {
     await this.#apply(before);
   }
 
-  async liftAll(): Promise<void> {
+  async removeLayers(): Promise<void> {
     for (const layer of this.#layers.keys()) await this.unlimit(layer);
   }
 
@@ -79,7 +79,7 @@ export class DiskSpace {
       const limits = [...this.#layers.values()].filter((layer) => layer.nodes.includes(node));
       const free = Math.min(...limits.map((layer) => layer.free));
       if (Number.isFinite(free)) await shrink(folder, free);
-      else resize(folder, ROOMY_BYTES);
+      else resize(folder, DISK_BYTES);
     }
   }
 }

@@ -13,16 +13,16 @@ export class HsmFaults implements HsmControl {
     this.#ways = ways;
   }
 
-  lay(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void> {
-    return this.#ways.lay(layer, nodes, change);
+  addLayer(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void> {
+    return this.#ways.addLayer(layer, nodes, change);
   }
 
-  lift(layer: string): Promise<void> {
-    return this.#ways.lift(layer);
+  removeLayer(layer: string): Promise<void> {
+    return this.#ways.removeLayer(layer);
   }
 
   endSessions(nodes: readonly string[]): Promise<number> {
-    return this.#ways.breakOff(nodes);
+    return this.#ways.disconnect(nodes);
   }
 
   // The server forks a child for each connection, and the child keeps using what it has read. Each change of the token
@@ -36,7 +36,7 @@ export class HsmFaults implements HsmControl {
 
   async returnToken(): Promise<void> {
     if (!this.#isAway) return;
-    await this.#token.putBack();
+    await this.#token.restoreDisk();
     this.#isAway = false;
     await this.endSessions(this.#ways.nodes);
   }
@@ -51,8 +51,8 @@ export class HsmFaults implements HsmControl {
     await this.endSessions([node]);
   }
 
-  async liftAll(): Promise<void> {
-    await this.#ways.liftAll();
+  async removeLayers(): Promise<void> {
+    await this.#ways.removeLayers();
     await this.returnToken();
     for (const node of this.#ways.nodes) await this.#token.rightPin(node);
   }

@@ -93,7 +93,7 @@ export class HsmLink implements AsyncDisposable {
     this.proxy.set({ kind: 'stall' });
   }
 
-  mend(): void {
+  reconnect(): void {
     this.proxy.set({ kind: 'pass' });
   }
 

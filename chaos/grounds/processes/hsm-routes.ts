@@ -8,14 +8,14 @@ export interface HsmRoutes extends AsyncDisposable {
   readonly nodes: readonly string[];
   /** Creates a connection and returns the token's address for this node. */
   open(node: string): Promise<TokenAddress>;
-  lay(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void>;
-  lift(layer: string): Promise<void>;
-  liftAll(): Promise<void>;
+  addLayer(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void>;
+  removeLayer(layer: string): Promise<void>;
+  removeLayers(): Promise<void>;
   /**
    * Closes all connections. Nodes may reconnect at once.
    * @returns the number of closed connections.
    */
-  breakOff(nodes: readonly string[]): Promise<number>;
+  disconnect(nodes: readonly string[]): Promise<number>;
 }
 
 /** Makes a token reachable only through such connections. */

@@ -18,15 +18,15 @@ const byHsmLink: readonly Capability[] = ['hsm.link', 'hsm.token'];
 
 type Needs = ReadonlySet<Capability>;
 
-const serveHere: ServeHsm = (token) => ProxiedHsm.serve(token);
+const serveLocally: ServeHsm = (token) => ProxiedHsm.serve(token);
 
-const asksFor = (needs: Needs, some: readonly Capability[]) => some.some((one) => needs.has(one));
+const requires = (needs: Needs, some: readonly Capability[]) => some.some((one) => needs.has(one));
 
 /** Returns why this machine cannot provide what a scenario needs, or undefined if it can. */
 export function missingFor(shape: ClusterShape, needs: Needs): string | undefined {
   const anywhere = missingAnywhere(shape, needs);
   if (anywhere !== undefined) return anywhere;
-  return asksFor(needs, byHsmLink) ? missingForHsmLink : undefined;
+  return requires(needs, byHsmLink) ? missingForHsmLink : undefined;
 }
 
 /**
@@ -35,9 +35,9 @@ export function missingFor(shape: ClusterShape, needs: Needs): string | undefine
 export function missingAnywhere(shape: ClusterShape, needs: Needs): string | undefined {
   const ofSeal = missingForSeal(shape.seal);
   if (ofSeal !== undefined) return ofSeal;
-  if (asksFor(needs, [...byHsmLink, 'hsm.keys']) && shape.seal !== 'pkcs11')
+  if (requires(needs, [...byHsmLink, 'hsm.keys']) && shape.seal !== 'pkcs11')
     return 'faults of the HSM need "seal: pkcs11" in the cluster';
-  if (asksFor(needs, byShim) && missingForShim() !== undefined) return missingForShim();
+  if (requires(needs, byShim) && missingForShim() !== undefined) return missingForShim();
   return needs.has('disk.full') ? missingForFullDisk() : undefined;
 }
 
@@ -63,7 +63,7 @@ export class Interposers implements AsyncDisposable {
   constructor(
     needs: Needs,
     healPlan: HealPlan,
-    serveHsm: ServeHsm | undefined = asksFor(needs, byHsmLink) ? serveHere : undefined,
+    serveHsm: ServeHsm | undefined = requires(needs, byHsmLink) ? serveLocally : undefined,
   ) {
     this.#needs = needs;
     this.#healPlan = healPlan;
@@ -73,7 +73,7 @@ export class Interposers implements AsyncDisposable {
   /** Prepares everything that the nodes share. */
   async prepare(folder: string, seal: ClusterShape['seal']): Promise<void> {
     this.#folder = folder;
-    if (asksFor(this.#needs, byShim)) this.#library = buildShim(folder);
+    if (requires(this.#needs, byShim)) this.#library = buildShim(folder);
     if (this.#needs.has('backups.store')) this.backups = new BackupStore(folder);
     if (seal !== 'pkcs11') return;
     this.#token = await ClusterToken.create(folder);
@@ -102,10 +102,10 @@ export class Interposers implements AsyncDisposable {
 
   /** Removes all faults. Safe at any time, and safe to repeat. */
   async heal(): Promise<void> {
-    await this.faults.liftAll();
-    await this.space.liftAll();
-    await this.hsm?.liftAll();
-    await this.backups?.liftAll();
+    await this.faults.removeLayers();
+    await this.space.removeLayers();
+    await this.hsm?.removeLayers();
+    await this.backups?.removeLayers();
   }
 
   /**

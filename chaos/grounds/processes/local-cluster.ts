@@ -150,18 +150,18 @@ export class LocalCluster implements AsyncDisposable {
     this.#slots = (typeof slots === 'function' ? await slots(this.folder) : slots) ?? [
       { name: 'dev', kind: 'dev', path: `${this.folder}/dev-seal.key` },
     ];
-    const places: readonly Placement[] = [
+    const placements: readonly Placement[] = [
       ...Array.from({ length: voters }, (_, at) => ({
         kind: 'voter' as const,
         region: voterRegions[at] ?? 'local',
       })),
       ...replicas.map((region) => ({ kind: 'replica' as const, region })),
     ];
-    const named = places.map(({ region }, at) => ({ name: this.#nameOf(at + 1), region }));
+    const named = placements.map(({ region }, at) => ({ name: this.#nameOf(at + 1), region }));
     await this.#site.prepare(named);
-    for (const place of places) {
-      const node = await this.#layOut(place);
-      if (this.nodes.length > 1) await this.#invite(node, place);
+    for (const placement of placements) {
+      const node = await this.#layOut(placement);
+      if (this.nodes.length > 1) await this.#invite(node, placement);
       await node.start();
       if (this.nodes.length === 1) await this.#found(node);
     }
@@ -185,9 +185,9 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   /** Adds and starts another node. */
-  async add(place: Placement): Promise<NodeProcess> {
-    const node = await this.#layOutLate(place);
-    await this.#invite(node, place);
+  async add(placement: Placement): Promise<NodeProcess> {
+    const node = await this.#layOutLate(placement);
+    await this.#invite(node, placement);
     await node.start();
     return node;
   }
@@ -255,19 +255,19 @@ export class LocalCluster implements AsyncDisposable {
 
   /** Resolves when all members are healthy and unsealed, and every voter votes. */
   async untilSettled(): Promise<void> {
-    const places = this.#members.map(({ name, config }) => ({
+    const planned = this.#members.map(({ name, config }) => ({
       name,
       kind: config.kind ?? 'voter',
     }));
     await using client = await this.client();
-    const { unsettled } = await untilSettled(membersFrom(client), places, { settleMs: SETTLE_MS });
+    const { unsettled } = await untilSettled(membersFrom(client), planned, { settleMs: SETTLE_MS });
     if (unsettled !== '') throw new Error(`Not all is well in ${this.folder}: ${unsettled}`);
   }
 
-  async #layOutLate(place: Placement): Promise<NodeProcess> {
+  async #layOutLate(placement: Placement): Promise<NodeProcess> {
     const name = this.#nameOf(this.nodes.length + 1);
-    await this.#site.prepare([{ name, region: place.region }]);
-    return this.#layOut(place);
+    await this.#site.prepare([{ name, region: placement.region }]);
+    return this.#layOut(placement);
   }
 
   /** Prepares the next node for its first start. */

@@ -29,37 +29,39 @@ export class NodeFaults {
 
   get clock(): ClockControl {
     return {
-      lay: (layer, nodes, clock) => this.#lay(`clock ${layer}`, { nodes, change: { clock } }),
-      lift: (layer) => this.#lift(`clock ${layer}`),
+      addLayer: (layer, nodes, clock) =>
+        this.#addLayer(`clock ${layer}`, { nodes, change: { clock } }),
+      removeLayer: (layer) => this.#removeLayer(`clock ${layer}`),
     };
   }
 
   get audit(): AuditControl {
     return {
-      lay: (layer, nodes, audit) => this.#lay(`audit ${layer}`, { nodes, change: { audit } }),
-      lift: (layer) => this.#lift(`audit ${layer}`),
+      addLayer: (layer, nodes, audit) =>
+        this.#addLayer(`audit ${layer}`, { nodes, change: { audit } }),
+      removeLayer: (layer) => this.#removeLayer(`audit ${layer}`),
     };
   }
 
-  laySync(layer: string, nodes: readonly string[], sync: SyncChange): Promise<void> {
-    return this.#lay(`sync ${layer}`, { nodes, change: { sync } });
+  addSyncLayer(layer: string, nodes: readonly string[], sync: SyncChange): Promise<void> {
+    return this.#addLayer(`sync ${layer}`, { nodes, change: { sync } });
   }
 
-  liftSync(layer: string): Promise<void> {
-    return this.#lift(`sync ${layer}`);
+  removeSyncLayer(layer: string): Promise<void> {
+    return this.#removeLayer(`sync ${layer}`);
   }
 
-  async liftAll(): Promise<void> {
-    for (const name of this.#layers.keys()) await this.#lift(name);
+  async removeLayers(): Promise<void> {
+    for (const name of this.#layers.keys()) await this.#removeLayer(name);
   }
 
-  async #lay(name: string, layer: Layer): Promise<void> {
+  async #addLayer(name: string, layer: Layer): Promise<void> {
     const before = this.#layers.get(name)?.nodes ?? [];
     this.#layers.set(name, layer);
     await this.#apply([...before, ...layer.nodes]);
   }
 
-  async #lift(name: string): Promise<void> {
+  async #removeLayer(name: string): Promise<void> {
     const before = this.#layers.get(name);
     this.#layers.delete(name);
     await this.#apply(before?.nodes ?? []);

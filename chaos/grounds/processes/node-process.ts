@@ -48,7 +48,7 @@ export class NodeProcess implements NodeFiles {
   #stopped: Launched | undefined;
   /** Pending launch, because a node may have to stop while it is still being launched. */
   #launching: Promise<unknown> = Promise.resolve();
-  #isKept = false;
+  #restartsOnExit = false;
   /** Whether one of its processes has exited because of a failed invariant. */
   hasBrokenInvariant = false;
 
@@ -106,7 +106,7 @@ export class NodeProcess implements NodeFiles {
    * @throws Error with the end of the node's log.
    */
   async ensureStarted(): Promise<void> {
-    this.#isKept = true;
+    this.#restartsOnExit = true;
     try {
       const underWay = this.#starting;
       if (underWay === undefined) await this.#decided();
@@ -170,7 +170,7 @@ export class NodeProcess implements NodeFiles {
   }
 
   #endedAfterServing(launched: Launched): void {
-    if (!this.#isKept || launched !== this.#launched || launched === this.#stopped) return;
+    if (!this.#restartsOnExit || launched !== this.#launched || launched === this.#stopped) return;
     this.ensureStarted().catch(() => undefined);
   }
 
@@ -189,7 +189,7 @@ export class NodeProcess implements NodeFiles {
    * @returns its exit code, or null after a kill.
    */
   async stop(name: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
-    this.#isKept = false;
+    this.#restartsOnExit = false;
     await this.#launching;
     const launched = this.#launched;
     if (launched === undefined) return null;

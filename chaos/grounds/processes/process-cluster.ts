@@ -24,7 +24,7 @@ interface ClusterParts {
   readonly interposers: Interposers;
   readonly healPlan: HealPlan;
   /** Starts a second cluster. Absent if the environment can only have one. */
-  readonly elsewhere?: NonNullable<Cluster['elsewhere']>;
+  readonly startSecond?: NonNullable<Cluster['startSecond']>;
   readonly database?: ChaosDatabase;
   readonly agent?: ChaosAgent;
 }
@@ -34,7 +34,7 @@ export class ProcessCluster implements Cluster {
   readonly clock = machineClock;
   readonly nodes: readonly PlannedNode[];
   readonly controls: FaultControls;
-  readonly elsewhere?: NonNullable<Cluster['elsewhere']>;
+  readonly startSecond?: NonNullable<Cluster['startSecond']>;
   readonly #local: LocalCluster;
   readonly #network: ClusterNetwork;
   readonly #healPlan: HealPlan;
@@ -45,11 +45,11 @@ export class ProcessCluster implements Cluster {
   #observer: StrongroomClient | undefined;
 
   constructor(nodes: readonly PlannedNode[], parts: ClusterParts) {
-    const { local, network, interposers, healPlan, elsewhere, database, agent } = parts;
+    const { local, network, interposers, healPlan, startSecond, database, agent } = parts;
     this.#database = database;
     this.#agent = agent;
     this.nodes = nodes;
-    if (elsewhere !== undefined) this.elsewhere = elsewhere;
+    if (startSecond !== undefined) this.startSecond = startSecond;
     this.#local = local;
     this.#healPlan = healPlan;
     this.#network = network;
@@ -95,7 +95,7 @@ export class ProcessCluster implements Cluster {
     return Promise.resolve([join(dataDir, 'audit.log')]);
   }
 
-  async saidSince(node: string, mark: number) {
+  async logSince(node: string, mark: number) {
     const log = await readFile(this.#node(node).logFile).catch(() => Buffer.alloc(0));
     return { text: log.subarray(mark).toString(), length: log.length };
   }
@@ -110,7 +110,7 @@ export class ProcessCluster implements Cluster {
   }
 
   async heal(): Promise<void> {
-    await this.#network.liftFaults();
+    await this.#network.removeFaults();
     await this.#interposers.heal();
     const nodes = this.nodes.map((node) => this.#node(node.name));
     await Promise.all(nodes.map((node) => node.signal('SIGCONT')));

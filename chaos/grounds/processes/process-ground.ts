@@ -2,10 +2,10 @@ import { StrongroomError } from '../../../src/lib/index.ts';
 import type { HealPlan } from '../../heal/heal-plan.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
 import type { Capability } from '../capabilities.ts';
-import type { Cluster, Ground, StartOptions } from '../ground.ts';
+import type { Cluster, Environment, StartOptions } from '../ground.ts';
 import { ChaosAgent } from './agent.ts';
 import { backupsOfNodes } from './backup-store.ts';
-import { groundLayer, linksBetweenRegions } from './cluster-network.ts';
+import { baseLayer, linksBetweenRegions } from './cluster-network.ts';
 import { ChaosDatabase } from './database.ts';
 import { Interposers, missingFor } from './interposers.ts';
 import { LocalCluster, type LocalClusterOptions } from './local-cluster.ts';
@@ -49,10 +49,10 @@ export const processCapabilities: ReadonlySet<Capability> = new Set<Capability>(
 const SHORT_LOG_BYTES = 1024 * 1024;
 
 /** Runs real processes of the built program on loopback, with a proxy on every link. */
-export const processGround = groundOf(undefined);
+export const processEnvironment = environmentOf(undefined);
 
 /** Returns the process environment for another build. `program` is its main module, such as `dist/cli/main.js`. */
-export function groundOf(program: string | undefined): Ground {
+export function environmentOf(program: string | undefined): Environment {
   return {
     name: 'processes',
     capabilities: processCapabilities,
@@ -86,18 +86,18 @@ async function startCluster(
       },
     });
     const network = new ProxiedNetwork((from, to) => site.way(from, to));
-    await network.lay(groundLayer, linksBetweenRegions(shape));
+    await network.addLayer(baseLayer, linksBetweenRegions(shape));
     const database = options.needs.has('database.server')
       ? await ChaosDatabase.start(local.folder, healPlan)
       : undefined;
     const agent = options.needs.has('agent.files') ? await ChaosAgent.prepare(local) : undefined;
-    const elsewhere = () => startSecondCluster(shape, local, interposers, healPlan);
+    const startSecond = () => startSecondCluster(shape, local, interposers, healPlan);
     return new ProcessCluster(shape.nodes, {
       local,
       network,
       interposers,
       healPlan,
-      elsewhere,
+      startSecond,
       ...(database === undefined ? {} : { database }),
       ...(agent === undefined ? {} : { agent }),
     });

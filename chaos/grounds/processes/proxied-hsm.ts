@@ -34,25 +34,25 @@ export class ProxiedHsm implements HsmRoutes {
     return link.address;
   }
 
-  lay(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void> {
+  addLayer(layer: string, nodes: readonly string[], change: HsmLinkChange): Promise<void> {
     const before = this.#layers.get(layer)?.nodes ?? [];
     this.#layers.set(layer, { nodes, change });
     this.#apply([...before, ...nodes]);
     return Promise.resolve();
   }
 
-  lift(layer: string): Promise<void> {
+  removeLayer(layer: string): Promise<void> {
     const before = this.#layers.get(layer)?.nodes ?? [];
     this.#layers.delete(layer);
     this.#apply(before);
     return Promise.resolve();
   }
 
-  async liftAll(): Promise<void> {
-    for (const layer of this.#layers.keys()) await this.lift(layer);
+  async removeLayers(): Promise<void> {
+    for (const layer of this.#layers.keys()) await this.removeLayer(layer);
   }
 
-  breakOff(nodes: readonly string[]): Promise<number> {
+  disconnect(nodes: readonly string[]): Promise<number> {
     const ended = nodes.map((node) => this.#link(node).proxy.resetConnections());
     return Promise.resolve(ended.reduce((sum, count) => sum + count, 0));
   }

@@ -1,5 +1,5 @@
 import type { LinkChange, LinkShape } from '../fault-controls.ts';
-import { type ClusterNetwork, groundLayer } from './cluster-network.ts';
+import { type ClusterNetwork, baseLayer } from './cluster-network.ts';
 import type { LinkState } from './link-state.ts';
 import type { TcpProxy } from './tcp-proxy.ts';
 
@@ -12,22 +12,22 @@ export class ProxiedNetwork implements ClusterNetwork {
     this.#proxy = proxy;
   }
 
-  lay(layer: string, changes: readonly LinkChange[]): Promise<void> {
+  addLayer(layer: string, changes: readonly LinkChange[]): Promise<void> {
     const before = this.#layers.get(layer) ?? [];
     this.#layers.set(layer, changes);
     this.#apply([...before, ...changes]);
     return Promise.resolve();
   }
 
-  lift(layer: string): Promise<void> {
+  removeLayer(layer: string): Promise<void> {
     const before = this.#layers.get(layer) ?? [];
     this.#layers.delete(layer);
     this.#apply(before);
     return Promise.resolve();
   }
 
-  async liftFaults(): Promise<void> {
-    for (const layer of this.#layers.keys()) if (layer !== groundLayer) await this.lift(layer);
+  async removeFaults(): Promise<void> {
+    for (const layer of this.#layers.keys()) if (layer !== baseLayer) await this.removeLayer(layer);
   }
 
   /** Each direction uses two proxies, because a node sends requests through one and responses through the other. */

@@ -9,7 +9,7 @@ const HELD_BYTES_MAX = 64 * 1024 * 1024;
 export class Lane {
   readonly #to: Socket;
   readonly #state: () => LinkState;
-  readonly #giveUp: () => void;
+  readonly #abort: () => void;
   readonly #random: Random;
   readonly #queue: { readonly chunk: Buffer | 'end'; readonly dueAt: number }[] = [];
   #heldBytes = 0;
@@ -17,16 +17,10 @@ export class Lane {
   #timer: NodeJS.Timeout | undefined;
 
   /** @param giveUp closes the connection, because later bytes could no longer be delivered in order. */
-  constructor(
-    from: Socket,
-    to: Socket,
-    state: () => LinkState,
-    giveUp: () => void,
-    random: Random,
-  ) {
+  constructor(from: Socket, to: Socket, state: () => LinkState, abort: () => void, random: Random) {
     this.#to = to;
     this.#state = state;
-    this.#giveUp = giveUp;
+    this.#abort = abort;
     this.#random = random;
     from.on('data', (chunk) => this.#take(chunk));
     from.on('end', () => this.#take('end'));
@@ -68,14 +62,14 @@ export class Lane {
     this.#heldBytes += bytes;
     // A peer that keeps writing into a dead link would otherwise fill this process's memory.
     if (this.#heldBytes > HELD_BYTES_MAX) {
-      this.#giveUp();
+      this.#abort();
       return;
     }
     const now = performance.now();
     const arrives =
       state.kind === 'shaped' ? arrival(state, now, this.#lastDueAt, bytes, this.#random) : now;
     if (arrives === undefined) {
-      this.#giveUp();
+      this.#abort();
       return;
     }
     this.#lastDueAt = Math.max(arrives, this.#lastDueAt);

@@ -87,7 +87,7 @@ export class ClusterToken {
     await mkdir(join(this.directory, 'tokens'), { mode: 0o700 });
   }
 
-  async putBack(): Promise<void> {
+  async restoreDisk(): Promise<void> {
     const away = join(this.directory, 'tokens.away');
     if ((await stat(away).catch(() => undefined)) === undefined) return;
     await rm(join(this.directory, 'tokens'), { recursive: true, force: true });

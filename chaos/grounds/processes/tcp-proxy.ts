@@ -4,7 +4,7 @@ import type { LinkState } from './link-state.ts';
 import { Lane } from './proxy-lane.ts';
 
 /** `forth`: from the client to the target. `back`: from the target to the client. */
-export type Way = 'forth' | 'back';
+export type Direction = 'forth' | 'back';
 
 /** A loopback port or a Unix socket. */
 export type Endpoint = { readonly port: number } | { readonly path: string };
@@ -15,7 +15,10 @@ export class TcpProxy implements AsyncDisposable {
   readonly port: number;
   readonly #server: Server;
   readonly #pairs = new Set<Pair>();
-  readonly #states: Record<Way, LinkState> = { forth: { kind: 'pass' }, back: { kind: 'pass' } };
+  readonly #states: Record<Direction, LinkState> = {
+    forth: { kind: 'pass' },
+    back: { kind: 'pass' },
+  };
   readonly #random: Random;
   /** Called with every chunk that arrives in either direction, like a wiretap. */
   onBytes: ((chunk: Uint8Array) => void) | undefined;
@@ -48,12 +51,12 @@ export class TcpProxy implements AsyncDisposable {
     return proxy;
   }
 
-  state(way: Way): LinkState {
+  state(way: Direction): LinkState {
     return this.#states[way];
   }
 
   /** Sets the state of one direction, or of both. */
-  set(state: LinkState, way?: Way): void {
+  set(state: LinkState, way?: Direction): void {
     for (const one of way === undefined ? (['forth', 'back'] as const) : [way]) {
       this.#states[one] = state;
       for (const pair of this.#pairs) {
@@ -98,10 +101,15 @@ export class TcpProxy implements AsyncDisposable {
 /** The two halves of one proxied connection. */
 class Pair {
   readonly closed: Promise<void>;
-  readonly lanes: Readonly<Record<Way, Lane>>;
+  readonly lanes: Readonly<Record<Direction, Lane>>;
   readonly #sockets: readonly [Socket, Socket];
 
-  constructor(near: Socket, far: Socket, states: Readonly<Record<Way, LinkState>>, random: Random) {
+  constructor(
+    near: Socket,
+    far: Socket,
+    states: Readonly<Record<Direction, LinkState>>,
+    random: Random,
+  ) {
     this.#sockets = [near, far];
     const reset = () => this.reset();
     const chance = () => new SeededRandom(random.below(2 ** 32));

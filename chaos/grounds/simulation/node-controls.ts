@@ -78,18 +78,18 @@ export class ClockLayers implements ClockControl {
     this.#machines = machines;
   }
 
-  lay(layer: string, nodes: readonly string[], change: ClockChange): Promise<void> {
+  addLayer(layer: string, nodes: readonly string[], change: ClockChange): Promise<void> {
     this.#layers.set(layer, { nodes, change });
     this.#apply();
     return Promise.resolve();
   }
 
-  lift(layer: string): Promise<void> {
+  removeLayer(layer: string): Promise<void> {
     if (this.#layers.delete(layer)) this.#apply();
     return Promise.resolve();
   }
 
-  liftAll(): void {
+  removeLayers(): void {
     this.#layers.clear();
     this.#apply();
   }
@@ -108,17 +108,17 @@ export class ClockLayers implements ClockControl {
 export class SyncLayers implements DiskControl {
   readonly #layers = new Map<string, Laid<SyncChange>>();
 
-  laySync(layer: string, nodes: readonly string[], change: SyncChange): Promise<void> {
+  addSyncLayer(layer: string, nodes: readonly string[], change: SyncChange): Promise<void> {
     this.#layers.set(layer, { nodes, change });
     return Promise.resolve();
   }
 
-  liftSync(layer: string): Promise<void> {
+  removeSyncLayer(layer: string): Promise<void> {
     this.#layers.delete(layer);
     return Promise.resolve();
   }
 
-  liftAll(): void {
+  removeLayers(): void {
     this.#layers.clear();
   }
 
@@ -130,17 +130,17 @@ export class SyncLayers implements DiskControl {
     };
   }
 
-  limit = notHere;
-  unlimit = notHere;
-  keep = notHere;
-  putBack = notHere;
-  forget = notHere;
-  flipBits = notHere;
-  cutTail = notHere;
-  replace = notHere;
+  limit = unsupported;
+  unlimit = unsupported;
+  copyDisk = unsupported;
+  restoreDisk = unsupported;
+  forget = unsupported;
+  flipBits = unsupported;
+  cutTail = unsupported;
+  replace = unsupported;
 }
 
 /** No fault calls this, because the environment does not list the capability. */
-function notHere(): Promise<never> {
+function unsupported(): Promise<never> {
   return Promise.reject(new Error('The simulation has no such control'));
 }

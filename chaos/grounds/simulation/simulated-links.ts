@@ -1,7 +1,7 @@
 import type { LinkShape, NetworkControl } from '../fault-controls.ts';
 
 /** The combined effect of all layers of a link. */
-export interface LinkWeather {
+export interface LinkCondition {
   readonly isBlocked: boolean;
   /** The sender learns at once that nothing arrives. */
   readonly isRefused: boolean;
@@ -19,7 +19,7 @@ export class SimulatedLinks implements NetworkControl {
    * The state of each link with at least one layer. It is computed when a layer changes, because it is needed for every
    * message.
    */
-  #weather = new Map<string, LinkWeather>();
+  #weather = new Map<string, LinkCondition>();
   readonly #nature: (from: string, to: string) => LinkShape | undefined;
   readonly #names: readonly string[];
 
@@ -33,7 +33,7 @@ export class SimulatedLinks implements NetworkControl {
     this.#workOut();
   }
 
-  lay(
+  addLayer(
     layer: string,
     changes: readonly { readonly from: string; readonly to: string; readonly shape: LinkShape }[],
   ): Promise<void> {
@@ -45,18 +45,18 @@ export class SimulatedLinks implements NetworkControl {
     return Promise.resolve();
   }
 
-  lift(layer: string): Promise<void> {
+  removeLayer(layer: string): Promise<void> {
     if (this.#layers.delete(layer)) this.#workOut();
     return Promise.resolve();
   }
 
-  liftAll(): void {
+  removeLayers(): void {
     this.#layers.clear();
     this.#workOut();
   }
 
   /** Returns the combined faults of a link, or undefined if it has none. */
-  of(from: string, to: string): LinkWeather | undefined {
+  of(from: string, to: string): LinkCondition | undefined {
     return this.#weather.get(linkName(from, to));
   }
 
@@ -77,7 +77,7 @@ export class SimulatedLinks implements NetworkControl {
 
 const linkName = (from: string, to: string) => `${from}>${to}`;
 
-function together(shapes: readonly LinkShape[]): LinkWeather {
+function together(shapes: readonly LinkShape[]): LinkCondition {
   const sum = (of: (shape: LinkShape) => number | undefined) =>
     shapes.reduce((total, shape) => total + (of(shape) ?? 0), 0);
   // Combines independent probabilities.

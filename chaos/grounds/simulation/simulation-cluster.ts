@@ -5,7 +5,7 @@ import type { NodeId } from '../../../src/raft/index.ts';
 import type { ClusterShape, PlannedNode } from '../../scenario/scenario.ts';
 import { Checker } from '../../simulation/checker.ts';
 import { Scheduler } from '../../simulation/scheduler.ts';
-import type { DiskFate, DiskFates } from '../../simulation/simulated-disk.ts';
+import type { DiskOutcome, DiskOutcomes } from '../../simulation/simulated-disk.ts';
 import { SimulatedNetwork } from '../../simulation/simulated-network.ts';
 import { type NodeWorld, SimulatedNode } from '../../simulation/simulated-node.ts';
 import type { FaultControls } from '../fault-controls.ts';
@@ -136,9 +136,9 @@ export class SimulationCluster implements Cluster {
   }
 
   heal(): Promise<void> {
-    this.#links.liftAll();
-    this.#syncs.liftAll();
-    this.#clocks.liftAll();
+    this.#links.removeLayers();
+    this.#syncs.removeLayers();
+    this.#clocks.removeLayers();
     return this.#switches.healAll();
   }
 
@@ -196,7 +196,7 @@ export class SimulationCluster implements Cluster {
     };
   }
 
-  #diskFate(name: string, operation: Parameters<DiskFates['next']>[0]): DiskFate {
+  #diskFate(name: string, operation: Parameters<DiskOutcomes['next']>[0]): DiskOutcome {
     const delayMs = -Math.log(1 - this.#random.float()) * DISK_MS_MEAN;
     if (operation !== 'sync') return { delayMs };
     const { fails, slowerMs } = this.#syncs.of(name);

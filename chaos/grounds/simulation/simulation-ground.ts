@@ -1,14 +1,14 @@
-import type { Ground } from '../ground.ts';
+import type { Environment } from '../ground.ts';
 import { SimulationCluster, type SimulationParts } from './simulation-cluster.ts';
 
 /**
  * Runs whole clusters in one thread, from one seed and in simulated time. A run takes a fraction of its simulated time,
  * and a failing seed always fails in the same way.
  */
-export const simulationGround = simulationOf({});
+export const simulationEnvironment = simulationOf({});
 
 /** Returns the simulation with some parts replaced, to test whether the checkers find their bugs. */
-export function simulationOf(parts: Partial<SimulationParts>): Ground {
+export function simulationOf(parts: Partial<SimulationParts>): Environment {
   return {
     name: 'simulation',
     capabilities: new Set([

@@ -13,7 +13,7 @@ import type { Entry } from '../../history/history.ts';
 type Shown = readonly ['request' | 'response', string, string?];
 
 const clusterId = '0123456789abcdef0123456789abcdef';
-const asked = (id: string, kind = 'got'): Entry => ({
+const entryFor = (id: string, kind = 'got'): Entry => ({
   client: 0,
   effect: 'read',
   input: {},
@@ -54,8 +54,8 @@ describe('the checker of audit logs', () => {
     }
     const { sequence, hash } = sink.head();
     using seed = SecretBytes.take(new Uint8Array(32).fill(node));
-    const place = { clusterId, node, sink: 'file', committedAtMs: 1 };
-    if (sequence > 0) heads.push(signHead(seed, { ...place, sequence, hash: hex(hash) }));
+    const base = { clusterId, node, sink: 'file', committedAtMs: 1 };
+    if (sequence > 0) heads.push(signHead(seed, { ...base, sequence, hash: hex(hash) }));
     await sink.close();
     return path;
   }
@@ -95,22 +95,22 @@ describe('the checker of audit logs', () => {
   test('accepts a pair for each acknowledged request, on whichever node, with tries that came to nothing', async () => {
     await log(1, [['request', 'b'], ...pair('a')]);
     await log(2, [...pair('b'), ['request', 'c', 'auth.permission-denied']]);
-    expect(await judged([asked('a'), asked('b'), asked('c', 'denied')])).toBe('ok');
+    expect(await judged([entryFor('a'), entryFor('b'), entryFor('c', 'denied')])).toBe('ok');
   });
 
   test('rejects an acknowledged request without an answer on record, and one that nobody recorded', async () => {
     await log(1, [['request', 'a']]);
     await log(2, []);
-    expect(await judged([asked('a')])).toContain(
+    expect(await judged([entryFor('a')])).toContain(
       'a: no audit log has its request and its answer (1)',
     );
-    expect(await judged([asked('never')])).toContain('no audit log');
+    expect(await judged([entryFor('never')])).toContain('no audit log');
   });
 
   test('does not take the answer of one node for the request of another', async () => {
     await log(1, [['request', 'a']]);
     await log(2, [['response', 'a']]);
-    expect(await judged([asked('a')])).toContain(
+    expect(await judged([entryFor('a')])).toContain(
       'n2 has the record of its answer and not of the request',
     );
   });
@@ -118,7 +118,7 @@ describe('the checker of audit logs', () => {
   test('does not take a refusal for an answer', async () => {
     await log(1, [['request', 'a', 'auth.permission-denied']]);
     await log(2, []);
-    expect(await judged([asked('a')])).toContain('no audit log');
+    expect(await judged([entryFor('a')])).toContain('no audit log');
   });
 
   test('rejects a chain with a line dropped, changed, or cut off behind a committed head', async () => {
@@ -128,13 +128,13 @@ describe('the checker of audit logs', () => {
     const write = (stored: readonly string[]) =>
       writeFile(path, stored.map((line) => `${line}\n`).join(''));
     await write(lines.toSpliced(1, 1));
-    expect(await judged([asked('b')])).toContain('are missing');
+    expect(await judged([entryFor('b')])).toContain('are missing');
     await write(lines.with(3, lines[3]?.replace('"b"', '"z"') ?? ''));
-    expect(await judged([asked('a')])).toContain('was changed');
+    expect(await judged([entryFor('a')])).toContain('was changed');
     await write(lines.slice(0, 2));
-    expect(await judged([asked('a')])).toContain('its end was cut off');
+    expect(await judged([entryFor('a')])).toContain('its end was cut off');
     await write(lines.slice(2));
-    expect(await judged([asked('b')])).toContain('begins with record 3');
+    expect(await judged([entryFor('b')])).toContain('begins with record 3');
   });
 
   test('rejects a chain that was written anew and fits in itself, by its committed head', async () => {
@@ -144,14 +144,14 @@ describe('the checker of audit logs', () => {
     await rm(path);
     await log(1, pair('z'));
     heads.splice(0, heads.length, ...before);
-    expect(await judged([asked('z')])).toContain('written anew');
+    expect(await judged([entryFor('z')])).toContain('written anew');
   });
 
   test('proves nothing on a ground that cannot reach the files, or without correlation ids', async () => {
     await log(1, pair('a'));
     await log(2, []);
-    expect(await judged([asked('a')], false)).toBe('undecided');
-    const { correlationId: _, ...unnamed } = asked('a');
+    expect(await judged([entryFor('a')], false)).toBe('undecided');
+    const { correlationId: _, ...unnamed } = entryFor('a');
     expect(await judged([unnamed])).toBe('undecided');
   });
 });

@@ -22,9 +22,9 @@ describe('the check of secrets', () => {
       const right = madeHistory(options, random);
       expect(checkSecrets(right).kind, `seed ${seed}`).toBe('linearizable');
       const history = altered(right, random);
-      const said = plainly(history);
-      expect(checkSecrets(history).kind, `seed ${seed}`).toBe(said);
-      counts[said]++;
+      const verdict = plainly(history);
+      expect(checkSecrets(history).kind, `seed ${seed}`).toBe(verdict);
+      counts[verdict]++;
     }
     // The comparison is only meaningful if both results occur often.
     expect(counts.linearizable).toBeGreaterThan(1_000);

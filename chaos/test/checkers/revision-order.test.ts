@@ -30,14 +30,14 @@ const got = (put: SecretEntry, at: readonly [number, number], revision: number):
     revision,
   },
 });
-const said = (...entries: readonly SecretEntry[]) => verdict(linearizable, entries);
+const verdictOn = (...entries: readonly SecretEntry[]) => verdict(linearizable, entries);
 
 describe('revisions of several secrets', () => {
   test('are one counter: a later write of another secret has a later one', async () => {
-    expect(await said(put('a', [0, 5], 10), put('b', [10, 15], 9))).toBe(
+    expect(await verdictOn(put('a', [0, 5], 10), put('b', [10, 15], 9))).toBe(
       'a write of b was answered with revision 9, and before it began a write of a had been answered with 10 (2)',
     );
-    expect(await said(put('a', [0, 5], 10), put('b', [10, 15], 11))).toBe('ok');
+    expect(await verdictOn(put('a', [0, 5], 10), put('b', [10, 15], 11))).toBe('ok');
   });
 
   test('show the answer that is impossible', async () => {
@@ -47,16 +47,16 @@ describe('revisions of several secrets', () => {
   });
 
   test('may come in either order where operations overlap, and never twice', async () => {
-    expect(await said(put('a', [0, 12], 10), put('b', [10, 15], 9))).toBe('ok');
-    expect(await said(put('a', [0, 12], 10), put('b', [10, 15], 10))).toBe(
+    expect(await verdictOn(put('a', [0, 12], 10), put('b', [10, 15], 9))).toBe('ok');
+    expect(await verdictOn(put('a', [0, 12], 10), put('b', [10, 15], 10))).toBe(
       'writes of a and of b were both answered with revision 10 (2)',
     );
   });
 
   test('go on for reads too, which make none of their own', async () => {
     const [a, b] = [put('a', [0, 5], 10), put('b', [10, 15], 12)];
-    expect(await said(a, b, got(a, [20, 25], 12), got(b, [30, 35], 12))).toBe('ok');
-    expect(await said(a, b, got(a, [20, 25], 11))).toBe(
+    expect(await verdictOn(a, b, got(a, [20, 25], 12), got(b, [30, 35], 12))).toBe('ok');
+    expect(await verdictOn(a, b, got(a, [20, 25], 11))).toBe(
       'a read of a was answered with revision 11, and before it began a write of b had been answered with 12 (2)',
     );
   });
@@ -64,7 +64,7 @@ describe('revisions of several secrets', () => {
   test('are not known of a write that nobody answered', async () => {
     const { output: _, ...unanswered } = put('b', [6, 8], 0);
     const lost: SecretEntry = { ...unanswered, outcome: 'maybe', error: 'client.unreachable' };
-    expect(await said(put('a', [0, 5], 10), lost, put('c', [10, 15], 11))).toBe('ok');
+    expect(await verdictOn(put('a', [0, 5], 10), lost, put('c', [10, 15], 11))).toBe('ok');
   });
 
   test('are compared between the sessions of all clients', async () => {

@@ -37,7 +37,7 @@ function clusterOf(nodes: Readonly<Record<string, Secrets>>): Cluster {
     }
   };
   const client = {
-    call: async (...asked: Parameters<typeof call>) => call(...asked),
+    call: async (...args: Parameters<typeof call>) => call(...args),
     close: () => Promise.resolve(),
   };
   return {

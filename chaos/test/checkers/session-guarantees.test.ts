@@ -151,11 +151,11 @@ function play(
       .flat()
       .filter(({ at }) => at < shown.now + 1 - BOUND_MS)
       .map(({ revision }) => revision);
-    const asked = Math.floor(shown.revision / 2);
+    const wanted = Math.floor(shown.revision / 2);
     const [wants, least] = {
       session: [session, seen[client] ?? 0] as const,
       bounded: [bounded(BOUND_MS), Math.max(0, ...fresh)] as const,
-      'at-least': [atLeast(asked), asked] as const,
+      'at-least': [atLeast(wanted), wanted] as const,
     }[what as 'session' | 'bounded' | 'at-least'];
     const revision = Math.max(old, least, 0);
     shown.readsAt(client, `k${key}`, wants, revision);

@@ -12,7 +12,7 @@ import { Scribe, verdict } from './evidence.ts';
 class Story extends Scribe<WatchInput, WatchOutput> {
   readonly changes: ShownChange[] = [];
   revision = 0;
-  readonly told = new Map<number, number>();
+  readonly positions = new Map<number, number>();
 
   puts(path: string): this {
     const change = this.#make(path);
@@ -27,7 +27,7 @@ class Story extends Scribe<WatchInput, WatchOutput> {
   }
 
   lists(watcher: number): this {
-    this.told.set(watcher, this.revision);
+    this.positions.set(watcher, this.revision);
     return this.ok(watcher, 'read', { kind: 'list' }, { kind: 'listed', revision: this.revision });
   }
 
@@ -36,15 +36,15 @@ class Story extends Scribe<WatchInput, WatchOutput> {
     watcher: number,
     change: (events: readonly ShownChange[]) => readonly ShownChange[] = (all) => all,
   ): this {
-    const after = this.told.get(watcher) ?? 0;
+    const after = this.positions.get(watcher) ?? 0;
     const events = change(this.changes.filter((one) => one.revision > after));
-    this.told.set(watcher, this.revision);
+    this.positions.set(watcher, this.revision);
     const output = { kind: 'told', events, revision: this.revision } as const;
     return this.ok(watcher, 'told', { kind: 'watch', after }, output);
   }
 
   isCompacted(watcher: number, floor: number): this {
-    const after = this.told.get(watcher) ?? 0;
+    const after = this.positions.get(watcher) ?? 0;
     return this.ok(watcher, 'told', { kind: 'watch', after }, { kind: 'compacted', floor });
   }
 

@@ -41,19 +41,19 @@ export class FakeControls {
         useBuild: (node, build) =>
           build === 'own' ? this.#clear(`build ${node}`) : this.#set(`build ${node}`, build),
       },
-      network: { lay: lay('network'), lift: lift('network') },
-      clock: { lay: lay('clock'), lift: lift('clock') },
-      audit: { lay: lay('audit'), lift: lift('audit') },
+      network: { addLayer: lay('network'), removeLayer: lift('network') },
+      clock: { addLayer: lay('clock'), removeLayer: lift('clock') },
+      audit: { addLayer: lay('audit'), removeLayer: lift('audit') },
       disk: {
         limit: lay('space'),
         unlimit: lift('space'),
-        laySync: lay('sync'),
-        liftSync: lift('sync'),
-        keep: (node, copy) => {
+        addSyncLayer: lay('sync'),
+        removeSyncLayer: lift('sync'),
+        copyDisk: (node, copy) => {
           this.#copies.set(`${node} ${copy}`, this.#disks.get(node) ?? 'whole');
           return this.#set(`copy ${node} ${copy}`, 'kept');
         },
-        putBack: (node, copy) => {
+        restoreDisk: (node, copy) => {
           this.#disks.set(node, this.#copies.get(`${node} ${copy}`) ?? this.diskOf(node));
           return done();
         },
@@ -63,8 +63,8 @@ export class FakeControls {
         replace: (node) => this.#start(node),
       },
       hsm: {
-        lay: lay('hsm'),
-        lift: lift('hsm'),
+        addLayer: lay('hsm'),
+        removeLayer: lift('hsm'),
         endSessions: () => Promise.resolve(1),
         removeToken: () => this.#set('token', 'away'),
         returnToken: () => this.#clear('token'),
@@ -74,7 +74,7 @@ export class FakeControls {
       backups: {
         takeAway: () => this.#set('backups', 'away'),
         bringBack: () => this.#clear('backups'),
-        spoil: () => this.#set('backups', 'spoilt'),
+        corrupt: () => this.#set('backups', 'spoilt'),
         spare: () => this.#clear('backups'),
         find: () => Promise.reject(new Error('There are none')),
         inspect: () => Promise.resolve('a backup'),

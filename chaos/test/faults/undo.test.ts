@@ -108,7 +108,7 @@ test.each(faults.map(({ name }) => name))(
     expect(fake.left.length > 0 || fake.calls.length > 0 || !fault.lasting).toBe(true);
     for (let twice = 0; twice < 2; twice++) for (const step of steps) await step();
     // Anything that still runs in the background would show up within these turns.
-    for (let turns = 0; turns < 50; turns++) await turn();
+    for (let ticks = 0; ticks < 50; ticks++) await turn();
     expect(fake.left).toEqual([]);
     expect(['mild', 'disruptive', 'destructive']).toContain(fault.danger);
   },

@@ -18,30 +18,30 @@ beforeEach(() => {
 const log = () => readFileSync(join(folder, 'a', 'log', '1'), 'utf8');
 
 test('a disk that was kept is put back whole, and what came later is gone', async () => {
-  await copies.keep('a', '1-flip');
+  await copies.copyDisk('a', '1-flip');
   writeFileSync(join(folder, 'a', 'log', '1'), 'other');
   writeFileSync(join(folder, 'a', 'later'), 'x');
   for (let twice = 0; twice < 2; twice++) {
-    await copies.putBack('a', '1-flip');
+    await copies.restoreDisk('a', '1-flip');
     expect(log()).toBe('hello world');
     expect(readdirSync(join(folder, 'a'))).toEqual(['log']);
   }
 });
 
 test('a copy that was never made, or was forgotten, changes nothing', async () => {
-  await copies.putBack('a', 'never');
-  await copies.keep('a', 'one');
+  await copies.restoreDisk('a', 'never');
+  await copies.copyDisk('a', 'one');
   await copies.forget('a', 'one');
   await copies.forget('a', 'one');
   writeFileSync(join(folder, 'a', 'log', '1'), 'newer');
-  await copies.putBack('a', 'one');
+  await copies.restoreDisk('a', 'one');
   expect(log()).toBe('newer');
 });
 
 test('the same seed flips the same bits, as many as asked for', async () => {
-  await copies.keep('a', 'one');
+  await copies.copyDisk('a', 'one');
   const flipped = async () => {
-    await copies.putBack('a', 'one');
+    await copies.restoreDisk('a', 'one');
     await copies.flipBits('a', 'log', 1, new SeededRandom(3));
     return readFileSync(join(folder, 'a', 'log', '1'));
   };
@@ -79,5 +79,5 @@ test('a tail is cut, and never more than there is', async () => {
 });
 
 test('a copy cannot be named out of its folder', async () => {
-  await expect(copies.keep('a', '../../etc')).rejects.toThrow('cannot be the name of a copy');
+  await expect(copies.copyDisk('a', '../../etc')).rejects.toThrow('cannot be the name of a copy');
 });

@@ -40,18 +40,18 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
   const now = 'console.log(JSON.stringify(Date.now()))';
 
   test('moves the wall clock, by all layers together, until they are lifted', async () => {
-    await faults.clock.lay('1', ['a'], { offsetMs: 3_600_000 });
-    await faults.clock.lay('2', ['a'], { offsetMs: -600_000 });
+    await faults.clock.addLayer('1', ['a'], { offsetMs: 3_600_000 });
+    await faults.clock.addLayer('2', ['a'], { offsetMs: -600_000 });
     expect(Math.abs(Number(under(now)) - Date.now() - 3_000_000)).toBeLessThan(5_000);
-    await faults.clock.lift('1');
-    await faults.clock.lift('1');
+    await faults.clock.removeLayer('1');
+    await faults.clock.removeLayer('1');
     expect(Math.abs(Number(under(now)) - Date.now() + 600_000)).toBeLessThan(5_000);
-    await faults.clock.lift('2');
+    await faults.clock.removeLayer('2');
     expect(Math.abs(Number(under(now)) - Date.now())).toBeLessThan(5_000);
   });
 
   test('lets both clocks drift, and turns neither back when the drift ends', async () => {
-    await faults.clock.lay('1', ['a'], { drift: 1 });
+    await faults.clock.addLayer('1', ['a'], { drift: 1 });
     // Compares with the processor time, which the shim does not change.
     const passed = `
       import { writeSync, openSync } from 'node:fs';
@@ -62,12 +62,12 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
       writeSync(openSync('faults', 'r+'), Buffer.alloc(8), 0, 8, 8);
       const before = performance.now();
       console.log(JSON.stringify([...first, before - mono, performance.now() - before]));`;
-    const [wall = 0, mono = 0, cpu = 0, kept = 0, after = -1] = under(passed) as number[];
+    const [wall = 0, mono = 0, cpu = 0, retained = 0, after = -1] = under(passed) as number[];
     expect(wall).toBeGreaterThan(1.8 * cpu);
     expect(mono).toBeGreaterThan(1.8 * cpu);
-    expect(kept).toBeGreaterThanOrEqual(mono);
+    expect(retained).toBeGreaterThanOrEqual(mono);
     expect(after).toBeGreaterThanOrEqual(0);
-    await faults.clock.lift('1');
+    await faults.clock.removeLayer('1');
   });
 
   const sync = (file: string) => `
@@ -81,16 +81,16 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
     console.log(JSON.stringify([codes, performance.now() - began]));`;
 
   test('lets fsync of data files fail or take longer, and of no others', async () => {
-    await faults.laySync('1', ['a'], { fails: true });
+    await faults.addSyncLayer('1', ['a'], { fails: true });
     expect(under(sync('data/log'))).toMatchObject([['EIO', 'EIO'], expect.anything()]);
     expect(under(sync('elsewhere'))).toMatchObject([['ok', 'ok'], expect.anything()]);
     const disturbed = await shim.calls();
     expect(disturbed).toBeGreaterThanOrEqual(2);
-    await faults.laySync('1', ['a'], { delayMs: 60 });
+    await faults.addSyncLayer('1', ['a'], { delayMs: 60 });
     const [codes, ms] = under(sync('data/log')) as [string[], number];
     expect(codes).toEqual(['ok', 'ok']);
     expect(ms).toBeGreaterThan(115);
-    await faults.liftSync('1');
+    await faults.removeSyncLayer('1');
     expect((under(sync('data/log')) as unknown[])[0]).toEqual(['ok', 'ok']);
   });
 
@@ -102,14 +102,14 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
       let code = 'ok';
       try { writeSync(file, 'x'); } catch (error) { code = error.code; }
       console.log(JSON.stringify([code, performance.now() - began]));`;
-    await faults.laySync('1', ['a'], { fails: true });
+    await faults.addSyncLayer('1', ['a'], { fails: true });
     expect(under(write('constants.O_DSYNC'))).toMatchObject(['EIO', expect.anything()]);
     expect(under(write('0'))).toMatchObject(['ok', expect.anything()]);
-    await faults.laySync('1', ['a'], { delayMs: 60 });
+    await faults.addSyncLayer('1', ['a'], { delayMs: 60 });
     const [code, ms] = under(write('constants.O_DSYNC')) as [string, number];
     expect(code).toBe('ok');
     expect(ms).toBeGreaterThan(55);
-    await faults.liftSync('1');
+    await faults.removeSyncLayer('1');
   });
 
   const write = (file: string) => `
@@ -118,15 +118,15 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
     console.log(JSON.stringify(code));`;
 
   test('lets the audit log alone be full', async () => {
-    await faults.audit.lay('1', ['a'], { writes: 'full' });
+    await faults.audit.addLayer('1', ['a'], { writes: 'full' });
     expect(under(write('data/audit.log'))).toBe('ENOSPC');
     expect(under(write('data/other.log'))).toBe('ok');
-    await faults.audit.lift('1');
+    await faults.audit.removeLayer('1');
     expect(under(write('data/audit.log'))).toBe('ok');
   });
 
   test('lets the audit log hang until it is lifted', async () => {
-    await faults.audit.lay('1', ['a'], { writes: 'hanging' });
+    await faults.audit.addLayer('1', ['a'], { writes: 'hanging' });
     const calls = await shim.calls();
     const child = spawn(
       process.execPath,
@@ -142,14 +142,14 @@ describe.skipIf(missing !== undefined)('the shim under a node', () => {
     const ended = once(child, 'exit');
     await eventually(async () => (await shim.calls()) > calls, 'it has come to the write');
     expect(child.exitCode).toBe(null);
-    await faults.audit.lift('1');
+    await faults.audit.removeLayer('1');
     expect(await ended).toEqual([0, null]);
   });
 
   test('refuses a drift that is no clock', async () => {
     for (const drift of [-1, Number.NaN, 1e9])
-      await expect(faults.clock.lay('bad', ['a'], { drift })).rejects.toThrow(RangeError);
-    await faults.clock.lift('bad');
+      await expect(faults.clock.addLayer('bad', ['a'], { drift })).rejects.toThrow(RangeError);
+    await faults.clock.removeLayer('bad');
     expect(Math.abs(Number(under(now)) - Date.now())).toBeLessThan(5_000);
   });
 

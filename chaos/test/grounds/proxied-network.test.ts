@@ -48,7 +48,7 @@ test('one direction of a link can be cut: what is asked arrives, and the answer 
   socket.on('data', (chunk: Buffer) => {
     answers += chunk.toString();
   });
-  await network.lay('1', [{ from: 'b', to: 'a', shape: { blocked: 'drop' } }]);
+  await network.addLayer('1', [{ from: 'b', to: 'a', shape: { blocked: 'drop' } }]);
   socket.write('question');
   // When this later message arrives on another connection, an answer on the first one would have arrived, too.
   const witness = connect(proxies['a b'].port, '127.0.0.1');
@@ -56,7 +56,7 @@ test('one direction of a link can be cut: what is asked arrives, and the answer 
   while (!heard.includes('later')) await new Promise((resolve) => setImmediate(resolve));
   expect(heard).toContain('question');
   expect(answers).toBe('');
-  await network.lift('1');
+  await network.removeLayer('1');
   while (answers === '') await once(socket, 'data');
   expect(answers).toBe('question');
   socket.destroy();
@@ -67,16 +67,16 @@ test('a layer that is lifted, even twice, leaves the other layers as they were',
   await using nodes = await twoNodes();
   const { network, proxies } = nodes;
   const link = { from: 'a', to: 'b' };
-  await network.lay('slow', [{ ...link, shape: { delayMs: 40 } }]);
-  await network.lay('cut', [{ ...link, shape: { blocked: 'refuse' } }]);
-  await network.lift('slow');
+  await network.addLayer('slow', [{ ...link, shape: { delayMs: 40 } }]);
+  await network.addLayer('cut', [{ ...link, shape: { blocked: 'refuse' } }]);
+  await network.removeLayer('slow');
   const refused = connect(proxies['a b'].port, '127.0.0.1');
   refused.on('error', () => undefined);
   // `events.once` would reject at the reset that this test expects.
   await new Promise<void>((resolve) => refused.once('close', () => resolve()));
   expect(proxies['a b'].state('forth')).toEqual({ kind: 'cut' });
-  await network.lift('cut');
-  await network.lift('cut');
+  await network.removeLayer('cut');
+  await network.removeLayer('cut');
   expect(proxies['a b'].state('forth')).toEqual({ kind: 'pass' });
   const socket = await opened(proxies['a b']);
   socket.destroy();
@@ -87,7 +87,7 @@ test('delays of two layers add up, and bytes stay in order', async () => {
   const { network, heard, proxies } = nodes;
   const socket = await opened(proxies['a b']);
   for (const layer of ['one', 'two'])
-    await network.lay(layer, [{ from: 'a', to: 'b', shape: { delayMs: 60, jitterMs: 20 } }]);
+    await network.addLayer(layer, [{ from: 'a', to: 'b', shape: { delayMs: 60, jitterMs: 20 } }]);
   const sentAt = performance.now();
   socket.setNoDelay(true);
   for (let count = 0; count < 20; count++) socket.write(`${count} `);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import { endEngine, removeRun } from '../../heal/engine-leftovers.ts';
-import { type HealStep, shellOf, takeStep } from '../../heal/heal-step.ts';
+import { type HealStep, shellOf, runStep } from '../../heal/heal-step.ts';
 
 let folder = '';
 let server: Server | undefined;
@@ -84,9 +84,9 @@ test('a heal tells what the engine does not remove', async () => {
     socket,
     run,
   });
-  expect(await takeStep(step('ours'))).toContain('keeps containers');
+  expect(await runStep(step('ours'))).toContain('keeps containers');
   expect(removed).toEqual(['containers a1']);
-  expect(await takeStep(step('theirs'))).toBeUndefined();
+  expect(await runStep(step('theirs'))).toBeUndefined();
 });
 
 test('where no engine runs, nothing is left of a run', async () => {

@@ -11,7 +11,7 @@ import type { RunResult } from '../../long/result.ts';
 import { ResultsFile } from '../../long/results-file.ts';
 
 const project = fileURLToPath(new URL('../../../', import.meta.url));
-async function kept(...runs: readonly Partial<RunResult>[]): Promise<string> {
+async function folderWith(...runs: readonly Partial<RunResult>[]): Promise<string> {
   const folder = temporaryFolder();
   const results = await ResultsFile.open(folder);
   const common = { scenario: 'leader-loss', seed: 1, verdict: 'passed', because: [] } as const;
@@ -21,8 +21,8 @@ async function kept(...runs: readonly Partial<RunResult>[]): Promise<string> {
 }
 
 test('results of several folders are one list, and what was copied from one to another counts once', async () => {
-  const one = await kept({ seed: 1 }, { seed: 3, scenario: 'storms' });
-  const two = await kept({ seed: 1 }, { seed: 1, operations: 1_001 }, { seed: 2 });
+  const one = await folderWith({ seed: 1 }, { seed: 3, scenario: 'storms' });
+  const two = await folderWith({ seed: 1 }, { seed: 1, operations: 1_001 }, { seed: 2 });
   const runs = await mergedRuns([one, two]);
   expect(runs.map((run) => `${run.scenario} ${run.seed} ${run.operations}`)).toEqual([
     'leader-loss 1 1000',
@@ -33,8 +33,8 @@ test('results of several folders are one list, and what was copied from one to a
 });
 
 test('--table prints them as one, touches no folder and ends as the runs did', async () => {
-  const one = await kept({ seed: 1 });
-  const two = await kept({ seed: 2, verdict: 'failed', because: ['objective missed'] });
+  const one = await folderWith({ seed: 1 });
+  const two = await folderWith({ seed: 2, verdict: 'failed', because: ['objective missed'] });
   const main = ['chaos/long/main.ts', '--table', `${one},${two}`];
   const { status, stdout } = spawnSync(process.execPath, main, { cwd: project, encoding: 'utf8' });
   expect(stdout).toContain('2 runs of 1 scenario: 1 passed, 1 did not');

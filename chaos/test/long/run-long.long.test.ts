@@ -2,14 +2,14 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
-import type { Ground } from '../../grounds/ground.ts';
+import type { Environment } from '../../grounds/ground.ts';
 import { HealPlan, healStateFile } from '../../heal/heal-plan.ts';
 import type { LongOptions } from '../../long/options.ts';
 import { ResultsFile } from '../../long/results-file.ts';
 import { runLong } from '../../long/run-long.ts';
-import { fakeGround } from '../runner/fake-ground.ts';
+import { fakeEnvironment } from '../runner/fake-ground.ts';
 
-const wished = (folder: string, scenarios: readonly string[], forMs = 1): LongOptions => ({
+const optionsFor = (folder: string, scenarios: readonly string[], forMs = 1): LongOptions => ({
   forMs,
   scenarios,
   fromSeed: 5,
@@ -23,28 +23,32 @@ const wished = (folder: string, scenarios: readonly string[], forMs = 1): LongOp
  */
 async function long(
   options: LongOptions,
-  ground: Ground,
+  environment: Environment,
   signal: AbortSignal = new AbortController().signal,
 ) {
   const results = await ResultsFile.open(options.folder);
-  const said: string[] = [];
+  const lines: string[] = [];
   let nowMs = 0;
   await runLong(options, {
-    ground,
+    ground: environment,
     results,
     signal,
-    say: (line) => void said.push(line),
+    say: (line) => void lines.push(line),
     nowMs: () => (nowMs += 1_000),
     programVersion: 'test',
   });
-  const kept = (await ResultsFile.open(options.folder)).runs;
-  return { said: said.join('\n'), kept, brief: kept.map((one) => `${one.scenario} ${one.seed}`) };
+  const stored = (await ResultsFile.open(options.folder)).runs;
+  return {
+    said: lines.join('\n'),
+    kept: stored,
+    brief: stored.map((one) => `${one.scenario} ${one.seed}`),
+  };
 }
 
 test('each scenario is run with one seed after the other for its time', async () => {
-  const { ground } = fakeGround();
+  const { ground } = fakeEnvironment();
   const { brief, kept } = await long(
-    wished(temporaryFolder(), ['leader-loss', 'lost-quorum'], 2_000),
+    optionsFor(temporaryFolder(), ['leader-loss', 'lost-quorum'], 2_000),
     ground,
   );
   expect(brief).toEqual(['leader-loss 5', 'leader-loss 6', 'lost-quorum 5', 'lost-quorum 6']);
@@ -57,14 +61,14 @@ test('each scenario is run with one seed after the other for its time', async ()
 
 test('after a run that failed the next follows; its folder stays, that of one that passed does not', async () => {
   const folder = temporaryFolder();
-  const good = fakeGround();
-  const bad = fakeGround({ forgets: true });
+  const good = fakeEnvironment();
+  const bad = fakeEnvironment({ forgets: true });
   let starts = 0;
-  const ground: Ground = {
+  const environment: Environment = {
     ...good.ground,
-    start: (...given) => (starts++ === 0 ? bad : good).ground.start(...given),
+    start: (...input) => (starts++ === 0 ? bad : good).ground.start(...input),
   };
-  const { kept, said } = await long(wished(folder, ['leader-loss'], 2_000), ground);
+  const { kept, said } = await long(optionsFor(folder, ['leader-loss'], 2_000), environment);
   expect(kept.map((one) => one.verdict)).toEqual(['failed', 'passed']);
   expect(said).toContain('linearizable is violation');
   expect(existsSync(join(folder, 'leader-loss-5', 'run.json'))).toBe(true);
@@ -73,8 +77,8 @@ test('after a run that failed the next follows; its folder stays, that of one th
 });
 
 test('a scenario whose cluster never starts is given up, and the others have their turn', async () => {
-  const { ground } = fakeGround();
-  const halting: Ground = {
+  const { ground } = fakeEnvironment();
+  const halting: Environment = {
     ...ground,
     start: (shape, options) =>
       shape.nodes.length === 3
@@ -82,7 +86,7 @@ test('a scenario whose cluster never starts is given up, and the others have the
         : ground.start(shape, options),
   };
   const { brief, kept, said } = await long(
-    wished(temporaryFolder(), ['leader-loss', 'split-brain'], 60_000_000),
+    optionsFor(temporaryFolder(), ['leader-loss', 'split-brain'], 60_000_000),
     halting,
     // The second run would continue for hours.
     AbortSignal.timeout(1_500),
@@ -97,11 +101,11 @@ test('a scenario whose cluster never starts is given up, and the others have the
 
 test('a long run that was ended is gone on with where it was', async () => {
   const folder = temporaryFolder();
-  const { ground } = fakeGround();
-  await long(wished(folder, ['leader-loss'], 1_000), ground);
-  const again = await long(wished(folder, ['leader-loss', 'lost-quorum'], 1_000), ground);
+  const { ground } = fakeEnvironment();
+  await long(optionsFor(folder, ['leader-loss'], 1_000), ground);
+  const again = await long(optionsFor(folder, ['leader-loss', 'lost-quorum'], 1_000), ground);
   expect(again.brief).toEqual(['leader-loss 5', 'lost-quorum 5']);
-  const longer = await long(wished(folder, ['leader-loss'], 2_000), ground);
+  const longer = await long(optionsFor(folder, ['leader-loss'], 2_000), ground);
   expect(longer.brief).toEqual(['leader-loss 5', 'lost-quorum 5', 'leader-loss 6']);
 });
 
@@ -113,8 +117,8 @@ test('what a long run that was killed left of a run is undone before that run is
   plan.add({ id: 'a', what: 'end the nodes', kind: 'command', command: ['touch', healed] });
   const state = readFileSync(join(run, healStateFile), 'utf8');
   writeFileSync(join(run, healStateFile), state.replace(/"started": "\d+"/, '"started": "1"'));
-  const { ground } = fakeGround();
-  expect((await long(wished(folder, ['leader-loss']), ground)).kept[0]?.verdict).toBe('passed');
+  const { ground } = fakeEnvironment();
+  expect((await long(optionsFor(folder, ['leader-loss']), ground)).kept[0]?.verdict).toBe('passed');
   expect(existsSync(healed)).toBe(true);
   expect(existsSync(run)).toBe(false);
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { objectiveRows } from '../../long/objective-rows.ts';
 import { recoveryRows } from '../../long/recovery-rows.ts';
 import type { FaultResult, RunResult } from '../../long/result.ts';
-import { scenarioRows, seedWords } from '../../long/scenario-rows.ts';
+import { scenarioRows, formatSeeds } from '../../long/scenario-rows.ts';
 import { longTables } from '../../long/tables.ts';
 import { type Assertion, parseAssertion } from '../../scenario/assertion.ts';
 
@@ -137,5 +137,5 @@ test('a note gets Markdown: what was run, on which builds, and what is measured 
 });
 
 test('seeds that follow one another are told as a range', () => {
-  expect(seedWords([31, 101, 102, 103, 105])).toBe('31, 101-103, 105');
+  expect(formatSeeds([31, 101, 102, 103, 105])).toBe('31, 101-103, 105');
 });

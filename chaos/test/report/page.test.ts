@@ -276,14 +276,14 @@ test('a column that would be empty is left out, and parameters are told as a sce
   const [first, second] = record.faults;
   if (first === undefined || second === undefined) throw new Error('The sample has two faults');
   const parameters = { by: 1_500, refuse: false, quick: true, shape: 'isolate' };
-  const untold = (felt?: boolean) => {
+  const withFelt = (felt?: boolean) => {
     const { felt: _, ...rest } = first;
     const faults = [{ ...rest, parameters, ...(felt === undefined ? {} : { felt }) }];
     return textOf(sectionOf(pageOf({ ...record, faults }), 'recovery'));
   };
-  expect(untold()).toContain('by 1.50 s, quick, shape isolate');
-  expect(untold()).not.toContain('Felt');
-  expect(untold(true)).toMatch(/after the heal Felt .* yes/);
+  expect(withFelt()).toContain('by 1.50 s, quick, shape isolate');
+  expect(withFelt()).not.toContain('Felt');
+  expect(withFelt(true)).toMatch(/after the heal Felt .* yes/);
   const year = { ...first, parameters: { after: 31_536_000_000 } };
   const shown = textOf(sectionOf(pageOf({ ...record, faults: [year] }), 'recovery'));
   expect(shown).toContain('after 365 days');

@@ -1,6 +1,6 @@
 import { type Clock, StrongroomError } from '../../../src/lib/index.ts';
 import type { FaultControls } from '../../grounds/fault-controls.ts';
-import type { Cluster, Ground, VaultClient } from '../../grounds/ground.ts';
+import type { Cluster, Environment, VaultClient } from '../../grounds/ground.ts';
 import { observationOf } from '../../grounds/observation.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
 
@@ -60,7 +60,7 @@ export interface FakeBehaviour {
   /** Whether the audit logs are inaccessible. */
   readonly isClosed?: boolean;
   /** Returns the version that a node reports. `asked` counts the observations. */
-  readonly versionOf?: (node: string, asked: number) => string;
+  readonly versionOf?: (node: string, observations: number) => string;
   /** An undo step that stays in the heal plan at the end. */
   readonly leaves?: string;
 }
@@ -78,7 +78,7 @@ export class FakeCluster implements Cluster {
   #leader: string | undefined;
   #term = 1;
   #revision = 0;
-  #asked = 0;
+  #observations = 0;
 
   constructor(shape: ClusterShape, behaviour: FakeBehaviour) {
     this.nodes = shape.nodes;
@@ -104,7 +104,7 @@ export class FakeCluster implements Cluster {
 
   observe() {
     const { versionOf } = this.#behaviour;
-    this.#asked += 1;
+    this.#observations += 1;
     const nodes = this.nodes.map(({ name }) => ({
       name,
       up: !this.#down.has(name),
@@ -115,7 +115,7 @@ export class FakeCluster implements Cluster {
       lagMs: 0,
       lagEntries: 0,
       seal: 'unsealed',
-      ...(versionOf === undefined ? {} : { version: versionOf(name, this.#asked) }),
+      ...(versionOf === undefined ? {} : { version: versionOf(name, this.#observations) }),
     }));
     return Promise.resolve(observationOf(nodes));
   }
@@ -189,9 +189,9 @@ export class FakeCluster implements Cluster {
 }
 
 /** An environment that keeps its clusters, so that tests can inspect what was done to them. */
-export function fakeGround(behaviour: FakeBehaviour = {}) {
+export function fakeEnvironment(behaviour: FakeBehaviour = {}) {
   const clusters: FakeCluster[] = [];
-  const ground: Ground = {
+  const environment: Environment = {
     name: 'processes',
     capabilities: new Set([
       'process.kill',
@@ -209,5 +209,5 @@ export function fakeGround(behaviour: FakeBehaviour = {}) {
       return Promise.resolve(cluster);
     },
   };
-  return { ground, clusters };
+  return { ground: environment, clusters };
 }

@@ -100,9 +100,12 @@ test.each([
     '  - partition',
     'may-harm-majority',
   ],
-])('%s is refused with its place, and nothing is asked', async (_what, timeline, allow, said) => {
-  await expect(fit(timeline, allow)).rejects.toThrow(said);
-});
+])(
+  '%s is refused with its place, and nothing is asked',
+  async (_what, timeline, allow, expected) => {
+    await expect(fit(timeline, allow)).rejects.toThrow(expected);
+  },
+);
 
 test('steps that do not overlap harm no majority, and with its leave a majority may be harmed', async () => {
   const later = '  - { at: 4s, for: 2s, fault: kill, on: follower }';

@@ -7,7 +7,7 @@ import { readRecord } from '../../runner/read-record.ts';
 import { runScenario } from '../../runner/run-scenario.ts';
 import { parseScenario } from '../../scenario/parse-scenario.ts';
 import { vocabulary } from '../../vocabulary.ts';
-import { type FakeBehaviour, fakeGround } from './fake-ground.ts';
+import { type FakeBehaviour, fakeEnvironment } from './fake-ground.ts';
 
 const text = `name: sample
 title: A sample
@@ -42,7 +42,7 @@ async function run(
 ) {
   const folder = temporaryFolder();
   options.onFolder?.(folder);
-  const { ground, clusters } = fakeGround(behaviour);
+  const { ground, clusters } = fakeEnvironment(behaviour);
   const events: ProgressEvent[] = [];
   const record = await runScenario(
     parseScenario('sample.yaml', options.text ?? text, vocabulary),
@@ -259,7 +259,7 @@ test('no fault is done to nodes that run differing builds, and the run says whic
 
 test('a node that comes back with another build in the midst of a run fails it', async () => {
   const { record, done } = await run({
-    versionOf: (node, asked) => (asked > 12 ? mixed(node) : '0.1.0+aa'),
+    versionOf: (node, observations) => (observations > 12 ? mixed(node) : '0.1.0+aa'),
   });
   expect(done).toContain('kill voter-1');
   expect(record.verdict).toMatchObject({
@@ -276,9 +276,9 @@ test('differing builds are told and no failure where the operator or the scenari
   const upgrade = text
     .replace('kill, on: leader', 'rolling-upgrade, on: voters')
     .replace('after kill', 'after any');
-  const asked = await run({ versionOf }, { text: upgrade });
-  expect(JSON.stringify(asked.record.verdict)).not.toContain('differing builds');
-  expect(asked.record.faults).toHaveLength(1);
+  const outcome = await run({ versionOf }, { text: upgrade });
+  expect(JSON.stringify(outcome.record.verdict)).not.toContain('differing builds');
+  expect(outcome.record.faults).toHaveLength(1);
 });
 
 const withoutLimits = text.replace(/objectives:[\s\S]*(?=checks:)/, '');

@@ -86,8 +86,8 @@ test('a node that the cluster does not have is refused with those that it has', 
 test('a fault that a named ground cannot do is refused before anything runs', () => {
   const withoutCut = {
     ...vocabulary,
-    impossible: (fault: string, _: unknown, ground: string) =>
-      fault === 'kill' ? `the ground "${ground}" cannot do kill` : undefined,
+    impossible: (fault: string, _: unknown, environment: string) =>
+      fault === 'kill' ? `the ground "${environment}" cannot do kill` : undefined,
   };
   expect(() => parseScenario('sample.yaml', sound, withoutCut)).toThrow(
     'sample.yaml:14:12: the ground "processes" cannot do kill',

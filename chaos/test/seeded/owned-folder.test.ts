@@ -79,9 +79,9 @@ test('the nodes of a run that was killed are ended before its folder goes', asyn
   plan.add({ id: 'nodes', what: 'end the nodes', kind: 'end-processes', folder: data });
   forget(folder);
   // According to the state file, the runner is still alive, so the folder is left alone.
-  const said: string[] = [];
-  expect(await removeAbandoned((line) => said.push(line))).toEqual([]);
-  expect(said.join()).toContain('still goes on');
+  const lines: string[] = [];
+  expect(await removeAbandoned((line) => lines.push(line))).toEqual([]);
+  expect(lines.join()).toContain('still goes on');
   forget(folder, healStateFile);
   expect(await removeAbandoned(() => {})).toEqual([folder]);
   expect(await ended).toEqual([null, 'SIGKILL']);

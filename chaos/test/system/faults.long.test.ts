@@ -6,7 +6,7 @@ import { requirement } from '../../../test/harness/requirements.ts';
 import { Strongroom } from '../../../test/harness/strongroom-process.ts';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import { missingFor } from '../../grounds/processes/interposers.ts';
-import { processGround } from '../../grounds/processes/process-ground.ts';
+import { processEnvironment } from '../../grounds/processes/process-ground.ts';
 import { HealPlan } from '../../heal/heal-plan.ts';
 import { readRecord } from '../../runner/read-record.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
@@ -53,7 +53,7 @@ test.skipIf(disks !== undefined)(
 test.skipIf(disks !== undefined)(
   'a leader whose audit log is full hands over, so that writes go on before anything is mended',
   async () => {
-    await using cluster = await processGround.start(shape, {
+    await using cluster = await processEnvironment.start(shape, {
       healPlan: new HealPlan(temporaryFolder(), {
         scenario: 'test',
         ground: 'processes',
@@ -65,7 +65,7 @@ test.skipIf(disks !== undefined)(
     });
     const client = await cluster.client();
     const { leader: full = '' } = await cluster.observe();
-    await cluster.controls.audit?.lay('full', [full], { writes: 'full' });
+    await cluster.controls.audit?.addLayer('full', [full], { writes: 'full' });
     const data = new TextEncoder().encode(JSON.stringify({ value: 'x' }));
     await eventually(
       () =>
@@ -92,7 +92,7 @@ test.skipIf(disks !== undefined)(
     await expect(others.call('cluster.stepDown', { node })).rejects.toMatchObject({
       code: 'cluster.change-refused',
     });
-    await cluster.controls.audit?.lift('full');
+    await cluster.controls.audit?.removeLayer('full');
     await eventually(async () => (await memberOf(full))?.healthy === true, 'it is well again');
   },
 );
@@ -101,7 +101,7 @@ test('a node that was away while the log was compacted is brought back by a snap
   const folder = temporaryFolder();
   const about = { scenario: 'test', ground: 'processes', startedAt: '' };
   const healPlan = new HealPlan(folder, about);
-  await using cluster = await processGround.start(shape, {
+  await using cluster = await processEnvironment.start(shape, {
     healPlan,
     seed: 1,
     needs: new Set(['log.short']),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
-import { processGround } from '../../grounds/processes/process-ground.ts';
+import { processEnvironment } from '../../grounds/processes/process-ground.ts';
 import { HealPlan } from '../../heal/heal-plan.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
 
@@ -15,7 +15,7 @@ const shape: ClusterShape = {
 };
 
 test('after an update, a node of the former build does not stay leader, and no write is lost', async () => {
-  await using cluster = await processGround.start(shape, {
+  await using cluster = await processEnvironment.start(shape, {
     healPlan: new HealPlan(temporaryFolder(), {
       scenario: 'test',
       ground: 'processes',
@@ -28,8 +28,8 @@ test('after an update, a node of the former build does not stay leader, and no w
   const { process } = cluster.controls;
   const client = await cluster.client();
   const leader = async () => (await cluster.observe()).leader;
-  const former = (await leader()) ?? '';
-  const updated = shape.nodes.map(({ name }) => name).filter((name) => name !== former);
+  const previousLeader = (await leader()) ?? '';
+  const updated = shape.nodes.map(({ name }) => name).filter((name) => name !== previousLeader);
 
   const over = new AbortController();
   const failures: unknown[] = [];
@@ -51,7 +51,7 @@ test('after an update, a node of the former build does not stay leader, and no w
       .poll(async () => (await cluster.observe()).nodes.find((one) => one.name === name)?.seal)
       .toBe('unsealed');
   }
-  expect(await leader()).toBe(former);
+  expect(await leader()).toBe(previousLeader);
   const stepDown = async (node: number) => {
     const admin = await cluster.client({ prefer: (await leader()) ?? '' });
     await admin.call('cluster.stepDown', { node });
@@ -59,10 +59,10 @@ test('after an update, a node of the former build does not stay leader, and no w
   };
   // The update is over once the newer build leads. Then leadership returns to the node that was forgotten.
   await stepDown(0);
-  await expect.poll(leader).not.toBe(former);
+  await expect.poll(leader).not.toBe(previousLeader);
   const { members } = await client.call('cluster.status', {});
-  await stepDown(members.find(({ name }) => name === former)?.node ?? 0);
-  await expect.poll(leader).toBe(former);
+  await stepDown(members.find(({ name }) => name === previousLeader)?.node ?? 0);
+  await expect.poll(leader).toBe(previousLeader);
   await expect.poll(async () => updated.includes((await leader()) ?? '')).toBe(true);
 
   over.abort();

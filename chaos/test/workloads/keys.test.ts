@@ -72,10 +72,10 @@ async function entriesOf(
   const work = { cluster, parameters, label: 'tried', history, random, signal: over.signal };
   await workload.prepare?.(work);
   const running = workload.run(work);
-  for (let turns = 1; history.entries.length < STEPS; turns++) {
-    await new Promise((turn) => setImmediate(turn));
+  for (let ticks = 1; history.entries.length < STEPS; ticks++) {
+    await new Promise((resolve) => setImmediate(resolve));
     // A call may wait for the vault's clock, which does not advance while the workload waits for the call.
-    if (turns % 1_000 === 0) vault.clock.advance(1_000);
+    if (ticks % 1_000 === 0) vault.clock.advance(1_000);
   }
   over.abort();
   await running;

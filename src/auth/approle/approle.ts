@@ -78,9 +78,9 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      handle(c, asked) {
+      handle(c, request) {
         const { storage, mount, nowMs, remoteAddress } = c;
-        const name = nameOfRole(storage, mount, asked.roleId);
+        const name = nameOfRole(storage, mount, request.roleId);
         const role = name === undefined ? undefined : roles.read(c, name);
         if (name === undefined || role === undefined)
           throw wrongCredentials('No role has this role id');
@@ -90,7 +90,7 @@ function login(): Operation {
         let boundCidrs = role.tokenBoundCidrs ?? [];
         let madeBy: string | undefined;
         if (role.bindSecretId) {
-          const at = [name, hashOf(asked.secretId.trim())] as const;
+          const at = [name, hashOf(request.secretId.trim())] as const;
           const stored = readSecretId(storage, mount, ...at);
           // Expired secret ids are rejected even if they have not been deleted yet.
           if (stored === undefined)

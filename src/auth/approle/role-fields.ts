@@ -48,9 +48,9 @@ export function roleFieldOperations(): readonly Operation[] {
       response: messages.roleFieldResponse,
       run: {
         kind: 'read',
-        handle(c, asked) {
-          const field = fieldOf(asked.field);
-          return { [field]: roles.require(c, asked.role)[field] ?? usual[field] };
+        handle(c, request) {
+          const field = fieldOf(request.field);
+          return { [field]: roles.require(c, request.role)[field] ?? usual[field] };
         },
       },
     }),
@@ -63,12 +63,12 @@ export function roleFieldOperations(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const field = fieldOf(asked.field);
-          const before = roles.require(c, asked.role);
-          if (asked[field] === undefined) throw invalidRequest(`missing ${asked.field}`);
-          const change = { [field]: asked[field] };
-          roles.write(c, asked.role, changedRole(change, before, before.roleId));
+        handle(c, request) {
+          const field = fieldOf(request.field);
+          const before = roles.require(c, request.role);
+          if (request[field] === undefined) throw invalidRequest(`missing ${request.field}`);
+          const change = { [field]: request[field] };
+          roles.write(c, request.role, changedRole(change, before, before.roleId));
           return {};
         },
       },
@@ -82,10 +82,10 @@ export function roleFieldOperations(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const field = fieldOf(asked.field);
-          const role = { ...roles.require(c, asked.role), [field]: usual[field] };
-          roles.write(c, asked.role, requireBound(role));
+        handle(c, request) {
+          const field = fieldOf(request.field);
+          const role = { ...roles.require(c, request.role), [field]: usual[field] };
+          roles.write(c, request.role, requireBound(role));
           return {};
         },
       },

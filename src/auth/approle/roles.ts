@@ -18,18 +18,18 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Creates a role, or changes the given settings',
       requestFields: messages.roleChange,
-      changed(c, asked, before, name) {
-        const roleId = asked.roleId || (before?.roleId ?? newUuid(c.random));
-        const role = changedRole(asked, before, roleId);
-        leadTo(c, name, roleId, before);
+      changed(c, request, before, name) {
+        const roleId = request.roleId || (before?.roleId ?? newUuid(c.random));
+        const role = changedRole(request, before, roleId);
+        indexRoleId(c, name, roleId, before);
         return role;
       },
     }),
     ...roles.others({
       delete: 'Deletes a role with its secret ids; existing tokens stay valid',
       shown(role) {
-        const { roleId: _, localSecretIds = false, ...told } = role;
-        return { ...told, localSecretIds };
+        const { roleId: _, localSecretIds = false, ...rest } = role;
+        return { ...rest, localSecretIds };
       },
       dropped({ storage, mount }, name, { roleId }) {
         storage.delete(mount.area(kinds.roleId), [roleId]);
@@ -43,16 +43,16 @@ export function roleOperations(): readonly Operation[] {
 
 /** Applies a request to a role. Settings that the request lacks stay unchanged. */
 export function changedRole(
-  asked: Partial<MessageOf<typeof messages.roleChange>>,
+  request: Partial<MessageOf<typeof messages.roleChange>>,
   before: Role | undefined,
   roleId: string,
 ): Role {
-  const own = changedFields(messages.roleFields, asked, before, { bindSecretId: true });
+  const own = changedFields(messages.roleFields, request, before, { bindSecretId: true });
   if (before !== undefined && (before.localSecretIds ?? false) !== own.localSecretIds)
     throw invalidRequest('local_secret_ids can only be modified during role creation');
   const networks = checkNetworks(own.secretIdBoundCidrs);
   return requireBound({
-    ...settingsFrom(asked, before),
+    ...settingsFrom(request, before),
     ...own,
     secretIdBoundCidrs: networks,
     roleId,
@@ -69,7 +69,7 @@ export function requireBound(role: Role): Role {
 }
 
 /** Maps a role id to its role. No two roles can have the same id. @throws StrongroomError `request.invalid` */
-function leadTo(
+function indexRoleId(
   { storage, mount }: WriteContext,
   name: string,
   roleId: string,
@@ -110,7 +110,7 @@ function roleIds(): readonly Operation[] {
         kind: 'write',
         handle(c, { role, roleId }) {
           const before = roles.require(c, role);
-          leadTo(c, roles.spelled(role), roleId, before);
+          indexRoleId(c, roles.spelled(role), roleId, before);
           roles.write(c, role, { ...before, roleId });
           return {};
         },

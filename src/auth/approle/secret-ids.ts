@@ -71,7 +71,7 @@ function makeSecretIds(): readonly Operation[] {
       addsData: true,
       request: messages.createSecretIdRequest,
       response: messages.secretIdResponse,
-      run: { kind: 'write', handle: (c, asked) => make(c, asked, newUuid(c.random)) },
+      run: { kind: 'write', handle: (c, request) => make(c, request, newUuid(c.random)) },
     }),
     defineOperation({
       name: 'approle.createCustomSecretId',
@@ -84,26 +84,26 @@ function makeSecretIds(): readonly Operation[] {
       response: messages.secretIdResponse,
       run: {
         kind: 'write',
-        handle(c, asked) {
+        handle(c, request) {
           // A login trims the secret id, too.
-          const secretId = asked.secretId.trim();
+          const secretId = request.secretId.trim();
           if (secretId === '') throw invalidRequest('missing secret_id');
-          return make(c, asked, secretId);
+          return make(c, request, secretId);
         },
       },
     }),
   ];
 }
 
-function make(c: WriteContext, asked: SecretIdRequest, secretId: string) {
+function make(c: WriteContext, request: SecretIdRequest, secretId: string) {
   const { storage, mount, nowMs, random, caller } = c;
-  const name = roleName(asked.role);
+  const name = roleName(request.role);
   const role = roles.require(c, name);
-  const ttlMs = asked.ttlMs ?? role.secretIdTtlMs;
-  const usesLeft = asked.numUses ?? role.secretIdNumUses;
+  const ttlMs = request.ttlMs ?? role.secretIdTtlMs;
+  const usesLeft = request.numUses ?? role.secretIdNumUses;
   const networks = {
-    cidrList: checkNetworks(asked.cidrList),
-    tokenBoundCidrs: checkNetworks(asked.tokenBoundCidrs),
+    cidrList: checkNetworks(request.cidrList),
+    tokenBoundCidrs: checkNetworks(request.tokenBoundCidrs),
   };
   requireWithinRole(role, { ttlMs, usesLeft, ...networks });
   const hash = hashOf(secretId);
@@ -116,7 +116,7 @@ function make(c: WriteContext, asked: SecretIdRequest, secretId: string) {
     expiresAtMs: ttlMs === 0 ? 0 : nowMs + ttlMs,
     ttlMs,
     usesLeft,
-    metadata: metadataFrom(asked.metadata),
+    metadata: metadataFrom(request.metadata),
     ...networks,
     ...(caller.identity === undefined ? {} : { madeBy: caller.identity.id }),
   };
@@ -133,18 +133,18 @@ function make(c: WriteContext, asked: SecretIdRequest, secretId: string) {
 /** A secret id must not allow more than its role. @throws StrongroomError `request.invalid` */
 function requireWithinRole(
   role: Role,
-  given: Pick<SecretId, 'ttlMs' | 'usesLeft' | 'cidrList'> & {
+  input: Pick<SecretId, 'ttlMs' | 'usesLeft' | 'cidrList'> & {
     readonly tokenBoundCidrs: readonly string[];
   },
 ): void {
   const isOver = (wanted: number, most: number) => most > 0 && (wanted === 0 || wanted > most);
-  if (isOver(given.usesLeft, role.secretIdNumUses))
+  if (isOver(input.usesLeft, role.secretIdNumUses))
     throw invalidRequest("num_uses cannot be higher than the role's secret_id_num_uses");
-  if (isOver(given.ttlMs, role.secretIdTtlMs))
+  if (isOver(input.ttlMs, role.secretIdTtlMs))
     throw invalidRequest("ttl cannot be longer than the role's secret_id_ttl");
   for (const [what, outer, inner] of [
-    ['cidr_list', role.secretIdBoundCidrs, given.cidrList],
-    ['token_bound_cidrs', role.tokenBoundCidrs ?? [], given.tokenBoundCidrs],
+    ['cidr_list', role.secretIdBoundCidrs, input.cidrList],
+    ['token_bound_cidrs', role.tokenBoundCidrs ?? [], input.tokenBoundCidrs],
   ] as const)
     if (!areWithin(outer, inner))
       throw invalidRequest(
@@ -176,9 +176,9 @@ function listSecretIds(): Operation {
     response: messages.listSecretIdsResponse,
     run: {
       kind: 'read',
-      async handle({ storage, mount }, asked) {
+      async handle({ storage, mount }, request) {
         const area = mount.area(kinds.accessor);
-        const page = await storage.list(area, [roleName(asked.role)], pageOf(asked));
+        const page = await storage.list(area, [roleName(request.role)], pageOf(request));
         return { keys: page.names, more: page.more };
       },
     },
@@ -198,8 +198,8 @@ function lookups(): readonly Operation[] {
       response: messages.lookupResponse,
       run: {
         kind: 'read',
-        handle: ({ storage, mount, nowMs }, asked) =>
-          shown(found(storage, mount, bySecretId(storage, mount, asked), nowMs)),
+        handle: ({ storage, mount, nowMs }, request) =>
+          shown(found(storage, mount, bySecretId(storage, mount, request), nowMs)),
       },
     }),
     defineOperation({
@@ -213,8 +213,8 @@ function lookups(): readonly Operation[] {
       response: messages.lookupResponse,
       run: {
         kind: 'read',
-        handle: ({ storage, mount, nowMs }, asked) =>
-          shown(found(storage, mount, byAccessor(storage, mount, asked), nowMs)),
+        handle: ({ storage, mount, nowMs }, request) =>
+          shown(found(storage, mount, byAccessor(storage, mount, request), nowMs)),
       },
     }),
   ];
@@ -233,7 +233,7 @@ function destructions(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle: (c, asked) => destroy(c, bySecretId(c.storage, c.mount, asked)),
+        handle: (c, request) => destroy(c, bySecretId(c.storage, c.mount, request)),
       },
     }),
     defineOperation({
@@ -247,7 +247,7 @@ function destructions(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle: (c, asked) => destroy(c, byAccessor(c.storage, c.mount, asked)),
+        handle: (c, request) => destroy(c, byAccessor(c.storage, c.mount, request)),
       },
     }),
   ];
@@ -263,18 +263,18 @@ function destroy({ storage, mount }: WriteContext, at: readonly [string, string]
 function bySecretId(
   storage: StorageView,
   mount: MountRef,
-  asked: { readonly role: string; readonly secretId: string },
+  request: { readonly role: string; readonly secretId: string },
 ): readonly [string, string] {
-  return [existing(storage, mount, asked.role), hashOf(asked.secretId.trim())];
+  return [existing(storage, mount, request.role), hashOf(request.secretId.trim())];
 }
 
 function byAccessor(
   storage: StorageView,
   mount: MountRef,
-  asked: { readonly role: string; readonly secretIdAccessor: string },
+  request: { readonly role: string; readonly secretIdAccessor: string },
 ): readonly [string, string] {
-  const name = existing(storage, mount, asked.role);
-  const bytes = storage.get(mount.area(kinds.accessor), [name, asked.secretIdAccessor || '-']);
+  const name = existing(storage, mount, request.role);
+  const bytes = storage.get(mount.area(kinds.accessor), [name, request.secretIdAccessor || '-']);
   if (bytes === undefined) throw notFound();
   return [name, decodeRecord<{ readonly hash: string }>(bytes).hash];
 }

@@ -10,7 +10,7 @@ import {
   type Operation,
 } from '../../vault/index.ts';
 import { mountField, namesLike } from '../names.ts';
-import { type AwsQuestion, unavailable } from './ask-aws.ts';
+import { type AwsCallOptions, unavailable } from './ask-aws.ts';
 import { type ClientConfig, configuredSts, kinds, retriesOf } from './client-config.ts';
 
 const ROLE = /^arn:aws(?:-[a-z]+)*:iam::(\d{12}):role\/[\w+=,.@/-]{1,512}$/;
@@ -51,8 +51,8 @@ export function accountRoleOperations(): readonly Operation[] {
   const put = accountRoles.put({
     summary: 'Sets the role with which the vault looks up callers of another AWS account',
     requestFields: changeOf(fields),
-    changed(_, asked, before, account) {
-      const role = changedFields(fields, asked, before);
+    changed(_, request, before, account) {
+      const role = changedFields(fields, request, before);
       if (ROLE.exec(role.stsRole)?.[1] !== account)
         throw invalidRequest('sts_role is the ARN of a role in this account');
       return role;
@@ -69,11 +69,11 @@ export async function assumed(
   config: ClientConfig,
   credentials: AwsCredentials,
   { stsRole, externalId }: AccountRole,
-  { signal, log, nowMs }: Omit<AwsQuestion, 'retries'> & { readonly nowMs: number },
+  { signal, log, nowMs }: Omit<AwsCallOptions, 'retries'> & { readonly nowMs: number },
 ): Promise<AwsCredentials | undefined> {
-  const asked = { role: stsRole, session: SESSION, seconds: SESSION_SECONDS, externalId };
+  const request = { role: stsRole, session: SESSION, seconds: SESSION_SECONDS, externalId };
   try {
-    return await assumeRole(asked, {
+    return await assumeRole(request, {
       credentials,
       endpoint: configuredSts(config),
       signal,

@@ -12,7 +12,7 @@ export interface AwsAnswer {
   readonly refusal: string;
 }
 
-export interface AwsQuestion {
+export interface AwsCallOptions {
   readonly signal: AbortSignal;
   readonly log: Logger;
   readonly retries: number;
@@ -22,10 +22,10 @@ export interface AwsQuestion {
  * Sends a signed request, and repeats it if the service is busy or doesn't answer.
  * @throws StrongroomError `aws.unavailable`
  */
-export async function askAws(
+export async function callAws(
   url: string,
   request: { readonly headers: Readonly<Record<string, string>>; readonly body: string },
-  { signal, log, retries }: AwsQuestion,
+  { signal, log, retries }: AwsCallOptions,
 ): Promise<AwsAnswer> {
   try {
     const limits = { signal, retries, answerBytesMax: ANSWER_BYTES_MAX };

@@ -89,13 +89,13 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
+      async prove(c, input) {
         // Fails early for an unknown role, which saves a request to AWS.
-        if (asked.role !== '') roleOf(c, asked.role);
+        if (input.role !== '') roleOf(c, input.role);
         const config = clientConfigOf(c.storage, c.mount);
-        const request = callerRequest(config, asked, c.nowMs);
+        const request = callerRequest(config, input, c.nowMs);
         const caller = await callerOf(request, { ...c, retries: retriesOf(config) });
-        const name = (asked.role || caller.name).toLowerCase();
+        const name = (input.role || caller.name).toLowerCase();
         const role = roleOf(c, name);
         const fullArn = await requireBound(c, config, role, caller);
         const alias = aliasOf(identityConfigOf(c.storage, c.mount), caller, role.roleId);

@@ -149,11 +149,11 @@ function requireRecent(date = '', nowMs: number): void {
 /** Requires the server-id header, so that a request that was signed for another server cannot be replayed here. */
 function requireServerId(
   { iamServerIdHeaderValue: wanted }: ClientConfig,
-  given: string | undefined,
+  input: string | undefined,
   signed: readonly string[],
 ): void {
   if (wanted === '') return;
-  if (given !== wanted || !signed.includes(SERVER_ID))
+  if (input !== wanted || !signed.includes(SERVER_ID))
     throw wrongCredentials(
       'The request is not signed for this vault: the header X-Vault-AWS-IAM-Server-ID is missing, unsigned or another',
     );

@@ -1,5 +1,5 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import { type AwsQuestion, askAws, unavailable } from './ask-aws.ts';
+import { type AwsCallOptions, callAws, unavailable } from './ask-aws.ts';
 import type { CallerRequest } from './caller-request.ts';
 import { type Caller, callerFrom } from './principal.ts';
 
@@ -10,14 +10,17 @@ const RESULT = 'GetCallerIdentityResponse/GetCallerIdentityResult';
  * Asks STS who has signed a request.
  * @throws StrongroomError `auth.wrong-credentials`, `aws.unavailable`
  */
-export async function callerOf(request: CallerRequest, asking: AwsQuestion): Promise<Caller> {
-  const { status, textAt, refusal } = await askAws(request.sts.url, request, asking);
+export async function callerOf(
+  request: CallerRequest,
+  callOptions: AwsCallOptions,
+): Promise<Caller> {
+  const { status, textAt, refusal } = await callAws(request.sts.url, request, callOptions);
   if (status !== 200)
     throw wrongCredentials(`STS refuses the signed request: ${refusal || `status ${status}`}`);
   const arn = textAt(`${RESULT}/Arn`);
   const userId = textAt(`${RESULT}/UserId`);
   if (arn === undefined || userId === undefined) {
-    asking.log.warn({ host: new URL(request.sts.url).host }, 'This is not an answer of STS');
+    callOptions.log.warn({ host: new URL(request.sts.url).host }, 'This is not an answer of STS');
     throw unavailable();
   }
   const caller = callerFrom(arn, userId);

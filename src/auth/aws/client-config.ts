@@ -96,13 +96,13 @@ const config = mountConfig<ClientConfig>({
     'Shows that configuration, but never the secret key',
   ],
   fields: clientFields,
-  alsoTold: { accessKey: clientFields.accessKey },
+  responseOnly: { accessKey: clientFields.accessKey },
   http: { fixed },
   usual: USUAL,
-  checked(given, { namespace, caller }) {
-    if (given.nodeIdentity !== '' && namespace.path !== '')
+  checked(input, { namespace, caller }) {
+    if (input.nodeIdentity !== '' && namespace.path !== '')
       throw invalidRequest('Only the root namespace may use the identity of the node');
-    return validConfig(given, { caller });
+    return validConfig(input, { caller });
   },
 });
 
@@ -135,10 +135,10 @@ export const clientOperations = [
 
 /** @throws StrongroomError `request.invalid` */
 export function validConfig(
-  given: ClientConfig,
+  input: ClientConfig,
   { caller }: Pick<WriteContext, 'caller'>,
 ): ClientConfig {
-  const { stsEndpoint, stsRegion, iamEndpoint, accessKey, secretKey, maxRetries } = given;
+  const { stsEndpoint, stsRegion, iamEndpoint, accessKey, secretKey, maxRetries } = input;
   for (const [name, address] of Object.entries({ stsEndpoint, iamEndpoint })) {
     if (address === '') continue;
     const url = safeAddress(address);
@@ -152,13 +152,13 @@ export function validConfig(
     throw invalidRequest('stsRegion is no region of AWS, such as "eu-west-1"');
   if ((accessKey === '') !== (secretKey === ''))
     throw invalidRequest('accessKey and secretKey are needed together');
-  if (!['', 'environment', 'instance'].includes(given.nodeIdentity))
+  if (!['', 'environment', 'instance'].includes(input.nodeIdentity))
     throw invalidRequest('node_identity is "environment" or "instance"');
-  if (given.nodeIdentity !== '' && accessKey !== '')
+  if (input.nodeIdentity !== '' && accessKey !== '')
     throw invalidRequest('Set access_key or node_identity, and not both');
   if (maxRetries > RETRIES_MAX && maxRetries !== RETRIES_BY_DEFAULT)
     throw invalidRequest(`maxRetries can be ${RETRIES_MAX} at most`);
-  return given;
+  return input;
 }
 
 function isKnown(region: string): boolean {

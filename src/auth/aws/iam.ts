@@ -8,7 +8,7 @@ import {
 } from '../../aws/index.ts';
 import { hasCode, invariant, StrongroomError } from '../../lib/index.ts';
 import { type AccountRole, assumed } from './account-roles.ts';
-import { type AwsQuestion, askAws, unavailable } from './ask-aws.ts';
+import { type AwsCallOptions, callAws, unavailable } from './ask-aws.ts';
 import { type ClientConfig, retriesOf } from './client-config.ts';
 import { isSamePrincipal, type Principal, principalOf } from './principal.ts';
 
@@ -29,7 +29,7 @@ export async function lookUp(
   config: ClientConfig,
   principal: Principal,
   role: AccountRole | undefined,
-  asking: Omit<AwsQuestion, 'retries'> & { readonly nowMs: number },
+  callOptions: Omit<AwsCallOptions, 'retries'> & { readonly nowMs: number },
 ): Promise<LookUp> {
   const { partition, account, kind, name } = principal;
   const action = kind === 'role' ? 'GetRole' : 'GetUser';
@@ -39,9 +39,9 @@ export async function lookUp(
     return failed(
       `the vault has no key for IAM: set access_key and secret_key in the method's config/client, or node_identity, with the right to iam:${action}`,
     );
-  const own = await ownCredentials(config, asking);
+  const own = await ownCredentials(config, callOptions);
   if (own === undefined) return failed('this node has no role in AWS: check node_identity');
-  const credentials = role === undefined ? own : await assumed(config, own, role, asking);
+  const credentials = role === undefined ? own : await assumed(config, own, role, callOptions);
   if (credentials === undefined)
     return failed(
       `AWS does not let the vault assume ${role?.stsRole}: its key needs the right to sts:AssumeRole, and the role has to trust it`,
@@ -51,9 +51,9 @@ export async function lookUp(
     { region: iam.region, service: 'iam' },
     { Action: action, Version: VERSION, [kind === 'role' ? 'RoleName' : 'UserName']: name },
     credentials,
-    asking,
+    callOptions,
   );
-  const answer = await askAws(iam.url, request, { ...asking, retries: retriesOf(config) });
+  const answer = await callAws(iam.url, request, { ...callOptions, retries: retriesOf(config) });
   const { status, textAt, refusal } = answer;
   if (refusal === 'NoSuchEntity') return failed(`IAM has no such ${kind}`);
   if (status !== 200)
@@ -79,7 +79,7 @@ export async function lookUp(
  */
 async function ownCredentials(
   config: ClientConfig,
-  { log }: Pick<AwsQuestion, 'log'>,
+  { log }: Pick<AwsCallOptions, 'log'>,
 ): Promise<AwsCredentials | undefined> {
   if (config.nodeIdentity === '') return config;
   const source = config.nodeIdentity === 'instance' ? 'Ec2InstanceMetadata' : undefined;

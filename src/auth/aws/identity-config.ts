@@ -45,7 +45,7 @@ const config = mountConfig<IdentityConfig>({
   fields,
   http: { fixed },
   usual: USUAL,
-  isToldAtFirst: true,
+  showsDefaults: true,
   checked({ iamAlias, iamMetadata }) {
     if (!ALIASES.includes(iamAlias))
       throw invalidRequest(`iamAlias is one of ${ALIASES.join(', ')}`);

@@ -39,7 +39,7 @@ const fields = {
   },
 } as const satisfies MessageSpec;
 
-const told = {
+const responseFields = {
   ...fields,
   boundIamPrincipalId: { type: { list: 'string' }, about: 'The unique ids that it is bound to' },
   roleId: { type: 'string', about: 'The id of this role, by which all its callers are one' },
@@ -83,7 +83,7 @@ export const roles = new NamedRecords<AwsRole>({
   request: { mount: mountField, name: nameField },
   names: roleNames,
   store: eachAlone(({ mount }) => mount.area(kinds.role)),
-  shownFields: told,
+  shownFields: responseFields,
   listAlsoAt: 'auth/{mount}/roles',
   http: { fixed },
 });
@@ -100,8 +100,8 @@ export function boundOf({ boundIamPrincipalArn: patterns, uniqueIds: ids }: AwsR
   return { patterns, ids };
 }
 
-const given = { ...changeOf(fields), ...tokenSettings };
-type Given = MessageOf<typeof given>;
+const changeFields = { ...changeOf(fields), ...tokenSettings };
+type RoleInput = MessageOf<typeof changeFields>;
 
 /** Writes a role. Its principals are looked up in IAM between two transactions. */
 function putRole(): Operation {
@@ -113,29 +113,29 @@ function putRole(): Operation {
     auth: 'aws',
     exists: (storage, mount, { name }) => roles.read({ storage, mount }, name) !== undefined,
     http: { fixed },
-    request: { mount: mountField, name: nameField, ...given },
+    request: { mount: mountField, name: nameField, ...changeFields },
     response: { revision, warnings },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { mount } = c;
-        const name = roles.spelled(asked.name);
+        const name = roles.spelled(request.name);
         const { result: known } = await c.transact((storage) => ({
           before: roles.read({ storage, mount }, name),
           config: clientConfigOf(storage, mount),
         }));
-        const wanted = changedRole(asked, known.before);
+        const wanted = changedRole(request, known.before);
         // Writing the principals again looks up their ids again, as in Vault.
         const isSame =
-          asked.boundIamPrincipalArn === undefined && asked.resolveAwsUniqueIds === undefined;
+          request.boundIamPrincipalArn === undefined && request.resolveAwsUniqueIds === undefined;
         const uniqueIds =
           isSame && known.before !== undefined
             ? known.before.uniqueIds
             : await uniqueIdsOf(c, wanted, known.config);
-        const { result: doubts } = await c.transact((storage) => {
+        const { result: notes } = await c.transact((storage) => {
           const to = { storage, mount };
           const before = roles.read(to, name);
-          const role = changedRole(asked, before);
+          const role = changedRole(request, before);
           const isLookedUp =
             role.boundIamPrincipalArn.join() === wanted.boundIamPrincipalArn.join();
           if (!isLookedUp || role.resolveAwsUniqueIds !== wanted.resolveAwsUniqueIds)
@@ -145,11 +145,11 @@ function putRole(): Operation {
             uniqueIds,
             roleId: before?.roleId ?? newUuid(c.random),
           });
-          return asked.tokenPolicies === undefined
+          return request.tokenPolicies === undefined
             ? []
             : absentPolicies(storage, c.namespace, role.tokenPolicies);
         });
-        return { warnings: doubts };
+        return { warnings: notes };
       },
     },
   });
@@ -157,10 +157,10 @@ function putRole(): Operation {
 
 /** @throws StrongroomError `request.invalid` for a role that would let the wrong callers in. */
 function changedRole(
-  asked: Given,
+  request: RoleInput,
   before: AwsRole | undefined,
 ): Omit<AwsRole, 'uniqueIds' | 'roleId'> {
-  const own = changedFields(fields, asked, before, { resolveAwsUniqueIds: true });
+  const own = changedFields(fields, request, before, { resolveAwsUniqueIds: true });
   const { boundIamPrincipalArn: patterns } = own;
   if (patterns.length === 0) throw invalidRequest('"bound_iam_principal_arn" can not be empty');
   if (patterns.length > PRINCIPALS_MAX)
@@ -169,7 +169,7 @@ function changedRole(
     throw invalidRequest(
       '"bound_iam_principal_arn" has ARNs such as "arn:aws:iam::123456789012:role/web", or "arn:aws:iam::123456789012:*" for a whole account',
     );
-  return { ...settingsFrom(asked, before), ...own };
+  return { ...settingsFrom(request, before), ...own };
 }
 
 /** @throws StrongroomError `request.invalid`, `aws.unavailable` */
@@ -180,7 +180,7 @@ async function uniqueIdsOf(
 ): Promise<AwsRole['uniqueIds']> {
   const ids: Record<string, string> = {};
   if (!role.resolveAwsUniqueIds) return ids;
-  const asking = { signal: AbortSignal.timeout(LOOK_UPS_MS_MAX), log: c.log, nowMs: c.nowMs };
+  const callOptions = { signal: AbortSignal.timeout(LOOK_UPS_MS_MAX), log: c.log, nowMs: c.nowMs };
   for (const arn of role.boundIamPrincipalArn) {
     const principal = principalOf(arn);
     // A pattern with "*" names no single principal, so it has no id.
@@ -188,7 +188,7 @@ async function uniqueIdsOf(
     const { result: role } = await c.transact((storage) =>
       accountRoles.read({ storage, mount: c.mount }, principal.account),
     );
-    const found = await lookUp(config, principal, role, asking);
+    const found = await lookUp(config, principal, role, callOptions);
     const failure =
       found.kind === 'failed'
         ? found.why

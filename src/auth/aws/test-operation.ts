@@ -8,7 +8,7 @@ import {
   revision,
 } from '../../vault/index.ts';
 import { wrongSetting } from '../outside/wrong-setting.ts';
-import { type AwsQuestion, askAws } from './ask-aws.ts';
+import { type AwsCallOptions, callAws } from './ask-aws.ts';
 import { callerOf } from './caller.ts';
 import { clientFields, USUAL, validConfig } from './client-config.ts';
 
@@ -30,9 +30,9 @@ export function testOperation(): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, input) {
         const config = validConfig(
-          { ...USUAL, ...changedFields(clientFields, asked, undefined, USUAL) },
+          { ...USUAL, ...changedFields(clientFields, input, undefined, USUAL) },
           c,
         );
         if (config.stsEndpoint === '')
@@ -40,19 +40,19 @@ export function testOperation(): Operation {
         // No default STS is used here, so the test only contacts a server that the request names.
         const sts = { url: config.stsEndpoint, region: config.stsRegion || GLOBAL_STS.region };
         const signal = AbortSignal.timeout(ANSWER_MS_MAX);
-        const asking: AwsQuestion = { signal, log: c.log, retries: 0 };
+        const callOptions: AwsCallOptions = { signal, log: c.log, retries: 0 };
         const body = new URLSearchParams(FIELDS).toString();
         try {
           if (config.accessKey === '') {
             const headers = { 'content-type': 'application/x-www-form-urlencoded' };
-            const { refusal } = await askAws(sts.url, { headers, body }, asking);
+            const { refusal } = await callAws(sts.url, { headers, body }, callOptions);
             // This refusal of an unsigned request shows that the server is an STS.
             if (refusal === 'MissingAuthenticationToken') return { arn: '' };
             throw wrongSetting('stsEndpoint', 'This server does not answer like STS');
           }
           const scope = { region: sts.region, service: 'sts' };
           const request = queryRequest(sts.url, scope, FIELDS, config, c);
-          const { arn } = await callerOf({ ...request, sts }, asking);
+          const { arn } = await callerOf({ ...request, sts }, callOptions);
           return { arn };
         } catch (error) {
           if (hasCode(error, 'auth.wrong-credentials'))

@@ -1,5 +1,5 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import type { AskAzure } from './ask-azure.ts';
+import type { AzureClient } from './ask-azure.ts';
 import type { Caller, Resource } from './caller.ts';
 import { type AzureRole, isForAll } from './roles.ts';
 
@@ -17,7 +17,7 @@ const API_VERSION = '2022-03-01';
 export async function admit(
   role: AzureRole,
   { objectId, groups, resource }: Caller,
-  ask: AskAzure | undefined,
+  ask: AzureClient | undefined,
 ): Promise<{ readonly scaleSet: string | undefined }> {
   if (!isIn(role.boundServicePrincipalIds, objectId))
     throw wrongCredentials('The caller is none of bound_service_principal_ids');
@@ -39,7 +39,8 @@ export async function admit(
   if (!isIn(boundResourceGroups, resource.group))
     throw wrongCredentials('The resource is in none of bound_resource_groups');
   const isCompute = [MACHINE, SCALE_SET].includes(resource.type);
-  const known = ask !== undefined && isCompute ? await look(ask, resource, objectId) : undefined;
+  const known =
+    ask !== undefined && isCompute ? await readMachine(ask, resource, objectId) : undefined;
   const scaleSet = known?.scaleSet ?? setIn(resource);
   if (!isForAll(boundLocations) && !isIn(boundLocations, known?.location))
     throw wrongCredentials(
@@ -70,7 +71,7 @@ function setIn(resource: Resource | undefined): string | undefined {
 }
 
 /** Reads the machine or scale set from Azure. It may be gone, or have lost the identity, since it got its token. */
-async function look(ask: AskAzure, { id, type, name }: Resource, objectId: string) {
+async function readMachine(ask: AzureClient, { id, type, name }: Resource, objectId: string) {
   const found = await ask(
     `${encodeURI(id)}?api-version=${API_VERSION}`,
     type === MACHINE

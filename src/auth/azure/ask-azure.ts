@@ -11,15 +11,15 @@ type Json = Readonly<Record<string, unknown>>;
  * Reads an Azure resource. Returns undefined if it does not exist.
  * @param permission the permission that the vault's own identity needs for this.
  */
-export type AskAzure = (path: string, permission: string) => Promise<Json | undefined>;
+export type AzureClient = (path: string, permission: string) => Promise<Json | undefined>;
 
 const ANSWER_MS_MAX = 5_000;
 
 /** Returns a client for Azure Resource Manager with the vault's own identity; undefined if none is configured. */
-export function askingAzure(
+export function azureClient(
   config: AzureConfig,
   { nowMs, signal, log }: Pick<ProofContext, 'nowMs' | 'signal' | 'log'>,
-): AskAzure | undefined {
+): AzureClient | undefined {
   const { tenantId, clientId, clientSecret, useManagedIdentity } = config;
   if (clientSecret === '' && !useManagedIdentity) return undefined;
   const { authority, management } = cloudOf(config);

@@ -63,14 +63,14 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
-        const name = asked.role.toLowerCase();
+      async prove(c, request) {
+        const name = request.role.toLowerCase();
         const config = configFor(c);
         const role = roles.read(c, name);
         if (role === undefined) throw wrongCredentials('There is no such role');
         // Imported on demand, so a node starts without the library for signed tokens.
         const { callerOf } = await import('./caller.ts');
-        const subject = { role: name, caller: await callerOf(ring, c, config, asked.jwt.trim()) };
+        const subject = { role: name, caller: await callerOf(ring, c, config, request.jwt.trim()) };
         const identity = await identityOf(c, subject);
         return (login) =>
           login.issueToken({
@@ -97,8 +97,8 @@ async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
   const role = roles.read(c, name);
   if (role === undefined) throw wrongCredentials('There is no such role');
   const { admit } = await import('./admission.ts');
-  const { askingAzure } = await import('./ask-azure.ts');
-  const { scaleSet } = await admit(role, caller, askingAzure(configFor(c), c));
+  const { azureClient } = await import('./ask-azure.ts');
+  const { scaleSet } = await admit(role, caller, azureClient(configFor(c), c));
   const { objectId, applicationId, groups = [], resource } = caller;
   const metadata = Object.entries({
     role: name,

@@ -1,9 +1,9 @@
 import type { JWTPayload } from 'jose';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
-import { areGroupsElsewhere } from '../jwt/claims.ts';
+import { hasExternalGroups } from '../jwt/claims.ts';
 import { USUAL } from '../jwt/config.ts';
 import type { KeyRing } from '../jwt/keys.ts';
-import { provenClaims } from '../jwt/verify.ts';
+import { verifiedClaims } from '../jwt/verify.ts';
 import { type AzureConfig, cloudOf } from './config.ts';
 import { unavailable } from './unavailable.ts';
 
@@ -60,7 +60,7 @@ export async function callerOf(
       log.warn({ mount: mount.path, error: String(error) }, 'Azure publishes no usable keys');
       throw unavailable();
     });
-  const { claims } = await provenClaims(jwt, keysOf, () => ({
+  const { claims } = await verifiedClaims(jwt, keysOf, () => ({
     algorithms: ['RS256'],
     requiredClaims: ['exp'],
     currentDate: new Date(nowMs),
@@ -74,7 +74,7 @@ export async function callerOf(
   const objectId = claims['oid'];
   if (typeof objectId !== 'string' || objectId === '')
     throw wrongCredentials('The token names no service principal (oid)');
-  if (areGroupsElsewhere({ groupsClaim: 'groups' }, claims))
+  if (hasExternalGroups({ groupsClaim: 'groups' }, claims))
     throw wrongCredentials('The caller is in more groups than fit into the token');
   const { groups } = claims;
   return {

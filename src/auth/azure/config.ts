@@ -69,7 +69,7 @@ const config = mountConfig<AzureConfig>({
     customEndpoint: {},
   },
   checked: validConfig,
-  doubts: ({ resource, environment }) =>
+  warnings: ({ resource, environment }) =>
     resource.replace(/\/$/, '') === azureCloud(environment)?.management ? [FOR_AZURE] : [],
 });
 
@@ -112,10 +112,10 @@ export function cloudOf({ environment, customEndpoint }: AzureConfig): AzureClou
 
 /** @throws StrongroomError `request.invalid` */
 function validConfig(
-  given: AzureConfig,
+  input: AzureConfig,
   { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
 ): AzureConfig {
-  const { tenantId, resource, clientId, clientSecret, useManagedIdentity, customEndpoint } = given;
+  const { tenantId, resource, clientId, clientSecret, useManagedIdentity, customEndpoint } = input;
   if (!/^[\w.-]{1,128}$/.test(tenantId)) throw invalidRequest('tenant_id is the id of a tenant');
   if (resource === '') throw invalidRequest('resource is required');
   if (clientSecret !== '' && useManagedIdentity)
@@ -126,7 +126,7 @@ function validConfig(
   // A tenant of the vault has no rights on the node, so its settings must not lead to the node's machine.
   if (caller.namespace.path !== '' && Object.keys(customEndpoint).length > 0)
     throw invalidRequest('custom_endpoint is only for the root namespace');
-  const usual = cloudOf({ ...given, customEndpoint: {} });
+  const usual = cloudOf({ ...input, customEndpoint: {} });
   for (const [name, address] of Object.entries(customEndpoint)) {
     if (!SERVERS.includes(name))
       throw invalidRequest(`custom_endpoint has ${SERVERS.join(' and ')}`);
@@ -137,5 +137,5 @@ function validConfig(
     if (useManagedIdentity && url.protocol === 'https:' && url.origin !== usual.management)
       throw invalidRequest('custom_endpoint cannot be another server with use_managed_identity');
   }
-  return given;
+  return input;
 }

@@ -46,8 +46,8 @@ export function roleOperations(): readonly Operation[] {
   const put = roles.put({
     summary: 'Creates a role for callers from Azure, or changes the given settings',
     requestFields: { ...changeOf(fields), ...tokenSettings },
-    changed(_, asked, before) {
-      const own = changedFields(fields, asked, before);
+    changed(_, request, before) {
+      const own = changedFields(fields, request, before);
       const bounds = Object.values(own);
       if (bounds.some((one) => one.length > BOUNDS_MAX))
         throw invalidRequest(`A role can name ${BOUNDS_MAX} of each at most`);
@@ -58,7 +58,7 @@ export function roleOperations(): readonly Operation[] {
       // A role needs at least one bound, or every identity of the tenant could log in.
       if (bounds.every(isForAll))
         throw invalidRequest('"*" names nobody: set another bound, or name the service principals');
-      return { ...settingsFrom(asked, before), ...own };
+      return { ...settingsFrom(request, before), ...own };
     },
   });
   return [put, ...roles.others()];

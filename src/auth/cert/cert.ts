@@ -17,10 +17,10 @@ import { grantOf, policiesOf } from '../token-settings.ts';
 import type { Certificate, CertificateReader } from './certificate.ts';
 import { chainTo } from './chain.ts';
 import { matchesRole, metadataOf } from './match-role.ts';
-import { ReadBundles } from './read-bundles.ts';
+import { BundleCache } from './read-bundles.ts';
 import { RevokedCertificates } from './revocations.ts';
 import { type CertRole, kinds, roleOperations, roles } from './roles.ts';
-import { type ResponderRules, StatusQuestions } from './status.ts';
+import { type ResponderRules, OcspQueries } from './status.ts';
 
 const auth = 'cert';
 /** Maximum number of roles that are tried if a login names none. */
@@ -46,7 +46,7 @@ export function cert(
     type: auth,
     about: 'Logs clients in with their TLS certificate.',
     operations: [
-      login(new CertificateJudge(reader, revoked, { mayAskHere, outside })),
+      login(new CertificateChecker(reader, revoked, { mayAskHere, outside })),
       ...roleOperations(reader),
       ...revoked.operations(),
       ...config.operations,
@@ -64,22 +64,22 @@ export function cert(
 }
 
 /** Checks certificates, both for logins and for renewals. */
-class CertificateJudge {
+class CertificateChecker {
   readonly #reader: CertificateReader;
-  readonly #bundles: ReadBundles;
+  readonly #bundles: BundleCache;
   readonly #revoked: RevokedCertificates;
   readonly #responders: ResponderRules;
 
   constructor(reader: CertificateReader, revoked: RevokedCertificates, responders: ResponderRules) {
     this.#reader = reader;
-    this.#bundles = new ReadBundles(reader);
+    this.#bundles = new BundleCache(reader);
     this.#revoked = revoked;
     this.#responders = responders;
   }
 
   /** The OCSP queries of one login. */
-  questions(c: ProofContext): StatusQuestions {
-    return new StatusQuestions(this.#reader, c, this.#responders);
+  questions(c: ProofContext): OcspQueries {
+    return new OcspQueries(this.#reader, c, this.#responders);
   }
 
   /**
@@ -106,7 +106,7 @@ class CertificateJudge {
     { storage, mount, nowMs }: ProofContext,
     role: CertRole,
     [client, ...others]: readonly [Certificate, ...Certificate[]],
-    questions: StatusQuestions,
+    questions: OcspQueries,
   ): Promise<string | undefined> {
     const trusted = await this.#bundles.read(role.certificate);
     const [first] = trusted;
@@ -130,7 +130,7 @@ class CertificateJudge {
   }
 }
 
-function login(door: CertificateJudge): Operation {
+function login(door: CertificateChecker): Operation {
   return defineOperation({
     name: 'cert.login',
     summary: 'Exchanges the client certificate of the connection for a token',
@@ -145,14 +145,14 @@ function login(door: CertificateJudge): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
+      async prove(c, request) {
         const shown = await door.shown(c);
         const questions = door.questions(c);
         const area = c.mount.area(kinds.role);
         const names =
-          asked.name === ''
+          request.name === ''
             ? (await c.storage.list(area, [], { limit: ROLES_TRIED_MAX })).names
-            : [asked.name.toLowerCase()];
+            : [request.name.toLowerCase()];
         const faults = new Set<string>();
         for (const name of names) {
           const role = roles.read(c, name);
@@ -208,6 +208,6 @@ const config = mountConfig<CertConfig>({
     },
   },
   usual: { disableBinding: false, enableIdentityAliasMetadata: false },
-  isToldAtFirst: true,
+  showsDefaults: true,
   checked: (stored) => stored,
 });

@@ -64,14 +64,14 @@ export interface CertificateReader {
   /** @param text PEM, or base 64 of DER. @throws Error */
   revocations(text: string): Promise<Revocations>;
   /** Builds an OCSP request. */
-  statusQuestion(asked: RequestedStatus): Promise<Uint8Array>;
+  statusQuestion(request: RequestedStatus): Promise<Uint8Array>;
   /**
    * @param asked includes other certificates that may sign the response.
    * @throws Error if the response can't be trusted.
    */
   status(
     answer: Uint8Array,
-    asked: RequestedStatus & { readonly others: readonly Certificate[]; readonly nowMs: number },
+    request: RequestedStatus & { readonly others: readonly Certificate[]; readonly nowMs: number },
   ): Promise<ShownStatus>;
 }
 

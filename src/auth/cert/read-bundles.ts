@@ -7,7 +7,7 @@ const CERTIFICATES_MAX = 1_000;
  * Caches the parsed certificates of roles. A login that names no role checks all of them, and parsing one takes a
  * millisecond.
  */
-export class ReadBundles {
+export class BundleCache {
   readonly #reader: CertificateReader;
   /** Parsed certificates by PEM text, most recently used last. */
   readonly #bundles = new Map<string, readonly Certificate[]>();

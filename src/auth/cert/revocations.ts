@@ -90,18 +90,19 @@ export class RevokedCertificates {
         response: { revision },
         run: {
           kind: 'procedure',
-          handle: async (c, asked) => {
+          handle: async (c, request) => {
             const { mount, nowMs } = c;
-            const name = lists.spelled(asked.name);
-            if ((asked.url === '') === (asked.crl === ''))
+            const name = lists.spelled(request.name);
+            if ((request.url === '') === (request.crl === ''))
               throw refused('give either its text (crl) or its address (url)');
             const isOutsideOnly = c.caller.namespace.path !== '';
             const stored: StoredList =
-              asked.url === ''
-                ? { crl: asked.crl }
-                : await this.#fetch(asked.url, isOutsideOnly, nowMs);
-            const keep = (storage: StorageTransaction) => this.#keep(storage, mount, name, stored);
-            await c.transact(keep, { answer: () => ({}) });
+              request.url === ''
+                ? { crl: request.crl }
+                : await this.#fetch(request.url, isOutsideOnly, nowMs);
+            const storeIn = (storage: StorageTransaction) =>
+              this.#store(storage, mount, name, stored);
+            await c.transact(storeIn, { answer: () => ({}) });
             return {};
           },
         },
@@ -115,7 +116,7 @@ export class RevokedCertificates {
     const { url: from, isOutsideOnly = false } = decodeRecord<StoredList>(value);
     if (from === undefined) return;
     const stored = await this.#fetch(from, isOutsideOnly, nowMs);
-    await transact((storage) => this.#keep(storage, mount, name, stored));
+    await transact((storage) => this.#store(storage, mount, name, stored));
   }
 
   async #fetch(from: string, isOutsideOnly: boolean, nowMs: number): Promise<StoredList> {
@@ -123,7 +124,7 @@ export class RevokedCertificates {
     return { crl: text, url: from, fetchedAtMs: nowMs, isOutsideOnly };
   }
 
-  async #keep(
+  async #store(
     storage: StorageTransaction,
     mount: MountRef,
     name: string,

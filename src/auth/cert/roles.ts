@@ -16,7 +16,7 @@ import {
   tokenSettings,
 } from '../token-settings.ts';
 import { type Certificate, type CertificateReader, readBundle } from './certificate.ts';
-import { hasIssued, responderAt, type StatusWish } from './status.ts';
+import { hasIssued, responderAt, type OcspSettings } from './status.ts';
 
 /** On disk: never renumber. */
 export const kinds = { role: 1, crl: 2, config: 3 } as const;
@@ -52,7 +52,9 @@ const fields = {
   ocspCaCertificates: pem('Additional CAs that may sign OCSP answers, in PEM'),
 } as const satisfies MessageSpec;
 
-export type CertRole = TokenSettings & MessageOf<typeof fields> & Pick<StatusWish, 'isOutsideOnly'>;
+export type CertRole = TokenSettings &
+  MessageOf<typeof fields> &
+  Pick<OcspSettings, 'isOutsideOnly'>;
 
 export const roles = new NamedRecords<CertRole>({
   type: 'cert',
@@ -71,12 +73,12 @@ export function roleOperations(reader: CertificateReader): readonly Operation[] 
     roles.put({
       summary: 'Creates a role for certificates, or changes the given settings',
       requestFields: { ...changeOf(fields), ...tokenSettings },
-      async changed({ caller }, asked, before, name) {
-        const own = changedFields(fields, asked, before);
-        await requireAskable(reader, own.certificate, own);
+      async changed({ caller }, request, before, name) {
+        const own = changedFields(fields, request, before);
+        await requireReachable(reader, own.certificate, own);
         // Clients send every setting back, with "" for a display name that they did not set.
         return {
-          ...settingsFrom(asked, before),
+          ...settingsFrom(request, before),
           ...own,
           displayName: own.displayName || name,
           isOutsideOnly: caller.namespace.path !== '',
@@ -97,13 +99,13 @@ function warningOf({ node, fault, notAfterMs }: Certificate, nowMs: number): rea
 }
 
 /** @throws StrongroomError `request.invalid` if no OCSP query could succeed, because every login would be rejected. */
-async function requireAskable(
+async function requireReachable(
   reader: CertificateReader,
   pem: string,
-  wish: StatusWish,
+  ocsp: OcspSettings,
 ): Promise<void> {
   const [trusted] = await readBundle(reader, pem);
-  const { ocspServersOverride = [], ocspCaCertificates = '' } = wish;
+  const { ocspServersOverride = [], ocspCaCertificates = '' } = ocsp;
   const others = ocspCaCertificates === '' ? [] : await readBundle(reader, ocspCaCertificates);
   const odd = ocspServersOverride.find((address) => responderAt(address) === undefined);
   if (odd !== undefined)
@@ -111,7 +113,7 @@ async function requireAskable(
       `Cannot ask ${JSON.stringify(odd)}: an OCSP responder has an address such as "http://ocsp.example"`,
     );
   const isPinned = trusted !== undefined && trusted.authoritiesBelowMax === undefined;
-  if (wish.ocspEnabled === true && isPinned && !others.some((one) => hasIssued(one, trusted)))
+  if (ocsp.ocspEnabled === true && isPinned && !others.some((one) => hasIssued(one, trusted)))
     throw invalidRequest(
       'Cannot ask whether this certificate was revoked: give that of who signed it as ocsp_ca_certificates',
     );

@@ -19,7 +19,7 @@ const QUESTIONS_MAX = 16;
 const AHEAD_MS = 5 * 60_000;
 
 /** Settings of a role for OCSP (RFC 6960). */
-export interface StatusWish {
+export interface OcspSettings {
   readonly ocspEnabled?: boolean;
   /** OCSP responders that are queried instead of those that the certificate names. */
   readonly ocspServersOverride?: readonly string[];
@@ -47,11 +47,11 @@ type Status = 'good' | 'revoked' | 'unknown' | 'silent';
  * Checks by OCSP whether a certificate was revoked, for one login. The certificate must already chain to a CA that the
  * role trusts, because otherwise any client could choose which addresses the node connects to.
  */
-export class StatusQuestions {
+export class OcspQueries {
   readonly #reader: CertificateReader;
   readonly #c: Pick<ProofContext, 'signal' | 'nowMs' | 'log' | 'mount'>;
   readonly #rules: ResponderRules;
-  readonly #asked = new Map<string, Promise<Status>>();
+  readonly #pending = new Map<string, Promise<Status>>();
 
   constructor(
     reader: CertificateReader,
@@ -65,12 +65,12 @@ export class StatusQuestions {
 
   /** @param authority issuer of the certificate; undefined if unknown. */
   async allow(
-    wish: StatusWish,
+    ocsp: OcspSettings,
     certificate: Certificate,
     authority: Certificate | undefined,
   ): Promise<boolean> {
-    if (wish.ocspEnabled !== true) return true;
-    const { ocspServersOverride: chosen = [], ocspCaCertificates: pem = '' } = wish;
+    if (ocsp.ocspEnabled !== true) return true;
+    const { ocspServersOverride: chosen = [], ocspCaCertificates: pem = '' } = ocsp;
     const others = pem === '' ? [] : await readBundle(this.#reader, pem);
     const signer = authority ?? others.find((one) => hasIssued(one, certificate));
     const addresses = (chosen.length > 0 ? chosen : certificate.responders).slice(
@@ -80,9 +80,9 @@ export class StatusQuestions {
     if (signer === undefined || addresses.length === 0) return false;
     const isChosen = chosen.length > 0;
     const ask = (address: string) =>
-      this.#once(wish, { address, isChosen, certificate, authority: signer, others });
+      this.#once(ocsp, { address, isChosen, certificate, authority: signer, others });
     const found: Status[] = [];
-    if (wish.ocspQueryAllServers === true) {
+    if (ocsp.ocspQueryAllServers === true) {
       found.push(...(await Promise.all(addresses.map(ask))));
       if (found.every((status) => status === 'good')) return true;
       if (found.some((status) => status === 'revoked' || status === 'unknown')) return false;
@@ -94,38 +94,38 @@ export class StatusQuestions {
       }
       if (found.includes('unknown')) return false;
     }
-    if (wish.ocspFailOpen !== true) return false;
+    if (ocsp.ocspFailOpen !== true) return false;
     const { log, mount } = this.#c;
     log.warn({ mount: mount.path }, 'A certificate is let in though nobody says if it was revoked');
     return true;
   }
 
-  #once(wish: StatusWish, asked: RequestedResponder): Promise<Status> {
-    const { address, isChosen, authority } = asked;
-    const about = [address, isChosen, wish.ocspCaCertificates, wish.ocspThisUpdateMaxAgeMs];
+  #once(ocsp: OcspSettings, request: RequestedResponder): Promise<Status> {
+    const { address, isChosen, authority } = request;
+    const about = [address, isChosen, ocsp.ocspCaCertificates, ocsp.ocspThisUpdateMaxAgeMs];
     const key = JSON.stringify([
       ...about,
-      wish.isOutsideOnly,
+      ocsp.isOutsideOnly,
       Buffer.from(authority.der).toString('base64'),
     ]);
-    let status = this.#asked.get(key);
+    let status = this.#pending.get(key);
     if (status === undefined) {
-      if (this.#asked.size >= QUESTIONS_MAX) return Promise.resolve('unknown');
-      status = this.#ask(wish, asked).catch((error: unknown) => {
+      if (this.#pending.size >= QUESTIONS_MAX) return Promise.resolve('unknown');
+      status = this.#ask(ocsp, request).catch((error: unknown) => {
         this.#c.signal.throwIfAborted();
         const { log, mount } = this.#c;
         const why = error instanceof Error ? error.message : String(error);
         log.warn({ mount: mount.path, responder: address, why }, 'An OCSP responder does not help');
         return 'silent';
       });
-      this.#asked.set(key, status);
+      this.#pending.set(key, status);
     }
     return status;
   }
 
   async #ask(
-    { ocspThisUpdateMaxAgeMs: ageMsMax = 0, isOutsideOnly }: StatusWish,
-    { address, isChosen, ...asked }: RequestedResponder,
+    { ocspThisUpdateMaxAgeMs: ageMsMax = 0, isOutsideOnly }: OcspSettings,
+    { address, isChosen, ...request }: RequestedResponder,
   ): Promise<Status> {
     const { signal, nowMs } = this.#c;
     const url = responderAt(address);
@@ -133,21 +133,21 @@ export class StatusQuestions {
     const isBound = !isChosen && !this.#rules.mayAskHere;
     if (isBound && !isOutsideAddress(url.hostname))
       throw new Error('It is no address of a responder');
-    const question: HttpQuestion = {
+    const query: HttpQuestion = {
       method: 'POST',
       headers: {
         'content-type': 'application/ocsp-request',
         accept: 'application/ocsp-response',
       },
-      body: await this.#reader.statusQuestion(asked),
+      body: await this.#reader.statusQuestion(request),
       answerBytesMax: ANSWER_BYTES_MAX,
       ...(isBound ? { lookup: lookUpOutside } : {}),
       reach: isOutsideOnly === true ? this.#rules.outside : undefined,
       signal: AbortSignal.any([signal, AbortSignal.timeout(QUESTION_MS)]),
     };
-    const answer: HttpAnswer = await askOutside(url, question);
+    const answer: HttpAnswer = await askOutside(url, query);
     if (answer.status !== 200) throw new Error(`It answers with status ${answer.status}`);
-    const shown = await this.#reader.status(answer.bytes, { ...asked, nowMs });
+    const shown = await this.#reader.status(answer.bytes, { ...request, nowMs });
     const isTimely =
       shown.thisUpdateMs <= nowMs + AHEAD_MS &&
       (shown.nextUpdateMs ?? Number.POSITIVE_INFINITY) > nowMs &&

@@ -17,7 +17,7 @@ import { id, key } from './messages.ts';
 import {
   type EmergencyRequest,
   type FindActive,
-  homeOf,
+  namespaceOf,
   isKey,
   isOpen,
   kinds,
@@ -76,10 +76,10 @@ function login(): Operation {
     response: authAnswer,
     run: {
       kind: 'login',
-      handle(c, asked) {
+      handle(c, input) {
         const { storage, mount: at, nowMs } = c;
-        const request = readRequest(storage, at, asked.id);
-        if (request === undefined || !isKey(request, asked.key))
+        const request = readRequest(storage, at, input.id);
+        if (request === undefined || !isKey(request, input.key))
           throw wrongCredentials('There is no such request, or the key is not its own');
         const { name, ...approved } = request.role;
         // The approval is only valid for this exact role. If the role has changed since, a new request is needed.
@@ -93,17 +93,17 @@ function login(): Operation {
         if (request.asked.atMs + approved.waitMs <= nowMs)
           throw wrongCredentials('The request has waited too long');
         const used = { ...request, usedAtMs: nowMs };
-        writeRequest(storage, at, asked.id, used);
-        noteStep(c, 'used', asked.id, used, nowMs);
+        writeRequest(storage, at, input.id, used);
+        noteStep(c, 'used', input.id, used, nowMs);
         for (const event of ['ended', 'to-review'] as const)
-          noteStep(c, event, asked.id, used, nowMs + approved.ttlMs);
+          noteStep(c, event, input.id, used, nowMs + approved.ttlMs);
         return c.issueToken({
           policies: approved.policies,
           ttlMs: approved.ttlMs,
           explicitMaxTtlMs: approved.ttlMs,
-          meta: { emergency: asked.id, role: name, entity: request.asked.entityId },
+          meta: { emergency: input.id, role: name, entity: request.asked.entityId },
           holder: {
-            namespace: hex(homeOf(request.asked, c.namespace, find)),
+            namespace: hex(namespaceOf(request.asked, c.namespace, find)),
             entityId: request.asked.entityId,
           },
           displayName: `emergency-${name}-${request.asked.name}`,

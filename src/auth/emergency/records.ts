@@ -33,7 +33,7 @@ export interface EmergencyRequest extends ApprovableRequest {
 export type FindActive = (namespace: NamespaceRef['uuid'], entityId: string) => string | undefined;
 
 /** Returns the namespace of a person's entity. If the record lacks it, this is the mount's namespace or the root. */
-export function homeOf(
+export function namespaceOf(
   { entityId, namespaceId }: Participant,
   { uuid: here }: Pick<NamespaceRef, 'uuid'>,
   find: FindActive,
@@ -51,7 +51,7 @@ export function stateOf(
   here: Pick<NamespaceRef, 'uuid'>,
   find: FindActive,
 ): RequestState {
-  const idOf = (person: Participant) => find(homeOf(person, here, find), person.entityId);
+  const idOf = (person: Participant) => find(namespaceOf(person, here, find), person.entityId);
   const requester = idOf(request.asked);
   const others = new Set(request.approved.map(idOf));
   others.delete(undefined);

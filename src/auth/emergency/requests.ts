@@ -58,20 +58,20 @@ function ask(): Operation {
     },
     run: {
       kind: 'write',
-      handle(c, asked) {
+      handle(c, input) {
         const { storage, mount, caller, nowMs, random } = c;
-        const name = roles.spelled(asked.role);
+        const name = roles.spelled(input.role);
         const found = roles.read(c, name);
         if (found === undefined)
           throw pluginError(NOT_FOUND, 'Cannot ask for the role: there is none such');
-        if (asked.reason.trim() === '')
+        if (input.reason.trim() === '')
           throw invalidRequest('Cannot ask for the role: say the reason');
         const requestId = newUuid(random);
         const shown = Buffer.from(random.bytes(32)).toString('base64url');
         const endsAtMs = nowMs + found.waitMs;
         const request: EmergencyRequest = {
           role: { ...found, name },
-          reason: asked.reason,
+          reason: input.reason,
           asked: participantOf(auth, caller, nowMs),
           keyHash: hashOfKey(shown),
           approved: [],
@@ -93,11 +93,11 @@ function steps(): readonly Operation[] {
     paths: { approve: at('approve'), refuse: at('refuse'), review: at('review') },
     request: { mount: mountField, role, id },
     response: { revision, ...shownRequest },
-    find(c, asked) {
+    find(c, input) {
       const { storage, mount, nowMs } = c;
-      const requestId = String(asked['id']);
+      const requestId = String(input['id']);
       const request = readRequest(storage, mount, requestId);
-      if (request === undefined || request.role.name !== String(asked['role']).toLowerCase())
+      if (request === undefined || request.role.name !== String(input['role']).toLowerCase())
         throw pluginError(NOT_FOUND, 'Cannot find the request: the role has none of this id');
       return {
         request,
@@ -107,7 +107,7 @@ function steps(): readonly Operation[] {
           writeRequest(storage, mount, requestId, next, endsAtMs);
           noteStep({ storage, mount }, step, requestId, next, nowMs);
         },
-        told: (next) => told(c, requestId, next),
+        told: (next) => toResponse(c, requestId, next),
         objection(step) {
           const hasEnded = nowMs >= (request.usedAtMs ?? 0) + request.role.ttlMs;
           return step === 'approve' || hasEnded ? undefined : 'its token still lives';
@@ -128,10 +128,10 @@ function get(): Operation {
     response: { revision, ...shownRequest },
     run: {
       kind: 'read',
-      handle(c, asked) {
+      handle(c, request) {
         const { storage, mount } = c;
-        const found = readRequest(storage, mount, asked.id);
-        if (found !== undefined) return told(c, asked.id, found);
+        const found = readRequest(storage, mount, request.id);
+        if (found !== undefined) return toResponse(c, request.id, found);
         throw pluginError(NOT_FOUND, 'Cannot find the request: there is none such');
       },
     },
@@ -156,16 +156,16 @@ function list(): Operation {
     },
     run: {
       kind: 'read',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { storage, mount, nowMs } = c;
         const { items, more } = await pageOfItems(
           storage,
           mount.area(kinds.request),
-          asked,
+          request,
           (name) => {
             const found = readRequest(storage, mount, name);
             const isOver = found !== undefined && isOpen(found) && endOf(found) <= nowMs;
-            return found === undefined || isOver ? undefined : told(c, name, found);
+            return found === undefined || isOver ? undefined : toResponse(c, name, found);
           },
         );
         return { keys: items.map((one) => one.id), requests: items, more };
@@ -183,7 +183,7 @@ function stateNow({ storage, namespace }: IdentityView, request: EmergencyReques
   return stateOf(request, namespace, (home, id) => activePerson(storage, home, id)?.id);
 }
 
-function told(c: IdentityView, requestId: string, request: EmergencyRequest) {
+function toResponse(c: IdentityView, requestId: string, request: EmergencyRequest) {
   return {
     id: requestId,
     role: request.role.name,

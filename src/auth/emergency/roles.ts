@@ -25,7 +25,7 @@ export function roleOperations(): readonly Operation[] {
     roles.put({
       summary: 'Defines an emergency role and how many people must approve it',
       requestFields: roleFields,
-      changed: (_, asked) => roleFrom(asked),
+      changed: (_, request) => roleFrom(request),
     }),
     ...roles.others({
       get: 'Shows the settings of a role',
@@ -34,20 +34,20 @@ export function roleOperations(): readonly Operation[] {
   ];
 }
 
-function roleFrom(asked: Role): Role {
-  const policies = asked.policies.map((name) => name.trim().toLowerCase()).filter(Boolean);
+function roleFrom(request: Role): Role {
+  const policies = request.policies.map((name) => name.trim().toLowerCase()).filter(Boolean);
   const refuse = (why: string) => {
     throw invalidRequest(`Cannot make the role: ${why}`);
   };
   if (policies.length === 0) refuse('it names no policies');
   if (policies.includes('root')) refuse('no login gives a root token');
-  if (asked.approvals > APPROVALS_MAX) refuse(`at most ${APPROVALS_MAX} have to approve it`);
-  if (asked.ttlMs > TTL_MAX_MS) refuse('its token lives a day at most');
-  if (asked.waitMs > WAIT_MAX_MS) refuse('a request waits a week at most');
+  if (request.approvals > APPROVALS_MAX) refuse(`at most ${APPROVALS_MAX} have to approve it`);
+  if (request.ttlMs > TTL_MAX_MS) refuse('its token lives a day at most');
+  if (request.waitMs > WAIT_MAX_MS) refuse('a request waits a week at most');
   return {
     policies,
-    approvals: asked.approvals || 1,
-    ttlMs: asked.ttlMs || TTL_DEFAULT_MS,
-    waitMs: asked.waitMs || TTL_MAX_MS,
+    approvals: request.approvals || 1,
+    ttlMs: request.ttlMs || TTL_DEFAULT_MS,
+    waitMs: request.waitMs || TTL_MAX_MS,
   };
 }

@@ -1,5 +1,5 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import type { AskGoogle } from './ask-google.ts';
+import type { GoogleClient } from './ask-google.ts';
 import type { Caller, Instance } from './caller.ts';
 import type { GcpRole } from './roles.ts';
 
@@ -22,7 +22,7 @@ export interface Admitted {
 export async function admit(
   role: GcpRole,
   caller: Caller,
-  ask: AskGoogle | undefined,
+  ask: GoogleClient | undefined,
 ): Promise<Admitted> {
   const found =
     role.type === 'gce'
@@ -32,7 +32,7 @@ export async function admit(
   return { ...found, groups: await groupsOf(found.projectId, required(ask, 'add_group_aliases')) };
 }
 
-async function admitAccount(role: GcpRole, caller: Caller, ask: AskGoogle | undefined) {
+async function admitAccount(role: GcpRole, caller: Caller, ask: GoogleClient | undefined) {
   if (caller.instance !== undefined && !role.allowGceInference)
     throw wrongCredentials('The role does not let instances log in (allow_gce_inference)');
   const account = ask === undefined ? caller : await accountFrom(ask, caller);
@@ -42,7 +42,7 @@ async function admitAccount(role: GcpRole, caller: Caller, ask: AskGoogle | unde
   return { ...account, projectId, instance: caller.instance };
 }
 
-async function admitInstance(role: GcpRole, caller: Caller, ask: AskGoogle | undefined) {
+async function admitInstance(role: GcpRole, caller: Caller, ask: GoogleClient | undefined) {
   const { instance } = caller;
   if (instance === undefined)
     throw wrongCredentials('The token is not that of an instance, in the format "full"');
@@ -90,7 +90,7 @@ function requireAccount({ boundServiceAccounts: bound }: GcpRole, { email, uniqu
 }
 
 /** Reads the service account from IAM. It may have been deleted or disabled since it got its token. */
-async function accountFrom(ask: AskGoogle, { email, uniqueId }: Caller) {
+async function accountFrom(ask: GoogleClient, { email, uniqueId }: Caller) {
   const found = await ask({
     server: 'iam',
     path: `/v1/projects/-/serviceAccounts/${encodeURIComponent(uniqueId ?? email ?? '')}`,
@@ -109,11 +109,11 @@ async function accountFrom(ask: AskGoogle, { email, uniqueId }: Caller) {
   return account;
 }
 
-async function instanceFrom(ask: AskGoogle, { id, name, projectId, zone }: Instance) {
-  const [project, place, own] = [projectId, zone, name].map(encodeURIComponent);
+async function instanceFrom(ask: GoogleClient, { id, name, projectId, zone }: Instance) {
+  const [project, zoneName, own] = [projectId, zone, name].map(encodeURIComponent);
   const found = await ask({
     server: 'compute',
-    path: `/compute/v1/projects/${project}/zones/${place}/instances/${own}`,
+    path: `/compute/v1/projects/${project}/zones/${zoneName}/instances/${own}`,
     permission: 'compute.instances.get',
   });
   // The id is compared, because a new instance can get the name of a deleted one.
@@ -127,15 +127,15 @@ async function instanceFrom(ask: AskGoogle, { id, name, projectId, zone }: Insta
 
 /** Requires that the instance is in a bound instance group, which may be in its zone or in its region. */
 async function requireGroup(
-  ask: AskGoogle,
+  ask: GoogleClient,
   role: GcpRole,
   { projectId, zone }: Instance,
   selfLink: string,
 ): Promise<void> {
-  const places = [`zones/${zone}`, `regions/${regionOf(zone)}`];
+  const locations = [`zones/${zone}`, `regions/${regionOf(zone)}`];
   for (const group of role.boundInstanceGroups)
-    for (const place of places) {
-      const path = `/compute/v1/projects/${encodeURIComponent(projectId)}/${place}/instanceGroups/${encodeURIComponent(group)}/listInstances`;
+    for (const zoneOrRegion of locations) {
+      const path = `/compute/v1/projects/${encodeURIComponent(projectId)}/${zoneOrRegion}/instanceGroups/${encodeURIComponent(group)}/listInstances`;
       const filter = new URLSearchParams({ filter: `instance eq ${selfLink}` });
       const found = await ask({
         server: 'compute',
@@ -149,7 +149,10 @@ async function requireGroup(
   throw wrongCredentials('The instance is in none of bound_instance_groups');
 }
 
-async function groupsOf(projectId: string | undefined, ask: AskGoogle): Promise<readonly string[]> {
+async function groupsOf(
+  projectId: string | undefined,
+  ask: GoogleClient,
+): Promise<readonly string[]> {
   const found = await ask({
     server: 'crm',
     path: `/v1/projects/${encodeURIComponent(projectId ?? '')}:getAncestry`,
@@ -163,7 +166,7 @@ async function groupsOf(projectId: string | undefined, ask: AskGoogle): Promise<
   return ancestors.map(({ resourceId }) => `${String(resourceId?.type)}-${String(resourceId?.id)}`);
 }
 
-function required(ask: AskGoogle | undefined, what: string): AskGoogle {
+function required(ask: GoogleClient | undefined, what: string): GoogleClient {
   if (ask !== undefined) return ask;
   throw wrongCredentials(
     `Cannot check ${what} of the role: the method's configuration has neither credentials nor use_instance_identity`,

@@ -7,7 +7,7 @@ import { unavailable } from './unavailable.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
-export interface Question {
+export interface GoogleRequest {
   readonly server: Parameters<typeof serverOf>[1];
   /** The request's path, beginning with "/". */
   readonly path: string;
@@ -18,16 +18,16 @@ export interface Question {
 }
 
 /** Sends a request to one of Google's APIs. Returns undefined if the resource does not exist. */
-export type AskGoogle = (question: Question) => Promise<Json | undefined>;
+export type GoogleClient = (request: GoogleRequest) => Promise<Json | undefined>;
 
 const SCOPES = ['https://www.googleapis.com/auth/cloud-platform'];
 const ANSWER_MS_MAX = 5_000;
 
 /** Returns a client for Google's APIs with the vault's own account; undefined if none is configured. */
-export function askingGoogle(
+export function googleClient(
   config: GcpConfig,
   { nowMs, signal, log }: Pick<ProofContext, 'nowMs' | 'signal' | 'log'>,
-): AskGoogle | undefined {
+): GoogleClient | undefined {
   const { credentials: json, useInstanceIdentity } = config;
   if (json === '' && !useInstanceIdentity) return undefined;
   const credentials: GoogleCredentials = json === '' ? { kind: 'instance' } : googleKeyIn(json);

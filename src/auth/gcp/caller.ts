@@ -1,8 +1,8 @@
 import type { JWTPayload } from 'jose';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
 import { USUAL } from '../jwt/config.ts';
-import { type KeyRing, WrongAnswer } from '../jwt/keys.ts';
-import { provenClaims } from '../jwt/verify.ts';
+import { type KeyRing, UnexpectedResponse } from '../jwt/keys.ts';
+import { verifiedClaims } from '../jwt/verify.ts';
 import { type GcpConfig, serverOf } from './config.ts';
 import { JWT_MS_MAX } from './roles.ts';
 import { unavailable } from './unavailable.ts';
@@ -48,7 +48,7 @@ export async function callerOf(
   },
 ): Promise<Caller> {
   const { config, jwt } = options;
-  const { iss, sub = '' } = await unproven(jwt);
+  const { iss, sub = '' } = await decodeUnverified(jwt);
   const isOfGoogle = ISSUERS.includes(iss ?? '');
   if (!isOfGoogle && !EMAIL.test(sub) && !UNIQUE_ID.test(sub))
     throw wrongCredentials('The token is neither from Google nor from a service account');
@@ -58,12 +58,12 @@ export async function callerOf(
     (isOfGoogle ? rings.google : rings.accounts)
       .keysOf(source, nowMs, isMissing)
       .catch((error: unknown) => {
-        if (!isOfGoogle && error instanceof WrongAnswer && error.status === 404)
+        if (!isOfGoogle && error instanceof UnexpectedResponse && error.status === 404)
           throw wrongCredentials('Google has no keys of this service account');
         log.warn({ mount: mount.path, error: String(error) }, 'Google publishes no usable keys');
         throw unavailable();
       });
-  const { claims } = await provenClaims(jwt, keysOf, () => ({
+  const { claims } = await verifiedClaims(jwt, keysOf, () => ({
     algorithms: ['RS256'],
     requiredClaims: ['aud', 'exp', 'sub'],
     currentDate: new Date(nowMs),
@@ -84,7 +84,7 @@ export async function callerOf(
 }
 
 /** Decodes a token without verifying it. Only used to choose the keys that verify it. */
-async function unproven(jwt: string): Promise<JWTPayload> {
+async function decodeUnverified(jwt: string): Promise<JWTPayload> {
   const { decodeJwt } = await import('jose');
   try {
     return decodeJwt(jwt);

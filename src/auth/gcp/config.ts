@@ -109,10 +109,10 @@ const config = mountConfig<GcpConfig>({
     'Shows the configuration, but never the key',
   ],
   fields,
-  alsoTold: ofCredentials,
+  responseOnly: ofCredentials,
   http: { fixed },
   usual: USUAL,
-  isToldAtFirst: true,
+  showsDefaults: true,
   checked: validConfig,
   shown({ credentials }) {
     if (credentials === '') return {};
@@ -135,10 +135,10 @@ export function serverOf({ customEndpoint }: GcpConfig, name: keyof typeof SERVE
 
 /** @throws StrongroomError `request.invalid` */
 function validConfig(
-  given: GcpConfig,
+  input: GcpConfig,
   { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
 ): GcpConfig {
-  const { credentials, useInstanceIdentity, customEndpoint, iamAlias, gceAlias } = given;
+  const { credentials, useInstanceIdentity, customEndpoint, iamAlias, gceAlias } = input;
   const key = credentials === '' ? undefined : googleKeyIn(credentials);
   // A tenant has no rights on the node, so its settings must not lead to the node's machine.
   if (caller.namespace.path !== '') requireGoogleAlone(key, customEndpoint);
@@ -167,18 +167,18 @@ function validConfig(
       );
   }
   return {
-    ...given,
-    iamMetadata: chosen('iam_metadata', given.iamMetadata, OF_ACCOUNTS),
-    gceMetadata: chosen('gce_metadata', given.gceMetadata, OF_INSTANCES),
+    ...input,
+    iamMetadata: chosen('iam_metadata', input.iamMetadata, OF_ACCOUNTS),
+    gceMetadata: chosen('gce_metadata', input.gceMetadata, OF_INSTANCES),
   };
 }
 
 function chosen(
   name: string,
-  given: readonly string[],
+  input: readonly string[],
   known: readonly string[],
 ): readonly string[] {
-  if (given.join() === 'default') return known;
-  if (given.every((one) => known.includes(one))) return given;
+  if (input.join() === 'default') return known;
+  if (input.every((one) => known.includes(one))) return input;
   throw invalidRequest(`${name} has some of ${known.join(', ')}, or only "default"`);
 }

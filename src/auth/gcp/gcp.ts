@@ -53,14 +53,14 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
-        const name = asked.role.toLowerCase();
+      async prove(c, request) {
+        const name = request.role.toLowerCase();
         const role = roleOf(c, name);
         const config = configOf(c.storage, c.mount);
         // Imported on demand, so a node starts without the library for signed tokens.
         const { callerOf } = await import('./caller.ts');
         const selfSignedMsMax = role.maxJwtExpMs;
-        const options = { config, role: name, jwt: asked.jwt.trim(), selfSignedMsMax };
+        const options = { config, role: name, jwt: request.jwt.trim(), selfSignedMsMax };
         const caller = await callerOf(rings, c, options);
         const { uniqueId, ...identity } = await identityOf(c, { role: name, caller });
         // An account that is created again has another id.
@@ -90,8 +90,8 @@ async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
   const role = roleOf(c, name);
   const config = configOf(c.storage, c.mount);
   const { admit } = await import('./admission.ts');
-  const { askingGoogle } = await import('./ask-google.ts');
-  const found = await admit(role, caller, askingGoogle(config, c));
+  const { googleClient } = await import('./ask-google.ts');
+  const found = await admit(role, caller, googleClient(config, c));
   return {
     uniqueId: found.uniqueId,
     displayName: `gcp-${found.instance?.name || found.email || found.uniqueId}`,

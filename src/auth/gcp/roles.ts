@@ -86,13 +86,13 @@ export function roleOperations(): readonly Operation[] {
   const put = roles.put({
     summary: 'Creates a role for callers from Google Cloud, or changes the given settings',
     requestFields: requested,
-    changed({ random }, asked, before) {
+    changed({ random }, request, before) {
       const usual = { maxJwtExpMs: JWT_MS, allowGceInference: true };
-      const own = changedFields(fields, asked, before, usual);
+      const own = changedFields(fields, request, before, usual);
       if (before !== undefined && own.type !== before.type)
         throw invalidRequest('role type cannot be changed for an existing role');
       const role = {
-        ...settingsFrom(asked, before),
+        ...settingsFrom(request, before),
         ...own,
         roleId: before?.roleId ?? newUuid(random),
       };

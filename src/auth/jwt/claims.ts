@@ -31,7 +31,7 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
   const name = plain(claimAt(claims, role.userClaim));
   if (name === undefined || name === '')
     throw wrongCredentials(`The token has no claim ${role.userClaim}, the user_claim of the role`);
-  if (areGroupsElsewhere(role, claims))
+  if (hasExternalGroups(role, claims))
     throw wrongCredentials('The token does not list the groups, but says where to ask for them');
   const metadata = Object.entries(parsed(role.claimMappings)).flatMap(([claim, to]) => {
     const value = plain(claimAt(claims, claim));
@@ -49,7 +49,7 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
  * Some issuers replace a long list of groups with the address where it can be queried (OpenID Connect Core 1.0, 5.6.2;
  * Entra from 200 groups on). A login without the groups would lose rights, but also escape policies that deny access.
  */
-export function areGroupsElsewhere(
+export function hasExternalGroups(
   { groupsClaim }: Pick<JwtRole, 'groupsClaim'>,
   claims: Claims,
 ): boolean {
@@ -58,8 +58,8 @@ export function areGroupsElsewhere(
 }
 
 /** Whether the token's audience fits the role. An empty list is safe: the caller checks tokens that have one. */
-function fitsAudience(wanted: readonly string[], given: unknown): boolean {
-  return wanted.length === 0 || listOf(given).some((one) => wanted.includes(String(one)));
+function fitsAudience(wanted: readonly string[], input: unknown): boolean {
+  return wanted.length === 0 || listOf(input).some((one) => wanted.includes(String(one)));
 }
 
 /** Parses JSON from a role, which was validated when the role was written. */
@@ -67,9 +67,9 @@ function parsed(text: string): Claims {
   return text === '' ? {} : (JSON.parse(text) as Claims);
 }
 
-function isBound(role: JwtRole, given: unknown, wanted: unknown): boolean {
+function isBound(role: JwtRole, input: unknown, wanted: unknown): boolean {
   const isGlob = role.boundClaimsType === 'glob';
-  const values = listOf(given).flatMap((one) => plain(one) ?? []);
+  const values = listOf(input).flatMap((one) => plain(one) ?? []);
   return listOf(wanted).some((pattern) =>
     values.some((value) => (isGlob ? isLike(String(pattern), value) : value === String(pattern))),
   );

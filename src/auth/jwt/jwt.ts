@@ -74,15 +74,15 @@ function login(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
+      async prove(c, request) {
         const config = configOf(c.storage, c.mount);
-        const name = (asked.role || config?.defaultRole || '').toLowerCase();
+        const name = (request.role || config?.defaultRole || '').toLowerCase();
         const role = roles.forLogin(c, name);
         if (config === undefined || role?.roleType !== 'jwt')
           throw wrongCredentials('There is no such role for signed tokens');
         // Imported on demand, so a node starts without the library for signed tokens.
         const { claimsOf } = await import('./verify.ts');
-        const { claims } = await claimsOf(ring, c, { config, role, jwt: asked.jwt.trim() });
+        const { claims } = await claimsOf(ring, c, { config, role, jwt: request.jwt.trim() });
         const grant = grantTo(c, name, role, claims);
         return (login) => login.issueToken(grant);
       },

@@ -1,7 +1,7 @@
 import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
 import { type HttpQuestion, outsideReach, safeAddress } from '../../egress/index.ts';
 import { Networks, type Reach } from '../../lib/index.ts';
-import { addressNamedBy, askHttps } from '../outside/ask-https.ts';
+import { addressNamedBy, requestJson } from '../outside/ask-https.ts';
 import type { JwtConfig } from './config.ts';
 
 /** Keys are fetched again after this time, or earlier if a token names an unknown key. */
@@ -10,7 +10,7 @@ const FRESH_MS = 5 * 60_000;
 const USABLE_MS = 60 * 60_000;
 /** Minimum time between two fetches, so tokens with made-up key names can't flood the issuer. */
 const PAUSE_MS = 10_000;
-const ASK_MS_MAX = 10_000;
+const FETCH_MS_MAX = 10_000;
 const SOURCES_MAX = 256;
 const KEYS_MAX = 200;
 
@@ -30,7 +30,7 @@ export interface Keys {
 }
 
 /** The server has responded, but not with the requested metadata or keys. */
-export class WrongAnswer extends Error {
+export class UnexpectedResponse extends Error {
   readonly status: number;
 
   constructor(message: string, status: number) {
@@ -41,7 +41,7 @@ export class WrongAnswer extends Error {
 
 interface Source {
   keys?: Keys;
-  askedAtMs: number;
+  fetchedAtMs: number;
   readAtMs: number;
   underWay?: Promise<Keys>;
 }
@@ -67,14 +67,15 @@ export class KeyRing {
    * @throws Error if there are no usable keys.
    */
   async keysOf(config: JwtConfig, nowMs: number, isMissing = false): Promise<Keys> {
-    if (config.jwtValidationPubkeys.length > 0) return await given(config.jwtValidationPubkeys);
+    if (config.jwtValidationPubkeys.length > 0)
+      return await configuredKeys(config.jwtValidationPubkeys);
     const source = this.#sourceOf(config);
     const age = nowMs - source.readAtMs;
-    const isPaused = nowMs - source.askedAtMs < PAUSE_MS;
+    const isPaused = nowMs - source.fetchedAtMs < PAUSE_MS;
     if (source.keys !== undefined && (isPaused || (age < FRESH_MS && !isMissing)))
       return source.keys;
     if (source.underWay === undefined) {
-      source.askedAtMs = nowMs;
+      source.fetchedAtMs = nowMs;
       source.underWay = readKeysOf(config, this.reachOf(config)).finally(
         () => delete source.underWay,
       );
@@ -100,7 +101,7 @@ export class KeyRing {
     let source = this.#sources.get(name);
     if (source === undefined) {
       if (this.#sources.size >= SOURCES_MAX) this.#sources.clear();
-      source = { askedAtMs: Number.NEGATIVE_INFINITY, readAtMs: Number.NEGATIVE_INFINITY };
+      source = { fetchedAtMs: Number.NEGATIVE_INFINITY, readAtMs: Number.NEGATIVE_INFINITY };
       this.#sources.set(name, source);
     }
     return source;
@@ -112,16 +113,16 @@ export class KeyRing {
  * @throws Error
  */
 export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): Promise<Keys> {
-  const signal = AbortSignal.timeout(ASK_MS_MAX);
+  const signal = AbortSignal.timeout(FETCH_MS_MAX);
   const { oidcDiscoveryUrl, jwksUrl } = config;
   if (oidcDiscoveryUrl === '')
     return {
       find: await readKeys(jwksUrl, { ca: config.jwksCaPem, reach, signal }),
       issuer: undefined,
     };
-  const question = { ca: config.oidcDiscoveryCaPem, reach, signal };
+  const request = { ca: config.oidcDiscoveryCaPem, reach, signal };
   const at = `${oidcDiscoveryUrl.replace(/\/$/, '')}/.well-known/openid-configuration`;
-  const found = await readObject(at, question);
+  const found = await readObject(at, request);
   const { issuer, jwks_uri } = found;
   // The metadata must name the configured issuer, or one could impersonate another (OpenID Connect Discovery 1.0, 4.3).
   if (
@@ -130,26 +131,29 @@ export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): P
   )
     throw new Error('The issuer calls itself otherwise than it was configured');
   const keysAt = addressNamedBy(oidcDiscoveryUrl, jwks_uri);
-  const find = await readKeys(keysAt?.href ?? '', question);
+  const find = await readKeys(keysAt?.href ?? '', request);
   return { find, issuer: found as unknown as Issuer };
 }
 
-async function readKeys(url: string, question: HttpQuestion): Promise<JWTVerifyGetKey> {
-  const { keys } = await readObject(url, question);
+async function readKeys(url: string, request: HttpQuestion): Promise<JWTVerifyGetKey> {
+  const { keys } = await readObject(url, request);
   if (!Array.isArray(keys) || keys.length > KEYS_MAX) throw new Error('There are no keys');
   return await keySet(keys);
 }
 
-async function readObject(url: string, question: HttpQuestion) {
+async function readObject(url: string, request: HttpQuestion) {
   const address = safeAddress(url);
   if (address === undefined) throw new Error('An address is not one over TLS');
-  const { status, json } = await askHttps(address, question);
+  const { status, json } = await requestJson(address, request);
   if (status !== 200 || json === undefined)
-    throw new WrongAnswer(`${address.host} answered with status ${status}, or no JSON`, status);
+    throw new UnexpectedResponse(
+      `${address.host} answered with status ${status}, or no JSON`,
+      status,
+    );
   return json;
 }
 
-async function given(pems: readonly string[]): Promise<Keys> {
+async function configuredKeys(pems: readonly string[]): Promise<Keys> {
   const { keysOfPem } = await import('../outside/pem-keys.ts');
   return { find: keysOfPem(pems), issuer: undefined };
 }

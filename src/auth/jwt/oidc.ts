@@ -12,7 +12,7 @@ import {
   wrongCredentials,
 } from '../../vault/index.ts';
 import { mountField, nameField } from '../names.ts';
-import { addressNamedBy, askHttps } from '../outside/ask-https.ts';
+import { addressNamedBy, requestJson } from '../outside/ask-https.ts';
 import type { Claims } from './claims.ts';
 import { configOf, type JwtConfig, kinds } from './config.ts';
 import { grantTo, renewal } from './grant.ts';
@@ -60,17 +60,17 @@ function begin(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     },
     run: {
       kind: 'login',
-      async prove(c, asked) {
-        const { config, role, name } = settingsOf(c, roles, asked.role);
-        if (!role.allowedRedirectUris.some((one) => isSameRedirect(one, asked.redirectUri)))
+      async prove(c, request) {
+        const { config, role, name } = settingsOf(c, roles, request.role);
+        if (!role.allowedRedirectUris.some((one) => isSameRedirect(one, request.redirectUri)))
           throw wrongCredentials('The redirect_uri is none of allowed_redirect_uris of the role');
         const issuer = await issuerOf(ring, c, config);
         const state: LoginState = {
           role: name,
-          redirectUri: asked.redirectUri,
-          nonce: chance(),
-          verifier: chance(),
-          clientNonce: asked.clientNonce,
+          redirectUri: request.redirectUri,
+          nonce: randomText(),
+          verifier: randomText(),
+          clientNonce: request.clientNonce,
         };
         const page = issuer.authorization_endpoint;
         const address = addressNamedBy(config.oidcDiscoveryUrl, page);
@@ -118,22 +118,22 @@ function finish(type: string, ring: KeyRing, roles: JwtRoles): Operation {
     response: authAnswer,
     run: {
       kind: 'login',
-      async prove(c, asked) {
+      async prove(c, request) {
         const config = configOf(c.storage, c.mount);
-        const state = config && (await (await states()).open(asked.state, config, c.nowMs));
+        const state = config && (await (await states()).open(request.state, config, c.nowMs));
         if (config === undefined || state === undefined)
           throw wrongCredentials('The login was not begun here, or took too long');
         // The login must end in the client that began it, or an attacker could have somebody else complete theirs.
         const isTheirs =
           state.clientNonce === ''
-            ? isSameSecret(asked.nonce, state.nonce)
-            : isSameSecret(asked.clientNonce, state.clientNonce);
-        const spent = [createHash('sha256').update(asked.state).digest('base64url')];
+            ? isSameSecret(request.nonce, state.nonce)
+            : isSameSecret(request.clientNonce, state.clientNonce);
+        const spent = [createHash('sha256').update(request.state).digest('base64url')];
         const area = c.mount.area(kinds.spent);
         if (!isTheirs || c.storage.get(area, spent) !== undefined)
           throw wrongCredentials('The login was begun by somebody else, or was ended already');
         const { role, name } = settingsOf(c, roles, state.role);
-        const claims = await redeem(ring, c, { config, role, state, code: asked.code });
+        const claims = await redeem(ring, c, { config, role, state, code: request.code });
         const grant = grantTo(c, name, role, claims);
         return (login) => {
           const expiresAtMs = login.nowMs + LOGIN_MS_MAX;
@@ -147,9 +147,9 @@ function finish(type: string, ring: KeyRing, roles: JwtRoles): Operation {
 }
 
 /** @throws StrongroomError `auth.wrong-credentials` */
-function settingsOf(c: ProofContext, roles: JwtRoles, asked: string) {
+function settingsOf(c: ProofContext, roles: JwtRoles, requested: string) {
   const config = configOf(c.storage, c.mount);
-  const name = (asked || config?.defaultRole || '').toLowerCase();
+  const name = (requested || config?.defaultRole || '').toLowerCase();
   const role = roles.read(c, name);
   const isForBrowsers = role?.roleType === 'oidc' && config?.oidcClientId !== '';
   if (config === undefined || role === undefined || !isForBrowsers)
@@ -171,17 +171,17 @@ async function issuerOf(ring: KeyRing, c: ProofContext, config: JwtConfig): Prom
 async function redeem(
   ring: KeyRing,
   c: ProofContext,
-  asked: {
+  request: {
     readonly config: JwtConfig;
     readonly role: JwtRole;
     readonly state: LoginState;
     readonly code: string;
   },
 ): Promise<Claims> {
-  const { config, role, state, code } = asked;
+  const { config, role, state, code } = request;
   const issuer = await issuerOf(ring, c, config);
-  const asking = { log: c.log, mount: c.mount, signal: c.signal, reach: ring.reachOf(config) };
-  const { idToken, accessToken } = await tokensFor(asking, issuer, config, state, code);
+  const callOptions = { log: c.log, mount: c.mount, signal: c.signal, reach: ring.reachOf(config) };
+  const { idToken, accessToken } = await tokensFor(callOptions, issuer, config, state, code);
   const { claimsOf } = await import('./verify.ts');
   const { claims } = await claimsOf(ring, c, { config, role, jwt: idToken });
   const { aud, azp, nonce, iat, auth_time, at_hash } = claims;
@@ -205,7 +205,7 @@ async function redeem(
     throw wrongCredentials(
       'The ID token is not for this login: aud, azp, nonce, iat, at_hash or auth_time is wrong',
     );
-  return { ...(await shownOf(asking, issuer, config, accessToken, claims['sub'])), ...claims };
+  return { ...(await shownOf(callOptions, issuer, config, accessToken, claims['sub'])), ...claims };
 }
 
 async function tokensFor(
@@ -215,14 +215,20 @@ async function tokensFor(
   state: LoginState,
   code: string,
 ): Promise<{ readonly idToken: string; readonly accessToken: string }> {
-  const asked = { redirectUri: state.redirectUri, verifier: state.verifier, code };
-  const answer = await redeemCode(issuer, config, asked, { reach, signal }).catch(() => undefined);
+  const request = { redirectUri: state.redirectUri, verifier: state.verifier, code };
+  const answer = await redeemCode(issuer, config, request, { reach, signal }).catch(
+    () => undefined,
+  );
   if (answer === undefined || answer.status >= 500) throw unavailable(mount.type);
   const { id_token: idToken, access_token: accessToken = '', error } = answer.json ?? {};
   if (answer.status === 200 && typeof idToken === 'string')
     return { idToken, accessToken: String(accessToken) };
-  const said = typeof error === 'string' && /^[a-z_]{1,64}$/.test(error) ? error : 'no ID token';
-  log.warn({ mount: mount.path, status: answer.status, said }, 'An issuer gives no ID token');
+  const errorCode =
+    typeof error === 'string' && /^[a-z_]{1,64}$/.test(error) ? error : 'no ID token';
+  log.warn(
+    { mount: mount.path, status: answer.status, said: errorCode },
+    'An issuer gives no ID token',
+  );
   throw wrongCredentials('The issuer takes the code of the login for none');
 }
 
@@ -239,11 +245,11 @@ async function shownOf(
   const address = addressNamedBy(oidcDiscoveryUrl, userinfo_endpoint);
   if (address === undefined || accessToken === '') return {};
   const headers = { authorization: `Bearer ${accessToken}` };
-  const answer = await askHttps(address, { headers, ca, reach, signal }).catch(() => undefined);
+  const answer = await requestJson(address, { headers, ca, reach, signal }).catch(() => undefined);
   const { status, json = {} } = answer ?? {};
   return status === 200 && json['sub'] === subject ? json : {};
 }
 
-function chance(): string {
+function randomText(): string {
   return randomBytes(32).toString('base64url');
 }

@@ -1,5 +1,5 @@
 import type { HttpQuestion } from '../../egress/index.ts';
-import { addressNamedBy, askHttps, type JsonAnswer } from '../outside/ask-https.ts';
+import { addressNamedBy, requestJson, type JsonAnswer } from '../outside/ask-https.ts';
 import type { JwtConfig } from './config.ts';
 import type { Issuer } from './keys.ts';
 
@@ -37,7 +37,7 @@ export async function redeemCode(
       'content-type': 'application/x-www-form-urlencoded',
       ...(isBasic ? { authorization: `Basic ${Buffer.from(both).toString('base64')}` } : {}),
     };
-    return await askHttps(address, {
+    return await requestJson(address, {
       method: 'POST',
       headers,
       body: body.toString(),

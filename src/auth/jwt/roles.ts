@@ -104,10 +104,10 @@ export class JwtRoles extends NamedRecords<JwtRole> {
     const put = this.put({
       summary: 'Creates a role, or changes the given settings',
       requestFields: { ...changeOf(fields), ...tokenSettings },
-      changed: (_, asked, before) => {
+      changed: (_, request, before) => {
         const usual = { roleType: 'oidc', boundClaimsType: 'string' };
-        const own = changedFields(fields, asked, before, usual);
-        const role = { ...settingsFrom(asked, before), ...own };
+        const own = changedFields(fields, request, before, usual);
+        const role = { ...settingsFrom(request, before), ...own };
         check(role, this.#isLenient);
         return role;
       },

@@ -35,8 +35,8 @@ export function testOperation(type: string, ring: KeyRing): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle({ caller }, { redirectUri, ...asked }) {
-        const config = { ...USUAL, ...changedFields(fields, asked, undefined, USUAL) };
+      async handle({ caller }, { redirectUri, ...request }) {
+        const config = { ...USUAL, ...changedFields(fields, request, undefined, USUAL) };
         requireValid(config);
         const reach = ring.reachOf({ ...config, isOutsideOnly: caller.namespace.path !== '' });
         const address = config.oidcDiscoveryUrl || config.jwksUrl;

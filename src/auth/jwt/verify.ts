@@ -35,7 +35,7 @@ export async function claimsOf(
       log.warn({ mount: mount.path, error: String(error) }, 'The keys of an issuer cannot be had');
       throw unavailable(mount.type);
     });
-  const { claims, keys } = await provenClaims(jwt, keysOf, (found) => {
+  const { claims, keys } = await verifiedClaims(jwt, keysOf, (found) => {
     const issuer = config.boundIssuer || found.issuer?.issuer;
     const leewayMs = Math.max(role.expirationLeewayMs, role.notBeforeLeewayMs);
     return {
@@ -63,7 +63,7 @@ export function algorithmsOf(chosen: readonly string[]): string[] {
  * @param keysOf fetches them again if the token names a missing one.
  * @throws StrongroomError `auth.wrong-credentials`, and what `keysOf` throws.
  */
-export async function provenClaims(
+export async function verifiedClaims(
   jwt: string,
   keysOf: (isMissing: boolean) => Promise<Keys>,
   optionsFor: (keys: Keys) => JWTVerifyOptions,
@@ -71,17 +71,17 @@ export async function provenClaims(
   let keys = await keysOf(false);
   const options = optionsFor(keys);
   try {
-    let proven: JWTVerifyResult;
+    let verifyWithKeys: JWTVerifyResult;
     try {
-      proven = await verify(jwt, keys, options);
+      verifyWithKeys = await verify(jwt, keys, options);
     } catch (error) {
       if (!isJoseError(error, 'ERR_JWKS_NO_MATCHING_KEY')) throw error;
       const newer = await keysOf(true);
       if (newer === keys) throw error;
       keys = newer;
-      proven = await verify(jwt, keys, options);
+      verifyWithKeys = await verify(jwt, keys, options);
     }
-    const { payload, protectedHeader } = proven;
+    const { payload, protectedHeader } = verifyWithKeys;
     const isForThis = protectedHeader.typ === undefined || TYPES.test(protectedHeader.typ);
     if (!isForThis) throw wrongCredentials('The signed token is of another kind (typ)');
     return { claims: payload, keys };

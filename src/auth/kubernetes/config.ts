@@ -57,7 +57,7 @@ export const { read: configOf, operations: configOperations } = mountConfig<Kube
     'Shows the configuration, but never the token',
   ],
   fields,
-  alsoTold: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
+  responseOnly: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
   http: { fixed },
   usual: USUAL,
   checked: validConfig,
@@ -66,13 +66,13 @@ export const { read: configOf, operations: configOperations } = mountConfig<Kube
 
 /** @throws StrongroomError `request.invalid`, `kubernetes.bad-reviewer` */
 export function validConfig(
-  given: KubernetesConfig,
+  input: KubernetesConfig,
   { caller }: Pick<WriteContext, 'caller'>,
 ): KubernetesConfig {
   const config = {
-    ...given,
-    kubernetesHost: withScheme(given.kubernetesHost),
-    tokenReviewerJwt: given.tokenReviewerJwt.trim(),
+    ...input,
+    kubernetesHost: withScheme(input.kubernetesHost),
+    tokenReviewerJwt: input.tokenReviewerJwt.trim(),
     isOutsideOnly: caller.namespace.path !== '',
   };
   check(config);

@@ -96,7 +96,7 @@ export function kubernetes(isLenient = false, allowAddresses = new Networks([]))
 }
 
 /** @throws StrongroomError `auth.wrong-credentials` */
-async function letIn(
+async function admit(
   c: ProofContext,
   name: string,
   token: string,
@@ -137,12 +137,12 @@ function login(rules: LoginRules): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
-        const token = asked.jwt.trim();
-        const { role, account } = await letIn(c, asked.role, token, rules);
+      async prove(c, request) {
+        const token = request.jwt.trim();
+        const { role, account } = await admit(c, request.role, token, rules);
         const { namespace, name, uid } = account;
         const meta = {
-          role: asked.role.toLowerCase(),
+          role: request.role.toLowerCase(),
           service_account_uid: uid,
           service_account_name: name,
           service_account_namespace: namespace,
@@ -160,7 +160,7 @@ function login(rules: LoginRules): Operation {
           });
       },
       async renew(c, { meta, subject }) {
-        const { account } = await letIn(c, meta['role'] ?? '', subject, rules);
+        const { account } = await admit(c, meta['role'] ?? '', subject, rules);
         if (account.uid !== meta['service_account_uid'])
           throw wrongCredentials('The service account was made anew since');
       },
@@ -172,12 +172,12 @@ function putRole(isLenient: boolean): Operation {
   return roles.put({
     summary: 'Creates a role for service accounts, or changes the given settings',
     requestFields: { ...changeOf(fields), ...tokenSettings },
-    changed(_, asked, before) {
+    changed(_, request, before) {
       // Clients send "" for a field that they don't set.
-      const given = { ...asked, aliasNameSource: asked.aliasNameSource || undefined };
+      const input = { ...request, aliasNameSource: request.aliasNameSource || undefined };
       const usual = { aliasNameSource: 'serviceaccount_uid' };
-      const own = changedFields(fields, given, before, usual);
-      const role = { ...settingsFrom(asked, before), ...own };
+      const own = changedFields(fields, input, before, usual);
+      const role = { ...settingsFrom(request, before), ...own };
       check(role);
       return role;
     },

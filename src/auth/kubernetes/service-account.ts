@@ -2,7 +2,7 @@ import { decodeJwt, jwtVerify } from 'jose';
 import { isOwnCluster, ofPod, safeAddress } from '../../egress/index.ts';
 import type { Payload, Reach } from '../../lib/index.ts';
 import { type ProofContext, pluginError, wrongCredentials } from '../../vault/index.ts';
-import { askHttps, type JsonAnswer } from '../outside/ask-https.ts';
+import { requestJson, type JsonAnswer } from '../outside/ask-https.ts';
 import { isJoseError } from '../outside/jose-errors.ts';
 import { keysOfPem } from '../outside/pem-keys.ts';
 import type { KubernetesConfig } from './config.ts';
@@ -36,7 +36,7 @@ export async function accountOf(
   audiences: readonly string[],
 ): Promise<ServiceAccount> {
   const signed =
-    config.pemKeys.length === 0 ? undefined : await proven(c, config, token, audiences);
+    config.pemKeys.length === 0 ? undefined : await verifyWithKeys(c, config, token, audiences);
   if (config.kubernetesHost === '') {
     if (signed !== undefined) return signed;
     throw wrongCredentials(
@@ -68,7 +68,7 @@ function wrongAudience(token: string, audiences: readonly string[]): string {
 }
 
 /** Verifies a token with the cluster's public keys. */
-async function proven(
+async function verifyWithKeys(
   { nowMs }: Pick<ProofContext, 'nowMs'>,
   { pemKeys, issuer, disableIssValidation, kubernetesHost }: KubernetesConfig,
   token: string,
@@ -109,7 +109,7 @@ async function proven(
  * @returns the answer, and whether the token itself had to authenticate the request.
  * @throws Error without an answer
  */
-export async function askReview(
+export async function requestReview(
   outside: Reach,
   config: KubernetesConfig,
   token: string,
@@ -123,15 +123,15 @@ export async function askReview(
   const isOwn = !config.disableLocalCaJwt && isOwnCluster(address.hostname);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
   const reviewer = config.tokenReviewerJwt || own || token;
-  const asked = {
+  const request = {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
     spec: { token, ...(audiences.length === 0 ? {} : { audiences }) },
   };
-  const answer = await askHttps(address, {
+  const answer = await requestJson(address, {
     method: 'POST',
     headers: { authorization: `Bearer ${reviewer}`, 'content-type': 'application/json' },
-    body: JSON.stringify(asked),
+    body: JSON.stringify(request),
     ca: config.kubernetesCaCert || ca,
     reach: config.isOutsideOnly ? outside : undefined,
     signal,
@@ -147,7 +147,7 @@ async function reviewed(
   token: string,
   audiences: readonly string[],
 ): Promise<ServiceAccount> {
-  const { answer, isOwnReviewer } = await askReview(
+  const { answer, isOwnReviewer } = await requestReview(
     outside,
     config,
     token,

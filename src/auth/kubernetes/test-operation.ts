@@ -28,18 +28,18 @@ export function testOperation(outside: Reach): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const config = validConfig(
-          { ...USUAL, ...changedFields(fields, asked, undefined, USUAL) },
+          { ...USUAL, ...changedFields(fields, request, undefined, USUAL) },
           c,
         );
         const { kubernetesHost: host } = config;
         if (host === '') return { reviews: false };
         // Imported on demand, so a node starts without this library.
-        const { askReview } = await import('./service-account.ts');
+        const { requestReview } = await import('./service-account.ts');
         const signal = AbortSignal.timeout(ANSWER_MS_MAX);
-        const asking = askReview(outside, config, NO_TOKEN, [], signal);
-        const { answer, isOwnReviewer } = await asking.catch((error: unknown) => {
+        const review = requestReview(outside, config, NO_TOKEN, [], signal);
+        const { answer, isOwnReviewer } = await review.catch((error: unknown) => {
           throw noServerAt('kubernetesHost', host, error);
         });
         const { status } = answer;

@@ -136,7 +136,7 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
       'Shows the configuration, but never the password',
     ],
     fields,
-    alsoGiven: {
+    requestOnly: {
       ...tokenSettings,
       clientTlsCert: {
         ...text('PEM: the certificate that the directory is shown', 65_536),
@@ -144,15 +144,18 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
       },
       clientTlsKey: { ...text('PEM: its private key', 65_536), sensitive: true, optional: true },
     },
-    alsoTold: shownTokenSettings,
-    doubts: (config, asked) => [...warningsOf(config, asked), ...reachWarnings(config, outside)],
+    responseOnly: shownTokenSettings,
+    warnings: (config, request) => [
+      ...warningsOf(config, request),
+      ...reachWarnings(config, outside),
+    ],
     http: { fixed },
     usual: USUAL,
-    isToldAtFirst: true,
-    async checked(wanted, c, asked, before) {
+    showsDefaults: true,
+    async checked(wanted, c, request, before) {
       const stored = {
-        ...withHoldingPassword(wanted, before),
-        ...settingsFrom(asked as RequestedSettings, before),
+        ...withRotatedPassword(wanted, before),
+        ...settingsFrom(request as RequestedSettings, before),
         // Attributes have no letter case, and clients compare what they read back with Vault's spelling.
         userattr: wanted.userattr.toLowerCase(),
         isOutsideOnly: c.caller.namespace.path !== '',
@@ -173,7 +176,7 @@ export async function requireValid(config: LdapConfig, isLenient: boolean): Prom
 }
 
 /** Keeps the password that the vault has rotated, if a tool writes the original one again. */
-function withHoldingPassword(wanted: LdapConfig, before: LdapConfig | undefined): LdapConfig {
+function withRotatedPassword(wanted: LdapConfig, before: LdapConfig | undefined): LdapConfig {
   const { binddn, bindpass } = wanted;
   if (before === undefined || before.binddn !== binddn) return { ...wanted, ...UNCHANGED };
   const isAsWritten =

@@ -48,7 +48,7 @@ const rights = {
 /** The policies that a user or group of the directory gets in the vault. */
 type Rights = MessageOf<typeof rights>;
 
-const records = (what: 'User' | 'Group', folder: string, told: MessageSpec) =>
+const records = (what: 'User' | 'Group', folder: string, responseFields: MessageSpec) =>
   new NamedRecords<Rights>({
     type: auth,
     what,
@@ -57,7 +57,7 @@ const records = (what: 'User' | 'Group', folder: string, told: MessageSpec) =>
     isCreatedByEither: true,
     names: namesLike(/^[^/\p{Cc}]{1,128}$/u, '1 to 128 characters, and no "/" among them'),
     store: eachAlone(({ mount }) => mount.area(what === 'User' ? kinds.user : kinds.group)),
-    shownFields: told,
+    shownFields: responseFields,
   });
 const users = records('User', 'users', rights);
 const groups = records('Group', 'groups', { policies: rights.policies });
@@ -110,10 +110,10 @@ function login(rules: DirectoryRules): Operation {
     guessedName: ({ user }) => user.trim().toLowerCase(),
     run: {
       kind: 'login',
-      async prove(c, asked) {
+      async prove(c, request) {
         const config = configForLogin(c, rules);
-        const username = asked.user.trim();
-        const person = await (await directoryParts()).userOf(c, config, username, asked.password);
+        const username = request.user.trim();
+        const person = await (await directoryParts()).userOf(c, config, username, request.password);
         const grant = grantTo(c, config, username, person);
         return (login) => login.issueToken(grant);
       },
@@ -176,9 +176,12 @@ function put(what: 'User' | 'Group', records: NamedRecords<Rights>): Operation {
       policies,
       groups: what === 'User' ? groups : { ...groups, about: 'No effect' },
     },
-    changed(_, asked, before) {
-      const { policies: given } = asked;
-      const wanted = { ...asked, policies: given && { items: assignable(given.items) } };
+    changed(_, request, before) {
+      const { policies: policyList } = request;
+      const wanted = {
+        ...request,
+        policies: policyList && { items: assignable(policyList.items) },
+      };
       return changedFields(rights, wanted, before);
     },
   });

@@ -14,16 +14,16 @@ export const ldapLogins = {
   follow(
     storage: StorageTransaction,
     mount: MountRef,
-    former: Password,
+    previous: Password,
     { login, next }: { readonly login: Password; readonly next?: Password },
   ): void {
     const config = configOf(storage, mount);
-    if (config === undefined || !isSameSecret(config.bindpass, former.password)) return;
-    const isChanged = !isSameSecret(login.password, former.password);
+    if (config === undefined || !isSameSecret(config.bindpass, previous.password)) return;
+    const isChanged = !isSameSecret(login.password, previous.password);
     writeConfig(storage, mount, {
       ...config,
       bindpass: login.password,
-      writtenBindpass: config.writtenBindpass || (isChanged ? former.password : ''),
+      writtenBindpass: config.writtenBindpass || (isChanged ? previous.password : ''),
       nextBindpass: next?.password ?? '',
     });
   },

@@ -33,8 +33,8 @@ export function testOperation(rules: DirectoryRules): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, { user, password, ...asked }) {
-        const config = { ...USUAL, ...changedFields(fields, asked, undefined, USUAL) };
+      async handle(c, { user, password, ...request }) {
+        const config = { ...USUAL, ...changedFields(fields, request, undefined, USUAL) };
         await requireValid(config, rules.isLenient);
         // Imported on demand, so a node starts without this library.
         const { trySettings } = await import('./try-settings.ts');

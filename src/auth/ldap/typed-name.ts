@@ -39,13 +39,13 @@ export function nameTyped(config: Names, entry: Entry, typed: string): string {
       return isAround ? [text.slice(before.length, text.length - behind.length)] : [];
     }),
   );
-  const found = known.find((one) => plainest(one) === plainest(typed));
+  const found = known.find((one) => normalised(one) === normalised(typed));
   if (found !== undefined) return found;
   throw wrongCredentials('The directory finds the name, and has it in another spelling');
 }
 
 /** Removes differences that directories ignore: case, accents, variants of a letter, and invisible characters. */
-function plainest(name: string): string {
+function normalised(name: string): string {
   return name
     .normalize('NFKD')
     .replace(/[\p{M}\p{Cf}]/gu, '')

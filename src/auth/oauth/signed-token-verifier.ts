@@ -22,8 +22,8 @@ export function signedTokenVerifier(allowAddresses?: Networks): SignedTokenVerif
           ? keysByName(issuer)
           : ring.keysOf({ ...USUAL, jwksUrl, jwksCaPem, isOutsideOnly }, nowMs, isMissing);
       // Imported on demand, so a node starts without the library for signed tokens.
-      const { algorithmsOf, provenClaims } = await import('../jwt/verify.ts');
-      const { claims } = await provenClaims(token, keysOf, () => ({
+      const { algorithmsOf, verifiedClaims } = await import('../jwt/verify.ts');
+      const { claims } = await verifiedClaims(token, keysOf, () => ({
         algorithms: algorithmsOf(issuer.algorithms),
         requiredClaims: ['exp'],
         currentDate: new Date(nowMs),

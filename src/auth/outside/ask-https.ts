@@ -11,9 +11,9 @@ export interface JsonAnswer {
 }
 
 /** Like `askOutside`, for JSON responses. @throws Error if there is no response. */
-export async function askHttps(url: URL, question: HttpQuestion): Promise<JsonAnswer> {
-  const headers = { accept: JSON_TYPES, ...question.headers };
-  const { status, bytes } = await askOutside(url, { ...question, headers });
+export async function requestJson(url: URL, request: HttpQuestion): Promise<JsonAnswer> {
+  const headers = { accept: JSON_TYPES, ...request.headers };
+  const { status, bytes } = await askOutside(url, { ...request, headers });
   return { status, json: objectIn(bytes) };
 }
 

@@ -90,15 +90,15 @@ const login: Operation = defineOperation({
   response: authAnswer,
   run: {
     kind: 'login',
-    async handle(c, asked) {
+    async handle(c, request) {
       const area = c.mount.area(ROLE);
       const names =
-        asked.role === ''
+        request.role === ''
           ? (await c.storage.list(area, [], { limit: ROLES_TRIED_MAX })).names
-          : [asked.role.toLowerCase()];
+          : [request.role.toLowerCase()];
       for (const name of names) {
         const role = roles.read(c, name);
-        if (role === undefined || !isSame(asked.challenge, role.challenge)) continue;
+        if (role === undefined || !isSame(request.challenge, role.challenge)) continue;
         return c.issueToken({
           ...grantOf(role),
           meta: { role: name },
@@ -117,9 +117,9 @@ const login: Operation = defineOperation({
 });
 
 /** Compares hashes, so that the duration reveals nothing about the challenge. */
-function isSame(given: string, stored: string): boolean {
+function isSame(input: string, stored: string): boolean {
   const hash = (text: string) => createHash('sha256').update(text).digest();
-  return stored !== '' && timingSafeEqual(hash(given), hash(stored));
+  return stored !== '' && timingSafeEqual(hash(input), hash(stored));
 }
 
 const own = { ...fields, challenge } as const;
@@ -131,8 +131,8 @@ const putRole: Operation = roles.put({
     challenge: { ...challenge, optional: true },
     ...tokenSettings,
   },
-  changed(_, asked, before) {
-    const { authType, displayName, ...changed } = changedFields(own, asked, before, {
+  changed(_, request, before) {
+    const { authType, displayName, ...changed } = changedFields(own, request, before, {
       authType: '',
       displayName: '',
       challenge: '',
@@ -145,6 +145,6 @@ const putRole: Operation = roles.put({
       throw invalidRequest(
         `challenge needs ${CHALLENGE_MIN} characters, because it can be guessed`,
       );
-    return { ...changed, authType, displayName, ...settingsFrom(asked, before) };
+    return { ...changed, authType, displayName, ...settingsFrom(request, before) };
   },
 });

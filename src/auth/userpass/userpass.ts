@@ -37,15 +37,15 @@ function login(passwords: Passwords): Operation {
     guessedName: ({ user }) => user.toLowerCase(),
     run: {
       kind: 'login',
-      async handle(c, asked) {
-        const name = asked.user.toLowerCase();
+      async handle(c, request) {
+        const name = request.user.toLowerCase();
         const known = users.read(c, name);
         // An empty password is never accepted, even if its hash was stored.
         const { remoteAddress, signal } = c;
         const requester = { remoteAddress, user: name, signal };
-        const isRight = await passwords.isRight(asked.password, known?.password, requester);
+        const isRight = await passwords.isRight(request.password, known?.password, requester);
         if (known === undefined) throw wrongCredentials('There is no user of this name');
-        if (!isRight || asked.password === '') throw wrongCredentials('The password is wrong');
+        if (!isRight || request.password === '') throw wrongCredentials('The password is wrong');
         return c.issueToken({
           ...grantOf(known),
           meta: { username: name },

@@ -50,11 +50,12 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
     users.put({
       summary: 'Creates a user, or changes the given settings',
       requestFields: { password: { ...password, optional: true }, ...tokenSettings },
-      async changed({ signal }, asked, before) {
-        const given = asked.password ?? '';
-        const hashed = given === '' ? before?.password : await passwords.hash(given, signal);
+      async changed({ signal }, request, before) {
+        const newPassword = request.password ?? '';
+        const hashed =
+          newPassword === '' ? before?.password : await passwords.hash(newPassword, signal);
         if (hashed === undefined) throw invalidRequest('Cannot make the user: missing password');
-        return { ...settingsFrom(asked, before), password: hashed };
+        return { ...settingsFrom(request, before), password: hashed };
       },
     }),
     ...changeOperations(passwords),
@@ -62,8 +63,8 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
       get: 'Shows the settings of a user, but never the password',
       delete: 'Deletes a user; existing tokens stay valid',
       shown(user) {
-        const { password: _, ...told } = user;
-        return told;
+        const { password: _, ...rest } = user;
+        return rest;
       },
     }),
   ];
@@ -82,11 +83,11 @@ function changeOperations(passwords: Passwords): readonly Operation[] {
       request: { ...named, password },
       run: {
         kind: 'write',
-        async handle(c, asked) {
-          const before = users.require(c, asked.user);
-          if (asked.password === '') throw invalidRequest('Cannot change it: missing password');
-          const hashed = await passwords.hash(asked.password, c.signal);
-          users.write(c, asked.user, { ...before, password: hashed });
+        async handle(c, request) {
+          const before = users.require(c, request.user);
+          if (request.password === '') throw invalidRequest('Cannot change it: missing password');
+          const hashed = await passwords.hash(request.password, c.signal);
+          users.write(c, request.user, { ...before, password: hashed });
           return {};
         },
       },
@@ -99,10 +100,10 @@ function changeOperations(passwords: Passwords): readonly Operation[] {
       request: { ...named, tokenPolicies, policies },
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const before = users.require(c, asked.user);
-          const given = asked.tokenPolicies?.items ?? [];
-          users.write(c, asked.user, { ...before, tokenPolicies: assignable(given) });
+        handle(c, request) {
+          const before = users.require(c, request.user);
+          const newPolicies = request.tokenPolicies?.items ?? [];
+          users.write(c, request.user, { ...before, tokenPolicies: assignable(newPolicies) });
           return {};
         },
       },

@@ -39,12 +39,18 @@ export async function serveMysql(
   // are passed on as they are, so they can't be compressed for one side alone.
   const offered = greeting.flags & ~(flags.tls | flags.compress | flags.zstd);
   program.write(packetOf(0, greeting.with(offered)));
-  const asked = loginRequestIn((await readPacket(program)).body);
-  if (asked === undefined) throw new Refusal(400, 'The client is too old for the broker');
-  const database = asked.database || target.service.database;
+  const clientLogin = loginRequestIn((await readPacket(program)).body);
+  if (clientLogin === undefined) throw new Refusal(400, 'The client is too old for the broker');
+  const database = clientLogin.database || target.service.database;
   const login = await databaseLogin(target, database, signal);
-  const { server, accepted } = await logIn(socket, target, greeting, { ...asked, database }, login);
-  if (target.service.readOnly) await requireReadOnlyGrants(server, asked.flags);
+  const { server, accepted } = await logIn(
+    socket,
+    target,
+    greeting,
+    { ...clientLogin, database },
+    login,
+  );
+  if (target.service.readOnly) await requireReadOnlyGrants(server, clientLogin.flags);
   login.answered(true);
   program.write(packetOf(2, accepted));
   joinConnections(program, server);
@@ -54,20 +60,20 @@ async function logIn(
   socket: Socket,
   target: DatabaseTarget,
   greeting: Greeting,
-  asked: LoginRequest,
+  clientLogin: LoginRequest,
   login: DatabaseLogin,
 ): Promise<{ readonly server: Duplex; readonly accepted: Buffer }> {
   const hasTls = (greeting.flags & flags.tls) !== 0;
   if (!hasTls) requireNoCa(target);
   const head = Buffer.alloc(4);
   const agreed =
-    (asked.flags & ~(flags.longResponse | flags.withDatabase | flags.tls)) |
+    (clientLogin.flags & ~(flags.longResponse | flags.withDatabase | flags.tls)) |
     flags.secureConnection |
     flags.pluginAuth |
-    (asked.database === '' ? 0 : flags.withDatabase) |
+    (clientLogin.database === '' ? 0 : flags.withDatabase) |
     (hasTls ? flags.tls : 0);
   head.writeUInt32LE(agreed >>> 0);
-  const start = Buffer.concat([head, asked.settings]);
+  const start = Buffer.concat([head, clientLogin.settings]);
   if (hasTls) socket.write(packetOf(1, start));
   const server = hasTls ? await secured(socket, target) : socket;
   const proof = proofOf(greeting.plugin, login.password, greeting.nonce) ?? Buffer.alloc(0);
@@ -79,9 +85,9 @@ async function logIn(
         Buffer.from(`${login.username}\0`),
         Buffer.of(proof.length),
         proof,
-        Buffer.from(asked.database === '' ? '' : `${asked.database}\0`),
+        Buffer.from(clientLogin.database === '' ? '' : `${clientLogin.database}\0`),
         Buffer.from(`${greeting.plugin}\0`),
-        asked.rest,
+        clientLogin.rest,
       ]),
     ),
   );

@@ -12,7 +12,7 @@ export function folded(name: string): string {
 }
 
 /** Hop-by-hop headers, which a proxy must not forward (RFC 9110 7.6.1). */
-const ofConnection: ReadonlySet<string> = new Set([
+const hopByHop: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
   'proxy-authenticate',
@@ -32,7 +32,7 @@ export function endToEnd(headers: readonly Header[]): readonly Header[] {
     .flatMap(([, value]) => value.split(',').map((one) => folded(one.trim())));
   return headers.filter(([name]) => {
     const one = folded(name);
-    return !ofConnection.has(one) && !named.includes(one);
+    return !hopByHop.has(one) && !named.includes(one);
   });
 }
 

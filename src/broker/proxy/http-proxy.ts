@@ -7,7 +7,7 @@ import type { BrokerOptions } from '../broker.ts';
 import type { Certificates } from '../certificates.ts';
 import { serveDatabase } from '../databases/serve-database.ts';
 import type { Placeholders } from '../placeholders.ts';
-import { HEADER_BYTES_MAX, IDLE_MS, KEPT_MS } from './limits.ts';
+import { HEADER_BYTES_MAX, IDLE_MS, KEEP_ALIVE_MS } from './limits.ts';
 import { otherHostsFilter } from './other-hosts.ts';
 import type { OutsideServers } from './outside-servers.ts';
 import { passOn } from './pass-on.ts';
@@ -43,7 +43,7 @@ export class HttpProxy {
   readonly #connections = new WeakMap<Duplex, ProgramConnection>();
   readonly #http = createServer({
     maxHeaderSize: HEADER_BYTES_MAX,
-    keepAliveTimeout: KEPT_MS,
+    keepAliveTimeout: KEEP_ALIVE_MS,
     // The Host header is checked later with the target, so that the refusal can explain itself.
     requireHostHeader: false,
     // Uploads may take long. A silent connection is closed.

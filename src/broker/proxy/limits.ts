@@ -12,9 +12,9 @@ export const SERVER_CONNECTIONS_MAX = 512;
 /** Timeout of a silent connection. Answers of language models can take minutes to begin. */
 export const IDLE_MS = 15 * MINUTE_MS;
 /** How long a program's connection stays open between two requests. */
-export const KEPT_MS = 2 * MINUTE_MS;
+export const KEEP_ALIVE_MS = 2 * MINUTE_MS;
 /** How long an idle connection to a server stays open. Many servers close theirs soon, which would race a request. */
-export const SERVER_KEPT_MS = 20 * SECOND_MS;
+export const SERVER_KEEP_ALIVE_MS = 20 * SECOND_MS;
 export const CONNECT_MS = 30 * SECOND_MS;
 /** Timeout for a program's first bytes and its TLS handshake. */
 export const HANDSHAKE_MS = 30 * SECOND_MS;

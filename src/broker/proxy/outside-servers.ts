@@ -9,7 +9,7 @@ import * as tls from 'node:tls';
 import { connectThroughProxy, egressAgent, outsideReach } from '../../egress/index.ts';
 import { Networks, type Reach as Outside, RecentCache } from '../../lib/index.ts';
 import type { BrokerOptions } from '../broker.ts';
-import { CONNECT_MS, SERVER_CONNECTIONS_MAX, SERVER_KEPT_MS } from './limits.ts';
+import { CONNECT_MS, SERVER_CONNECTIONS_MAX, SERVER_KEEP_ALIVE_MS } from './limits.ts';
 import { authorityOf, type Origin } from './request-address.ts';
 
 /** Limit for the connection pools of services that have their own CA certificates. */
@@ -129,7 +129,7 @@ export class OutsideServers {
     const lookup = this.#lookupFor(isNamed);
     const options = {
       keepAlive: true,
-      timeout: SERVER_KEPT_MS,
+      timeout: SERVER_KEEP_ALIVE_MS,
       maxSockets: SERVER_CONNECTIONS_MAX,
       ...(lookup && { lookup }),
     };
@@ -139,7 +139,7 @@ export class OutsideServers {
       plain: new PlainAgent(options),
       secure: new SecureAgent(options),
       context: () =>
-        (context ??= tls.createSecureContext({ ca: [...usualCertificates(), ...own] })),
+        (context ??= tls.createSecureContext({ ca: [...defaultCertificates(), ...own] })),
     };
     this.#agents.set(key, agents);
     const [oldest = key] = this.#agents.keys();
@@ -152,7 +152,7 @@ export class OutsideServers {
 let usual: readonly string[] | undefined;
 
 /** Returns the CA certificates of the system and of Node. Reading them takes a while. */
-function usualCertificates(): readonly string[] {
+function defaultCertificates(): readonly string[] {
   // `getCACertificates` is missing in Node 20.
   const { getCACertificates }: Partial<typeof tls> = tls;
   usual ??=

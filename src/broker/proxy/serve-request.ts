@@ -13,10 +13,10 @@ import { hostHeaderOf } from './request-address.ts';
 import { destinationOf, type ServiceRequest, useService } from './service-use.ts';
 
 /** Sends a request with its credentials if the program may, and passes the answer back without them. */
-export async function serveRequest(asked: ServiceRequest, response: ServerResponse): Promise<void> {
-  const { request, target, query } = asked;
+export async function serveRequest(input: ServiceRequest, response: ServerResponse): Promise<void> {
+  const { request, target, query } = input;
   const aborted = abortedWith(response);
-  using use = await useService(asked, aborted);
+  using use = await useService(input, aborted);
   const echoed = new EchoedSecrets(use.credentials);
   const headers = without(headersIn(request.rawHeaders), 'accept-encoding');
   const range = byteRangeIn(headers);
@@ -31,13 +31,13 @@ export async function serveRequest(asked: ServiceRequest, response: ServerRespon
         ...withWiderRange(headers, range, echoed.bytesMax),
         ['Accept-Encoding', readableEncodings(accepted)],
       ],
-      body: checkedBody(asked, response),
+      body: checkedBody(input, response),
     },
     hostHeaderOf(target),
     use.credentials,
-    asked.placeholders,
+    input.placeholders,
   );
-  const { answer } = await exchange(destinationOf(asked), prepared, aborted);
+  const { answer } = await exchange(destinationOf(input), prepared, aborted);
   use.answered(answer.statusCode ?? 0);
   passBack(answer, response, echoed, range);
 }

@@ -28,13 +28,13 @@ export function isWebSocket({ headers, method }: IncomingMessage): boolean {
  * found.
  */
 export async function serveWebSocket(
-  asked: ServiceRequest,
+  input: ServiceRequest,
   response: ServerResponse,
   program: Duplex,
 ): Promise<void> {
-  const { request, target, query, placeholders } = asked;
+  const { request, target, query, placeholders } = input;
   const aborted = abortedWith(response);
-  using use = await useService(asked, aborted);
+  using use = await useService(input, aborted);
   const prepared = await prepareRequest(
     {
       method: 'GET',
@@ -49,7 +49,7 @@ export async function serveWebSocket(
   );
   const headers = [...prepared.headers, ...switching];
   const { answer, upgraded } = await exchange(
-    destinationOf(asked),
+    destinationOf(input),
     { ...prepared, headers },
     aborted,
   );

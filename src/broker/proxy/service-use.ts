@@ -31,8 +31,8 @@ export interface ServiceUse extends Disposable {
  * Checks that the program may send the request, and then reads the credentials for it.
  * @throws Refusal, and StrongroomError from the vault.
  */
-export async function useService(asked: ServiceRequest, signal: AbortSignal): Promise<ServiceUse> {
-  const { request, access, service, target, query } = asked;
+export async function useService(input: ServiceRequest, signal: AbortSignal): Promise<ServiceUse> {
+  const { request, access, service, target, query } = input;
   if (service.rules.length > 0) requireNoOverride(headersIn(request.rawHeaders), query);
   const id = await access.use(
     {
@@ -49,7 +49,7 @@ export async function useService(asked: ServiceRequest, signal: AbortSignal): Pr
     isFinished = true;
   };
   try {
-    const credentials = await credentialsFor(asked);
+    const credentials = await credentialsFor(input);
     return { credentials, answered, [Symbol.dispose]: () => answered(0) };
   } catch (error) {
     answered(0);

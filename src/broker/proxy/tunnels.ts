@@ -48,8 +48,8 @@ export async function openTunnel(
     ALPNProtocols: ['http/1.1'],
     secureContext: await certificates.contextFor(name),
     // A client that names another host in SNI gets a certificate for it, so that it can read the refusal.
-    SNICallback: (asked, done) => {
-      const other = originOf(asked, true)?.host;
+    SNICallback: (serverName, done) => {
+      const other = originOf(serverName, true)?.host;
       if (other === undefined || isIP(other) !== 0) done(new Error('Not the name of a host'));
       else
         certificates.contextFor(other).then(

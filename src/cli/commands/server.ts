@@ -72,10 +72,10 @@ export async function runServer(
   const stopSignal = io.signal;
   // Imported here, so that every other command starts without loading a whole node.
   const {
-    beginsAgain,
+    shouldRestart,
     RetainedRoot,
     KindChange,
-    letHeapGrow,
+    tuneHeapGrowth,
     LiveConfig,
     removeAbandoned,
     startNode,
@@ -112,14 +112,14 @@ export async function runServer(
         log,
         metrics,
         signal: stopSignal,
-        kept,
+        retainedRoot: kept,
         askPin: (question) => askPin(io, question),
         firstRootToken: purpose?.firstRootToken,
         setUp: purpose?.setUp,
       });
       await purpose?.greet();
       // Only now, because V8 rejects cached code that was compiled with another setting.
-      letHeapGrow();
+      tuneHeapGrowth();
       const ended = await Promise.race([stopping, node.stopped]);
       if (ended === 'told') {
         await node.stop();
@@ -129,7 +129,7 @@ export async function runServer(
         log.info({ kind: ended.because.kind }, 'Restarting the node, because its kind was changed');
       else log.error({ error: describe(ended.because) }, 'The node has stopped by itself');
       // Recorded first, because a crash from here on must not restore the old state.
-      const anew = await beginsAgain(config.dataDir, ended.because, systemClock);
+      const anew = await shouldRestart(config.dataDir, ended.because, systemClock);
       await node.stop(anew ? 'begin-again' : undefined);
       if (!anew) return exitCodeOf(ended.because);
     }

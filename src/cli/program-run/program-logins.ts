@@ -32,7 +32,13 @@ export class ProgramLogins implements AsyncDisposable {
       return undefined;
     }
     this.#logins.set(path, login);
-    return { fields: { ...(await login.get()) }, place, revision: 0, copyMs: 0, isLogin: true };
+    return {
+      fields: { ...(await login.get()) },
+      location: place,
+      revision: 0,
+      copyMs: 0,
+      isLogin: true,
+    };
   }
 
   /** Calls `listener` whenever a login was replaced. */

@@ -8,7 +8,7 @@ import {
   type KnownSecrets,
   keyInFile,
   keyInMemory,
-  lastWords,
+  drainOutput,
   maskOutput,
   masksForGitHub,
   passSignals,
@@ -113,7 +113,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   // Without further reads, the token is no longer needed.
   else if (!options.flag('passToken')) void session.logOut();
   const ending = await program.ended;
-  await lastWords(masked, last);
+  await drainOutput(masked, last);
   endAlike(ending);
   return statusOf(ending);
 }
@@ -146,7 +146,7 @@ function environmentOf(
   { token }: ProgramSession,
   secrets: Values,
 ): Values {
-  const proofs = (login?.given ?? []).flatMap((one) => /=env:(.+)$/s.exec(one)?.[1] ?? []);
+  const proofs = (login?.parameters ?? []).flatMap((one) => /=env:(.+)$/s.exec(one)?.[1] ?? []);
   const environment = environmentWith(secrets, io.env, {
     onlySecrets: options.flag('onlySecrets'),
     keepsOwn: options.flag('keepEnv'),
@@ -221,7 +221,7 @@ function copiesFor(io: CliIo, plan: RunPlan): SealedCopies | undefined {
 
 function keepCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecrets): void {
   try {
-    const forbidden = copies?.keep(read, io.nowMs()) ?? [];
+    const forbidden = copies?.store(read, io.nowMs()) ?? [];
     if (forbidden.length === 0) return;
     const logins = forbidden.filter((name) => read.get(name)?.isLogin);
     if (logins.length > 0)
@@ -270,9 +270,11 @@ function follow(
     ),
   );
   sources.logins.onReplaced(() => watch.look());
-  for (const { place, revision, isLogin } of start.known.values())
+  for (const { location, revision, isLogin } of start.known.values())
     if (isLogin !== true)
-      changes.follow(place.mount, place.path, () => watch.look(), { afterRevision: revision });
+      changes.follow(location.mount, location.path, () => watch.look(), {
+        afterRevision: revision,
+      });
   return {
     [Symbol.dispose]() {
       changes.close();

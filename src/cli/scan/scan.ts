@@ -76,9 +76,9 @@ async function findAll(cli: Cli, paths: readonly string[], top: string, leftOut:
   const findings = new Map<string, Finding>();
   let bytes = 0;
   for await (const text of requestedTexts(cli, paths, { top, isPassedOver, leftOut })) {
-    if (isPassedOver(text.place.path)) continue;
+    if (isPassedOver(text.origin.path)) continue;
     bytes += text.bytes.length;
-    for (const found of scanner.scan(text.bytes, text.place, text.lineOf))
+    for (const found of scanner.scan(text.bytes, text.origin, text.lineOf))
       if (!findings.has(keyOf(found)) && findings.size < FOUND_MAX)
         findings.set(keyOf(found), found);
     await stored?.look(text);

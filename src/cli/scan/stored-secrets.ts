@@ -3,7 +3,7 @@ import {
   DIGEST_BYTES,
   digestOf,
   type Finding,
-  packedTexts,
+  encodedTexts,
   type ScannedText,
 } from '../../leaks/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
@@ -74,7 +74,7 @@ export class StoredSecrets {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const seen = { ...scanned, text: buffer.toString('utf8') };
     for (const secret of candidatesIn(seen.text)) this.#take({ secret, written: secret, seen });
-    for (const packed of packedTexts(buffer)) {
+    for (const packed of encodedTexts(buffer)) {
       const written = buffer.toString('latin1', packed.at, packed.end);
       for (const secret of candidatesIn(packed.bytes.toString('utf8')))
         this.#take({ secret, written, seen });
@@ -149,7 +149,7 @@ export class StoredSecrets {
 }
 
 function foundAt({ secret, written, seen }: Candidate, stored: StoredAt): StoredFinding {
-  const { text, place, lineOf = (nth) => nth + 1 } = seen;
+  const { text, origin, lineOf = (nth) => nth + 1 } = seen;
   const at = Math.max(0, text.indexOf(written));
   let [nth, start] = [0, 0];
   for (let next = text.indexOf('\n'); next >= 0 && next < at; next = text.indexOf('\n', start)) {
@@ -158,7 +158,7 @@ function foundAt({ secret, written, seen }: Candidate, stored: StoredAt): Stored
   }
   const column = at - start + 1;
   return {
-    ...place,
+    ...origin,
     line: lineOf(nth),
     column,
     endColumn: column + written.length,

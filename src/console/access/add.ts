@@ -15,7 +15,7 @@ export interface Group {
 const MEMBERS_SHOWN = 10_000;
 
 /** Creates a person with their login, and returns the link with which they choose a password, if they need one. */
-export async function addPerson(given: {
+export async function addPerson(input: {
   readonly name: string;
   /** The person's auth method. If undefined, a userpass method is set up first. */
   readonly method: LoginMethod | undefined;
@@ -23,10 +23,10 @@ export async function addPerson(given: {
   readonly policy: { readonly name: string; readonly text: string };
   readonly teams: readonly string[];
 }): Promise<{ readonly id: string; readonly link: string | undefined }> {
-  const { name, known, policy, teams } = given;
+  const { name, known, policy, teams } = input;
   if (await exists('identity.getEntity', { name }))
     throw taken(`There is somebody called "${name}" already`);
-  const method = given.method ?? (await methodOfType('userpass', known));
+  const method = input.method ?? (await methodOfType('userpass', known));
   const hasPassword = method.type === 'userpass';
   if (hasPassword) await requireNewUser(method, name);
   const hasPolicy = policy.text.trim() !== '';
@@ -49,12 +49,12 @@ export interface OutsideGroup {
 }
 
 /** Creates a team with its members. */
-export async function addTeam(given: {
+export async function addTeam(input: {
   readonly name: string;
   readonly policy: { readonly name: string; readonly text: string };
   readonly members: readonly string[] | OutsideGroup;
 }): Promise<void> {
-  const { name, policy, members } = given;
+  const { name, policy, members } = input;
   if (await exists('identity.getGroup', { name }))
     throw taken(`There is a team called "${name}" already`);
   const isOutside = 'method' in members;
@@ -89,7 +89,7 @@ export async function changeMembers(
 }
 
 /** Where a program runs, and so how it logs in. */
-export type ProgramPlace =
+export type ProgramPlatform =
   | { readonly kind: 'anywhere' }
   | {
       readonly kind: 'kubernetes';
@@ -100,14 +100,15 @@ export type ProgramPlace =
   | { readonly kind: 'github'; readonly method: LoginMethod; readonly repository: string };
 
 /** Creates a role for a program. @returns its auth method */
-export async function addProgram(given: {
+export async function addProgram(input: {
   readonly name: string;
-  readonly place: ProgramPlace;
+  readonly platform: ProgramPlatform;
   readonly known: readonly LoginMethod[];
   readonly policy: { readonly name: string; readonly text: string };
 }): Promise<LoginMethod> {
-  const { name, place, known, policy } = given;
-  const method = place.kind === 'anywhere' ? await methodOfType('approle', known) : place.method;
+  const { name, platform, known, policy } = input;
+  const method =
+    platform.kind === 'anywhere' ? await methodOfType('approle', known) : platform.method;
   const { path: mount, type } = method;
   const key = type === 'approle' ? { role: name } : { name };
   if (await exists(`${type}.getRole`, { mount, ...key }))
@@ -118,19 +119,19 @@ export async function addProgram(given: {
     mount,
     ...key,
     tokenPolicies: { items: hasPolicy ? [policy.name] : [] },
-    ...boundTo(place),
+    ...boundTo(platform),
   });
   return method;
 }
 
-function boundTo(place: ProgramPlace): object {
-  switch (place.kind) {
+function boundTo(platform: ProgramPlatform): object {
+  switch (platform.kind) {
     case 'anywhere':
       return {};
     case 'kubernetes':
       return {
-        boundServiceAccountNames: { items: [place.account] },
-        boundServiceAccountNamespaces: { items: [place.namespace] },
+        boundServiceAccountNames: { items: [platform.account] },
+        boundServiceAccountNamespaces: { items: [platform.namespace] },
       };
     case 'github':
       return {
@@ -138,7 +139,7 @@ function boundTo(place: ProgramPlace): object {
         userClaim: 'sub',
         // The audience that `strongroom run` requests in a job.
         boundAudiences: { items: ['strongroom'] },
-        boundClaims: JSON.stringify({ repository: place.repository }),
+        boundClaims: JSON.stringify({ repository: platform.repository }),
       };
   }
 }

@@ -1,6 +1,6 @@
 import { ComboField } from '../parts/combo-field.tsx';
 import { Icon } from '../parts/icon.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import type { Mount } from '../secret/place.ts';
 import {
   accessLevel,
@@ -9,7 +9,7 @@ import {
   type FolderAccess,
   unnameable,
 } from './folder-policy.ts';
-import { suggestPlaces } from './suggest.ts';
+import { suggestPaths } from './suggest.ts';
 
 /** Chooses folders, and whether somebody may only read them. */
 export function FolderRows(props: {
@@ -21,7 +21,7 @@ export function FolderRows(props: {
   const { folders, mounts, onValue, autofocus } = props;
   const add = (path: string) => {
     const problem = unnameable(path);
-    if (problem !== undefined) return say(problem);
+    if (problem !== undefined) return showToast(problem);
     const isKnown = folders.some((one) => one.path === path);
     if (!isKnown && engineOf(path, mounts) !== undefined)
       onValue([...folders, { path, may: 'read' }]);
@@ -31,7 +31,7 @@ export function FolderRows(props: {
       <ComboField
         label="May use"
         placeholder="Type a folder, such as secret/team/"
-        suggest={(text) => suggestPlaces(text, mounts)}
+        suggest={(text) => suggestPaths(text, mounts)}
         onPick={add}
         {...(autofocus === undefined ? {} : { autofocus })}
       />

@@ -23,7 +23,7 @@ interface Holder {
 }
 
 /** A form that grants an existing person, program or team access to a folder or secret. */
-export function GiveAccess(props: {
+export function GrantAccess(props: {
   readonly path: string;
   readonly onClose: () => void;
   readonly onDone: () => void;
@@ -47,7 +47,7 @@ export function GiveAccess(props: {
       isReady={name !== ''}
       onClose={onClose}
       onDone={onDone}
-      onSubmit={() => give({ path, may }, name, isTeam)}
+      onSubmit={() => grant({ path, may }, name, isTeam)}
     >
       {name === '' ? (
         <ComboField
@@ -83,7 +83,7 @@ export function GiveAccess(props: {
 }
 
 /** Adds the folder to the holder's own policy, and keeps what somebody has written there by hand. */
-async function give(folder: FolderAccess, name: string, isTeam: boolean): Promise<void> {
+async function grant(folder: FolderAccess, name: string, isTeam: boolean): Promise<void> {
   const problem = unnameable(folder.path);
   if (problem !== undefined)
     throw new CallError({ code: 'console.unnameable', message: problem, isFinal: true });

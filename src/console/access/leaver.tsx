@@ -26,7 +26,7 @@ export function Leaver(props: {
   readonly onDone: () => void;
 }) {
   const { id, name, onClose, onDone } = props;
-  const [asked] = useAnswer(() => call('leaver.get', { name: id }), []);
+  const [loaded] = useAnswer(() => call('leaver.get', { name: id }), []);
   const [ended, setEnded] = useState<Ended | undefined>(undefined);
   if (ended !== undefined)
     return (
@@ -55,8 +55,8 @@ export function Leaver(props: {
     );
   return (
     <Dialog title={`Remove ${name}?`} onClose={onClose}>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && (
         <Form
           button={`Remove ${name}`}
           isDangerous
@@ -67,8 +67,8 @@ export function Leaver(props: {
           }}
         >
           <p>{name} cannot log in any more, and this ends at once:</p>
-          <What held={asked.value} />
-          <Namesakes held={asked.value} />
+          <What held={loaded.value} />
+          <Namesakes held={loaded.value} />
         </Form>
       )}
     </Dialog>

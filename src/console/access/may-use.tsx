@@ -4,8 +4,8 @@ import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import type { Mount } from '../secret/place.ts';
 import { type FolderAccess, foldersIn, policyFor } from './folder-policy.ts';
 import { FolderRows } from './folder-rows.tsx';
@@ -28,15 +28,15 @@ export function MayUse(props: {
   readonly onChange: () => void;
 }) {
   const { policies, own, onChange } = props;
-  const [asked, again] = useAnswer(async () => {
+  const [loaded, again] = useAnswer(async () => {
     const mounts = await secretEngines();
     return { mounts, reach: await reachOf(policies, mounts) };
   }, [JSON.stringify(policies)]);
   const [work, setWork] = useState<Work | undefined>(undefined);
-  const { error, run } = useDoing();
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { mounts, reach } = asked.value;
+  const { error, run } = useAction();
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { mounts, reach } = loaded.value;
   const change = (name: string) =>
     run(async () => {
       const text = (await policyText(name)) ?? '';
@@ -56,7 +56,7 @@ export function MayUse(props: {
       <Problem error={error} />
       <Table
         caption="May use"
-        rows={reach.places}
+        rows={reach.folders}
         keyOf={keyOf}
         empty="No secrets."
         columns={[
@@ -97,7 +97,7 @@ export function MayUse(props: {
           work={work}
           onClose={() => setWork(undefined)}
           onDone={() => {
-            say('Changed. It applies at once');
+            showToast('Changed. It applies at once');
             onChange();
             again();
           }}

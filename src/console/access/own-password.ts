@@ -1,4 +1,4 @@
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 
 export const PASSWORD_CHARACTERS_MIN = 12;
@@ -9,6 +9,6 @@ export async function replacePassword(
   present: string,
   next: string,
 ): Promise<void> {
-  await post('login/userpass.login', { mount, user, password: present }, placeHeaders());
-  await post('call/userpass.putPassword', { mount, user, password: next }, placeHeaders());
+  await post('login/userpass.login', { mount, user, password: present }, namespaceHeaders());
+  await post('call/userpass.putPassword', { mount, user, password: next }, namespaceHeaders());
 }

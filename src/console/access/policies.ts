@@ -3,7 +3,7 @@ import { CallError } from '../parts/post.ts';
 import type { Mount } from '../secret/place.ts';
 import { engineOf } from './folder-policy.ts';
 import { taken } from './logins.ts';
-import { placesOfRule } from './rule-places.ts';
+import { targetsOfRule } from './rule-places.ts';
 
 /** The text of a policy; undefined if there is none. @throws CallError */
 export async function policyText(name: string): Promise<string | undefined> {
@@ -45,7 +45,7 @@ export interface Reached {
 }
 
 export interface Reach {
-  readonly places: readonly Reached[];
+  readonly folders: readonly Reached[];
   /** Rules for anything but secrets. */
   readonly others: readonly Reached[];
   /** Policies whose text the reader may not see. */
@@ -59,7 +59,7 @@ export async function reachOf(
 ): Promise<Reach> {
   const found = await Promise.all(policies.map((one) => rulesOf(one, mounts)));
   return {
-    places: found.flatMap(({ places }) => places),
+    folders: found.flatMap(({ folders }) => folders),
     others: found.flatMap(({ others }) => others),
     unread: found.flatMap(({ unread }) => unread),
   };
@@ -69,32 +69,37 @@ async function rulesOf(why: HeldPolicy, mounts: readonly Mount[]): Promise<Reach
   const { name } = why;
   if (name === 'root')
     return {
-      places: [{ path: 'Everything', may: 'Read and change', why }],
+      folders: [{ path: 'Everything', may: 'Read and change', why }],
       others: [],
       unread: [],
     };
   try {
     const policy = await policyText(name);
-    if (policy === undefined || policy.trim() === '') return { places: [], others: [], unread: [] };
+    if (policy === undefined || policy.trim() === '')
+      return { folders: [], others: [], unread: [] };
     const { rules } = await call('policy.test', { name, policy });
-    const places = new Map<string, Reached>();
+    const folders = new Map<string, Reached>();
     const others: Reached[] = [];
     for (const { path, capabilities } of rules) {
       const may = levelOf(capabilities);
       // A rule such as "*" covers secrets and other things, so it is in both lists.
       if (engineOf(path, mounts) === undefined)
         others.push({ path, may: capabilities.join(', '), why });
-      for (const place of placesOfRule(path, mounts)) {
-        const known = places.get(place.path);
+      for (const location of targetsOfRule(path, mounts)) {
+        const known = folders.get(location.path);
         // The rule for the values counts, and not the one for their metadata.
-        if (known === undefined || place.isValue)
-          places.set(place.path, { path: place.path, may: place.isValue ? may : 'See names', why });
+        if (known === undefined || location.isValue)
+          folders.set(location.path, {
+            path: location.path,
+            may: location.isValue ? may : 'See names',
+            why,
+          });
       }
     }
-    return { places: [...places.values()], others, unread: [] };
+    return { folders: [...folders.values()], others, unread: [] };
   } catch (error) {
     if (!(error instanceof CallError) || error.code !== 'auth.permission-denied') throw error;
-    return { places: [], others: [], unread: [why] };
+    return { folders: [], others: [], unread: [why] };
   }
 }
 

@@ -3,7 +3,7 @@ import { call } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { useSettled } from '../parts/use-settled.ts';
+import { useDebounced } from '../parts/use-settled.ts';
 
 const PAUSE_MS = 250;
 
@@ -28,16 +28,16 @@ export function PolicyText(props: {
 }) {
   const { name, text, onText, coming } = props;
   const id = useId();
-  const settled = useSettled(text, PAUSE_MS);
-  const [asked] = useAnswer<Tested | undefined>(
+  const settled = useDebounced(text, PAUSE_MS);
+  const [loaded] = useAnswer<Tested | undefined>(
     () =>
       settled.trim() === ''
         ? Promise.resolve(undefined)
         : call('policy.test', { name: name || 'new', policy: settled }),
     [name, settled],
   );
-  const isUnknown = asked.kind === 'failed' && asked.error.code === 'auth.permission-denied';
-  const tested = asked.kind === 'failed' ? undefined : asked.value;
+  const isUnknown = loaded.kind === 'failed' && loaded.error.code === 'auth.permission-denied';
+  const tested = loaded.kind === 'failed' ? undefined : loaded.value;
   const warnings =
     tested?.warnings.filter((one) => coming === undefined || !one.includes(`"${coming}/`)) ?? [];
   return (
@@ -55,7 +55,7 @@ export function PolicyText(props: {
           onInput={(event) => onText?.(event.currentTarget.value)}
         />
       </div>
-      {asked.kind === 'failed' && !isUnknown && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && !isUnknown && <Problem error={loaded.error} />}
       {tested !== undefined && tested.results.length + warnings.length > 0 && (
         <ul class="tests" aria-label="Tests">
           {tested.results.map(({ line, text: test, passed, reason }) => (

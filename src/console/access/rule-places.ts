@@ -1,5 +1,5 @@
 /** A folder or secret that a rule of a policy is about. */
-export interface RulePlace {
+export interface RuleTarget {
   /** The folder or secret as people write it, such as "secret/team/". */
   readonly path: string;
   /** Whether the rule covers the secrets' values, and not only their metadata. */
@@ -10,10 +10,10 @@ export interface RulePlace {
  * Returns the folders and secrets that a policy rule covers: "secret/data/team/*" is the folder "secret/team/". With
  * "*" or "+", one rule can cover several engines.
  */
-export function placesOfRule(
+export function targetsOfRule(
   rule: string,
   mounts: readonly { readonly path: string; readonly type: string }[],
-): readonly RulePlace[] {
+): readonly RuleTarget[] {
   return mounts.flatMap(({ path: mount, type }) => {
     const inside = below(rule, mount);
     if (inside === undefined) return [];

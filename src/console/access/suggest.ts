@@ -14,7 +14,7 @@ export async function secretEngines(): Promise<readonly Mount[]> {
  * Folders and secrets that a typed text can mean. With a "/", it lists that folder, and otherwise it finds folders
  * by any part of their name.
  */
-export async function suggestPlaces(
+export async function suggestPaths(
   text: string,
   mounts: readonly Mount[],
 ): Promise<readonly Suggestion[]> {

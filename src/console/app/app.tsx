@@ -3,29 +3,29 @@ import { address } from '../parts/address.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Mark } from '../parts/mark.tsx';
 import { Problem } from '../parts/notice.tsx';
-import { askSession, session } from '../parts/session.ts';
+import { loadSession, session } from '../parts/session.ts';
 import { useStore } from '../parts/store.ts';
 import { Toast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { keyInLink } from '../requests/shared-link.ts';
-import { AskApproval } from './ask-approval.tsx';
+import { ApprovalRequest } from './ask-approval.tsx';
 import { Invited } from './invited.tsx';
-import { keepSession } from './keep-session.ts';
+import { maintainSession } from './keep-session.ts';
 import { Login } from './login.tsx';
 import { Lost } from './lost.tsx';
 import { Shell } from './shell.tsx';
 import { UnsavedQuestion } from './unsaved-question.tsx';
 
 function Shared() {
-  const [asked] = useAnswer(() => import('../pages/open.tsx'), []);
-  return asked.kind === 'here' ? <asked.value.OpenPage /> : null;
+  const [loaded] = useAnswer(() => import('../pages/open.tsx'), []);
+  return loaded.kind === 'here' ? <loaded.value.OpenPage /> : null;
 }
 
 /** The whole console: a login, or the shell with a page in it. */
 export function App() {
   const now = useStore(session);
   const at = useStore(address);
-  useEffect(() => keepSession(), []);
+  useEffect(() => maintainSession(), []);
   const [isShared] = useState(() => address.value.page === 'open' && keyInLink() !== '');
   if (at.page === 'welcome') return <Invited method={at.query.get('method') ?? ''} />;
   if (now.kind === 'asking') return <p class="unseen">Loading</p>;
@@ -35,7 +35,7 @@ export function App() {
         <h1>Strongroom</h1>
         <Lost />
         <Problem error={now.error} />
-        <button type="button" class="strong" onClick={() => void askSession()}>
+        <button type="button" class="strong" onClick={() => void loadSession()}>
           Try again
         </button>
       </main>
@@ -61,7 +61,7 @@ export function App() {
     <>
       <Shell person={now.person} />
       <UnsavedQuestion />
-      <AskApproval />
+      <ApprovalRequest />
       {now.kind === 'ended' && (
         <Dialog title="Log in again">
           <p>Your session has ended. What you have typed is still there.</p>

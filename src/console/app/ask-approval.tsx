@@ -5,7 +5,7 @@ import { useStore } from '../parts/store.ts';
 import { useAnswer } from '../parts/use-answer.ts';
 
 /** Opens after a refusal that others can lift. Its dialogs are loaded when they are first needed. */
-export function AskApproval() {
+export function ApprovalRequest() {
   const wanted = useStore(wantedApproval);
   const [isNeeded, setNeeded] = useState(false);
   if (wanted !== undefined && !isNeeded) setNeeded(true);
@@ -16,6 +16,6 @@ export function AskApproval() {
 }
 
 function Loaded() {
-  const [asked] = useAnswer(() => import('../requests/approval-dialogs.tsx'), []);
-  return asked.kind === 'here' ? <asked.value.ApprovalDialogs /> : null;
+  const [loaded] = useAnswer(() => import('../requests/approval-dialogs.tsx'), []);
+  return loaded.kind === 'here' ? <loaded.value.ApprovalDialogs /> : null;
 }

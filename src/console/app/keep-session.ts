@@ -1,6 +1,6 @@
 import { call } from '../parts/call.ts';
 import { post } from '../parts/post.ts';
-import { askSession, endSession, session } from '../parts/session.ts';
+import { loadSession, endSession, session } from '../parts/session.ts';
 
 const LOOK_MS = 15_000;
 /** A session ends if nobody has used the console for this long, in any tab. */
@@ -13,19 +13,19 @@ const ACTIVE_KEY = 'strongroom-active-ms';
  * Renews the session while the user is active, and ends it when they have left.
  * @returns a function that stops this.
  */
-export function keepSession(): () => void {
+export function maintainSession(): () => void {
   const noteActive = () => localStorage.setItem(ACTIVE_KEY, `${Date.now()}`);
   noteActive();
   const events = ['keydown', 'pointerdown'] as const;
   for (const event of events) addEventListener(event, noteActive, { passive: true });
-  const timer = setInterval(() => void look(), LOOK_MS);
+  const timer = setInterval(() => void check(), LOOK_MS);
   return () => {
     clearInterval(timer);
     for (const event of events) removeEventListener(event, noteActive);
   };
 }
 
-async function look(): Promise<void> {
+async function check(): Promise<void> {
   const { value } = session;
   if (value.kind !== 'open') return;
   const nowMs = Date.now();
@@ -40,5 +40,5 @@ async function look(): Promise<void> {
   const soonMs = Math.min(RENEW_BEFORE_MS, person.creationTtlMs / 2);
   if (!person.renewable || endsAtMs - nowMs > soonMs) return;
   await call('token.renewSelf').catch(() => {});
-  await askSession();
+  await loadSession();
 }

@@ -3,9 +3,9 @@ import { CodeField, wrongCodeAt } from '../parts/code-field.tsx';
 import { type Fault, SelectField, TextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
 import type { AnswerOf } from '../parts/messages.ts';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { CallError, post } from '../parts/post.ts';
-import { askSession, type WaitingLogin, type WantedFactor } from '../parts/session.ts';
+import { loadSession, type WaitingLogin, type WantedFactor } from '../parts/session.ts';
 
 /** An auth method for people. */
 export type Method = Omit<AnswerOf<'namespace.listedMounts'>['auth'][number], 'options'>;
@@ -21,8 +21,8 @@ export function PasswordForm(props: {
   const method = methods.find((one) => one.path === path) ?? methods[0];
   const logIn = async () => {
     try {
-      const asked = { mount: method?.path, user: user.trim(), password };
-      const waiting = await finish(`${method?.type}.login`, asked);
+      const request = { mount: method?.path, user: user.trim(), password };
+      const waiting = await finish(`${method?.type}.login`, request);
       if (waiting !== undefined) onWaiting(waiting);
     } catch (error) {
       // After a fault, the user can try the same password again. After a refusal, the field is cleared.
@@ -154,10 +154,14 @@ export function CodeForm(props: {
  * @throws CallError
  */
 async function finish(operation: string, message: object): Promise<WaitingLogin | undefined> {
-  const shown = await post<Partial<WaitingLogin>>(`login/${operation}`, message, placeHeaders());
+  const shown = await post<Partial<WaitingLogin>>(
+    `login/${operation}`,
+    message,
+    namespaceHeaders(),
+  );
   if (shown.mfaRequestId !== undefined)
     return { mfaRequestId: shown.mfaRequestId, mfaConstraints: shown.mfaConstraints ?? [] };
-  await askSession();
+  await loadSession();
   return undefined;
 }
 

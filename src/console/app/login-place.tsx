@@ -10,7 +10,7 @@ const TYPES = [
 ] as const;
 
 /** Login settings that are hidden by default. They go into the address, so that users can share them as a link. */
-export function LoginPlace({ query }: { readonly query: URLSearchParams }) {
+export function LoginOptions({ query }: { readonly query: URLSearchParams }) {
   const [isOpen, setOpen] = useState(false);
   const [namespace, setNamespace] = useState(namespaceNow());
   const [type, setType] = useState(query.get('type') ?? 'userpass');

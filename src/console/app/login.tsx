@@ -2,13 +2,13 @@ import { useState } from 'preact/hooks';
 import { address, namespaceNow } from '../parts/address.ts';
 import { call } from '../parts/call.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 import type { Visit, WaitingLogin } from '../parts/session.ts';
 import { useStore } from '../parts/store.ts';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { CodeForm, type Method, PasswordForm, TokenForm } from './login-forms.tsx';
-import { LoginPlace } from './login-place.tsx';
+import { LoginOptions } from './login-place.tsx';
 
 const TYPED: readonly string[] = ['userpass', 'ldap'];
 const ELSEWHERE: readonly string[] = ['oidc', 'jwt'];
@@ -49,24 +49,24 @@ function Methods(props: {
 }) {
   const { query } = useStore(address);
   const namespace = namespaceNow();
-  const [asked] = useAnswer(() => call('namespace.listedMounts'), [namespace]);
+  const [loaded] = useAnswer(() => call('namespace.listedMounts'), [namespace]);
   const [isByToken, setByToken] = useState(false);
-  if (asked.kind === 'waiting') return <p class="unseen">Loading</p>;
-  const listed = asked.kind === 'here' ? asked.value.auth : [];
-  const isNew = asked.kind === 'here' && asked.value.needsToken === true;
+  if (loaded.kind === 'waiting') return <p class="unseen">Loading</p>;
+  const listed = loaded.kind === 'here' ? loaded.value.auth : [];
+  const isNew = loaded.kind === 'here' && loaded.value.needsToken === true;
   if (isNew && namespace === '' && !query.has('method')) return <FirstLogin query={query} />;
   const shown = methodsFor(query, listed);
   const typed = shown.filter(({ type }) => TYPED.includes(type));
-  const elsewhere = shown.filter(({ type }) => ELSEWHERE.includes(type));
+  const external = shown.filter(({ type }) => ELSEWHERE.includes(type));
   const hasForm = isByToken || typed.length > 0;
   return (
     <div class="login">
       {props.problem !== '' && <Notice kind="problem">{props.problem}</Notice>}
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {elsewhere.map((method) => (
-        <ElsewhereButton key={method.path} method={method} role={query.get('role') ?? ''} />
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {external.map((method) => (
+        <ExternalLoginButton key={method.path} method={method} role={query.get('role') ?? ''} />
       ))}
-      {elsewhere.length > 0 && hasForm && <p class="or">or</p>}
+      {external.length > 0 && hasForm && <p class="or">or</p>}
       {isByToken ? (
         <TokenForm />
       ) : (
@@ -76,7 +76,7 @@ function Methods(props: {
         <button type="button" class="quiet" onClick={() => setByToken(!isByToken)}>
           {isByToken ? 'Log in another way' : 'Log in with a token'}
         </button>
-        <LoginPlace query={query} />
+        <LoginOptions query={query} />
       </div>
     </div>
   );
@@ -89,20 +89,24 @@ function FirstLogin({ query }: { readonly query: URLSearchParams }) {
       <p class="soft">This vault is new. Log in with the root token from its set-up.</p>
       <TokenForm />
       <div class="login-more">
-        <LoginPlace query={query} />
+        <LoginOptions query={query} />
       </div>
     </div>
   );
 }
 
 /** Opens the company's identity provider in this tab. It returns to the same page. */
-function ElsewhereButton({ method, role }: { readonly method: Method; readonly role: string }) {
-  const { isDoing, error, run } = useDoing();
+function ExternalLoginButton({ method, role }: { readonly method: Method; readonly role: string }) {
+  const { isDoing, error, run } = useAction();
   const leave = () =>
     run(async () => {
       const back = location.pathname + location.search;
-      const asked = { type: method.type, mount: method.path, role, back };
-      const { authUrl } = await post<{ readonly authUrl: string }>('leave', asked, placeHeaders());
+      const request = { type: method.type, mount: method.path, role, back };
+      const { authUrl } = await post<{ readonly authUrl: string }>(
+        'leave',
+        request,
+        namespaceHeaders(),
+      );
       location.assign(authUrl);
     });
   return (

@@ -1,19 +1,19 @@
 import { type Page, pages } from '../pages.ts';
 import { addressOf, namespaceNow } from '../parts/address.ts';
 import { Icon } from '../parts/icon.tsx';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 import type { Person } from '../parts/session.ts';
-import { type Asked, useAnswer } from '../parts/use-answer.ts';
+import { type Loaded, useAnswer } from '../parts/use-answer.ts';
 
 const groups = ['Secrets', 'Engines', 'Requests', 'Access', 'Operation'] as const;
-const asked = [...new Set(pages.flatMap(({ uses = [] }) => uses))];
+const operations = [...new Set(pages.flatMap(({ uses = [] }) => uses))];
 
 /** The pages that the user may use here, according to the vault. Links can also lead to other pages. */
 export function Menu({ current, person }: { readonly current: string; readonly person: Person }) {
   const namespace = namespaceNow();
   const [rights] = useAnswer(
-    () => post<Rights>('rights', { operations: asked }, placeHeaders()),
+    () => post<Rights>('rights', { operations }, namespaceHeaders()),
     [namespace, person],
   );
   const marked = pages.find(({ name }) => name === current)?.under ?? current;
@@ -46,7 +46,11 @@ export interface Rights {
   readonly allowed: readonly string[];
 }
 
-function isOffered({ uses, isOfCluster }: Page, namespace: string, rights: Asked<Rights>): boolean {
+function isOffered(
+  { uses, isOfCluster }: Page,
+  namespace: string,
+  rights: Loaded<Rights>,
+): boolean {
   if (isOfCluster === true && namespace !== '') return false;
   if (uses === undefined) return true;
   // A user may be forbidden to read their own rights. Then each page shows its own refusal.

@@ -124,7 +124,7 @@ export function Palette({ onClose }: { readonly onClose: () => void }) {
 
 /** Matching secrets; without a text, the ones that the user has opened last. */
 function useSecrets(text: string): readonly Choice[] {
-  const [asked] = useAnswer(async () => {
+  const [loaded] = useAnswer(async () => {
     if (text === '') {
       const { recent } = await readBookmarks();
       return recent.filter((path) => path !== address.value.path).slice(0, RECENT);
@@ -135,7 +135,7 @@ function useSecrets(text: string): readonly Choice[] {
     const typed = /^[^/]+\/./.test(text) ? [text.replace(/^\/+/, '')] : [];
     return [...new Set([...found.map(({ path }) => path), ...typed])];
   }, [text]);
-  const paths = asked.kind === 'failed' ? [] : (asked.value ?? []);
+  const paths = loaded.kind === 'failed' ? [] : (loaded.value ?? []);
   return paths.map((path) => ({
     kind: 'Secret',
     icon: path.endsWith('/') ? 'folder' : 'secret',

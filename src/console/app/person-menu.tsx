@@ -5,11 +5,11 @@ import { clearClipboard } from '../parts/clipboard.ts';
 import { CheckField } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Problem } from '../parts/notice.tsx';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 import { type Person, session } from '../parts/session.ts';
 import { useStore } from '../parts/store.ts';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import type { Rights } from './menu.tsx';
 
@@ -49,7 +49,7 @@ export function PersonMenu({ person }: { readonly person: Person }) {
 function PersonCard({ person }: { readonly person: Person }) {
   const now = useStore(session);
   const [isRevoked, setRevoked] = useState(false);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const isOwnToken = now.kind === 'open' && now.by === 'token';
   const endsAtMs = now.kind === 'open' ? now.endsAtMs : undefined;
   const policies = [...new Set([...person.policies, ...person.identityPolicies])];
@@ -88,19 +88,19 @@ function PersonCard({ person }: { readonly person: Person }) {
 /** The link to the user's second factor, which is in the namespace of their entity. */
 function OwnFactor({ person: { namespace } }: { readonly person: Person }) {
   const operations = ['mfa.listOwn'];
-  const [asked] = useAnswer(
-    () => post<Rights>('rights', { operations }, placeHeaders(namespace)),
+  const [loaded] = useAnswer(
+    () => post<Rights>('rights', { operations }, namespaceHeaders(namespace)),
     [namespace],
   );
-  if (asked.kind !== 'here' || asked.value.allowed.length === 0) return null;
+  if (loaded.kind !== 'here' || loaded.value.allowed.length === 0) return null;
   return <a href={addressIn(namespace, 'second-factor')}>Second factor</a>;
 }
 
 /** The namespaces in which the user has any rights, and a link to the one above. */
 function Namespaces() {
   const here = namespaceNow();
-  const [asked] = useAnswer(() => call('namespace.listReachable', { limit: 100 }), [here]);
-  const names = asked.kind === 'here' ? asked.value.names : [];
+  const [loaded] = useAnswer(() => call('namespace.listReachable', { limit: 100 }), [here]);
+  const names = loaded.kind === 'here' ? loaded.value.names : [];
   if (names.length === 0 && here === '') return null;
   const above = here.split('/').slice(0, -1).join('/');
   return (

@@ -78,8 +78,8 @@ export function Shell({ person }: { readonly person: Person }) {
 
 /** Opens the search palette, whose code is loaded on first use. */
 function Search({ onClose }: { readonly onClose: () => void }) {
-  const [asked] = useAnswer(() => import('./palette.tsx'), []);
-  return asked.kind === 'here' ? <asked.value.Palette onClose={onClose} /> : null;
+  const [result] = useAnswer(() => import('./palette.tsx'), []);
+  return result.kind === 'here' ? <result.value.Palette onClose={onClose} /> : null;
 }
 
 /** Warns that the page shows old data, because a node was lost or is starting. */

@@ -4,8 +4,8 @@ import { useStore } from '../parts/store.ts';
 
 /** Asks before the user leaves a page with unsaved changes. */
 export function UnsavedQuestion() {
-  const asked = useStore(leaving);
-  if (asked === undefined) return null;
+  const pending = useStore(leaving);
+  if (pending === undefined) return null;
   return (
     <FormDialog
       title="Leave without saving?"
@@ -14,7 +14,7 @@ export function UnsavedQuestion() {
       cancel="Stay"
       onClose={() => leaving.set(undefined)}
       onSubmit={async () => setUnsaved(false)}
-      onDone={asked.leave}
+      onDone={pending.leave}
     >
       <p>What you have changed on this page is not saved yet.</p>
     </FormDialog>

@@ -5,7 +5,7 @@ import { call } from '../parts/call.ts';
 import { CheckField, SelectField, TextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
 import { PageHead } from '../parts/page-head.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { SameSettings } from './same-settings.tsx';
 import { StoreFields, settingsIn, type Typed } from './store-fields.tsx';
 import type { StoreForm } from './store-forms.ts';
@@ -17,10 +17,10 @@ export function AddStore({ form }: { readonly form: StoreForm }) {
   const [typed, setTyped] = useState<Typed>({});
   const [template, setTemplate] = useState(naming[0]?.[0] ?? '');
   const [restoresCopies, setRestores] = useState(false);
-  const given = settingsIn(fields, typed);
+  const input = settingsIn(fields, typed);
   const settings = {
-    ...given,
-    ...form.settings?.(given),
+    ...input,
+    ...form.settings?.(input),
     secretNameTemplate: template,
     ...(restoresCopies ? { restoresCopies } : {}),
   };
@@ -30,7 +30,7 @@ export function AddStore({ form }: { readonly form: StoreForm }) {
       throw taken(`There is a store "${destination.name}" of this kind already`);
     await call('sync.testDestination', { ...destination, ...settings });
     await call('sync.putDestination', { ...destination, ...settings });
-    say(`${destination.name} works`);
+    showToast(`${destination.name} works`);
     go(addressOf('copies', `${type}/${destination.name}`));
   };
   return (

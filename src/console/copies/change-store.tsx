@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { SameSettings } from './same-settings.tsx';
 import { StoreFields, settingsIn, type Typed } from './store-fields.tsx';
 import { STORE_FORMS } from './store-forms.ts';
@@ -42,7 +42,7 @@ export function ChangeStore(props: {
       onSubmit={async () => {
         await call('sync.testDestination', { type, name, ...settings });
         await call('sync.patchDestination', { type, name, ...settings });
-        say('The new credentials work');
+        showToast('The new credentials work');
       }}
     >
       <p>What you leave empty stays as it is.</p>

@@ -3,20 +3,20 @@ import { call } from '../parts/call.ts';
 import { Problem } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import type { Place } from '../secret/place.ts';
+import type { SecretLocation } from '../secret/place.ts';
 import { type CopiedSecret, copiedSecrets } from './copied-secret.ts';
 import { CopyState } from './copy-state.tsx';
 import { storeTitle } from './store-forms.ts';
 
 /** The stores that have a copy of a secret. */
-export function CopiesOf({ place: { mount, inside } }: { readonly place: Place }) {
-  const [asked] = useAnswer(() => copiesAt(mount.path, inside), []);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
+export function CopiesOf({ location: { mount, inside } }: { readonly location: SecretLocation }) {
+  const [loaded] = useAnswer(() => copiesAt(mount.path, inside), []);
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
   return (
     <Table
       caption="Copies in other stores"
-      rows={asked.value}
+      rows={loaded.value}
       keyOf={({ storeType, storeName }) => `${storeType}/${storeName}`}
       empty={
         <>
@@ -39,7 +39,7 @@ export function CopiesOf({ place: { mount, inside } }: { readonly place: Place }
   );
 }
 
-export async function hasCopies({ mount, inside }: Place): Promise<boolean> {
+export async function hasCopies({ mount, inside }: SecretLocation): Promise<boolean> {
   return (await copiesAt(mount.path, inside)).length > 0;
 }
 

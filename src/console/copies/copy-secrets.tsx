@@ -4,7 +4,7 @@ import { call } from '../parts/call.ts';
 import type { Suggestion } from '../parts/combo-field.tsx';
 import { FormDialog } from '../parts/dialog.tsx';
 import { SameAction } from '../parts/same-action.tsx';
-import { placeOf } from '../secret/place.ts';
+import { locationOf } from '../secret/place.ts';
 
 const SHOWN_MAX = 12;
 
@@ -26,7 +26,7 @@ export function CopySecrets(props: {
     let left = paths;
     try {
       for (const one of paths) {
-        const { mount, inside } = await placeOf(one);
+        const { mount, inside } = await locationOf(one);
         await call('sync.setAssociation', { type, name, mount: mount.path, secretName: inside });
         left = left.filter((other) => other !== one);
       }

@@ -6,8 +6,8 @@ import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { CallError } from '../parts/post.ts';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { ChangeStore } from './change-store.tsx';
 import { type CopiedSecret, copiedSecrets } from './copied-secret.ts';
 import { NamesThere } from './copies-of.tsx';
@@ -21,13 +21,13 @@ const EVERY_MS = 5_000;
 const SHOWN_MAX = 200;
 
 type Question =
-  | { readonly asks: 'add' | 'change' | 'remove' }
-  | { readonly asks: 'end' | 'take-over'; readonly secret: CopiedSecret };
+  | { readonly dialog: 'add' | 'change' | 'remove' }
+  | { readonly dialog: 'end' | 'take-over'; readonly secret: CopiedSecret };
 
 /** The page of a destination, with the secrets that are copied there. */
 export function DestinationPage({ type, name }: { readonly type: string; readonly name: string }) {
   const at = `sys/sync/destinations/${type}/${name}`;
-  const [asked, again] = useAnswer(() => readDestination(type, name), [], EVERY_MS);
+  const [loaded, again] = useAnswer(() => readDestination(type, name), [], EVERY_MS);
   const [rights] = useAnswer(async () => {
     const [set, end, test] = [`${at}/associations/set`, `${at}/associations/remove`, `${at}/test`];
     const found = await capabilitiesAt([at, set, end, test]);
@@ -39,28 +39,28 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
     };
   }, []);
   const [question, setQuestion] = useState<Question | undefined>(undefined);
-  const { isDoing, error, run } = useDoing();
-  const { value } = asked.kind === 'failed' ? { value: undefined } : asked;
+  const { isDoing, error, run } = useAction();
+  const { value } = loaded.kind === 'failed' ? { value: undefined } : loaded;
   const mayDo = rights.kind === 'here' ? rights.value : NOTHING;
   const isEnding = value?.destination.ending === true;
   const close = () => setQuestion(undefined);
   const copyAgain = ({ mount, secretName }: CopiedSecret) =>
     run(async () => {
       await call('sync.setAssociation', { type, name, mount, secretName });
-      say(`${mount}/${secretName} is copied again`);
+      showToast(`${mount}/${secretName} is copied again`);
       again();
     });
   return (
     <>
       <PageHead title={name}>
         {value !== undefined && mayDo.set && !isEnding && (
-          <button type="button" class="strong" onClick={() => setQuestion({ asks: 'add' })}>
+          <button type="button" class="strong" onClick={() => setQuestion({ dialog: 'add' })}>
             <Icon name="plus" />
             Copy secrets
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <NotThere name={name} error={asked.error} />}
+      {loaded.kind === 'failed' && <NotThere name={name} error={loaded.error} />}
       <Problem error={error} />
       {value !== undefined && (
         <>
@@ -104,7 +104,7 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
                             aria-label={`${actionFor(secret)}: ${secret.secretName}`}
                             onClick={() =>
                               secret.status === 'CONFLICT'
-                                ? setQuestion({ asks: 'take-over', secret })
+                                ? setQuestion({ dialog: 'take-over', secret })
                                 : copyAgain(secret)
                             }
                           >
@@ -116,7 +116,7 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
                             type="button"
                             class="quiet"
                             aria-label={`Stop: ${secret.secretName}`}
-                            onClick={() => setQuestion({ asks: 'end', secret })}
+                            onClick={() => setQuestion({ dialog: 'end', secret })}
                           >
                             Stop
                           </button>
@@ -134,25 +134,25 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
           </section>
           <Settings destination={value.destination}>
             {mayDo.change && !isEnding && (
-              <button type="button" onClick={() => setQuestion({ asks: 'change' })}>
+              <button type="button" onClick={() => setQuestion({ dialog: 'change' })}>
                 Change credentials
               </button>
             )}
             {mayDo.remove && (
-              <button type="button" onClick={() => setQuestion({ asks: 'remove' })}>
+              <button type="button" onClick={() => setQuestion({ dialog: 'remove' })}>
                 Remove {name}
               </button>
             )}
           </Settings>
         </>
       )}
-      {question?.asks === 'add' && (
+      {question?.dialog === 'add' && (
         <CopySecrets type={type} name={name} onClose={close} onChange={again} />
       )}
-      {question?.asks === 'change' && (
+      {question?.dialog === 'change' && (
         <ChangeStore type={type} name={name} onClose={close} onDone={again} />
       )}
-      {question?.asks === 'remove' && value !== undefined && (
+      {question?.dialog === 'remove' && value !== undefined && (
         <RemoveStore
           type={type}
           name={name}
@@ -161,10 +161,10 @@ export function DestinationPage({ type, name }: { readonly type: string; readonl
           onDone={again}
         />
       )}
-      {question?.asks === 'end' && (
+      {question?.dialog === 'end' && (
         <EndCopies secret={question.secret} onClose={close} onDone={again} />
       )}
-      {question?.asks === 'take-over' && (
+      {question?.dialog === 'take-over' && (
         <TakeOver secret={question.secret} onClose={close} onDone={again} />
       )}
     </>

@@ -3,7 +3,7 @@ import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { CheckField } from '../parts/field.tsx';
 import { SameAction } from '../parts/same-action.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import type { CopiedSecret } from './copied-secret.ts';
 
 interface Answers {
@@ -27,7 +27,7 @@ export function EndCopies({ secret, ...answers }: Answers & { readonly secret: C
       {...answers}
       onSubmit={async () => {
         await call('sync.removeAssociation', { type, name, mount, secretName, keepCopies });
-        say(`${mount}/${secretName} is no longer copied`);
+        showToast(`${mount}/${secretName} is no longer copied`);
       }}
     >
       <p>
@@ -57,7 +57,7 @@ export function TakeOver({ secret, ...answers }: Answers & { readonly secret: Co
       {...answers}
       onSubmit={async () => {
         await call('sync.setAssociation', { type, name, mount, secretName, takeOver: true });
-        say(`${name} has the vault’s value now`);
+        showToast(`${name} has the vault’s value now`);
       }}
     >
       <p>Somebody else created it at {name}. Their value is lost.</p>

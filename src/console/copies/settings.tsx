@@ -18,7 +18,7 @@ export function Settings(props: {
       .filter(({ as }) => as === undefined || as === 'list')
       .map(({ name, label }) => [name, label]),
   );
-  const places = Object.entries(connectionDetails ?? {}).flatMap(([name, value]) => {
+  const locations = Object.entries(connectionDetails ?? {}).flatMap(([name, value]) => {
     const label = fields.get(name);
     const text = Array.isArray(value) ? value.join(', ') : String(value);
     return label === undefined || text === '' || text === HIDDEN ? [] : [[label, text] as const];
@@ -28,7 +28,7 @@ export function Settings(props: {
     <section class="panel">
       <h2>Settings</h2>
       <dl>
-        {places.map(([label, text]) => (
+        {locations.map(([label, text]) => (
           <>
             <dt key={label}>{label}</dt>
             <dd>{text}</dd>

@@ -45,11 +45,11 @@ export function settingsIn(
   fields: readonly StoreField[],
   typed: Typed,
 ): Readonly<Record<string, unknown>> {
-  const given = fields.flatMap(({ name, as }) => {
+  const input = fields.flatMap(({ name, as }) => {
     const text = (typed[name] ?? '').trim();
     if (text === '') return [];
     const items = text.split(/[\s,]+/).filter((one) => one !== '');
     return [[name, as === 'list' ? { items } : text]];
   });
-  return Object.fromEntries(given);
+  return Object.fromEntries(input);
 }

@@ -1,12 +1,12 @@
 import { useState } from 'preact/hooks';
 import { readyMadeServices } from '../../brokering/index.ts';
-import { secretEngines, suggestPlaces } from '../access/suggest.ts';
+import { secretEngines, suggestPaths } from '../access/suggest.ts';
 import { call } from '../parts/call.ts';
 import { ComboField } from '../parts/combo-field.tsx';
 import { FormDialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/field.tsx';
 import { SameAction } from '../parts/same-action.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 
 const OTHER = '';
@@ -36,7 +36,7 @@ export function AddService(props: { readonly onClose: () => void; readonly onDon
       isReady={shown !== '' && secret !== '' && (!isOther || hostList.length > 0)}
       onSubmit={async () => {
         await call('broker.putService', { name: shown, template, secret, hosts: hostList });
-        say(`Programs can use ${shown}`);
+        showToast(`Programs can use ${shown}`);
       }}
     >
       <SelectField
@@ -69,7 +69,7 @@ export function AddService(props: { readonly onClose: () => void; readonly onDon
       <ComboField
         label="Find the secret with its credential"
         placeholder="secret/team/github"
-        suggest={(text) => suggestPlaces(text, known)}
+        suggest={(text) => suggestPaths(text, known)}
         onPick={setSecret}
       />
       <TextField

@@ -3,7 +3,7 @@ import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { saveFile } from '../parts/save-file.ts';
 import { Table } from '../parts/table.tsx';
-import { useDoing } from '../parts/use-answer.ts';
+import { useAction } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
 type Issuer = AnswerOf<'pki.listIssuers'>['issuers'][number] & { readonly mount: string };
@@ -15,11 +15,11 @@ export async function issuersOf(mount: string): Promise<readonly Issuer[]> {
 
 /** Lists the certificate authorities, with the certificates that clients have to trust. */
 export function Authorities({ issuers }: { readonly issuers: readonly Issuer[] }) {
-  const { error, run } = useDoing();
+  const { error, run } = useAction();
   const save = ({ mount, issuerId, commonName }: Issuer) =>
     run(async () => {
-      const asked = { mount, issuerRef: issuerId };
-      const { certificate } = await call('pki.readIssuerCertificate', asked);
+      const request = { mount, issuerRef: issuerId };
+      const { certificate } = await call('pki.readIssuerCertificate', request);
       saveFile(`${commonName}.pem`, certificate);
     });
   return (

@@ -5,8 +5,8 @@ import { Dialog } from '../parts/dialog.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { atMount, SameAction } from '../parts/same-action.tsx';
 import { saveFile } from '../parts/save-file.ts';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { exactly } from '../parts/when.tsx';
 import type { Ending } from './endings.ts';
 import { mayWrite } from './offered.ts';
@@ -20,15 +20,15 @@ export function CertificateDialog(props: {
   const { certificate, onClose, onRevoked } = props;
   const { mount, serial, names, holder, role, endsAtMs } = certificate;
   const revokePath = `${mount}/revoke`;
-  const [asked] = useAnswer(() => call('pki.getCertificate', { mount, serial }), [serial]);
+  const [loaded] = useAnswer(() => call('pki.getCertificate', { mount, serial }), [serial]);
   const [rights] = useAnswer(() => capabilitiesAt([revokePath]), []);
   const [isAsking, setAsking] = useState(false);
-  const { isDoing, error, run } = useDoing();
-  const pem = asked.kind === 'here' ? asked.value.certificate : '';
+  const { isDoing, error, run } = useAction();
+  const pem = loaded.kind === 'here' ? loaded.value.certificate : '';
   const revoke = () =>
     run(async () => {
       await call('pki.revoke', { mount, serial });
-      say('The certificate is revoked');
+      showToast('The certificate is revoked');
       onClose();
       onRevoked();
     });
@@ -53,7 +53,7 @@ export function CertificateDialog(props: {
         words={['pki', 'revoke', serial, ...atMount(mount, 'pki')]}
         api={{ method: 'POST', path: revokePath, body: { serial_number: serial } }}
       />
-      <Problem error={asked.kind === 'failed' ? asked.error : error} />
+      <Problem error={loaded.kind === 'failed' ? loaded.error : error} />
       {isAsking ? (
         <>
           <p>Revoke it? Servers that use it are no longer trusted. This can't be undone.</p>

@@ -5,7 +5,7 @@ import { FormDialog } from '../parts/dialog.tsx';
 import { CheckField, TextField } from '../parts/field.tsx';
 import { CallError } from '../parts/post.ts';
 import { atMount, httpName, SameAction } from '../parts/same-action.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { mountEngine } from './offered.ts';
 
 const HOUR_MS = 3_600_000;
@@ -54,7 +54,7 @@ export function ConnectDatabase(props: {
         maxTtlMs: 24 * HOUR_MS,
       });
     if (!isShared) await call('database.rotateRoot', { mount, name: shown });
-    say(`${shown} is connected`);
+    showToast(`${shown} is connected`);
   };
   return (
     <FormDialog

@@ -4,7 +4,7 @@ import { FormDialog } from '../parts/dialog.tsx';
 import type { AnswerOf } from '../parts/messages.ts';
 import { SameAction, writeStep } from '../parts/same-action.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
@@ -19,15 +19,16 @@ const SHOWN_MAX = 50;
 
 /** The connected databases of an engine, for those who manage them. */
 export function Connections({ mount }: { readonly mount: string }) {
-  const [asked, again] = useAnswer(() => connectionsIn(mount), [mount]);
+  const [loaded, again] = useAnswer(() => connectionsIn(mount), [mount]);
   const [question, setQuestion] = useState<Question | undefined>(undefined);
-  if (asked.kind === 'failed' || asked.value === undefined || asked.value.length === 0) return null;
+  if (loaded.kind === 'failed' || loaded.value === undefined || loaded.value.length === 0)
+    return null;
   return (
     <section class="panel">
       <h2>Connections</h2>
       <Table
         caption="Connections"
-        rows={asked.value}
+        rows={loaded.value}
         keyOf={({ name }) => name}
         columns={[
           { title: 'Name', isName: true, show: ({ name }) => name },
@@ -68,7 +69,7 @@ export function Connections({ mount }: { readonly mount: string }) {
           button="Change it"
           onClose={() => setQuestion(undefined)}
           onDone={() => {
-            say('Only the vault knows the new password');
+            showToast('Only the vault knows the new password');
             again();
           }}
           onSubmit={() => call('database.rotateRoot', { mount, name: question.name })}

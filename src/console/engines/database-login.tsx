@@ -2,8 +2,8 @@ import { call, capabilitiesAt, may } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { atMount, SameAction } from '../parts/same-action.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { lengthOf } from '../parts/when.tsx';
 import { IssuedDialog } from './issued.tsx';
 import type { Offered } from './offered.ts';
@@ -20,11 +20,11 @@ export function DatabaseLogin(props: {
   const { login, onClose } = props;
   const { role, username, password, leaseId, leaseTtlMs } = login;
   const [rights] = useAnswer(() => capabilitiesAt([REVOKE]), []);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const end = () =>
     run(async () => {
       await call('lease.revoke', { leaseId });
-      say('The login has ended');
+      showToast('The login has ended');
       onClose();
     });
   return (

@@ -3,7 +3,7 @@ import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/field.tsx';
 import { SameAction, type Step, writeStep } from '../parts/same-action.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { mountEngine } from './offered.ts';
 
 const DAY_MS = 86_400_000;
@@ -40,7 +40,7 @@ export function NewAuthority(props: {
       ttlMs: CERTIFICATE_MS,
       maxTtlMs: 365 * DAY_MS,
     });
-    say('The vault issues certificates now');
+    showToast('The vault issues certificates now');
   };
   return (
     <FormDialog

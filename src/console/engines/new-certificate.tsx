@@ -37,8 +37,8 @@ export function NewCertificate(props: {
   const ipSans = [commonName, ...others].filter(isAddress);
   if (made !== undefined) return <NewPairDialog name={commonName} pair={made} onClose={onClose} />;
   const issue = async () => {
-    const asked = { mount, role, commonName, altNames, ipSans, ttlMs: Number(ttlMs) };
-    setMade(await call('pki.issue', { ...asked, removeRootsFromChain: true }));
+    const request = { mount, role, commonName, altNames, ipSans, ttlMs: Number(ttlMs) };
+    setMade(await call('pki.issue', { ...request, removeRootsFromChain: true }));
   };
   return (
     <Dialog title="New certificate" onClose={onClose}>

@@ -41,7 +41,8 @@ export async function rotations(): Promise<readonly Rotating[]> {
     .flat()
     .sort(
       (one, other) =>
-        Number(isIll(other)) - Number(isIll(one)) || one.nextRotationAtMs - other.nextRotationAtMs,
+        Number(hasProblem(other)) - Number(hasProblem(one)) ||
+        one.nextRotationAtMs - other.nextRotationAtMs,
     );
 }
 
@@ -49,7 +50,7 @@ function rotates(mount: Mount): mount is Mount & { readonly type: Rotating['kind
   return mount.type in FOLDERS;
 }
 
-export function isIll({ phase, why }: Rotating): boolean {
+export function hasProblem({ phase, why }: Rotating): boolean {
   return phase === 'failed' || (why !== '' && phase !== 'waiting');
 }
 
@@ -92,13 +93,13 @@ export function pathOf({ kind, mount, name }: Rotating): string {
 }
 
 /** Rotates a secret or account now. */
-export async function changeNow({ kind, mount, name }: Rotating): Promise<void> {
+export async function rotateNow({ kind, mount, name }: Rotating): Promise<void> {
   if (kind === 'kv') await call('kv.runRotation', { mount, path: name });
   else await call(`${kind}.rotateRole`, { mount, name });
 }
 
 /** Withdraws a new value that only some consumers have. */
-export async function takeBack({ kind, mount, name }: Rotating): Promise<void> {
+export async function withdraw({ kind, mount, name }: Rotating): Promise<void> {
   if (kind === 'kv') await call('kv.takeBackRotation', { mount, path: name });
   else await call(`${kind}.takeBackRole`, { mount, name });
 }

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { FormDialog } from '../parts/dialog.tsx';
 import { Section } from '../parts/section.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import { latestUses, type Sender, type ServiceUse, stopSender } from './services.ts';
@@ -19,16 +19,16 @@ export function ServiceLog() {
 }
 
 function Uses() {
-  const [asked] = useAnswer(latestUses, [], AGAIN_MS);
+  const [loaded] = useAnswer(latestUses, [], AGAIN_MS);
   const [stopped, setStopped] = useState<Sender | undefined>(undefined);
-  if (asked.kind === 'failed') return <p class="soft">You may not read the audit log.</p>;
-  if (asked.kind === 'waiting' && asked.value === undefined) return null;
-  if (asked.value === undefined) return <p class="soft">You may not read the audit log.</p>;
+  if (loaded.kind === 'failed') return <p class="soft">You may not read the audit log.</p>;
+  if (loaded.kind === 'waiting' && loaded.value === undefined) return null;
+  if (loaded.value === undefined) return <p class="soft">You may not read the audit log.</p>;
   return (
     <>
       <Table
         caption="Latest requests"
-        rows={asked.value}
+        rows={loaded.value}
         keyOf={({ id }) => id}
         empty="No program has used a service yet."
         columns={[
@@ -60,7 +60,7 @@ function Uses() {
           button="Stop"
           isDangerous
           onClose={() => setStopped(undefined)}
-          onDone={() => say(`${stopped.name} has no access any more`)}
+          onDone={() => showToast(`${stopped.name} has no access any more`)}
           onSubmit={() => stopSender(stopped)}
         >
           <p>All of its access ends at once, also to secrets. Open connections are closed.</p>

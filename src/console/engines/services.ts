@@ -56,7 +56,7 @@ export async function latestUses(): Promise<readonly ServiceUse[] | undefined> {
   if (!may(await capabilitiesAt([at]), at, 'read')) return undefined;
   const find = (operation: string) =>
     call('audit.search', { operation, limit: SHOWN_MAX, everywhere: true });
-  const [asked, finished] = await Promise.all([find('broker.use'), find('broker.finish')]);
+  const [requests, finished] = await Promise.all([find('broker.use'), find('broker.finish')]);
   const statuses = new Map(
     finished.records.flatMap(({ record }) =>
       ((JSON.parse(record) as ResultRecord).request?.results ?? []).map(
@@ -64,7 +64,7 @@ export async function latestUses(): Promise<readonly ServiceUse[] | undefined> {
       ),
     ),
   );
-  return asked.records.map(
+  return requests.records.map(
     ({ record, timeMs, name, displayName, error, correlationId, sequence }) => {
       const { auth, request, response } = JSON.parse(record) as UseRecord;
       const who = name || displayName;

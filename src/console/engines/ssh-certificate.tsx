@@ -46,8 +46,8 @@ export function SshCertificate(props: { readonly role: Offered; readonly onClose
     );
   const sign = async () => {
     const validPrincipals = names.trim();
-    const asked = { mount, role: name, publicKey: publicKey.trim(), validPrincipals, certType };
-    setSigned(await call('ssh.sign', asked));
+    const request = { mount, role: name, publicKey: publicKey.trim(), validPrincipals, certType };
+    setSigned(await call('ssh.sign', request));
   };
   return (
     <Dialog title="Get a certificate" onClose={onClose}>

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { WhomToAsk } from '../parts/whom-to-ask.tsx';
+import { PolicyManagers } from '../parts/whom-to-ask.tsx';
 
 /** The empty state of an engine's page: what the engine is for, and how to begin. */
 export function Start(props: {
@@ -16,7 +16,7 @@ export function Start(props: {
       <p>{children}</p>
       {button === undefined ? (
         <p class="soft">
-          There is nothing here that you may use. <WhomToAsk />
+          There is nothing here that you may use. <PolicyManagers />
         </p>
       ) : (
         <div class="answers">

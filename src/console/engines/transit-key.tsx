@@ -4,8 +4,8 @@ import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { atMount, SameAction } from '../parts/same-action.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import { mayWrite } from './offered.ts';
 import { TransitText } from './transit-text.tsx';
@@ -20,16 +20,16 @@ export function TransitKey({ mount, name }: { readonly mount: string; readonly n
   );
   const granted = rights.kind === 'failed' ? undefined : rights.value;
   const mayRead = granted !== undefined && may(granted, at('keys'), 'read');
-  const [asked, again] = useAnswer(
+  const [loaded, again] = useAnswer(
     () => (mayRead ? call('transit.getKey', { mount, name }) : Promise.resolve(undefined)),
     [mount, name, mayRead],
   );
-  const { isDoing, error, run } = useDoing();
-  const key = asked.kind === 'failed' ? undefined : asked.value;
+  const { isDoing, error, run } = useAction();
+  const key = loaded.kind === 'failed' ? undefined : loaded.value;
   const rotate = () =>
     run(async () => {
       const { latestVersion } = await call('transit.rotateKey', { mount, name });
-      say(`Version ${latestVersion} encrypts from now on. Older texts still open`);
+      showToast(`Version ${latestVersion} encrypts from now on. Older texts still open`);
       again();
     });
   return (
@@ -44,7 +44,7 @@ export function TransitKey({ mount, name }: { readonly mount: string; readonly n
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {rights.kind === 'failed' && <Problem error={rights.error} />}
       <Problem error={error} />
       {granted !== undefined && key?.derived !== true && (

@@ -22,11 +22,11 @@ export function TransitText(props: {
   };
   const run = async () => {
     if (isEncrypting) {
-      const asked = { mount, name, plaintext: base64Of(text) };
-      setResult((await call('transit.encrypt', asked)).ciphertext);
+      const request = { mount, name, plaintext: base64Of(text) };
+      setResult((await call('transit.encrypt', request)).ciphertext);
     } else {
-      const asked = { mount, name, ciphertext: text.trim() };
-      const { plaintext = '' } = await call('transit.decrypt', asked);
+      const request = { mount, name, ciphertext: text.trim() };
+      const { plaintext = '' } = await call('transit.decrypt', request);
       setResult(textOf(plaintext));
     }
   };

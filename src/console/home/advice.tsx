@@ -60,9 +60,9 @@ const ADVICE: readonly Advised[] = [
 
 /** Lists the problems that operators should fix. */
 export function Advice() {
-  const [asked] = useAnswer(readFacts, []);
-  if (namespaceNow() !== '' || asked.kind === 'failed' || asked.value === undefined) return null;
-  const facts = asked.value;
+  const [loaded] = useAnswer(readFacts, []);
+  if (namespaceNow() !== '' || loaded.kind === 'failed' || loaded.value === undefined) return null;
+  const facts = loaded.value;
   const found = ADVICE.filter(({ is }) => is(facts));
   if (found.length === 0) return null;
   return (

@@ -7,7 +7,7 @@ import { holdsSecrets } from '../secret/place.ts';
 
 /** Leads an operator through a new vault. It disappears when there is a secret and a way to log in. */
 export function FirstSteps() {
-  const [asked] = useAnswer(
+  const [loaded] = useAnswer(
     () =>
       Promise.all([
         call('namespace.reachableMounts'),
@@ -15,8 +15,8 @@ export function FirstSteps() {
       ]),
     [],
   );
-  if (asked.kind === 'failed' || asked.value === undefined) return null;
-  const [{ secrets, auth }, listed] = asked.value;
+  if (loaded.kind === 'failed' || loaded.value === undefined) return null;
+  const [{ secrets, auth }, listed] = loaded.value;
   const store = secrets.find(holdsSecrets);
   const hasSecret = listed.secrets.length > 0;
   const hasLogin = auth.some(({ type }) => type !== 'token');

@@ -38,8 +38,8 @@ export function Home() {
 }
 
 function Marked() {
-  const [asked] = useAnswer(readBookmarks, []);
-  const { recent = [], favourites = [] } = asked.kind === 'failed' ? {} : (asked.value ?? {});
+  const [loaded] = useAnswer(readBookmarks, []);
+  const { recent = [], favourites = [] } = loaded.kind === 'failed' ? {} : (loaded.value ?? {});
   return (
     <>
       <Card title="Favourites" rows={favourites.map(rowOf)} />
@@ -58,8 +58,8 @@ function iconOf(path: string): IconName {
 }
 
 function Waiting() {
-  const [asked] = useAnswer(() => call('approval.list'), []);
-  const requests = asked.kind === 'failed' ? [] : (asked.value?.requests ?? []);
+  const [loaded] = useAnswer(() => call('approval.list'), []);
+  const requests = loaded.kind === 'failed' ? [] : (loaded.value?.requests ?? []);
   return (
     <Card
       title="Waiting for approval"
@@ -79,8 +79,8 @@ function Waiting() {
 }
 
 function Ending() {
-  const [asked] = useAnswer(() => call('inventory.listEnding'), []);
-  const endings = asked.kind === 'failed' ? [] : (asked.value?.endings ?? []);
+  const [loaded] = useAnswer(() => call('inventory.listEnding'), []);
+  const endings = loaded.kind === 'failed' ? [] : (loaded.value?.endings ?? []);
   return (
     <Card
       title="Ends this week"

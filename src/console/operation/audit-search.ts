@@ -1,6 +1,6 @@
 import { call } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
-import { deedOf } from '../secret/deeds.ts';
+import { actionOf } from '../secret/deeds.ts';
 
 export interface AuditFilter {
   readonly path: string;
@@ -115,7 +115,7 @@ export function asCsv(records: readonly AuditFound[], wanted: string): string {
   const rows = records.map((one) => [
     new Date(one.timeMs).toISOString(),
     one.name || one.displayName,
-    deedOf(one.operation),
+    actionOf(one.operation),
     shownPath(one, wanted),
     one.remoteAddress,
     one.error || 'granted',

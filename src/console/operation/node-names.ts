@@ -3,7 +3,7 @@ import { useAnswer } from '../parts/use-answer.ts';
 
 /** Returns a function that names nodes as people know them, such as "voter-1". */
 export function useNodeNames(): (node: number) => string {
-  const [asked] = useAnswer(() => call('cluster.status'), []);
-  const members = asked.kind === 'failed' ? [] : (asked.value?.members ?? []);
+  const [loaded] = useAnswer(() => call('cluster.status'), []);
+  const members = loaded.kind === 'failed' ? [] : (loaded.value?.members ?? []);
   return (node) => members.find((one) => one.node === node)?.name || `Node ${node}`;
 }

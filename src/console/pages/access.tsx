@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { GiveAccess } from '../access/give.tsx';
+import { GrantAccess } from '../access/give.tsx';
 import { FOR_PROGRAMS, type LoginMethod, loginMethods } from '../access/logins.ts';
 import { CopiesOf, hasCopies } from '../copies/copies-of.tsx';
 import { addressOf } from '../parts/address.ts';
@@ -9,9 +9,9 @@ import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { placeOf, splitPath } from '../secret/place.ts';
+import { locationOf, splitPath } from '../secret/place.ts';
 
 interface Holder {
   readonly kind: string;
@@ -43,14 +43,14 @@ const ANSWERS_MAX = 20;
 
 /** Who may use a folder or secret, and why. */
 export function AccessPage({ path }: PageProps) {
-  const [asked, again] = useAnswer(() => look(path), []);
+  const [loaded, again] = useAnswer(() => load(path), []);
   const [isGiving, setGiving] = useState(false);
   const [rights] = useAnswer(() => capabilitiesAt([PEOPLE, POLICIES]), []);
   const mayAdd =
     rights.kind === 'here' &&
     may(rights.value, PEOPLE, 'update') &&
     may(rights.value, POLICIES, 'update');
-  const found = asked.kind === 'failed' ? undefined : asked.value;
+  const found = loaded.kind === 'failed' ? undefined : loaded.value;
   const [within, name] = path.endsWith('/') ? [path, ''] : splitPath(path);
   return (
     <>
@@ -65,21 +65,21 @@ export function AccessPage({ path }: PageProps) {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {found === undefined && asked.kind === 'waiting' && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {found === undefined && loaded.kind === 'waiting' && (
         <p class="soft">Looking at all policies</p>
       )}
       {found !== undefined && <Rows rows={found.rows} />}
       {found?.isPartial === true && (
         <p class="soft">There are more tokens and roles than this page goes through.</p>
       )}
-      {!path.endsWith('/') && <ReadersElsewhere path={path} />}
+      {!path.endsWith('/') && <ExternalReaders path={path} />}
       {isGiving && (
-        <GiveAccess
+        <GrantAccess
           path={path}
           onClose={() => setGiving(false)}
           onDone={() => {
-            say('Done. It applies at once');
+            showToast('Done. It applies at once');
             again();
           }}
         />
@@ -89,19 +89,19 @@ export function AccessPage({ path }: PageProps) {
 }
 
 /** Lists the other stores that have copies, where people can read them whatever the vault's policies say. */
-function ReadersElsewhere({ path }: { readonly path: string }) {
-  const [asked] = useAnswer(async () => {
-    const place = await placeOf(path);
+function ExternalReaders({ path }: { readonly path: string }) {
+  const [loaded] = useAnswer(async () => {
+    const location = await locationOf(path);
     const isCopied =
-      may(await capabilitiesAt([COPIES]), COPIES, 'read') && (await hasCopies(place));
-    return isCopied ? place : undefined;
+      may(await capabilitiesAt([COPIES]), COPIES, 'read') && (await hasCopies(location));
+    return isCopied ? location : undefined;
   }, []);
-  if (asked.kind !== 'here' || asked.value === undefined) return null;
+  if (loaded.kind !== 'here' || loaded.value === undefined) return null;
   return (
     <section>
       <h2>Other stores</h2>
       <p>These have a copy. Whoever can read their secrets can read this one, too.</p>
-      <CopiesOf place={asked.value} />
+      <CopiesOf location={loaded.value} />
     </section>
   );
 }
@@ -180,7 +180,7 @@ function pathOf({ kind, id, name }: Holder): string {
   return kind === 'group' ? name : id;
 }
 
-async function look(
+async function load(
   path: string,
 ): Promise<{ readonly rows: readonly Row[]; readonly isPartial: boolean }> {
   const [methods, using, reading, changing] = await Promise.all([

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { addPerson, addProgram, addTeam, type ProgramPlace } from '../access/add.ts';
+import { addPerson, addProgram, addTeam, type ProgramPlatform } from '../access/add.ts';
 import { type FolderAccess, policyFor, unnameable } from '../access/folder-policy.ts';
 import { FolderRows } from '../access/folder-rows.tsx';
 import { InviteLink } from '../access/invite-link.tsx';
@@ -14,7 +14,7 @@ import { Form } from '../parts/form.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import type { Mount } from '../secret/place.ts';
 
@@ -34,7 +34,7 @@ interface Known {
 
 /** Adds a person, a team or a program, together with what it may use. */
 export function AddPage({ path, query }: PageProps) {
-  const [asked] = useAnswer<Known>(async () => {
+  const [loaded] = useAnswer<Known>(async () => {
     const [mounts, methods] = await Promise.all([secretEngines(), loginMethods()]);
     return { mounts, methods };
   }, []);
@@ -45,8 +45,8 @@ export function AddPage({ path, query }: PageProps) {
   return (
     <>
       <PageHead title={TITLES[kind]} />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && <Adding kind={kind} start={start} {...asked.value} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && <Adding kind={kind} start={start} {...loaded.value} />}
     </>
   );
 }
@@ -62,10 +62,10 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
   const { kind, start, mounts, methods } = props;
   const forPeople = methods.filter(({ type }) => FOR_PEOPLE.includes(type));
   const outside = forPeople.filter(({ type }) => type !== 'userpass');
-  const places = methods.filter(({ type }) => type === 'kubernetes' || type === 'jwt');
+  const platforms = methods.filter(({ type }) => type === 'kubernetes' || type === 'jwt');
   const [name, setName] = useState('');
   const [method, setMethod] = useState(forPeople[0]?.path ?? '');
-  const [place, setPlace] = useState('');
+  const [platform, setPlace] = useState('');
   const [folders, setFolders] = useState(start);
   const [names, setNames] = useState<readonly string[]>([]);
   const [edited, setEdited] = useState<string | undefined>(undefined);
@@ -86,18 +86,18 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
       setNames([]);
       setEdited(undefined);
     } else if (kind === 'team') {
-      const from = outside.find(({ path }) => path === place);
+      const from = outside.find(({ path }) => path === platform);
       const members = from === undefined ? names : { method: from, name: typed('group') };
       await addTeam({ name, policy, members });
-      say(`${name} is added`);
+      showToast(`${name} is added`);
       go(addressOf('team', name));
     } else {
-      const where = placeOf(
-        places.find(({ path }) => path === place),
+      const where = platformOf(
+        platforms.find(({ path }) => path === platform),
         typed,
       );
-      const { path: mount } = await addProgram({ name, place: where, known: methods, policy });
-      say(`${name} is added`);
+      const { path: mount } = await addProgram({ name, platform: where, known: methods, policy });
+      showToast(`${name} is added`);
       go(addressOf('program', `${mount}/${name.toLowerCase()}`));
     }
   };
@@ -130,24 +130,26 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
           onValue={setMethod}
         />
       )}
-      {kind === 'program' && places.length > 0 && (
+      {kind === 'program' && platforms.length > 0 && (
         <SelectField
           label="Where it runs"
-          value={place}
+          value={platform}
           options={[
             ['', 'Anywhere (AppRole)'],
-            ...places.map(({ path, type }) => [path, nameOfPlace(type, path)] as const),
+            ...platforms.map(({ path, type }) => [path, nameOfPlatform(type, path)] as const),
           ]}
           onValue={setPlace}
         />
       )}
-      {kind === 'program' && place !== '' && (
-        <PlaceFields isCluster={places.some((one) => one.path === place && one.type !== 'jwt')} />
+      {kind === 'program' && platform !== '' && (
+        <PlatformFields
+          isCluster={platforms.some((one) => one.path === platform && one.type !== 'jwt')}
+        />
       )}
       {kind === 'team' && outside.length > 0 && (
         <SelectField
           label="Who is in it"
-          value={place}
+          value={platform}
           options={[
             ['', 'People whom you choose'],
             ...outside.map(
@@ -157,7 +159,7 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
           onValue={setPlace}
         />
       )}
-      {kind === 'team' && place !== '' && (
+      {kind === 'team' && platform !== '' && (
         <TextField
           label="Name of the group there"
           name="group"
@@ -183,7 +185,7 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
           onValue={setNames}
         />
       )}
-      {kind === 'team' && place === '' && (
+      {kind === 'team' && platform === '' && (
         <NamesRow
           label="Members"
           placeholder="Type a name"
@@ -204,12 +206,12 @@ function Adding(props: Known & { readonly kind: Kind; readonly start: readonly F
   );
 }
 
-function nameOfPlace(type: string, path: string): string {
+function nameOfPlatform(type: string, path: string): string {
   if (type === 'kubernetes') return path === type ? 'Kubernetes' : `Kubernetes: ${path}`;
   return path === 'github' ? 'GitHub Actions' : `Signed tokens: ${path}`;
 }
 
-function PlaceFields({ isCluster }: { readonly isCluster: boolean }) {
+function PlatformFields({ isCluster }: { readonly isCluster: boolean }) {
   if (!isCluster)
     return (
       <TextField
@@ -228,7 +230,10 @@ function PlaceFields({ isCluster }: { readonly isCluster: boolean }) {
   );
 }
 
-function placeOf(method: LoginMethod | undefined, typed: (field: string) => string): ProgramPlace {
+function platformOf(
+  method: LoginMethod | undefined,
+  typed: (field: string) => string,
+): ProgramPlatform {
   if (method === undefined) return { kind: 'anywhere' };
   if (method.type === 'jwt') return { kind: 'github', method, repository: typed('repository') };
   const [account, namespace] = [typed('account'), typed('namespace')];

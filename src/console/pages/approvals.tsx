@@ -34,14 +34,14 @@ export function ApprovalsPage({ path }: PageProps) {
 }
 
 function All() {
-  const [asked] = useLiveAnswer('approval.list');
+  const [loaded] = useLiveAnswer('approval.list');
   return (
     <>
       <PageHead title="Approvals" />
-      {asked.kind === 'failed' && <NotListed error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind === 'failed' && <NotListed error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <RequestLists
-          requests={asked.value.requests}
+          requests={loaded.value.requests}
           empty="Nothing waits for an answer. When somebody needs approval, the request appears here at once."
           keyOf={({ accessor }) => accessor}
           addressOf={({ accessor }) => addressOf('approvals', accessor)}

@@ -24,10 +24,10 @@ import { SameAction } from '../parts/same-action.tsx';
 import { saveFile } from '../parts/save-file.ts';
 import { State } from '../parts/state.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
-import { deedOf } from '../secret/deeds.ts';
+import { actionOf } from '../secret/deeds.ts';
 
 const SHOWN = 50;
 
@@ -100,13 +100,13 @@ function Search({ query }: Pick<PageProps, 'query'>) {
 }
 
 function Records({ filter }: { readonly filter: AuditFilter }) {
-  const [asked] = useAnswer(() => searchAudit(filter), []);
+  const [loaded] = useAnswer(() => searchAudit(filter), []);
   const [further, setFurther] = useState<Found | undefined>();
   const [count, setCount] = useState(SHOWN);
-  const { isDoing, error, run } = useDoing();
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return <p class="soft">Searching</p>;
-  const found = further ?? asked.value;
+  const { isDoing, error, run } = useAction();
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return <p class="soft">Searching</p>;
+  const found = further ?? loaded.value;
   const { records, mayHaveMore, isPartial } = found;
   const more = () =>
     run(async () => {
@@ -121,7 +121,9 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
       const { length } = all.records;
       const saved =
         length === 1 ? '1 record is saved' : `${length.toLocaleString('en')} records are saved`;
-      say(all.mayHaveMore ? `Only the newest ${saved}. Narrow the search for the others` : saved);
+      showToast(
+        all.mayHaveMore ? `Only the newest ${saved}. Narrow the search for the others` : saved,
+      );
     });
   return (
     <>
@@ -150,7 +152,7 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
               title: 'What',
               show: (one) => (
                 <span class="unbroken">
-                  <Deed one={one} />
+                  <Action one={one} />
                 </span>
               ),
             },
@@ -216,12 +218,12 @@ function Records({ filter }: { readonly filter: AuditFilter }) {
   );
 }
 
-function Deed({ one }: { readonly one: AuditFound }) {
+function Action({ one }: { readonly one: AuditFound }) {
   const { operation, error } = one;
-  if (error === '') return <>{deedOf(operation)}</>;
+  if (error === '') return <>{actionOf(operation)}</>;
   return (
     <>
-      <State kind="danger">Refused</State> {deedOf(operation)}
+      <State kind="danger">Refused</State> {actionOf(operation)}
     </>
   );
 }

@@ -29,11 +29,11 @@ export function BackupsPage() {
 }
 
 function LastBackups() {
-  const [asked] = useAnswer(() => call('cluster.backups'), []);
+  const [loaded] = useAnswer(() => call('cluster.backups'), []);
   const nameOf = useNodeNames();
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { isConfigured, isOverdue, last, proved, makingNode, makingSinceMs } = asked.value;
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { isConfigured, isOverdue, last, proved, makingNode, makingSinceMs } = loaded.value;
   const has = (one: Backup | undefined): one is Backup => one !== undefined && one.result !== '';
   if (!isConfigured && !has(last))
     return (

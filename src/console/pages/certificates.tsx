@@ -17,21 +17,21 @@ const SHOWN = 15;
 
 /** Issues certificates from the vault's own authorities, and shows when existing ones expire. */
 export function CertificatesPage() {
-  const [asked, again] = useAnswer(readCertificates, []);
+  const [loaded, again] = useAnswer(readCertificates, []);
   const [month, setMonth] = useState(() => monthOf(Date.now()));
   const [day, setDay] = useState<number | undefined>(undefined);
   const [isAll, setAll] = useState(false);
   const [opened, setOpened] = useState<Ending | undefined>(undefined);
   const [adds, setAdds] = useState<'certificate' | 'authority' | undefined>(undefined);
-  if (asked.kind === 'failed')
+  if (loaded.kind === 'failed')
     return (
       <>
         <PageHead title="Certificates" />
-        <Problem error={asked.error} />
+        <Problem error={loaded.error} />
       </>
     );
-  if (asked.value === undefined) return <PageHead title="Certificates" />;
-  const { mounts, offered, mayAdd, endings, isPartial, issuers, maySeeEndings } = asked.value;
+  if (loaded.value === undefined) return <PageHead title="Certificates" />;
+  const { mounts, offered, mayAdd, endings, isPartial, issuers, maySeeEndings } = loaded.value;
   const isNew = issuers.length === 0;
   const wanted = endings.filter(({ endsAtMs }) =>
     day === undefined ? endsAtMs >= month : dayOf(endsAtMs) === day,

@@ -26,10 +26,10 @@ export function CopiesPage({ path }: PageProps) {
 }
 
 function Overview() {
-  const [asked] = useAnswer(() => call('sync.listStates', {}), [], EVERY_MS);
+  const [loaded] = useAnswer(() => call('sync.listStates', {}), [], EVERY_MS);
   const [rights] = useAnswer(mayAddStore, []);
   const mayAdd = rights.kind === 'here' && rights.value;
-  const destinations = asked.kind === 'failed' ? undefined : asked.value?.destinations;
+  const destinations = loaded.kind === 'failed' ? undefined : loaded.value?.destinations;
   const isFirst = destinations?.length === 0;
   return (
     <>
@@ -38,7 +38,7 @@ function Overview() {
         Programs that can’t reach the vault read secrets from the store that they have. The vault
         copies them there, and each change follows within seconds.
       </p>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {destinations !== undefined && (!isFirst || !mayAdd) && (
         <Table
           caption="Stores"

@@ -8,15 +8,15 @@ import { Start } from '../engines/start.tsx';
 import { call } from '../parts/call.ts';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 
 /** Logins for databases, which the vault creates on request and removes again. */
 export function DatabasesPage() {
-  const [asked, again] = useAnswer(readDatabases, []);
+  const [loaded, again] = useAnswer(readDatabases, []);
   const [isConnecting, setConnecting] = useState(false);
   const [issued, setIssued] = useState<IssuedLogin | undefined>(undefined);
-  const { isDoing, error, run } = useDoing();
-  const { mounts, offered, mayAdd } = asked.kind === 'failed' ? NONE : (asked.value ?? NONE);
+  const { isDoing, error, run } = useAction();
+  const { mounts, offered, mayAdd } = loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
   const logIn = ({ mount, name }: Offered) =>
     run(async () => {
       const login = await call('database.login', { mount, name });
@@ -31,8 +31,8 @@ export function DatabasesPage() {
           </button>
         )}
       </PageHead>
-      <Problem error={asked.kind === 'failed' ? asked.error : error} />
-      {asked.kind === 'here' && offered.length === 0 && (
+      <Problem error={loaded.kind === 'failed' ? loaded.error : error} />
+      {loaded.kind === 'here' && offered.length === 0 && (
         <Start
           title="A login for everybody who needs one"
           button={mayAdd ? 'Connect a database' : undefined}

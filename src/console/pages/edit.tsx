@@ -4,18 +4,18 @@ import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { CallError } from '../parts/post.ts';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { merged } from '../secret/changes.ts';
 import { Editor } from '../secret/editor.tsx';
 import { type Content, openSecret, readSecret, writeSecret } from '../secret/kv.ts';
 import { jsonOf, type Member } from '../secret/members.ts';
-import { type Place, splitPath } from '../secret/place.ts';
+import { type SecretLocation, splitPath } from '../secret/place.ts';
 import { useChanges } from '../secret/use-changes.ts';
 
 /** A secret that is being edited, and the version that it is based on. */
 interface Work {
-  readonly place: Place;
+  readonly location: SecretLocation;
   readonly base: readonly Member[];
   /** The version that the edit is based on; undefined if the user may not read it. */
   readonly version: number | undefined;
@@ -29,56 +29,56 @@ interface Work {
 
 /** Changes a secret by writing a new version. Opening this page reads the values. */
 export function EditPage({ path }: PageProps) {
-  const [asked] = useAnswer(() => begin(path), []);
+  const [loaded] = useAnswer(() => begin(path), []);
   const [within, name] = splitPath(path);
   return (
     <>
       <PageHead title={`Edit ${name}`} within={within} />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && <Editing path={path} begun={asked.value} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && <Editing path={path} begun={loaded.value} />}
     </>
   );
 }
 
 async function begin(path: string): Promise<Work> {
-  const { place, rights, metadata } = await openSecret(path, 0);
+  const { location, rights, metadata } = await openSecret(path, 0);
   const newest = metadata?.versions.find(({ version }) => version === metadata.currentVersion);
   const isEmpty = newest !== undefined && newest.deletedAtMs !== 0;
   if (rights.read && !isEmpty) {
-    const { members, version, revision } = await readSecret(place, 0);
-    return { place, base: members, version, isBlind: false, revision };
+    const { members, version, revision } = await readSecret(location, 0);
+    return { location, base: members, version, isBlind: false, revision };
   }
   const version = metadata?.currentVersion;
-  return { place, base: [], version, isBlind: !isEmpty, revision: metadata?.revision ?? 0 };
+  return { location, base: [], version, isBlind: !isEmpty, revision: metadata?.revision ?? 0 };
 }
 
 function Editing({ path, begun }: { readonly path: string; readonly begun: Work }) {
   const [work, setWork] = useState(begun);
-  const { isDoing, error, run } = useDoing();
-  const { place, base, version, start, both, isBlind } = work;
-  const isVersioned = place.mount.type === 'kv';
+  const { isDoing, error, run } = useAction();
+  const { location, base, version, start, both, isBlind } = work;
+  const isVersioned = location.mount.type === 'kv';
   const [newest, setNewest] = useState(version ?? 0);
   /** The current input; undefined while it can't be saved. */
   const draft = useRef<readonly Member[] | undefined>(base);
-  useChanges(place, begun.revision, (changed) => setNewest((was) => Math.max(was, changed)));
+  useChanges(location, begun.revision, (changed) => setNewest((was) => Math.max(was, changed)));
   const takeUp = () =>
     run(async () => {
       const { current } = draft;
-      if (current === undefined) say('First correct what you have typed');
-      else setWork(onTopOf(work, current, await readSecret(place, 0)));
+      if (current === undefined) showToast('First correct what you have typed');
+      else setWork(onTopOf(work, current, await readSecret(location, 0)));
     });
   const save = (members: readonly Member[]) =>
     run(async () => {
       try {
-        await writeSecret(place, jsonOf(members), isVersioned ? version : undefined);
+        await writeSecret(location, jsonOf(members), isVersioned ? version : undefined);
       } catch (failure) {
         const isLate = failure instanceof CallError && failure.code === 'kv.check-and-set-mismatch';
         if (!isLate || isBlind) throw failure;
-        setWork(onTopOf(work, members, await readSecret(place, 0)));
+        setWork(onTopOf(work, members, await readSecret(location, 0)));
         return;
       }
       setUnsaved(false);
-      say('Saved');
+      showToast('Saved');
       go(addressOf('secret', path));
     });
   return (

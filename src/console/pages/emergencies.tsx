@@ -8,13 +8,13 @@ import { Form, type Typed } from '../parts/form.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
-import { askSession } from '../parts/session.ts';
-import { say } from '../parts/toast.tsx';
+import { loadSession } from '../parts/session.ts';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { useLiveAnswer } from '../parts/use-live-answer.ts';
-import { keep, keyOf } from '../requests/keys.ts';
+import { rememberKey, keyOf } from '../requests/keys.ts';
 import { Once } from '../requests/once.tsx';
 import { type Request, UnknownPerson, useMe } from '../requests/request.tsx';
 import { RequestLists } from '../requests/request-lists.tsx';
@@ -44,9 +44,9 @@ async function methods(): Promise<readonly Method[]> {
 }
 
 function All() {
-  const [asked] = useAnswer(methods, []);
+  const [loaded] = useAnswer(methods, []);
   const [asksFor, setAsksFor] = useState<string | undefined>(undefined);
-  const found = asked.kind === 'failed' ? [] : (asked.value ?? []);
+  const found = loaded.kind === 'failed' ? [] : (loaded.value ?? []);
   const [first] = found;
   return (
     <>
@@ -57,8 +57,8 @@ function All() {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && found.length === 0 && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && found.length === 0 && (
         <p class="empty">
           Emergency access is not set up here, or you may not use it. Operators set it up with{' '}
           <Command words={['auth', 'enable', 'emergency']} />
@@ -67,20 +67,22 @@ function All() {
       {found.map(({ path }) => (
         <Requests key={path} mount={path} />
       ))}
-      {asksFor !== undefined && <AskDialog mount={asksFor} onClose={() => setAsksFor(undefined)} />}
+      {asksFor !== undefined && (
+        <RequestDialog mount={asksFor} onClose={() => setAsksFor(undefined)} />
+      )}
     </>
   );
 }
 
 function Requests({ mount }: { readonly mount: string }) {
-  const [asked] = useLiveAnswer('emergency.list', {
+  const [loaded] = useLiveAnswer('emergency.list', {
     mount,
   });
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
   return (
     <RequestLists
-      requests={asked.value.requests}
+      requests={loaded.value.requests}
       empty="There is no emergency now. A request appears here at once."
       keyOf={({ id }) => id}
       addressOf={({ id }) => addressOf('emergencies', `${mount}/${id}`)}
@@ -94,18 +96,18 @@ function sentenceOf({ asked, role, usedAtMs }: Emergency): string {
   return usedAtMs === 0 ? `${who} asks for ${role}` : `${who} had the rights of ${role}`;
 }
 
-function AskDialog(props: { readonly mount: string; readonly onClose: () => void }) {
+function RequestDialog(props: { readonly mount: string; readonly onClose: () => void }) {
   const { mount, onClose } = props;
-  const [asked] = useAnswer(() => call('emergency.listRoles', { mount }), [mount]);
-  const known = asked.kind === 'here' ? asked.value.keys : [];
+  const [loaded] = useAnswer(() => call('emergency.listRoles', { mount }), [mount]);
+  const known = loaded.kind === 'here' ? loaded.value.keys : [];
   const [chosen, setChosen] = useState('');
   const ask = async (typed: Typed) => {
     const about = { mount, role: typed('role'), reason: typed('reason') };
     const { id, key } = await call('emergency.ask', about);
-    keep(id, key);
+    rememberKey(id, key);
     go(addressOf('emergencies', `${mount}/${id}`));
   };
-  if (asked.kind === 'waiting') return null;
+  if (loaded.kind === 'waiting') return null;
   return (
     <FormDialog
       title="Ask for emergency rights"
@@ -176,9 +178,9 @@ function Use(props: { readonly mount: string; readonly id: string; readonly isAp
   const stored = keyOf(id);
   const [typed, setTyped] = useState(stored);
   const use = async () => {
-    await post('login/emergency.login', { mount, id, key: typed.trim() }, placeHeaders());
-    await askSession();
-    say('You have the rights of the emergency now');
+    await post('login/emergency.login', { mount, id, key: typed.trim() }, namespaceHeaders());
+    await loadSession();
+    showToast('You have the rights of the emergency now');
     go(addressOf(''));
   };
   if (!isApproved)

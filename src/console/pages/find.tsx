@@ -9,7 +9,7 @@ import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { useAnswer } from '../parts/use-answer.ts';
 import { NewSecret } from '../secret/folder-actions.tsx';
-import { startingPlaces } from '../secret/reachable-names.tsx';
+import { startFolders } from '../secret/reachable-names.tsx';
 import { pageOf, SearchBox } from '../secret/search-box.tsx';
 
 /** Delay before a search goes into the address, because browsers limit how often a page may change it. */
@@ -17,14 +17,14 @@ const PAUSE_MS = 150;
 
 /** The first page: finds a secret by any part of its name, and shows what the user may want to do next. */
 export function FindPage({ query }: PageProps) {
-  const asked = query.get('q') ?? '';
-  const [text, onText] = useState(asked);
-  const stored = useRef(asked);
+  const queryText = query.get('q') ?? '';
+  const [text, onText] = useState(queryText);
+  const stored = useRef(queryText);
   // Runs when another link to this page or the back button was used.
   useEffect(() => {
-    if (asked !== stored.current) onText(asked);
-    stored.current = asked;
-  }, [asked]);
+    if (queryText !== stored.current) onText(queryText);
+    stored.current = queryText;
+  }, [queryText]);
   // Stores the search in the address, so that it is still there when the user returns from a secret.
   useEffect(() => {
     const timer = setTimeout(() => {
@@ -56,16 +56,16 @@ export function FindPage({ query }: PageProps) {
 }
 
 function Engines() {
-  const [asked] = useAnswer(startingPlaces, []);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  const places = asked.value;
-  if (places === undefined) return null;
+  const [loaded] = useAnswer(startFolders, []);
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  const starts = loaded.value;
+  if (starts === undefined) return null;
   return (
     <section>
       <h2>Browse</h2>
-      {places.length === 0 && <NoEngines />}
+      {starts.length === 0 && <NoEngines />}
       <ul class="rows">
-        {places.map(({ path, description }) => (
+        {starts.map(({ path, description }) => (
           <li key={path}>
             <a href={pageOf(path)}>
               <Icon name={/^[^/]+\/$/.test(path) ? 'engine' : 'folder'} />
@@ -83,9 +83,9 @@ const ENGINES = 'sys/mounts/secret';
 
 /** Shown in a new namespace, which has no engines yet. */
 function NoEngines() {
-  const [asked] = useAnswer(() => capabilitiesAt([ENGINES]), []);
-  if (asked.kind !== 'here') return null;
-  const isOperator = ['create', 'update'].some((one) => may(asked.value, ENGINES, one));
+  const [loaded] = useAnswer(() => capabilitiesAt([ENGINES]), []);
+  if (loaded.kind !== 'here') return null;
+  const isOperator = ['create', 'update'].some((one) => may(loaded.value, ENGINES, one));
   return (
     <p class="empty">
       {isOperator ? (

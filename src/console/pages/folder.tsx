@@ -10,19 +10,19 @@ import { Star } from '../parts/star.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { FolderActions } from '../secret/folder-actions.tsx';
 import { filterIn, filters, listFolder, listSecrets } from '../secret/listed-secrets.ts';
-import { holdsSecrets, placeOf, splitPath } from '../secret/place.ts';
+import { holdsSecrets, locationOf, splitPath } from '../secret/place.ts';
 import { ReachableNames } from '../secret/reachable-names.tsx';
 import { pageOf, SearchBox } from '../secret/search-box.tsx';
 import { SecretTable } from '../secret/secret-table.tsx';
 
 /** A folder's own secrets and folders. Sorted by anything but their names, or filtered, all secrets below it. */
-export function FolderPage({ path: given, query }: PageProps) {
-  const path = given.endsWith('/') ? given : `${given}/`;
+export function FolderPage({ path: input, query }: PageProps) {
+  const path = input.endsWith('/') ? input : `${input}/`;
   const [within, name] = splitPath(path);
-  const [asked] = useAnswer(() => placeOf(path), []);
+  const [loaded] = useAnswer(() => locationOf(path), []);
   const [text, setText] = useState('');
-  const place = asked.kind === 'failed' ? undefined : asked.value;
-  const hasSecrets = place === undefined || holdsSecrets(place.mount);
+  const location = loaded.kind === 'failed' ? undefined : loaded.value;
+  const hasSecrets = location === undefined || holdsSecrets(location.mount);
   const filter = filterIn(query);
   const order = query.get('order') ?? (filter === '' ? 'path' : 'problems');
   const show = (next: { readonly show?: string; readonly order?: string }) => {
@@ -33,13 +33,13 @@ export function FolderPage({ path: given, query }: PageProps) {
   return (
     <>
       <PageHead title={name} within={within}>
-        {place !== undefined && hasSecrets && <Star path={path} />}
-        {place !== undefined && hasSecrets && <FolderActions path={path} />}
+        {location !== undefined && hasSecrets && <Star path={path} />}
+        {location !== undefined && hasSecrets && <FolderActions path={path} />}
       </PageHead>
       {hasSecrets && (
         <div class="find-in">
           <SearchBox label={`Find below ${path}`} below={path} text={text} onText={setText} />
-          {place?.mount.type === 'kv' && text.trim() === '' && (
+          {location?.mount.type === 'kv' && text.trim() === '' && (
             <SelectField
               label="Show"
               value={filter}
@@ -49,11 +49,11 @@ export function FolderPage({ path: given, query }: PageProps) {
           )}
         </div>
       )}
-      {asked.kind === 'failed' && <Closed error={asked.error} path={path} />}
-      {place !== undefined && !hasSecrets && (
-        <p class="empty">The console has no page for engines of type {place.mount.type} yet.</p>
+      {loaded.kind === 'failed' && <Closed error={loaded.error} path={path} />}
+      {location !== undefined && !hasSecrets && (
+        <p class="empty">The console has no page for engines of type {location.mount.type} yet.</p>
       )}
-      {place !== undefined && hasSecrets && text.trim() === '' && (
+      {location !== undefined && hasSecrets && text.trim() === '' && (
         <SecretTable
           key={`${filter} ${order}`}
           caption={path}
@@ -63,7 +63,7 @@ export function FolderPage({ path: given, query }: PageProps) {
           isDeleted={filter === 'deleted'}
           list={(after, limit) =>
             filter === '' && order === 'path'
-              ? listFolder(path, place, after, limit)
+              ? listFolder(path, location, after, limit)
               : listSecrets({ filter, below: path, order, after, limit })
           }
           empty={

@@ -69,10 +69,10 @@ const KINDS: Readonly<Record<string, string>> = {
 const ENDINGS_SHOWN = 5;
 
 function EndsSoon() {
-  const [asked] = useAnswer(() => call('inventory.listEnding'), []);
+  const [loaded] = useAnswer(() => call('inventory.listEnding'), []);
   const [isAll, setAll] = useState(false);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  const endings = asked.value?.endings ?? [];
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  const endings = loaded.value?.endings ?? [];
   if (endings.length === 0) return null;
   const rest = endings.length - ENDINGS_SHOWN;
   return (

@@ -21,9 +21,9 @@ export function KeysPage({ path }: PageProps) {
 }
 
 function Keys() {
-  const [asked] = useAnswer(readKeys, []);
+  const [loaded] = useAnswer(readKeys, []);
   const [isAdding, setAdding] = useState(false);
-  const { offered, mounts, mayAdd } = asked.kind === 'failed' ? NONE : (asked.value ?? NONE);
+  const { offered, mounts, mayAdd } = loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
   return (
     <>
       <PageHead title="Encryption keys">
@@ -33,8 +33,8 @@ function Keys() {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && offered.length === 0 && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && offered.length === 0 && (
         <Start
           title="Encrypt without holding the key"
           button={mayAdd ? 'New key' : undefined}

@@ -6,8 +6,8 @@ import { SelectField } from '../parts/field.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { lengthOf, When } from '../parts/when.tsx';
 
 /** Shows the clients with the most requests, their limits, and locked-out users. */
@@ -58,29 +58,29 @@ function Traffic() {
       by,
       limit: ROWS,
     });
-  const [asked] = useAnswer(ask, [by], EVERY_MS);
+  const [loaded] = useAnswer(ask, [by], EVERY_MS);
   const title = GROUPS.find(([one]) => one === by)?.[1] ?? '';
   return (
     <section>
       <h2>Busiest clients now</h2>
-      {asked.kind === 'failed' ? (
-        <Problem error={asked.error} />
+      {loaded.kind === 'failed' ? (
+        <Problem error={loaded.error} />
       ) : (
         <>
           <div class="filters">
             <SelectField label="Group by" value={by} options={GROUPS} onValue={setBy} />
           </div>
-          {asked.value !== undefined && (
+          {loaded.value !== undefined && (
             <>
-              {asked.value.silentNodes.length > 0 && (
+              {loaded.value.silentNodes.length > 0 && (
                 <Notice kind="warning">
                   Nodes that did not answer are missing:{' '}
-                  {asked.value.silentNodes.map(nameOf).join(', ')}
+                  {loaded.value.silentNodes.map(nameOf).join(', ')}
                 </Notice>
               )}
               <Table
                 caption="Busiest clients now"
-                rows={asked.value.rows}
+                rows={loaded.value.rows}
                 keyOf={(row) =>
                   JSON.stringify([
                     row.entityId,
@@ -138,15 +138,15 @@ function Quotas() {
     });
     return await Promise.all(names.map((name) => call('cluster.getRateQuota', { name })));
   };
-  const [asked] = useAnswer(ask, []);
+  const [loaded] = useAnswer(ask, []);
   return (
     <section>
       <h2>Limits on requests</h2>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <Table
           caption="Limits on requests"
-          rows={asked.value}
+          rows={loaded.value}
           keyOf={({ name }) => name}
           empty={
             <>
@@ -190,23 +190,23 @@ interface LockedName {
 }
 
 function Locked() {
-  const [asked, again] = useAnswer(() => call('cluster.lockedNames'), []);
-  const { isDoing, error, run } = useDoing();
+  const [loaded, again] = useAnswer(() => call('cluster.lockedNames'), []);
+  const { isDoing, error, run } = useAction();
   const unlock = ({ accessor, name }: LockedName) =>
     run(async () => {
       await call('cluster.unlockName', { method: accessor, name });
-      say(`${name} can log in again`);
+      showToast(`${name} can log in again`);
       again();
     });
   return (
     <section>
       <h2>Locked out</h2>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       <Problem error={error} />
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <Table
           caption="Locked out"
-          rows={asked.value.names}
+          rows={loaded.value.names}
           keyOf={({ name, accessor }) => `${accessor} ${name}`}
           empty="Nobody. Whoever types a wrong password too often appears here."
           columns={[

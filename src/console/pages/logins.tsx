@@ -18,7 +18,7 @@ import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 
 /** How people and programs can log in, and forms to set up more. */
@@ -28,10 +28,10 @@ export function LoginsPage({ path }: PageProps) {
 }
 
 function Overview() {
-  const [asked] = useAnswer(loginMethods, []);
+  const [loaded] = useAnswer(loginMethods, []);
   const [rights] = useAnswer(() => capabilitiesAt([ANY]), []);
   const mayAdd = rights.kind === 'here' && mayEnable(rights.value);
-  const methods = asked.kind === 'failed' ? undefined : asked.value;
+  const methods = loaded.kind === 'failed' ? undefined : loaded.value;
   const isThere = ({ type, path }: Pick<LoginForm, 'type' | 'path'>) =>
     methods?.some((one) => one.type === type && one.path === path) === true;
   const left = Object.entries(LOGIN_FORMS).filter(([, form]) => !isThere(form));
@@ -39,7 +39,7 @@ function Overview() {
   return (
     <>
       <PageHead title="Logins" />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {methods !== undefined && (
         <Table
           caption="Logins"
@@ -105,7 +105,7 @@ interface Before {
 }
 
 function SetUp({ form }: { readonly form: LoginForm }) {
-  const [asked] = useAnswer<Before>(async () => {
+  const [loaded] = useAnswer<Before>(async () => {
     const method = (await loginMethods()).find(({ path }) => path === form.path);
     const settings =
       method === undefined
@@ -119,8 +119,8 @@ function SetUp({ form }: { readonly form: LoginForm }) {
     <>
       <PageHead title={form.title} />
       <p class="soft">{form.about}.</p>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && <Fields form={form} before={asked.value} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && <Fields form={form} before={loaded.value} />}
     </>
   );
 }
@@ -150,7 +150,7 @@ function Fields({ form, before }: { readonly form: LoginForm; readonly before: B
         groupsClaim: typed('groupsClaim'),
         allowedRedirectUris: [...new Set([...before.role.allowedRedirectUris, callback.href])],
       });
-    say(`${form.title} works`);
+    showToast(`${form.title} works`);
     go(addressOf('logins'));
   };
   return (

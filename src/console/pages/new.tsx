@@ -4,38 +4,38 @@ import { TextField } from '../parts/field.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
-import { useSettled } from '../parts/use-settled.ts';
-import { WhomToAsk } from '../parts/whom-to-ask.tsx';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useDebounced } from '../parts/use-settled.ts';
+import { PolicyManagers } from '../parts/whom-to-ask.tsx';
 import { Editor } from '../secret/editor.tsx';
 import { mayCreate, writeSecret } from '../secret/kv.ts';
 import { jsonOf, type Member } from '../secret/members.ts';
-import { placeOf, splitPath } from '../secret/place.ts';
+import { locationOf, splitPath } from '../secret/place.ts';
 
 const PAUSE_MS = 250;
 
 /** Creates a secret. It never overwrites an existing one. */
-export function NewPage({ path: given }: PageProps) {
-  const [path, setPath] = useState(given);
-  const { isDoing, error, run } = useDoing();
+export function NewPage({ path: input }: PageProps) {
+  const [path, setPath] = useState(input);
+  const { isDoing, error, run } = useAction();
   const wanted = path.trim().replace(/^\/+/, '');
   const isWhole = /^[^/]+\/.*[^/]$/.test(wanted);
-  const settled = useSettled(isWhole ? wanted : '', PAUSE_MS);
-  const [asked] = useAnswer(
+  const settled = useDebounced(isWhole ? wanted : '', PAUSE_MS);
+  const [loaded] = useAnswer(
     () => (settled === '' ? Promise.resolve(true) : mayCreate(settled)),
     [settled],
   );
   const isRefused =
-    asked.kind === 'failed'
-      ? asked.error.code === 'auth.permission-denied'
-      : asked.kind === 'here' && !asked.value;
+    loaded.kind === 'failed'
+      ? loaded.error.code === 'auth.permission-denied'
+      : loaded.kind === 'here' && !loaded.value;
   const save = (members: readonly Member[]) =>
     run(async () => {
       if (!isWhole) return;
-      await writeSecret(await placeOf(wanted), jsonOf(members), 0);
+      await writeSecret(await locationOf(wanted), jsonOf(members), 0);
       setUnsaved(false);
-      say('Saved');
+      showToast('Saved');
       go(addressOf('secret', wanted));
     });
   const isTaken = error?.code === 'kv.check-and-set-mismatch';
@@ -48,7 +48,7 @@ export function NewPage({ path: given }: PageProps) {
         onValue={setPath}
         hint="Folders are made as you name them: secret/team/db"
         problem={
-          isWhole || wanted === given ? undefined : 'Name an engine, a slash, and the secret'
+          isWhole || wanted === input ? undefined : 'Name an engine, a slash, and the secret'
         }
         autocapitalize="none"
         autofocus
@@ -63,13 +63,13 @@ export function NewPage({ path: given }: PageProps) {
       )}
       {isRefused && (
         <Notice kind="warning">
-          You may not create a secret at this path. <WhomToAsk />
+          You may not create a secret at this path. <PolicyManagers />
         </Notice>
       )}
       <Editor
         base={[]}
         button="Save"
-        back={given === '' ? addressOf('') : addressOf('folder', splitPath(`${given}-`)[0])}
+        back={input === '' ? addressOf('') : addressOf('folder', splitPath(`${input}-`)[0])}
         isDoing={isDoing || !isWhole || isRefused}
         onSave={save}
       />

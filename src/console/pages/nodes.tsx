@@ -41,10 +41,10 @@ export function NodesPage() {
 }
 
 function Nodes() {
-  const [asked] = useAnswer(() => call('cluster.status'), [], EVERY_MS);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { members, node } = asked.value;
+  const [loaded] = useAnswer(() => call('cluster.status'), [], EVERY_MS);
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { members, node } = loaded.value;
   // A read replica knows the leader only from the other nodes.
   const isLed = members.some(({ role }) => role === 'leader');
   const ill = members.filter(({ healthy }) => !healthy);

@@ -5,10 +5,10 @@ import { TextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
-import { askSession, session } from '../parts/session.ts';
-import { say } from '../parts/toast.tsx';
+import { loadSession, session } from '../parts/session.ts';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { WhomToAsk } from '../parts/whom-to-ask.tsx';
+import { PolicyManagers } from '../parts/whom-to-ask.tsx';
 
 interface Login {
   readonly mount: string;
@@ -17,18 +17,18 @@ interface Login {
 
 /** The page on which users change their own password. */
 export function PasswordPage() {
-  const [asked] = useAnswer(ownLogin, []);
+  const [loaded] = useAnswer(ownLogin, []);
   return (
     <>
       <PageHead title="Password" />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' &&
-        (asked.value === undefined ? (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' &&
+        (loaded.value === undefined ? (
           <Notice kind="fact">
-            You may not change your password here. <WhomToAsk />
+            You may not change your password here. <PolicyManagers />
           </Notice>
         ) : (
-          <Change login={asked.value} />
+          <Change login={loaded.value} />
         ))}
     </>
   );
@@ -39,10 +39,10 @@ function Change({ login }: { readonly login: Login }) {
   const [next, setNext] = useState('');
   const change = async () => {
     await replacePassword(login, present, next);
-    await askSession();
+    await loadSession();
     setPresent('');
     setNext('');
-    say('Your password is changed');
+    showToast('Your password is changed');
   };
   return (
     <Form

@@ -7,8 +7,8 @@ import { Icon, type IconName } from '../parts/icon.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
-import { useSettled } from '../parts/use-settled.ts';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useDebounced } from '../parts/use-settled.ts';
 
 const PAUSE_MS = 150;
 const PAGE = 50;
@@ -26,7 +26,7 @@ interface Rows {
   readonly next?: string;
 }
 
-interface Asked {
+interface ListQuery {
   /** The name prefix to search for; "": all. */
   readonly text: string;
   readonly after: string;
@@ -37,7 +37,7 @@ interface Kind {
   readonly icon: IconName;
   /** What the button adds, and the operation that it needs. */
   readonly adds: readonly [kind: string, label: string, operation: string];
-  readonly list: (asked: Asked) => Promise<Rows>;
+  readonly list: (request: ListQuery) => Promise<Rows>;
   readonly empty: string;
 }
 
@@ -51,14 +51,14 @@ const KINDS: Readonly<Record<string, Kind>> = {
     title: 'People',
     icon: 'person',
     adds: ['person', 'Add somebody', 'identity.putEntity'],
-    list: (asked) => holders('identity.listEntities', 'person', asked),
+    list: (request) => holders('identity.listEntities', 'person', request),
     empty: 'Nobody yet.',
   },
   teams: {
     title: 'Teams',
     icon: 'people',
     adds: ['team', 'Add a team', 'identity.putGroup'],
-    list: (asked) => holders('identity.listGroups', 'team', asked),
+    list: (request) => holders('identity.listGroups', 'team', request),
     empty: 'No team yet. What a team may use, all its members may.',
   },
   programs: {
@@ -107,8 +107,8 @@ export function PeoplePage({ query }: PageProps) {
 /** The button that adds an item. Only shown to users who may do that. */
 function Add({ kind: { adds } }: { readonly kind: Kind }) {
   const [what, label, operation] = adds;
-  const [asked] = useAnswer(() => allowedOf([operation]), [operation]);
-  if (asked.kind !== 'here' || asked.value.length === 0) return null;
+  const [loaded] = useAnswer(() => allowedOf([operation]), [operation]);
+  if (loaded.kind !== 'here' || loaded.value.length === 0) return null;
   return (
     <a
       class="button strong"
@@ -122,13 +122,13 @@ function Add({ kind: { adds } }: { readonly kind: Kind }) {
 
 function List({ kind }: { readonly kind: Kind }) {
   const [text, setText] = useState('');
-  const wanted = useSettled(text.trim().toLowerCase(), PAUSE_MS);
+  const wanted = useDebounced(text.trim().toLowerCase(), PAUSE_MS);
   const [first] = useAnswer(() => kind.list({ text: wanted, after: '' }), [wanted]);
   const [further, setFurther] = useState<{ readonly of: string; readonly pages: readonly Rows[] }>({
     of: '',
     pages: [],
   });
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   if (first.kind === 'failed') return <Problem error={first.error} />;
   if (first.value === undefined) return null;
   const pages = [first.value, ...(further.of === wanted ? further.pages : [])];
@@ -188,7 +188,7 @@ function List({ kind }: { readonly kind: Kind }) {
 async function holders(
   operation: 'identity.listEntities' | 'identity.listGroups',
   page: string,
-  { text, after }: Asked,
+  { text, after }: ListQuery,
 ): Promise<Rows> {
   const rowOf = (one: Holder) => ({
     name: nameOfHolder(one),
@@ -205,7 +205,7 @@ async function holders(
 }
 
 /** The roles of programs, of all auth methods together. */
-async function programs({ text }: Asked): Promise<Rows> {
+async function programs({ text }: ListQuery): Promise<Rows> {
   const methods = (await loginMethods()).filter(({ type }) => FOR_PROGRAMS.includes(type));
   const rolesOf = ({ path }: LoginMethod) => `auth/${path}/role/`;
   const rights = methods.length === 0 ? new Map() : await capabilitiesAt(methods.map(rolesOf));
@@ -226,7 +226,7 @@ async function programs({ text }: Asked): Promise<Rows> {
   return { rows: rows.sort((a, b) => (a.name < b.name ? -1 : 1)) };
 }
 
-async function policies({ text, after }: Asked): Promise<Rows> {
+async function policies({ text, after }: ListQuery): Promise<Rows> {
   const { names, more } = await call('policy.list', {
     after: after || justBefore(text),
     limit: PAGE,

@@ -14,8 +14,8 @@ import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { CallError } from '../parts/post.ts';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 
 interface Alias {
   readonly id: string;
@@ -49,9 +49,9 @@ interface Shown {
 
 /** The page of a person, with what they may use and why. */
 export function PersonPage({ path: id }: PageProps) {
-  const [asked, again] = useAnswer(() => look(id), []);
+  const [loaded, again] = useAnswer(() => load(id), []);
   const [isLeaving, setLeaving] = useState(false);
-  const shown = asked.kind === 'failed' ? undefined : asked.value;
+  const shown = loaded.kind === 'failed' ? undefined : loaded.value;
   const name = shown === undefined ? '' : nameOfHolder(shown.person);
   return (
     <>
@@ -62,7 +62,7 @@ export function PersonPage({ path: id }: PageProps) {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {shown !== undefined && <Opened {...shown} onChange={again} />}
       {isLeaving && <Leaver id={id} name={name} onClose={() => setLeaving(false)} onDone={again} />}
     </>
@@ -78,7 +78,7 @@ function Opened({
   onChange,
 }: Shown & { readonly onChange: () => void }) {
   const [link, setLink] = useState<string | undefined>(undefined);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const name = nameOfHolder(person);
   const teams = groups.filter(({ id }) => person.directGroupIds.includes(id));
   const policies = [
@@ -103,7 +103,7 @@ function Opened({
         await changeMembers(team, (ids) => [...ids, person.id]);
       for (const team of had.filter((one) => !names.includes(one)))
         await changeMembers(team, (ids) => ids.filter((one) => one !== person.id));
-      say('Changed. It applies at once');
+      showToast('Changed. It applies at once');
       onChange();
     });
   return (
@@ -179,7 +179,7 @@ function Opened({
   );
 }
 
-async function look(id: string): Promise<Shown> {
+async function load(id: string): Promise<Shown> {
   const person = await call('identity.getEntity', { id });
   const ids = [...new Set([...person.directGroupIds, ...person.inheritedGroupIds])];
   const passwords = person.aliases.map(passwordPath);

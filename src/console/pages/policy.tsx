@@ -8,7 +8,7 @@ import { Form } from '../parts/form.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 
 const EXAMPLE = `path "secret/data/team/*" {
@@ -28,18 +28,18 @@ interface Shown {
 
 /** The text of a policy with its tests. Without a name, a new policy. */
 export function PolicyPage({ path: name }: PageProps) {
-  const [asked] = useAnswer(() => look(name), []);
+  const [loaded] = useAnswer(() => load(name), []);
   return (
     <>
       <PageHead title={name || 'New policy'} />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && <Editing name={name} {...asked.value} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && <Editing name={name} {...loaded.value} />}
     </>
   );
 }
 
-function Editing({ name: given, text: saved, mayChange }: Shown & { readonly name: string }) {
-  const [name, setName] = useState(given);
+function Editing({ name: input, text: saved, mayChange }: Shown & { readonly name: string }) {
+  const [name, setName] = useState(input);
   const [text, setText] = useState(saved ?? EXAMPLE);
   const change = (next: string) => {
     setText(next);
@@ -58,14 +58,14 @@ function Editing({ name: given, text: saved, mayChange }: Shown & { readonly nam
       button="Save"
       isReady={name.trim() !== '' && text.trim() !== ''}
       onSubmit={async () => {
-        if (given === '') await createPolicy(name, text);
+        if (input === '') await createPolicy(name, text);
         else await call('policy.put', { name, policy: text });
         setUnsaved(false);
-        say('Saved. It applies at once');
-        if (given === '') go(addressOf('policy', name));
+        showToast('Saved. It applies at once');
+        if (input === '') go(addressOf('policy', name));
       }}
     >
-      {given === '' && (
+      {input === '' && (
         <TextField
           label="Name"
           name="name"
@@ -85,7 +85,7 @@ function Editing({ name: given, text: saved, mayChange }: Shown & { readonly nam
   );
 }
 
-async function look(name: string): Promise<Shown> {
+async function load(name: string): Promise<Shown> {
   const path = `sys/policies/acl/${name || 'new'}`;
   const [text, rights] = await Promise.all([
     name === '' ? Promise.resolve(undefined) : policyText(name),

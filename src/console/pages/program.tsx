@@ -11,8 +11,8 @@ import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { CallError } from '../parts/post.ts';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 
 interface Role {
   readonly tokenPolicies: readonly string[];
@@ -31,9 +31,9 @@ interface Shown {
 
 /** A program, which is a role of an auth method: "approle/shop". */
 export function ProgramPage({ path }: PageProps) {
-  const [asked, again] = useAnswer(() => look(path), []);
+  const [loaded, again] = useAnswer(() => load(path), []);
   const [isRemoving, setRemoving] = useState(false);
-  const shown = asked.kind === 'failed' ? undefined : asked.value;
+  const shown = loaded.kind === 'failed' ? undefined : loaded.value;
   const name = path.slice(path.lastIndexOf('/') + 1);
   return (
     <>
@@ -44,7 +44,7 @@ export function ProgramPage({ path }: PageProps) {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {shown !== undefined && <Opened {...shown} onChange={again} />}
       {isRemoving && shown !== undefined && (
         <FormDialog
@@ -59,7 +59,7 @@ export function ProgramPage({ path }: PageProps) {
             })
           }
           onDone={() => {
-            say(`${name} is removed`);
+            showToast(`${name} is removed`);
             go(addressOf('people', '', { show: 'programs' }));
           }}
         >
@@ -78,7 +78,7 @@ function Opened({
   rights,
   onChange,
 }: Shown & { readonly onChange: () => void }) {
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const { type, path: mount } = method;
   const own = {
     name: ownPolicyName('program', name),
@@ -172,7 +172,7 @@ function Opened({
   );
 }
 
-async function look(path: string): Promise<Shown> {
+async function load(path: string): Promise<Shown> {
   const at = path.lastIndexOf('/');
   const [mount, name] = [path.slice(0, at), path.slice(at + 1)];
   const method = (await loginMethods()).find((one) => one.path === mount);

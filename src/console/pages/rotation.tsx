@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
 import {
-  changeNow,
-  isIll,
+  rotateNow,
+  hasProblem,
   pathOf,
   type Rotating,
   rotations,
-  takeBack,
+  withdraw,
 } from '../engines/rotations.ts';
 import { addressOf } from '../parts/address.ts';
 import { Command } from '../parts/command.tsx';
@@ -15,7 +15,7 @@ import { PageHead } from '../parts/page-head.tsx';
 import { SameAction } from '../parts/same-action.tsx';
 import { State } from '../parts/state.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
@@ -24,16 +24,16 @@ const SHOWN = 50;
 
 /** Secrets and accounts that get new values by themselves. */
 export function RotationPage() {
-  const [asked, again] = useAnswer(rotations, [], EVERY_MS);
+  const [loaded, again] = useAnswer(rotations, [], EVERY_MS);
   const [chosen, setChosen] = useState<Rotating | undefined>(undefined);
   const [isAll, setAll] = useState(false);
-  const found = asked.kind === 'failed' ? [] : (asked.value ?? []);
+  const found = loaded.kind === 'failed' ? [] : (loaded.value ?? []);
   const rows = isAll ? found : found.slice(0, SHOWN);
   return (
     <>
       <PageHead title="Rotation" />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <section class="panel">
           <Table
             caption="What rotates"
@@ -58,10 +58,10 @@ export function RotationPage() {
                   <button
                     type="button"
                     class="quiet"
-                    aria-label={`${deedFor(one)}: ${one.name}`}
+                    aria-label={`${actionFor(one)}: ${one.name}`}
                     onClick={() => setChosen(one)}
                   >
-                    {deedFor(one)}
+                    {actionFor(one)}
                   </button>
                 ),
               },
@@ -115,10 +115,10 @@ const PHASES: Readonly<Record<string, string>> = {
 
 function Phase({ one }: { readonly one: Rotating }) {
   const { phase, why, waitsFor, remedy } = one;
-  const kind = isIll(one) ? 'danger' : phase === 'resting' ? 'good' : 'warning';
+  const kind = hasProblem(one) ? 'danger' : phase === 'resting' ? 'good' : 'warning';
   return (
     <>
-      <State kind={kind}>{isIll(one) ? 'Failed' : (PHASES[phase] ?? phase)}</State>
+      <State kind={kind}>{hasProblem(one) ? 'Failed' : (PHASES[phase] ?? phase)}</State>
       {why !== '' && <div class="soft">{why}</div>}
       {waitsFor !== '' && <div class="soft">For {waitsFor}</div>}
       {remedy && <div class="soft">{remedy}</div>}
@@ -126,7 +126,7 @@ function Phase({ one }: { readonly one: Rotating }) {
   );
 }
 
-function deedFor({ phase }: Rotating): string {
+function actionFor({ phase }: Rotating): string {
   return phase === 'trying' ? 'Take back' : 'Change now';
 }
 
@@ -144,10 +144,10 @@ function Change(props: {
       button={isBack ? 'Take it back' : 'Change it'}
       onClose={onClose}
       onDone={() => {
-        say(isBack ? 'Everybody gets the old value again' : 'It has a new value');
+        showToast(isBack ? 'Everybody gets the old value again' : 'It has a new value');
         onDone();
       }}
-      onSubmit={() => (isBack ? takeBack(one) : changeNow(one))}
+      onSubmit={() => (isBack ? withdraw(one) : rotateNow(one))}
     >
       {!isBack && <p>Programs that do not take up the new value in time will fail.</p>}
       <SameAction

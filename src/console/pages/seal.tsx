@@ -54,12 +54,12 @@ const KINDS: Readonly<Record<string, string>> = {
 
 /** Shows how the vault is unsealed, and whether each node could do so after a restart. */
 export function SealPage() {
-  const [asked] = useAnswer(() => call('seal.status'), []);
+  const [loaded] = useAnswer(() => call('seal.status'), []);
   return (
     <>
       <PageHead title="Seal and HSM" />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && <Seal status={asked.value} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && <Seal status={loaded.value} />}
     </>
   );
 }

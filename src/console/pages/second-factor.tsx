@@ -9,7 +9,7 @@ import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { State } from '../parts/state.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { QrCode } from '../qr/qr-code.tsx';
 
@@ -23,7 +23,7 @@ interface Method {
 
 /** The user's own one-time codes, which they can set up and remove. */
 export function SecondFactorPage() {
-  const [asked, again] = useAnswer(look, []);
+  const [loaded, again] = useAnswer(load, []);
   const [chosen, setChosen] = useState<Method | undefined>(undefined);
   const dialog = { onClose: () => setChosen(undefined), onDone: again };
   return (
@@ -33,11 +33,11 @@ export function SecondFactorPage() {
         An app on your phone shows a new code every half a minute. Nobody can log in with your
         password alone then.
       </p>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <Table
           caption="One-time codes"
-          rows={asked.value.methods}
+          rows={loaded.value.methods}
           keyOf={({ id }) => id}
           empty={
             <>
@@ -52,7 +52,7 @@ export function SecondFactorPage() {
               title: '',
               isRight: true,
               show: (one) =>
-                (one.hasKey ? asked.value?.mayRemove : asked.value?.maySetUp) && (
+                (one.hasKey ? loaded.value?.mayRemove : loaded.value?.maySetUp) && (
                   <button
                     type="button"
                     aria-label={`${one.hasKey ? 'Remove' : 'Set up'} codes for ${nameOf(one)}`}
@@ -72,7 +72,7 @@ export function SecondFactorPage() {
 }
 
 /** Reads the user's second-factor methods, and what policies allow them to change. */
-async function look() {
+async function load() {
   const own = (verb: string) => `identity/mfa/own/${verb}`;
   const [{ methods }, rights] = await Promise.all([
     call('mfa.listOwn'),
@@ -106,18 +106,18 @@ interface DialogProps {
 /** Sets up a one-time code. The key is only activated by a code from the app, so closing early does no harm. */
 function SetUp({ method, onClose, onDone }: DialogProps) {
   const { id: methodId } = method;
-  const [asked] = useAnswer(() => call('mfa.offerOwn', { methodId }), [methodId]);
+  const [loaded] = useAnswer(() => call('mfa.offerOwn', { methodId }), [methodId]);
   const [code, setCode] = useState('');
   const prove = async () => {
     await call('mfa.proveOwn', { methodId, code });
     onClose();
     onDone();
-    say('Your one-time codes are set up');
+    showToast('Your one-time codes are set up');
   };
-  const url = asked.kind === 'here' ? asked.value.url : '';
+  const url = loaded.kind === 'here' ? loaded.value.url : '';
   return (
     <Dialog title={`Set up codes for ${nameOf(method)}`} onClose={onClose}>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {url !== '' && (
         <>
           <p>Scan this with an authenticator app on your phone, or paste the key into the app.</p>
@@ -156,7 +156,7 @@ function Remove({ method, onClose, onDone }: DialogProps) {
       onSubmit={() => call('mfa.removeOwn', { methodId: method.id, code })}
       onDone={() => {
         onDone();
-        say('Your one-time codes are removed');
+        showToast('Your one-time codes are removed');
       }}
       explain={wrongCodeAt('code')}
     >

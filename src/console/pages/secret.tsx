@@ -10,12 +10,12 @@ import type { PageProps } from '../parts/page-props.ts';
 import type { CallError } from '../parts/post.ts';
 import { Section } from '../parts/section.tsx';
 import { Star } from '../parts/star.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import { LastRequests, Programs, Rotation } from '../secret/facts.tsx';
 import { dataPath, isGone, type OpenSecret, openSecret, readSecret } from '../secret/kv.ts';
-import { type Place, splitPath } from '../secret/place.ts';
+import { type SecretLocation, splitPath } from '../secret/place.ts';
 import { Share } from '../secret/share.tsx';
 import { Tags } from '../secret/tags.tsx';
 import { useChanges } from '../secret/use-changes.ts';
@@ -29,9 +29,9 @@ export function SecretPage({ path, query }: PageProps) {
 }
 
 function VersionPage({ path, version }: { readonly path: string; readonly version: number }) {
-  const [asked, again] = useAnswer(() => openSecret(path, version), []);
+  const [loaded, again] = useAnswer(() => openSecret(path, version), []);
   const [within, name] = splitPath(path);
-  const secret = asked.kind === 'failed' ? undefined : asked.value;
+  const secret = loaded.kind === 'failed' ? undefined : loaded.value;
   return (
     <>
       <PageHead title={name} within={within}>
@@ -47,7 +47,7 @@ function VersionPage({ path, version }: { readonly path: string; readonly versio
           </a>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <NotOpen error={asked.error} path={path} version={version} />}
+      {loaded.kind === 'failed' && <NotOpen error={loaded.error} path={path} version={version} />}
       {secret !== undefined && <Opened path={path} secret={secret} onChange={again} />}
     </>
   );
@@ -59,17 +59,17 @@ function Opened(props: {
   readonly onChange: () => void;
 }) {
   const { path, secret, onChange } = props;
-  const { place, rights, names, version, metadata, customMetadata } = secret;
-  const isVersioned = place.mount.type === 'kv';
+  const { location, rights, names, version, metadata, customMetadata } = secret;
+  const isVersioned = location.mount.type === 'kv';
   const { writtenBy = '' } =
     metadata?.versions.find((one) => one.version === version?.version) ?? {};
   const newest = metadata?.currentVersion ?? version?.version;
   const [newestBefore] = useState(newest);
-  useChanges(place, secret.revision, onChange);
+  useChanges(location, secret.revision, onChange);
   const isOld = version !== undefined && newest !== undefined && version.version !== newest;
   // The newest version is requested without its number, because the vault only then records who has it.
   const readShown = async () => {
-    const content = await readSecret(place, isOld ? version.version : 0);
+    const content = await readSecret(location, isOld ? version.version : 0);
     if (isVersioned && !isOld && content.version !== version?.version) onChange();
     return content;
   };
@@ -111,16 +111,16 @@ function Opened(props: {
           key={version?.version}
           names={names}
           mayRead={rights.read}
-          needs={dataPath(place)}
+          needs={dataPath(location)}
           read={readShown}
         >
-          <Share place={place} version={version?.version ?? 0} />
+          <Share location={location} version={version?.version ?? 0} />
         </Values>
       )}
       {isVersioned && (
         <Tags
           tags={customMetadata}
-          place={place}
+          location={location}
           mayWrite={rights.writeMetadata}
           onChange={onChange}
         />
@@ -144,16 +144,16 @@ function Opened(props: {
           </Section>
         )}
         {rights.copies && (
-          <Section title="Copies in other stores">{() => <CopiesOf place={place} />}</Section>
+          <Section title="Copies in other stores">{() => <CopiesOf location={location} />}</Section>
         )}
         {rights.rotation && (
           <Section title="Rotation">
-            {() => <Rotation place={place} mayRotate={rights.rotate} />}
+            {() => <Rotation location={location} mayRotate={rights.rotate} />}
           </Section>
         )}
         {(rights.deleteMetadata || (!isVersioned && rights.delete)) && (
           <Section title="Delete the whole secret">
-            {() => <DeleteAll path={path} place={place} />}
+            {() => <DeleteAll path={path} location={location} />}
           </Section>
         )}
       </div>
@@ -161,27 +161,33 @@ function Opened(props: {
   );
 }
 
-function DeleteAll({ path, place }: { readonly path: string; readonly place: Place }) {
-  const [isAsked, setAsked] = useState(false);
+function DeleteAll({
+  path,
+  location,
+}: {
+  readonly path: string;
+  readonly location: SecretLocation;
+}) {
+  const [isConfirming, setConfirming] = useState(false);
   const [typed, setTyped] = useState('');
   const [within, name] = splitPath(path);
-  const isVersioned = place.mount.type === 'kv';
+  const isVersioned = location.mount.type === 'kv';
   return (
     <>
       <p>All versions are deleted, with their owner and tags. Nobody can restore them.</p>
-      <button type="button" class="danger" onClick={() => setAsked(true)}>
+      <button type="button" class="danger" onClick={() => setConfirming(true)}>
         Delete the whole secret
       </button>
-      {isAsked && (
+      {isConfirming && (
         <FormDialog
           title={`Delete ${name} with all versions?`}
           button="Delete for good"
           isDangerous
           isReady={typed.trim() === name}
-          onClose={() => setAsked(false)}
-          onSubmit={() => call(isVersioned ? 'kv.deleteMetadata' : 'kv1.delete', about(place))}
+          onClose={() => setConfirming(false)}
+          onSubmit={() => call(isVersioned ? 'kv.deleteMetadata' : 'kv1.delete', about(location))}
           onDone={() => {
-            say(`${name} is deleted`);
+            showToast(`${name} is deleted`);
             go(addressOf('folder', within));
           }}
         >

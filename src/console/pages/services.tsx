@@ -13,10 +13,10 @@ import { useAnswer } from '../parts/use-answer.ts';
 
 /** Services that programs use without seeing the credentials. */
 export function ServicesPage() {
-  const [asked, again] = useAnswer(readServices, []);
+  const [loaded, again] = useAnswer(readServices, []);
   const [isAdding, setAdding] = useState(false);
   const [removed, setRemoved] = useState<string | undefined>(undefined);
-  const { services, mayChange } = asked.kind === 'failed' ? NONE : (asked.value ?? NONE);
+  const { services, mayChange } = loaded.kind === 'failed' ? NONE : (loaded.value ?? NONE);
   return (
     <>
       <PageHead title="Services for programs">
@@ -26,8 +26,8 @@ export function ServicesPage() {
           </button>
         )}
       </PageHead>
-      <Problem error={asked.kind === 'failed' ? asked.error : undefined} />
-      {asked.kind === 'here' && services.length === 0 && (
+      <Problem error={loaded.kind === 'failed' ? loaded.error : undefined} />
+      {loaded.kind === 'here' && services.length === 0 && (
         <Start
           title="AI agents that never see a key"
           button={mayChange ? 'Add a service' : undefined}

@@ -4,7 +4,7 @@ import { SecretTextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { lengthOf } from '../parts/when.tsx';
-import { FIRST_MS, LifeField } from '../requests/life-field.tsx';
+import { FIRST_MS, LifetimeField } from '../requests/life-field.tsx';
 import { Once } from '../requests/once.tsx';
 import { sharedLink } from '../requests/shared-link.ts';
 
@@ -42,7 +42,7 @@ export function SharePage() {
           required
           autofocus
         />
-        <LifeField ms={ms} onMs={setMs} />
+        <LifetimeField ms={ms} onMs={setMs} />
       </Form>
     </>
   );

@@ -13,15 +13,15 @@ type Used = Offered & { readonly kind: 'certificate' | 'password' };
 
 /** Certificates and one-time passwords for logins with SSH. */
 export function SshPage() {
-  const [asked, again] = useAnswer(readSsh, []);
+  const [loaded, again] = useAnswer(readSsh, []);
   const [used, setUsed] = useState<Used | undefined>(undefined);
   const [isAdding, setAdding] = useState(false);
   const close = () => setUsed(undefined);
-  const found = asked.kind === 'failed' ? undefined : asked.value;
+  const found = loaded.kind === 'failed' ? undefined : loaded.value;
   return (
     <>
       <PageHead title="SSH" />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {found !== undefined && found.certificates.length + found.passwords.length === 0 && (
         <Start
           title="Log in without copying keys"

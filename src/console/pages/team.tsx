@@ -11,8 +11,8 @@ import { Icon } from '../parts/icon.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 
 const MEMBERS_MAX = 200;
 
@@ -30,9 +30,9 @@ interface Shown {
 
 /** A team with its members. In the API and in policies, it is a group. */
 export function TeamPage({ path: name }: PageProps) {
-  const [asked, again] = useAnswer(() => look(name), []);
+  const [loaded, again] = useAnswer(() => load(name), []);
   const [isRemoving, setRemoving] = useState(false);
-  const shown = asked.kind === 'failed' ? undefined : asked.value;
+  const shown = loaded.kind === 'failed' ? undefined : loaded.value;
   return (
     <>
       <PageHead title={name}>
@@ -42,7 +42,7 @@ export function TeamPage({ path: name }: PageProps) {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {shown !== undefined && <Opened {...shown} onChange={again} />}
       {isRemoving && (
         <FormDialog
@@ -52,7 +52,7 @@ export function TeamPage({ path: name }: PageProps) {
           onClose={() => setRemoving(false)}
           onSubmit={() => call('identity.deleteGroup', { name })}
           onDone={() => {
-            say(`${name} is deleted`);
+            showToast(`${name} is deleted`);
             go(addressOf('people', '', { show: 'teams' }));
           }}
         >
@@ -64,7 +64,7 @@ export function TeamPage({ path: name }: PageProps) {
 }
 
 function Opened({ team, members, rights, onChange }: Shown & { readonly onChange: () => void }) {
-  const { error, run } = useDoing();
+  const { error, run } = useAction();
   const { id, name, memberEntityIds: ids } = team;
   const isExternal = team.type === 'external';
   const isChangeable = rights.change && !isExternal && ids.length <= MEMBERS_MAX;
@@ -124,7 +124,7 @@ function Opened({ team, members, rights, onChange }: Shown & { readonly onChange
                   onClick={() =>
                     run(async () => {
                       await write(ids.filter((other) => other !== one.id));
-                      say(`${one.label} is out of the team`, () => run(() => write(ids)));
+                      showToast(`${one.label} is out of the team`, () => run(() => write(ids)));
                     })
                   }
                 >
@@ -142,7 +142,7 @@ function Opened({ team, members, rights, onChange }: Shown & { readonly onChange
   );
 }
 
-async function look(name: string): Promise<Shown> {
+async function load(name: string): Promise<Shown> {
   const team = await call('identity.getGroup', { name });
   const [group, policy] = [`identity/group/id/${team.id}`, 'sys/policies/acl/team'];
   const [members, found] = await Promise.all([

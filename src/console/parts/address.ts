@@ -50,8 +50,8 @@ export function addressIn(
   const all = new URLSearchParams(
     Object.entries({ ...query, namespace }).filter(([, value]) => value !== ''),
   );
-  const asked = all.toString();
-  return `${TOP}${page}${path === '' ? '' : `/${names}`}${asked === '' ? '' : `?${asked}`}`;
+  const search = all.toString();
+  return `${TOP}${page}${path === '' ? '' : `/${names}`}${search === '' ? '' : `?${search}`}`;
 }
 
 /** The current namespace. It is part of the address, so shared links contain it. */

@@ -1,7 +1,7 @@
 import type { KnownName } from '../../wire/operations.ts';
 import type { AnswerOf, MessageOf } from './messages.ts';
 import { untilNodeAnswers } from './other-node.ts';
-import { placeHeaders } from './place-headers.ts';
+import { namespaceHeaders } from './place-headers.ts';
 import { CallError, post } from './post.ts';
 import { endSession, session, whenOpen } from './session.ts';
 
@@ -43,7 +43,7 @@ export async function call(
   const headers = {
     // The vault runs a repeated request with the same id only once.
     'x-strongroom-request-id': crypto.randomUUID().replaceAll('-', ''),
-    ...placeHeaders(),
+    ...namespaceHeaders(),
     ...(afterRevision === 0 ? {} : { 'x-strongroom-after': `${afterRevision}` }),
     ...(wrapMs === undefined ? {} : { 'x-vault-wrap-ttl': `${Math.ceil(wrapMs / 1000)}` }),
   };
@@ -89,7 +89,7 @@ export async function allowedOf(operations: readonly string[]): Promise<readonly
   const { allowed } = await post<{ readonly allowed: readonly string[] }>(
     'rights',
     { operations },
-    placeHeaders(),
+    namespaceHeaders(),
   );
   return allowed;
 }

@@ -1,8 +1,8 @@
-import { say } from './toast.tsx';
+import { showToast } from './toast.tsx';
 
-const KEPT_MS = 30_000;
+const CLEAR_AFTER_MS = 30_000;
 /** Whether the last copied value still has to be cleared. */
-let isKept = false;
+let needsClearing = false;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /**
@@ -14,31 +14,31 @@ let timer: ReturnType<typeof setTimeout> | undefined;
 export async function copySecret(name: string, value: Promise<string>): Promise<void> {
   if (navigator.clipboard === undefined) {
     await value;
-    say('Your browser copies only on pages that came by HTTPS');
+    showToast('Your browser copies only on pages that came by HTTPS');
     return;
   }
   await write(value);
-  isKept = true;
-  say(`${name} is copied. The clipboard is cleared in 30 seconds`);
+  needsClearing = true;
+  showToast(`${name} is copied. The clipboard is cleared in 30 seconds`);
   clearTimeout(timer);
-  timer = setTimeout(() => void clearClipboard(), KEPT_MS);
+  timer = setTimeout(() => void clearClipboard(), CLEAR_AFTER_MS);
 }
 
 /** Copies a text that isn't secret, such as a link. */
 export async function copyPlain(name: string, text: string): Promise<void> {
   await navigator.clipboard?.writeText(text);
-  isKept = false;
-  say(`${name} is copied`);
+  needsClearing = false;
+  showToast(`${name} is copied`);
 }
 
 /** Clears a copied secret from the clipboard, after its time or when the user logs out. */
 export async function clearClipboard(): Promise<void> {
-  if (!isKept) return;
+  if (!needsClearing) return;
   if (!document.hasFocus()) {
     addEventListener('focus', () => void clearClipboard(), { once: true });
     return;
   }
-  isKept = false;
+  needsClearing = false;
   clearTimeout(timer);
   await navigator.clipboard.writeText('').catch(() => {});
 }

@@ -3,7 +3,7 @@ import { useId, useState } from 'preact/hooks';
 import { useAutofocus } from './field.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { useAnswer } from './use-answer.ts';
-import { useSettled } from './use-settled.ts';
+import { useDebounced } from './use-settled.ts';
 
 const PAUSE_MS = 100;
 
@@ -30,12 +30,12 @@ export function ComboField(props: {
   const [text, setText] = useState('');
   const [isOpen, setOpen] = useState(false);
   const [chosen, setChosen] = useState(0);
-  const wanted = useSettled(text.trim(), PAUSE_MS);
-  const [asked] = useAnswer(
+  const wanted = useDebounced(text.trim(), PAUSE_MS);
+  const [loaded] = useAnswer(
     () => (isOpen ? suggest(wanted) : Promise.resolve([])),
     [wanted, isOpen],
   );
-  const found = asked.kind === 'failed' ? [] : (asked.value ?? []);
+  const found = loaded.kind === 'failed' ? [] : (loaded.value ?? []);
   const at = Math.min(chosen, found.length - 1);
   const line = useAutofocus<HTMLInputElement>(autofocus);
   const pick = (one: Suggestion) => {

@@ -7,8 +7,8 @@ export function Command({ words }: { readonly words: readonly string[] }) {
 
 export function commandText(words: readonly string[]): string {
   const namespace = namespaceNow();
-  const place = namespace === '' ? [] : ['--namespace', namespace];
-  return ['strongroom', ...place, ...words].map(quoted).join(' ');
+  const namespaceArgs = namespace === '' ? [] : ['--namespace', namespace];
+  return ['strongroom', ...namespaceArgs, ...words].map(quoted).join(' ');
 }
 
 /** Quotes a word for a shell. */

@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { type Fault, FaultyField } from './field.tsx';
 import { Problem } from './notice.tsx';
 import type { CallError } from './post.ts';
-import { useDoing } from './use-answer.ts';
+import { useAction } from './use-answer.ts';
 
 /** Returns the value of the field with this name, without surrounding blanks. */
 export type Typed = (name: string) => string;
@@ -31,7 +31,7 @@ export function Form(
   },
 ) {
   const { button, onSubmit, isReady = true, isDangerous, explain, onCancel, children } = props;
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const form = useRef<HTMLFormElement>(null);
   const fault = error && (explain?.(error) ?? faultIn(error));
   const field = fault && form.current?.elements.namedItem(fault.field);

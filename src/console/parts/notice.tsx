@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { Icon } from './icon.tsx';
 import type { CallError } from './post.ts';
 import { Store } from './store.ts';
-import { WhomToAsk } from './whom-to-ask.tsx';
+import { PolicyManagers } from './whom-to-ask.tsx';
 
 /** A message for the user. Screen readers announce a `problem` at once. */
 export function Notice(props: {
@@ -47,7 +47,7 @@ export function Problem({ error }: { readonly error: CallError | undefined }) {
           This needs <code>{needsCapabilities}</code> on <code>{needsPath}</code>.
         </>
       )}{' '}
-      <WhomToAsk /> This tells them what is missing: <code>strongroom why {refusal}</code>
+      <PolicyManagers /> This tells them what is missing: <code>strongroom why {refusal}</code>
     </Notice>
   );
 }

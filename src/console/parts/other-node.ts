@@ -23,14 +23,14 @@ let looking: Promise<boolean> | undefined;
  * @returns when this node answers again, whether it was away. That may be another one behind the same name.
  */
 export function untilNodeAnswers(): Promise<boolean> {
-  looking ??= look().finally(() => {
+  looking ??= findNode().finally(() => {
     looking = undefined;
     lostNode.set(undefined);
   });
   return looking;
 }
 
-async function look(): Promise<boolean> {
+async function findNode(): Promise<boolean> {
   let tries = 1;
   for (; !(await serves(location.origin)); tries++) {
     const other = await Promise.any(othersInPage().map(requireServing)).catch(() => undefined);

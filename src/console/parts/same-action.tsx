@@ -64,8 +64,8 @@ export function SameAction(props: Step | { readonly steps: readonly Step[] }) {
 
 function curl({ method, path, body, query = {} }: ApiCall): string {
   const namespace = namespaceNow();
-  const given = Object.entries(query).filter(([, value]) => value !== '');
-  const asked = given.length === 0 ? '' : `?${new URLSearchParams(given)}`;
+  const params = Object.entries(query).filter(([, value]) => value !== '');
+  const search = params.length === 0 ? '' : `?${new URLSearchParams(params)}`;
   const names = path.split('/').map(encodeURIComponent).join('/');
   return [
     'curl',
@@ -74,6 +74,6 @@ function curl({ method, path, body, query = {} }: ApiCall): string {
     '-H "X-Vault-Token: $STRONGROOM_TOKEN"',
     ...(namespace === '' ? [] : [`-H ${quoted(`X-Vault-Namespace: ${namespace}`)}`]),
     ...(method === 'POST' ? [`-d ${quoted(JSON.stringify(body ?? {}))}`] : []),
-    quoted(`${location.origin}/v1/${names}${asked}`),
+    quoted(`${location.origin}/v1/${names}${search}`),
   ].join(' ');
 }

@@ -36,19 +36,19 @@ interface ShownSession {
 }
 
 /** Loads the current session, at the start and after each login. */
-export async function askSession(): Promise<void> {
-  const former = session.value;
+export async function loadSession(): Promise<void> {
+  const previous = session.value;
   try {
     const { session: person, by, visit } = await post<ShownSession>('session', {});
     if (person === null) {
       // The user's input stays while they log in again.
-      const isUsed = former.kind === 'open' || former.kind === 'ended';
+      const isUsed = previous.kind === 'open' || previous.kind === 'ended';
       const nobody = { kind: 'none', ...(visit === null ? {} : { visit }) } as const;
-      session.set(isUsed ? { kind: 'ended', person: former.person } : nobody);
+      session.set(isUsed ? { kind: 'ended', person: previous.person } : nobody);
       return;
     }
     // Another user must not see the previous one's data.
-    if (former.kind === 'ended' && former.person.displayName !== person.displayName) {
+    if (previous.kind === 'ended' && previous.person.displayName !== person.displayName) {
       location.reload();
       return;
     }
@@ -57,9 +57,9 @@ export async function askSession(): Promise<void> {
     session.set({ kind: 'open', person, by: by ?? 'login', endsAtMs });
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    if (former.kind === 'open') return;
+    if (previous.kind === 'open') return;
     // The page still has the user's input, so the login form shows the error instead.
-    if (former.kind === 'ended') throw error;
+    if (previous.kind === 'ended') throw error;
     session.set({ kind: 'failed', error });
   }
 }

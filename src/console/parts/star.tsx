@@ -1,17 +1,17 @@
 import { noteBookmark, readBookmarks } from './bookmarks.ts';
 import { Icon } from './icon.tsx';
-import { useAnswer, useDoing } from './use-answer.ts';
+import { useAnswer, useAction } from './use-answer.ts';
 
 /** Marks a secret or folder as a favourite. Opening a secret also adds it to the recent ones. */
 export function Star({ path }: { readonly path: string }) {
-  const [asked, again] = useAnswer(
+  const [loaded, again] = useAnswer(
     () => (path.endsWith('/') ? readBookmarks() : noteBookmark(path)),
     [path],
   );
-  const { run } = useDoing();
+  const { run } = useAction();
   // Nodes of older releases have no bookmarks.
-  if (asked.kind === 'failed' || asked.value === undefined) return null;
-  const isMarked = asked.value.favourites.includes(path);
+  if (loaded.kind === 'failed' || loaded.value === undefined) return null;
+  const isMarked = loaded.value.favourites.includes(path);
   return (
     <button
       type="button"

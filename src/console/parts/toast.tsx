@@ -4,26 +4,26 @@ const SHOWN_MS = 6_000;
 /** How long a message with an undo button stays. It is longer, because the user has to decide. */
 const UNDO_MS = 15_000;
 
-interface Said {
+interface ToastMessage {
   readonly sentence: string;
   readonly undo?: (() => void) | undefined;
 }
 
-const said = new Store<Said | undefined>(undefined);
+const toastMessage = new Store<ToastMessage | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /**
  * Shows a message in a corner for some seconds, and lets screen readers announce it.
  * @param undo reverts the action, if possible.
  */
-export function say(sentence: string, undo?: () => void): void {
+export function showToast(sentence: string, undo?: () => void): void {
   clearTimeout(timer);
-  said.set({ sentence, undo });
-  timer = setTimeout(() => said.set(undefined), undo === undefined ? SHOWN_MS : UNDO_MS);
+  toastMessage.set({ sentence, undo });
+  timer = setTimeout(() => toastMessage.set(undefined), undo === undefined ? SHOWN_MS : UNDO_MS);
 }
 
 export function Toast() {
-  const now = useStore(said);
+  const now = useStore(toastMessage);
   return (
     <div class="toasts" role="status">
       {now !== undefined && (
@@ -33,7 +33,7 @@ export function Toast() {
             <button
               type="button"
               onClick={() => {
-                said.set(undefined);
+                toastMessage.set(undefined);
                 now.undo?.();
               }}
             >

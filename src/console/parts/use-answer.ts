@@ -2,7 +2,7 @@ import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { CallError } from './post.ts';
 import { Store } from './store.ts';
 
-export type Asked<Value> =
+export type Loaded<Value> =
   /** Loading, with the previous value and the reason why it can't be updated right now. */
   | { readonly kind: 'waiting'; readonly value?: Value; readonly problem?: CallError }
   | { readonly kind: 'failed'; readonly error: CallError }
@@ -26,21 +26,21 @@ export function useAnswer<Value>(
   ask: () => Promise<Value>,
   of: readonly unknown[],
   everyMs?: number,
-): readonly [asked: Asked<Value>, again: () => void] {
-  const [asked, setAsked] = useState<Asked<Value>>({ kind: 'waiting' });
+): readonly [asked: Loaded<Value>, again: () => void] {
+  const [loaded, setLoaded] = useState<Loaded<Value>>({ kind: 'waiting' });
   const [times, setTimes] = useState(0);
   const latest = useRef(0);
   const isUnderWay = useRef(false);
   const failures = useRef(0);
   useEffect(() => {
-    const turn = ++latest.current;
-    const settle = (next: (now: Asked<Value>) => Asked<Value>) => {
-      if (turn !== latest.current) return;
+    const sequence = ++latest.current;
+    const settle = (next: (now: Loaded<Value>) => Loaded<Value>) => {
+      if (sequence !== latest.current) return;
       isUnderWay.current = false;
-      setAsked(next);
+      setLoaded(next);
     };
     isUnderWay.current = true;
-    setAsked((now) => (now.kind === 'here' ? { kind: 'waiting', value: now.value } : now));
+    setLoaded((now) => (now.kind === 'here' ? { kind: 'waiting', value: now.value } : now));
     ask().then(
       (value) => {
         failures.current = 0;
@@ -62,8 +62,8 @@ export function useAnswer<Value>(
     // `ask` only depends on the values in `of`.
   }, [...of, times]);
   const again = useCallback(() => setTimes((was) => was + 1), []);
-  const problem = asked.kind === 'waiting' ? asked.problem : undefined;
-  const failure = asked.kind === 'failed' ? asked.error : problem;
+  const problem = loaded.kind === 'waiting' ? loaded.problem : undefined;
+  const failure = loaded.kind === 'failed' ? loaded.error : problem;
   const pauseMs = failure === undefined ? everyMs : failure.isFinal ? undefined : retryMs(failures);
   useEffect(() => {
     if (pauseMs === undefined) return;
@@ -78,7 +78,7 @@ export function useAnswer<Value>(
     outdated.set(new Map([...outdated.value, [part, problem]]));
     return () => outdated.set(new Map([...outdated.value].filter(([one]) => one !== part)));
   }, [problem]);
-  return [asked, again];
+  return [loaded, again];
 }
 
 function retryMs({ current }: { readonly current: number }): number {
@@ -86,7 +86,7 @@ function retryMs({ current }: { readonly current: number }): number {
 }
 
 /** Runs a button's action, and tracks whether it is running and why it failed. */
-export function useDoing(): {
+export function useAction(): {
   readonly isDoing: boolean;
   readonly error: CallError | undefined;
   readonly run: (work: () => Promise<unknown>) => void;

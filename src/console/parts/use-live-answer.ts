@@ -2,7 +2,7 @@ import { useRef } from 'preact/hooks';
 import type { KnownName } from '../../wire/operations.ts';
 import { call, type OperationFor } from './call.ts';
 import type { AnswerOf, MessageOf } from './messages.ts';
-import { type Asked, useAnswer } from './use-answer.ts';
+import { type Loaded, useAnswer } from './use-answer.ts';
 
 /** Pause between an answer and the next request. Changes in the meantime are included in the next answer. */
 const PAUSE_MS = 500;
@@ -16,20 +16,20 @@ const PAUSE_MS = 500;
 export function useLiveAnswer<Value = never>(
   operation: OperationFor<Value>,
   message?: object,
-): readonly [asked: Asked<NoInfer<Value>>, again: () => void];
+): readonly [asked: Loaded<NoInfer<Value>>, again: () => void];
 export function useLiveAnswer<Name extends string>(
   operation: Name & KnownName<Name>,
   message?: MessageOf<Name>,
-): readonly [asked: Asked<AnswerOf<Name>>, again: () => void];
+): readonly [asked: Loaded<AnswerOf<Name>>, again: () => void];
 export function useLiveAnswer(
   operation: string,
   message: object = {},
-): readonly [asked: Asked<unknown>, again: () => void] {
+): readonly [asked: Loaded<unknown>, again: () => void] {
   type Shown = { readonly revision: number };
   const afterRevision = useRef(0);
   const ask = () => call<Shown>(operation, message, { afterRevision: afterRevision.current });
-  const [asked, again] = useAnswer<Shown>(ask, [], PAUSE_MS);
+  const [loaded, again] = useAnswer<Shown>(ask, [], PAUSE_MS);
   // After a failure, or while a request is running, the next one must be answered at once.
-  afterRevision.current = asked.kind === 'here' ? asked.value.revision : 0;
-  return [asked, again];
+  afterRevision.current = loaded.kind === 'here' ? loaded.value.revision : 0;
+  return [loaded, again];
 }

@@ -7,11 +7,11 @@ interface Managers {
 }
 
 /** Names the people who can grant access, as far as the user may know them. */
-export function WhomToAsk() {
-  const [asked] = useAnswer(() => call('why.policyManagers'), []);
-  if (asked.kind === 'waiting') return null;
+export function PolicyManagers() {
+  const [loaded] = useAnswer(() => call('why.policyManagers'), []);
+  if (loaded.kind === 'waiting') return null;
   const { groups, people }: Managers =
-    asked.kind === 'here' ? asked.value : { groups: [], people: [] };
+    loaded.kind === 'here' ? loaded.value : { groups: [], people: [] };
   if (groups.length > 0) return <>Somebody in {listed(groups)} can allow it.</>;
   if (people.length > 0) return <>{listed(people)} can allow it.</>;
   return <>Whoever runs this vault can allow it.</>;

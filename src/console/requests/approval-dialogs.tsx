@@ -5,15 +5,15 @@ import { copyPlain, copySecret } from '../parts/clipboard.ts';
 import { Dialog, FormDialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/field.tsx';
 import { Notice, wantedApproval } from '../parts/notice.tsx';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 import { useStore } from '../parts/store.ts';
 import { useAnswer } from '../parts/use-answer.ts';
 import { useLiveAnswer } from '../parts/use-live-answer.ts';
 import { lengthOf } from '../parts/when.tsx';
-import { keep } from './keys.ts';
+import { rememberKey } from './keys.ts';
 
-interface Asked {
+interface ApprovalRequest {
   readonly token: string;
   readonly accessor: string;
   readonly ttlMs: number;
@@ -22,11 +22,13 @@ interface Asked {
 /** The user enters a reason, and the approvers get the request. */
 export function ApprovalDialogs() {
   const wanted = useStore(wantedApproval);
-  const [told, setTold] = useState<{ readonly of: object; readonly asked: Asked } | undefined>();
+  const [created, setCreated] = useState<
+    { readonly of: object; readonly approval: ApprovalRequest } | undefined
+  >();
   const close = () => wantedApproval.set(undefined);
   if (wanted === undefined) return null;
   // If the dialog was closed too early, it shows the request's key again.
-  if (told?.of === wanted) return <Keys asked={told.asked} onClose={close} />;
+  if (created?.of === wanted) return <Keys approval={created.approval} onClose={close} />;
   return (
     <FormDialog
       title="Ask for approval"
@@ -37,7 +39,10 @@ export function ApprovalDialogs() {
         const { operation, message } = wanted;
         const request = JSON.stringify(message);
         const about = { operation, request, reason: typed('reason'), form: '' };
-        setTold({ of: wanted, asked: await post('call/approval.ask', about, placeHeaders()) });
+        setCreated({
+          of: wanted,
+          approval: await post('call/approval.ask', about, namespaceHeaders()),
+        });
       }}
     >
       <TextField
@@ -53,13 +58,21 @@ export function ApprovalDialogs() {
 
 const FOLLOW = 'sys/control-group/request';
 
-function Keys({ asked, onClose }: { readonly asked: Asked; readonly onClose: () => void }) {
-  const { token, accessor, ttlMs } = asked;
+function Keys({
+  approval,
+  onClose,
+}: {
+  readonly approval: ApprovalRequest;
+  readonly onClose: () => void;
+}) {
+  const { token, accessor, ttlMs } = approval;
   const link = new URL(addressOf('approvals', accessor), location.href).href;
   const [rights] = useAnswer(() => capabilitiesAt([FOLLOW]), []);
   return (
     <Dialog title="You have asked" onClose={onClose}>
-      {rights.kind === 'here' && may(rights.value, FOLLOW, 'update') && <Progress asked={asked} />}
+      {rights.kind === 'here' && may(rights.value, FOLLOW, 'update') && (
+        <Progress approval={approval} />
+      )}
       <p>
         Send the link to those who approve. If you leave this page, keep the key. Once they have
         approved, it opens the answer on <a href={addressOf('open')}>this page</a>: once, within{' '}
@@ -78,11 +91,11 @@ function Keys({ asked, onClose }: { readonly asked: Asked; readonly onClose: () 
 }
 
 /** Shows the request's progress, so that users who wait here need not handle the key. */
-function Progress({ asked: { token, accessor } }: { readonly asked: Asked }) {
+function Progress({ approval: { token, accessor } }: { readonly approval: ApprovalRequest }) {
   const [request] = useLiveAnswer('approval.get', { accessor });
   const state = request.kind === 'failed' ? undefined : request.value?.state;
   const open = () => {
-    keep(accessor, token);
+    rememberKey(accessor, token);
     go(addressOf('open', accessor));
   };
   if (state === 'waiting') return <Notice kind="fact">You see here when it is approved.</Notice>;

@@ -4,7 +4,7 @@
  */
 const keys = new Map<string, string>();
 
-export function keep(id: string, key: string): void {
+export function rememberKey(id: string, key: string): void {
   keys.set(id, key);
 }
 

@@ -8,7 +8,7 @@ const TIMES = [
 ] as const;
 
 /** A field for the lifetime of a one-time link. */
-export function LifeField(props: { readonly ms: number; readonly onMs: (ms: number) => void }) {
+export function LifetimeField(props: { readonly ms: number; readonly onMs: (ms: number) => void }) {
   return (
     <SelectField
       label="It works for"

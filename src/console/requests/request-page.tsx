@@ -23,8 +23,8 @@ export function RequestPage<One extends Request>(props: {
   readonly use?: (request: One) => ComponentChildren;
 }) {
   const { title, all, type, about, sentenceOf, facts, use } = props;
-  const [asked, again] = useLiveAnswer<One>(`${type}.get` as OperationFor<One>, about(undefined));
-  const request = asked.kind === 'failed' ? undefined : asked.value;
+  const [loaded, again] = useLiveAnswer<One>(`${type}.get` as OperationFor<One>, about(undefined));
+  const request = loaded.kind === 'failed' ? undefined : loaded.value;
   const answer = (verb: string, more = {}) =>
     call(`${type}.${verb}`, { ...about(request), ...more });
   return (
@@ -34,7 +34,7 @@ export function RequestPage<One extends Request>(props: {
           {all.title}
         </a>
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {request !== undefined && (
         <>
           <section class="panel">

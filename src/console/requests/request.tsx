@@ -7,8 +7,8 @@ import { Notice, Problem } from '../parts/notice.tsx';
 import { type Person, session } from '../parts/session.ts';
 import { State } from '../parts/state.tsx';
 import { useStore } from '../parts/store.ts';
-import { say } from '../parts/toast.tsx';
-import { useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAction } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
 /** The common fields of requests for a secret and for emergency rights. */
@@ -60,13 +60,13 @@ export function Answers(props: {
   const { request, approve, refuse, review, onChange } = props;
   const me = useMe();
   const [isRefusing, setRefusing] = useState(false);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const { state, asked, approved } = request;
   const isMine = me !== '' && asked?.entityId === me;
   const hasAgreed = me !== '' && approved.some(({ entityId }) => entityId === me);
   const act = async (work: () => Promise<unknown>, sentence: string) => {
     await work();
-    say(sentence);
+    showToast(sentence);
     onChange();
   };
   if (state === 'to-review' && me !== '')

@@ -9,10 +9,10 @@ export interface Change {
 
 /** The changes from one text of a secret to another, in its order, with removed fields at the end. */
 export function changesOf(from: readonly Member[], to: readonly Member[]): readonly Change[] {
-  const former = new Map(from.map((member) => [member.name, member]));
+  const previous = new Map(from.map((member) => [member.name, member]));
   const names = new Set(to.map(({ name }) => name));
   const changes = to.flatMap((member): readonly Change[] => {
-    const before = former.get(member.name);
+    const before = previous.get(member.name);
     if (before === undefined) return [{ name: member.name, kind: 'added', to: member }];
     if (before.raw === member.raw) return [];
     return [{ name: member.name, kind: 'changed', from: before, to: member }];

@@ -1,5 +1,5 @@
 /** The text that is displayed for each operation in the audit log. */
-const DEEDS: Readonly<Record<string, string>> = {
+const ACTIONS: Readonly<Record<string, string>> = {
   'kv.get': 'Read',
   'kv1.get': 'Read',
   'kv.put': 'Written',
@@ -80,8 +80,8 @@ const VERBS: Readonly<Record<string, string>> = {
 };
 
 /** Describes an operation: "Read" for "kv.get", "Role changed" for "ssh.putRole", or "Cluster: step down". */
-export function deedOf(operation: string): string {
-  const known = DEEDS[operation];
+export function actionOf(operation: string): string {
+  const known = ACTIONS[operation];
   if (known !== undefined) return known;
   const [area = '', verb = '', ...nouns] = operation
     .split(/\.|(?=[A-Z])/)

@@ -6,16 +6,16 @@ import { Command } from '../parts/command.tsx';
 import { FormDialog } from '../parts/dialog.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { exactly, When } from '../parts/when.tsx';
-import { deedOf } from './deeds.ts';
-import type { Place } from './place.ts';
+import { actionOf } from './deeds.ts';
+import type { SecretLocation } from './place.ts';
 import { about } from './versions.tsx';
 
 /** The latest requests for the secret, from the audit logs of all nodes. */
 export function LastRequests({ path }: { readonly path: string }) {
-  const [asked] = useAnswer(
+  const [loaded] = useAnswer(
     () =>
       call('audit.search', {
         path,
@@ -24,9 +24,9 @@ export function LastRequests({ path }: { readonly path: string }) {
       }),
     [path],
   );
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { records, isPartial } = asked.value;
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { records, isPartial } = loaded.value;
   return (
     <>
       {isPartial && (
@@ -46,7 +46,7 @@ export function LastRequests({ path }: { readonly path: string }) {
           {
             title: 'What',
             show: ({ operation, error }) =>
-              `${deedOf(operation)}${error === '' ? '' : `: refused (${error})`}`,
+              `${actionOf(operation)}${error === '' ? '' : `: refused (${error})`}`,
           },
           { title: 'From', show: ({ remoteAddress }) => remoteAddress.replace(/:\d+$/, '') },
         ]}
@@ -64,10 +64,10 @@ export function LastRequests({ path }: { readonly path: string }) {
  */
 export function Programs(props: { readonly path: string; readonly hasCopies: boolean }) {
   const { path, hasCopies } = props;
-  const [asked] = useAnswer(() => call('drift.get', { path }), [path]);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { holdings, copies } = asked.value;
+  const [loaded] = useAnswer(() => call('drift.get', { path }), [path]);
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { holdings, copies } = loaded.value;
   return (
     <>
       <Table
@@ -111,27 +111,31 @@ export function Programs(props: { readonly path: string; readonly hasCopies: boo
 
 /** Shows how the secret is rotated. */
 export function Rotation({
-  place,
+  location,
   mayRotate,
 }: {
-  readonly place: Place;
+  readonly location: SecretLocation;
   readonly mayRotate: boolean;
 }) {
-  const [asked, again] = useAnswer(() => call('kv.getRotationState', about(place)), [place]);
+  const [loaded, again] = useAnswer(() => call('kv.getRotationState', about(location)), [location]);
   const [isAsking, setAsking] = useState(false);
-  if (asked.kind === 'failed')
-    return asked.error.code.endsWith('not-found') ? (
+  if (loaded.kind === 'failed')
+    return loaded.error.code.endsWith('not-found') ? (
       <p class="empty">
         It does not change by itself. This sets that up:{' '}
         <Command
-          words={['write', `${place.mount.path}/rotation/${place.inside}`, 'rotation_period=30d']}
+          words={[
+            'write',
+            `${location.mount.path}/rotation/${location.inside}`,
+            'rotation_period=30d',
+          ]}
         />
       </p>
     ) : (
-      <Problem error={asked.error} />
+      <Problem error={loaded.error} />
     );
-  if (asked.value === undefined) return null;
-  const { lastRotationAtMs, nextRotationAtMs, phase, why, waitsFor, remedy } = asked.value;
+  if (loaded.value === undefined) return null;
+  const { lastRotationAtMs, nextRotationAtMs, phase, why, waitsFor, remedy } = loaded.value;
   return (
     <>
       <dl>
@@ -169,10 +173,10 @@ export function Rotation({
           button="Change it"
           onClose={() => setAsking(false)}
           onDone={() => {
-            say('The secret has a new value');
+            showToast('The secret has a new value');
             again();
           }}
-          onSubmit={() => call('kv.runRotation', about(place))}
+          onSubmit={() => call('kv.runRotation', about(location))}
         >
           <p>Programs that do not take up the new value in time will fail.</p>
         </FormDialog>

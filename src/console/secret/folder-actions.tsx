@@ -9,8 +9,8 @@ const WHO = 'sys/who-can';
 
 /** The button for a new secret. Only shown to users who may create one in some folder. */
 export function NewSecret() {
-  const [asked] = useAnswer(mayCreateSecrets, []);
-  if (asked.kind === 'failed' || asked.value !== true) return null;
+  const [loaded] = useAnswer(mayCreateSecrets, []);
+  if (loaded.kind === 'failed' || loaded.value !== true) return null;
   return <NewLink path="" />;
 }
 
@@ -32,12 +32,12 @@ function NewLink({ path }: { readonly path: string }) {
 
 /** What the user may do with a folder. Nothing else is offered. */
 export function FolderActions({ path }: { readonly path: string }) {
-  const [asked] = useAnswer(async () => {
+  const [loaded] = useAnswer(async () => {
     const [{ mayCreate }, rights] = await Promise.all([browse(path), capabilitiesAt([WHO])]);
     return { mayCreate, maySeeAccess: may(rights, WHO, 'read') && may(rights, WHO, 'sudo') };
   }, [path]);
-  if (asked.kind !== 'here') return null;
-  const { mayCreate, maySeeAccess } = asked.value;
+  if (loaded.kind !== 'here') return null;
+  const { mayCreate, maySeeAccess } = loaded.value;
   return (
     <>
       {maySeeAccess && (

@@ -13,7 +13,7 @@ export function JsonField(props: {
 }) {
   const { json, isShown, fault, onJson } = props;
   const [edited, setEdited] = useState<number | undefined>(undefined);
-  const look = ({ currentTarget: field }: { readonly currentTarget: HTMLTextAreaElement }) =>
+  const load = ({ currentTarget: field }: { readonly currentTarget: HTMLTextAreaElement }) =>
     setEdited(field.value.slice(0, field.selectionStart).split('\n').length);
   const shown = jsonParts(json)
     .map(({ text, isValue }) => (isValue ? hidden(text) : text))
@@ -38,12 +38,12 @@ export function JsonField(props: {
         spellcheck={false}
         onInput={(event) => {
           onJson(event.currentTarget.value);
-          look(event);
+          load(event);
         }}
-        onSelect={look}
-        onFocus={look}
-        onClick={look}
-        onKeyUp={look}
+        onSelect={load}
+        onFocus={load}
+        onClick={load}
+        onKeyUp={load}
         onBlur={() => setEdited(undefined)}
       />
     </div>

@@ -3,7 +3,7 @@ import { call, capabilitiesAt, may } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
 import { CallError } from '../parts/post.ts';
 import { type Member, membersOf } from './members.ts';
-import { type Place, placeOf } from './place.ts';
+import { type SecretLocation, locationOf } from './place.ts';
 
 export type Metadata = AnswerOf<'kv.getMetadata'>;
 export type Version = Metadata['versions'][number];
@@ -29,7 +29,7 @@ export interface Rights {
 
 /** A secret as the page shows it, without reading its values. */
 export interface OpenSecret {
-  readonly place: Place;
+  readonly location: SecretLocation;
   readonly rights: Rights;
   /** The secret's field names; undefined if they can't be read without the values. */
   readonly names: readonly string[] | undefined;
@@ -43,12 +43,12 @@ export interface OpenSecret {
 
 /** @param version 0: the newest. @throws CallError */
 export async function openSecret(path: string, version: number): Promise<OpenSecret> {
-  const place = await placeOf(path);
-  const rights = await rightsAt(place);
-  const { mount, inside } = place;
+  const location = await locationOf(path);
+  const rights = await rightsAt(location);
+  const { mount, inside } = location;
   if (mount.type !== 'kv')
     return {
-      place,
+      location,
       rights,
       names: undefined,
       version: undefined,
@@ -65,7 +65,7 @@ export async function openSecret(path: string, version: number): Promise<OpenSec
   ]);
   const wanted = version === 0 ? metadata?.currentVersion : version;
   return {
-    place,
+    location,
     rights,
     names:
       form?.data === undefined ? undefined : membersOf(textOf(form.data)).map(({ name }) => name),
@@ -85,16 +85,16 @@ function unlessRefused(error: unknown): undefined {
 
 /** Whether the user may create a secret at this path. @throws CallError if there is no engine for them */
 export async function mayCreate(path: string): Promise<boolean> {
-  const at = dataPath(await placeOf(path));
+  const at = dataPath(await locationOf(path));
   return may(await capabilitiesAt([at]), at, 'create');
 }
 
 /** The path of the values, as policies name it. */
-export function dataPath({ mount, inside }: Place): string {
+export function dataPath({ mount, inside }: SecretLocation): string {
   return mount.type === 'kv' ? `${mount.path}/data/${inside}` : `${mount.path}/${inside}`;
 }
 
-async function rightsAt({ mount, inside }: Place): Promise<Rights> {
+async function rightsAt({ mount, inside }: SecretLocation): Promise<Rights> {
   const at = (kind: string) => `${mount.path}/${kind}/${inside}`;
   const data = dataPath({ mount, inside });
   const [drift, copies, whoCan, audit] = [
@@ -135,14 +135,17 @@ export interface Content {
 }
 
 /** @param version 0: the newest. @throws CallError */
-export async function readSecret({ mount, inside }: Place, version: number): Promise<Content> {
+export async function readSecret(
+  { mount, inside }: SecretLocation,
+  version: number,
+): Promise<Content> {
   const about = { mount: mount.path, path: inside };
   if (mount.type !== 'kv') {
     const { data } = await call('kv1.get', about);
     return { members: membersOf(textOf(data)), version: 0, revision: 0 };
   }
-  const { data, revision, ...told } = await call('kv.get', { ...about, version });
-  const read = told.version?.version ?? 0;
+  const { data, revision, ...rest } = await call('kv.get', { ...about, version });
+  const read = rest.version?.version ?? 0;
   if (data === undefined)
     throw new CallError({
       code: 'kv.version-deleted',
@@ -156,17 +159,17 @@ export async function readSecret({ mount, inside }: Place, version: number): Pro
  * @throws CallError `kv.check-and-set-mismatch` if somebody else has changed it in the meantime
  */
 export async function writeSecret(
-  place: Place,
+  location: SecretLocation,
   json: string,
   cas: number | undefined,
 ): Promise<void> {
-  const { mount, inside } = place;
+  const { mount, inside } = location;
   const about = { mount: mount.path, path: inside, data: base64Of(json) };
   if (mount.type === 'kv') {
     await call('kv.put', cas === undefined ? about : { ...about, cas });
     return;
   }
-  if (cas === 0 && (await isTaken(place)))
+  if (cas === 0 && (await isTaken(location)))
     throw new CallError({
       code: 'kv.check-and-set-mismatch',
       message: 'The secret is there already',
@@ -175,9 +178,9 @@ export async function writeSecret(
 }
 
 /** Whether a secret exists that an unversioned engine would overwrite. Users who may not read it can't know. */
-async function isTaken(place: Place): Promise<boolean> {
+async function isTaken(location: SecretLocation): Promise<boolean> {
   try {
-    await readSecret(place, 0);
+    await readSecret(location, 0);
     return true;
   } catch {
     return false;

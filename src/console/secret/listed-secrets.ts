@@ -1,6 +1,6 @@
 import { call } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
-import type { Place } from './place.ts';
+import type { SecretLocation } from './place.ts';
 
 /** A secret as lists show it, or a folder, which ends with "/". Only the path is always known. */
 export type ListedSecret = Partial<Listed['secrets'][number]> & { readonly path: string };
@@ -27,14 +27,14 @@ export function filterIn(query: URLSearchParams): Filter {
 }
 
 /** @throws CallError */
-export function listSecrets(asked: {
+export function listSecrets(request: {
   readonly filter: Filter;
   readonly below: string;
   readonly order: string;
   readonly after: string;
   readonly limit: number;
 }): Promise<ListedPage> {
-  const { filter, ...rest } = asked;
+  const { filter, ...rest } = request;
   return call('inventory.list', { ...filters[filter].asked, ...rest });
 }
 
@@ -45,15 +45,15 @@ export function listSecrets(asked: {
  */
 export async function listFolder(
   path: string,
-  place: Place,
+  location: SecretLocation,
   after: string,
   limit: number,
 ): Promise<ListedPage> {
-  const asked = { below: path, order: 'path', direct: true, after, limit };
-  const listed = await call('inventory.list', asked);
+  const request = { below: path, order: 'path', direct: true, after, limit };
+  const listed = await call('inventory.list', request);
   if (listed.warnings.length === 0 && (listed.secrets.length > 0 || after !== '')) return listed;
   // Falls back to the engine, which knows names that the node has not indexed yet and checks the right to list them.
-  const { mount, inside } = place;
+  const { mount, inside } = location;
   const { names, more } = await call(`${mount.type}.list` as 'kv.list' | 'kv1.list', {
     mount: mount.path,
     path: inside,

@@ -5,7 +5,7 @@ import type { AnswerOf } from '../parts/messages.ts';
 export type Mount = AnswerOf<'namespace.findMount'>;
 
 /** The location of a secret or folder: "secret/team/db" is "team/db" in the engine "secret". */
-export interface Place {
+export interface SecretLocation {
   readonly mount: Mount;
   /** The path inside the engine. "" is its top; a folder ends with "/". */
   readonly inside: string;
@@ -16,7 +16,7 @@ export async function reachableMounts(): Promise<readonly Mount[]> {
 }
 
 /** @throws CallError if there is nothing that the user may use */
-export async function placeOf(path: string): Promise<Place> {
+export async function locationOf(path: string): Promise<SecretLocation> {
   const mount = await call('namespace.findMount', { path: path.replace(/\/+$/, '') });
   return { mount, inside: path.slice(mount.path.length + 1) };
 }

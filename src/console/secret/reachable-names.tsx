@@ -19,18 +19,18 @@ export function browse(path: string): Promise<Browsed> {
   return call('search.browse', { path });
 }
 
-export interface StartingPlace {
+export interface StartFolder {
   /** An engine or a folder, with a "/" at its end. */
   readonly path: string;
   readonly description: string;
 }
 
 /** Where users begin to browse: the engines, or their own folders in those that they may not list. */
-export async function startingPlaces(): Promise<readonly StartingPlace[]> {
+export async function startFolders(): Promise<readonly StartFolder[]> {
   const mounts = (await reachableMounts()).filter(holdsSecrets);
   const listedAt = ({ path, type }: Mount) => (type === 'kv' ? `${path}/metadata/` : `${path}/`);
   const rights = mounts.length === 0 ? new Map() : await capabilitiesAt(mounts.map(listedAt));
-  const places = await Promise.all(
+  const starts = await Promise.all(
     mounts.map(async (mount) => {
       const { path, description } = mount;
       const engine = { path: `${path}/`, description };
@@ -40,7 +40,7 @@ export async function startingPlaces(): Promise<readonly StartingPlace[]> {
       return own.length === 0 ? [engine] : own;
     }),
   );
-  return places.flat();
+  return starts.flat();
 }
 
 /**
@@ -52,10 +52,10 @@ export function ReachableNames(props: {
   readonly children: ComponentChildren;
 }) {
   const { path, children } = props;
-  const [asked] = useAnswer(() => browse(path), [path]);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { names } = asked.value;
+  const [loaded] = useAnswer(() => browse(path), [path]);
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { names } = loaded.value;
   if (names.length === 0) return <>{children}</>;
   return (
     <>

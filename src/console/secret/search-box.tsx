@@ -5,7 +5,7 @@ import { Icon } from '../parts/icon.tsx';
 import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { useSettled } from '../parts/use-settled.ts';
+import { useDebounced } from '../parts/use-settled.ts';
 import { splitPath } from './place.ts';
 
 type Found = Pick<AnswerOf<'search.find'>, 'found' | 'more' | 'warnings'>;
@@ -27,15 +27,15 @@ export function SearchBox(props: {
   readonly isFirst?: boolean;
 }) {
   const { label, below = '', text, onText, isFirst } = props;
-  const wanted = useSettled(text.trim(), PAUSE_MS);
-  const [asked] = useAnswer<Found>(
+  const wanted = useDebounced(text.trim(), PAUSE_MS);
+  const [loaded] = useAnswer<Found>(
     () =>
       wanted === ''
         ? Promise.resolve(NOTHING)
         : call('search.find', { text: wordsOf(wanted), below, limit: 50 }),
     [wanted, below],
   );
-  const answer = asked.kind === 'failed' ? undefined : asked.value;
+  const answer = loaded.kind === 'failed' ? undefined : loaded.value;
   const path = pathIn(text, below);
   const line = useAutofocus<HTMLInputElement>(isFirst);
   return (
@@ -72,9 +72,9 @@ export function SearchBox(props: {
             </a>
           )}
           <p class="unseen" role="status">
-            {answer !== undefined && asked.kind === 'here' && countOf(answer)}
+            {answer !== undefined && loaded.kind === 'here' && countOf(answer)}
           </p>
-          {asked.kind === 'failed' && <Problem error={asked.error} />}
+          {loaded.kind === 'failed' && <Problem error={loaded.error} />}
           {answer !== undefined && <Results answer={answer} words={wordsOf(wanted).split(/\s+/)} />}
         </>
       )}

@@ -6,12 +6,12 @@ import type { CallError } from '../parts/post.ts';
 import { useSelection } from '../parts/selection.tsx';
 import { State } from '../parts/state.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { exactly, When } from '../parts/when.tsx';
 import type { ListedPage, ListedSecret } from './listed-secrets.ts';
 import { splitPath } from './place.ts';
 import { pageOf } from './search-box.tsx';
-import { Several } from './several.tsx';
+import { BulkActions } from './several.tsx';
 
 const PAGE = 100;
 /** The largest page that the vault returns. */
@@ -49,7 +49,7 @@ export function SecretTable(props: {
   const [further, setFurther] = useState<readonly ListedPage[]>([]);
   const [count, setCount] = useState(PAGE);
   const [first, again] = useAnswer(() => list('', count), []);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const pages =
     first.kind === 'failed' || first.value === undefined ? [] : [first.value, ...further];
   const secrets = pages.flatMap((page) => page.secrets);
@@ -116,7 +116,7 @@ export function SecretTable(props: {
         <p class="hint">Readers are known since {exactly(readsKnownSinceMs)}.</p>
       )}
       {selection.rows.length > 0 && (
-        <Several
+        <BulkActions
           secrets={selection.rows}
           isDeleted={isDeleted}
           onClear={() => selection.selectAll(false)}

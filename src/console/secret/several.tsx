@@ -5,15 +5,15 @@ import { FormDialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { CallError } from '../parts/post.ts';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import type { Metadata } from './kv.ts';
 import type { ListedSecret } from './listed-secrets.ts';
-import { type Place, placeOf, splitPath } from './place.ts';
+import { type SecretLocation, locationOf, splitPath } from './place.ts';
 import { about } from './versions.tsx';
 
 /** A selected secret. */
-interface Chosen extends Place {
+interface Chosen extends SecretLocation {
   readonly path: string;
   readonly version: number;
 }
@@ -24,7 +24,7 @@ type Undo = () => Promise<unknown>;
 type Question = 'move' | 'tag' | 'delete' | 'restore' | 'purge';
 
 /** The bar with actions for all selected secrets. It stays at the bottom of the window. */
-export function Several(props: {
+export function BulkActions(props: {
   readonly secrets: readonly ListedSecret[];
   readonly isDeleted: boolean;
   readonly onClear: () => void;
@@ -66,7 +66,7 @@ export function Several(props: {
         <Icon name="close" />
       </button>
       {question !== undefined && (
-        <Ask
+        <BulkDialog
           question={question}
           secrets={secrets}
           onClose={() => setQuestion(undefined)}
@@ -83,8 +83,8 @@ function countOf({ length }: readonly unknown[]): string {
 
 /** Returns the user's rights for a selection. Policies are usually the same for all; otherwise the vault refuses. */
 async function rightsAt(path: string): Promise<ReadonlySet<Question>> {
-  const place = await placeOf(path);
-  const { mount, inside } = place;
+  const location = await locationOf(path);
+  const { mount, inside } = location;
   const at = (kind: string) => `${mount.path}/${kind}/${inside}`;
   const kinds = ['move', 'metadata', 'delete', 'undelete', 'data'].map(at);
   const rights = await capabilitiesAt([...kinds, `${mount.path}/${inside}`]);
@@ -101,7 +101,7 @@ async function rightsAt(path: string): Promise<ReadonlySet<Question>> {
 
 type Typed = (name: string) => string;
 
-interface Deed {
+interface Action {
   readonly title: (secrets: string) => string;
   readonly text?: string;
   readonly button: string;
@@ -127,8 +127,8 @@ function StartedField(props: {
 
 /** @throws CallError if its value was destroyed */
 async function undelete(secret: Chosen): Promise<void> {
-  const asked = { ...about(secret), versions: [secret.version] };
-  const { passedOver } = await call('kv.undelete', asked);
+  const request = { ...about(secret), versions: [secret.version] };
+  const { passedOver } = await call('kv.undelete', request);
   if (passedOver.length > 0)
     throw new CallError({
       code: 'kv.destroyed',
@@ -136,7 +136,7 @@ async function undelete(secret: Chosen): Promise<void> {
     });
 }
 
-const DEEDS: Readonly<Record<Question, Deed>> = {
+const ACTIONS: Readonly<Record<Question, Action>> = {
   move: {
     title: (secrets) => `Move ${secrets}`,
     button: 'Move',
@@ -154,7 +154,7 @@ const DEEDS: Readonly<Record<Question, Deed>> = {
       const folder = typed('folder').replace(/^\/+|\/+$/g, '');
       const to = `${folder}/${splitPath(secret.path)[1]}`;
       await call('kv.move', { ...about(secret), to });
-      return async () => call('kv.move', { ...about(await placeOf(to)), to: secret.path });
+      return async () => call('kv.move', { ...about(await locationOf(to)), to: secret.path });
     },
   },
   tag: {
@@ -213,14 +213,14 @@ const DEEDS: Readonly<Record<Question, Deed>> = {
 /** Maximum number of concurrent requests. */
 const AT_ONCE = 4;
 
-function Ask(props: {
+function BulkDialog(props: {
   readonly question: Question;
   readonly secrets: readonly ListedSecret[];
   readonly onClose: () => void;
   readonly onDone: () => void;
 }) {
   const { question, secrets, onClose, onDone } = props;
-  const { title, text, button, isDangerous, fields, done, run } = DEEDS[question];
+  const { title, text, button, isDangerous, fields, done, run } = ACTIONS[question];
   /** The undo actions of the secrets that are done, in case others fail. */
   const undos = useRef(new Map<string, Undo | undefined>());
   const [folder] = splitPath(secrets[0]?.path ?? '');
@@ -231,18 +231,18 @@ function Ask(props: {
   const submit = async (typed: Typed) => {
     const left = secrets.filter(({ path }) => !undos.current.has(path));
     await eachOf(left, async ({ path, version = 0 }) => {
-      const place = await placeOf(path);
-      undos.current.set(path, await run({ ...place, path, version }, typed));
+      const location = await locationOf(path);
+      undos.current.set(path, await run({ ...location, path, version }, typed));
     });
     const undo = [...undos.current.values()].flatMap((one) => one ?? []);
     const sentence = `${countOf(secrets)} ${secrets.length === 1 ? 'is' : 'are'} ${done}`;
-    say(
+    showToast(
       sentence,
       undo.length === 0
         ? undefined
         : () => {
             eachOf(undo, (one) => one())
-              .catch((error: unknown) => say(error instanceof Error ? error.message : ''))
+              .catch((error: unknown) => showToast(error instanceof Error ? error.message : ''))
               .finally(onDone);
           },
     );

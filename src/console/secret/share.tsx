@@ -3,23 +3,29 @@ import { call } from '../parts/call.ts';
 import { copySecret } from '../parts/clipboard.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import type { AnswerOf } from '../parts/messages.ts';
-import { FIRST_MS, LifeField } from '../requests/life-field.tsx';
+import { FIRST_MS, LifetimeField } from '../requests/life-field.tsx';
 import { sharedLink } from '../requests/shared-link.ts';
-import type { Place } from './place.ts';
+import type { SecretLocation } from './place.ts';
 import { about } from './versions.tsx';
 
 /**
  * Shares the current values with a colleague. The vault stores them, and returns them once to the first user
  * with the key.
  */
-export function Share({ place, version }: { readonly place: Place; readonly version: number }) {
+export function Share({
+  location,
+  version,
+}: {
+  readonly location: SecretLocation;
+  readonly version: number;
+}) {
   const [isOpen, setOpen] = useState(false);
   const [ms, setMs] = useState(FIRST_MS);
-  const isVersioned = place.mount.type === 'kv';
+  const isVersioned = location.mount.type === 'kv';
   const copy = async () => {
-    const asked = isVersioned ? { ...about(place), version } : about(place);
+    const request = isVersioned ? { ...about(location), version } : about(location);
     const operation = isVersioned ? 'kv.get' : 'kv1.get';
-    const wrapped = call<AnswerOf<'wrapping.wrap'>>(operation, asked, { wrapMs: ms });
+    const wrapped = call<AnswerOf<'wrapping.wrap'>>(operation, request, { wrapMs: ms });
     await copySecret(
       'The link',
       wrapped.then(({ token }) => sharedLink(token)),
@@ -41,7 +47,7 @@ export function Share({ place, version }: { readonly place: Place; readonly vers
             Send the link to a colleague. It shows all values of this version once, without a login.
             If it does not work for your colleague, somebody else has opened it.
           </p>
-          <LifeField ms={ms} onMs={setMs} />
+          <LifetimeField ms={ms} onMs={setMs} />
         </FormDialog>
       )}
     </>

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/field.tsx';
-import type { Place } from './place.ts';
+import type { SecretLocation } from './place.ts';
 import { about } from './versions.tsx';
 
 type TagTexts = Readonly<Record<string, string>>;
@@ -10,11 +10,11 @@ type TagTexts = Readonly<Record<string, string>>;
 /** The owner, team and other notes about a secret. They aren't secret, and the search finds them. */
 export function Tags(props: {
   readonly tags: TagTexts;
-  readonly place: Place;
+  readonly location: SecretLocation;
   readonly mayWrite: boolean;
   readonly onChange: () => void;
 }) {
-  const { tags, place, mayWrite, onChange } = props;
+  const { tags, location, mayWrite, onChange } = props;
   const [isEditing, setEditing] = useState(false);
   const entries = Object.entries(tags);
   return (
@@ -33,7 +33,12 @@ export function Tags(props: {
         </button>
       )}
       {isEditing && (
-        <TagsDialog tags={tags} place={place} onClose={() => setEditing(false)} onDone={onChange} />
+        <TagsDialog
+          tags={tags}
+          location={location}
+          onClose={() => setEditing(false)}
+          onDone={onChange}
+        />
       )}
     </section>
   );
@@ -41,11 +46,11 @@ export function Tags(props: {
 
 function TagsDialog(props: {
   readonly tags: TagTexts;
-  readonly place: Place;
+  readonly location: SecretLocation;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }) {
-  const { tags, place, onClose, onDone } = props;
+  const { tags, location, onClose, onDone } = props;
   const first = Object.entries(tags);
   const [rows, setRows] = useState<readonly (readonly [name: string, text: string])[]>(
     first.length === 0 ? [['owner', '']] : first,
@@ -54,7 +59,7 @@ function TagsDialog(props: {
   const save = () => {
     const stored = rows.filter(([name, text]) => name.trim() !== '' && text.trim() !== '');
     const entries = Object.fromEntries(stored.map(([name, text]) => [name.trim(), text.trim()]));
-    return call('kv.putMetadata', { ...about(place), customMetadata: { entries } });
+    return call('kv.putMetadata', { ...about(location), customMetadata: { entries } });
   };
   return (
     <FormDialog

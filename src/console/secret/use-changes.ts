@@ -1,9 +1,9 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/place-headers.ts';
 import { CallError, send } from '../parts/post.ts';
 import { endSession, whenOpen } from '../parts/session.ts';
 import { openSecret } from './kv.ts';
-import type { Place } from './place.ts';
+import type { SecretLocation } from './place.ts';
 
 /** One line of the vault's answer: changes, or the error that ends it. */
 type Line =
@@ -26,7 +26,7 @@ const SILENCE_MS = 10_000;
  * version.
  */
 export function useChanges(
-  { mount, inside }: Place,
+  { mount, inside }: SecretLocation,
   afterRevision: number,
   onChange: (version: number) => void,
 ): void {
@@ -37,15 +37,15 @@ export function useChanges(
     if (mount.type !== 'kv') return;
     const shown = { mount: mount.path, path: inside, afterRevision };
     let looking: AbortController | undefined;
-    const look = () => {
+    const load = () => {
       looking?.abort();
       looking = new AbortController();
       if (!document.hidden) void follow(shown, (some) => latest.current(some), looking.signal);
     };
-    look();
-    document.addEventListener('visibilitychange', look);
+    load();
+    document.addEventListener('visibilitychange', load);
     return () => {
-      document.removeEventListener('visibilitychange', look);
+      document.removeEventListener('visibilitychange', load);
       looking?.abort();
     };
   }, [mount.path, inside]);
@@ -98,7 +98,7 @@ async function* lines(shown: object, signal: AbortSignal): AsyncGenerator<Line> 
   signal.addEventListener('abort', end, { once: true });
   let silence = setTimeout(end, SILENCE_MS);
   try {
-    const { body } = await send('changes', shown, placeHeaders(), call.signal);
+    const { body } = await send('changes', shown, namespaceHeaders(), call.signal);
     const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
     for (;;) {

@@ -2,8 +2,8 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { copySecret } from '../parts/clipboard.ts';
 import { Problem } from '../parts/notice.tsx';
-import { useDoing } from '../parts/use-answer.ts';
-import { WhomToAsk } from '../parts/whom-to-ask.tsx';
+import { useAction } from '../parts/use-answer.ts';
+import { PolicyManagers } from '../parts/whom-to-ask.tsx';
 import type { Content } from './kv.ts';
 import { jsonOf, type Member, plainValue } from './members.ts';
 
@@ -26,7 +26,7 @@ export function Values(props: {
 }) {
   const { names, mayRead, needs, read, children } = props;
   const [shown, setShown] = useShown();
-  const { error, run } = useDoing();
+  const { error, run } = useAction();
   const rows = names ?? shown?.map(({ name }) => name);
   const isAllShown = rows?.every((name) => shown?.some((one) => one.name === name)) === true;
   const show = (wanted: (name: string) => boolean) =>
@@ -116,7 +116,7 @@ export function Values(props: {
           {needs !== undefined && (
             <>
               {' '}
-              That takes a policy with <code>read</code> on <code>{needs}</code>. <WhomToAsk />
+              That takes a policy with <code>read</code> on <code>{needs}</code>. <PolicyManagers />
             </>
           )}
         </p>

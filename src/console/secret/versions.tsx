@@ -4,13 +4,13 @@ import { call } from '../parts/call.ts';
 import { Dialog, FormDialog } from '../parts/dialog.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAnswer, useAction } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import { changesOf } from './changes.ts';
 import { ChangesTable } from './changes-table.tsx';
 import { isGone, type Metadata, type OpenSecret, readSecret, type Version } from './kv.ts';
-import type { Place } from './place.ts';
+import type { SecretLocation } from './place.ts';
 
 type Question =
   | { readonly kind: 'compare' | 'delete' | 'destroy' | 'renew'; readonly version: Version }
@@ -24,45 +24,45 @@ export function Versions(props: {
   readonly onChange: () => void;
 }) {
   const { path, secret, metadata, onChange } = props;
-  const { place, rights } = secret;
+  const { location, rights } = secret;
   const [question, setQuestion] = useState<Question>(undefined);
-  const { error, run } = useDoing();
+  const { error, run } = useAction();
   const newest = metadata.currentVersion;
   const restore = ({ version }: Version) =>
     run(async () => {
-      await call('kv.undelete', { ...about(place), versions: [version] });
-      say(`Version ${version} is back`);
+      await call('kv.undelete', { ...about(location), versions: [version] });
+      showToast(`Version ${version} is back`);
       onChange();
     });
   const close = () => setQuestion(undefined);
   const actions = (one: Version) => (
     <span class="buttons">
       {rights.read && one.version !== newest && !isGone(one) && (
-        <Ask
+        <BulkDialog
           word="Compare"
           version={one}
           onAsk={() => setQuestion({ kind: 'compare', version: one })}
         />
       )}
       {rights.read && rights.write && one.version !== newest && !isGone(one) && (
-        <Ask
+        <BulkDialog
           word="Use again"
           version={one}
           onAsk={() => setQuestion({ kind: 'renew', version: one })}
         />
       )}
       {rights.undelete && isGone(one) && !one.destroyed && (
-        <Ask word="Restore" version={one} onAsk={() => restore(one)} />
+        <BulkDialog word="Restore" version={one} onAsk={() => restore(one)} />
       )}
       {rights.delete && !isGone(one) && (
-        <Ask
+        <BulkDialog
           word="Delete"
           version={one}
           onAsk={() => setQuestion({ kind: 'delete', version: one })}
         />
       )}
       {rights.destroy && !one.destroyed && (
-        <Ask
+        <BulkDialog
           word="Destroy"
           version={one}
           onAsk={() => setQuestion({ kind: 'destroy', version: one })}
@@ -104,18 +104,18 @@ export function Versions(props: {
         ]}
       />
       {question?.kind === 'compare' && (
-        <Compare place={place} from={question.version.version} to={newest} onClose={close} />
+        <Compare location={location} from={question.version.version} to={newest} onClose={close} />
       )}
       {question !== undefined && question.kind !== 'compare' && (
         <Confirm
-          place={place}
+          location={location}
           kind={question.kind}
           version={question.version.version}
           onClose={close}
           onDone={() => {
             const { kind, version } = question;
             if (kind === 'delete')
-              say(
+              showToast(
                 `Version ${version.version} is deleted`,
                 rights.undelete ? () => restore(version) : undefined,
               );
@@ -127,7 +127,7 @@ export function Versions(props: {
   );
 }
 
-function Ask(props: {
+function BulkDialog(props: {
   readonly word: string;
   readonly version: Version;
   readonly onAsk: () => void;
@@ -164,22 +164,22 @@ function State({ version, isNewest }: { readonly version: Version; readonly isNe
 }
 
 function Compare(props: {
-  readonly place: Place;
+  readonly location: SecretLocation;
   readonly from: number;
   readonly to: number;
   readonly onClose: () => void;
 }) {
-  const { place, from, to, onClose } = props;
-  const [asked] = useAnswer(
-    () => Promise.all([from, to].map((version) => readSecret(place, version))),
+  const { location, from, to, onClose } = props;
+  const [loaded] = useAnswer(
+    () => Promise.all([from, to].map((version) => readSecret(location, version))),
     [from, to],
   );
   return (
     <Dialog title={`From version ${from} to ${to}`} isWide onClose={onClose}>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && (
         <ChangesTable
-          changes={changesOf(asked.value[0]?.members ?? [], asked.value[1]?.members ?? [])}
+          changes={changesOf(loaded.value[0]?.members ?? [], loaded.value[1]?.members ?? [])}
           empty="Both versions hold the same."
         />
       )}
@@ -194,34 +194,35 @@ const QUESTIONS = {
     text: 'Programs can no longer read it. You can restore it later.',
     button: 'Delete',
     isDangerous: true,
-    run: (place: Place, version: number) =>
-      call('kv.deleteVersions', { ...about(place), versions: [version] }),
+    run: (location: SecretLocation, version: number) =>
+      call('kv.deleteVersions', { ...about(location), versions: [version] }),
   },
   destroy: {
     title: (version: number) => `Destroy version ${version} for good?`,
     text: 'Its values are erased. Nobody can bring them back, not even from the versions list.',
     button: 'Destroy for good',
     isDangerous: true,
-    run: (place: Place, version: number) =>
-      call('kv.destroy', { ...about(place), versions: [version] }),
+    run: (location: SecretLocation, version: number) =>
+      call('kv.destroy', { ...about(location), versions: [version] }),
   },
   renew: {
     title: (version: number) => `Use version ${version} again?`,
     text: 'Its values become the newest version, which programs read from now on. The present one is kept.',
     button: 'Use again',
     isDangerous: false,
-    run: (place: Place, version: number) => call('kv.rollback', { ...about(place), version }),
+    run: (location: SecretLocation, version: number) =>
+      call('kv.rollback', { ...about(location), version }),
   },
 } as const;
 
 function Confirm(props: {
-  readonly place: Place;
+  readonly location: SecretLocation;
   readonly kind: keyof typeof QUESTIONS;
   readonly version: number;
   readonly onClose: () => void;
   readonly onDone: () => void;
 }) {
-  const { place, kind, version, onClose, onDone } = props;
+  const { location, kind, version, onClose, onDone } = props;
   const { title, text, button, isDangerous, run } = QUESTIONS[kind];
   return (
     <FormDialog
@@ -230,13 +231,16 @@ function Confirm(props: {
       isDangerous={isDangerous}
       onClose={onClose}
       onDone={onDone}
-      onSubmit={() => run(place, version)}
+      onSubmit={() => run(location, version)}
     >
       <p>{text}</p>
     </FormDialog>
   );
 }
 
-export function about({ mount, inside }: Place): { readonly mount: string; readonly path: string } {
+export function about({ mount, inside }: SecretLocation): {
+  readonly mount: string;
+  readonly path: string;
+} {
   return { mount: mount.path, path: inside };
 }

@@ -89,8 +89,8 @@ async function work(config: AgentConfig, shared: Shared, quit: () => void): Prom
     if (signal.aborted) resolve();
   });
   const { login } = config;
-  using kept = await openAgentCache(config, shared);
-  const memory = kept && cachedLogin(kept, shared.clock);
+  using cache = await openAgentCache(config, shared);
+  const memory = cache && cachedLogin(cache, shared.clock);
   const session =
     login === undefined ? undefined : new LoginSession({ ...login, ...shared, memory });
   using changes =
@@ -102,12 +102,18 @@ async function work(config: AgentConfig, shared: Shared, quit: () => void): Prom
           token: () => session.current?.token,
           everyMs: config.reads.everyMs,
         });
-  await using _ = await startListeners(config, { ...shared, session, changes, kept, quit });
+  await using _ = await startListeners(config, {
+    ...shared,
+    session,
+    changes,
+    diskCache: cache,
+    quit,
+  });
   if (session === undefined || changes === undefined) {
     await over;
     return WELL;
   }
-  return await supply(config, shared, { session, changes, kept, over });
+  return await supply(config, shared, { session, changes, cache, over });
 }
 
 /** Provides files and programs with their secrets. */
@@ -117,12 +123,12 @@ async function supply(
   {
     session,
     changes,
-    kept,
+    cache,
     over,
   }: {
     readonly session: LoginSession;
     readonly changes: FollowedChanges;
-    readonly kept: AgentCache | undefined;
+    readonly cache: AgentCache | undefined;
     readonly over: Promise<void>;
   },
 ): Promise<Ending> {
@@ -135,7 +141,7 @@ async function supply(
     ...shared,
     session,
     follow: changes.follow,
-    kept: kept && new CachedReads(kept),
+    diskCache: cache && new CachedReads(cache),
     gate: new ReadGate({ ...config.reads, ...shared, failuresMax }),
     everyMs,
     broken: broke.reject,
@@ -163,11 +169,11 @@ async function supply(
     return WELL;
   }
   // The program has received the signal as well, and may take its time to end.
-  const wasTold = ((signal.reason as Error | undefined)?.message ?? '').startsWith('SIG');
-  const ending = how ?? (await program.stop(wasTold));
+  const wasSignalled = ((signal.reason as Error | undefined)?.message ?? '').startsWith('SIG');
+  const ending = how ?? (await program.stop(wasSignalled));
   // The token is only revoked if no other program uses it, because its leases end with it.
   const isOwn = config.login?.method.isGiven !== true;
-  const isAlone = ending !== undefined && isOwn && sinks.length === 0 && kept === undefined;
+  const isAlone = ending !== undefined && isOwn && sinks.length === 0 && cache === undefined;
   if (isAlone || revokes) await revoke(shared, session.current?.token);
   return ending ?? WELL;
 }
@@ -184,8 +190,8 @@ function programOf(
 async function revoke({ http, log }: Shared, token: string | undefined): Promise<void> {
   if (token === undefined) return;
   try {
-    const asked = { method: 'POST', path: 'auth/token/revoke-self', body: {}, token } as const;
-    await http.ask({ ...asked, timeoutMs: REVOKE_MS, retriesMax: 0 });
+    const request = { method: 'POST', path: 'auth/token/revoke-self', body: {}, token } as const;
+    await http.ask({ ...request, timeoutMs: REVOKE_MS, retriesMax: 0 });
   } catch (error) {
     // The token will soon expire anyway.
     log.debug({ error: (error as Error).message }, 'The token was not revoked');

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { AgentConfig } from './config/agent-config.ts';
 import type { ConfigFault } from './config/config-block.ts';
-import { lookAtTemplate } from './templates/compile-template.ts';
+import { checkTemplate } from './templates/compile-template.ts';
 
 export interface AgentPlan {
   /** One sentence for each step. */
@@ -20,10 +20,10 @@ export function planOf(
   const files = [...sinks.map(({ path }) => path), ...templates.map((one) => one.destination)];
   const made = new Set(files.map((path) => resolve(path)));
   for (const { template } of [...templates, ...variables]) {
-    const { name: place } = template;
-    const found = lookAtTemplate(template, env);
+    const { name: location } = template;
+    const found = checkTemplate(template, env);
     if ('fault' in found) {
-      faults.push({ place, why: found.fault, isHarmless: false });
+      faults.push({ place: location, why: found.fault, isHarmless: false });
       continue;
     }
     const absent = found.files
@@ -32,7 +32,7 @@ export function planOf(
     for (const path of absent) {
       const why = `it waits for the file ${path}, which is not there: create it, or correct the path`;
       // The missing file is harmless, because another program may be about to write it.
-      faults.push({ place, why, isHarmless: true });
+      faults.push({ place: location, why, isHarmless: true });
     }
   }
   for (const path of files) {
@@ -67,9 +67,9 @@ function faultOfFile(path: string): string | undefined {
   let folder = dirname(whole);
   while (!existsSync(folder)) folder = dirname(folder);
   if (!statSync(folder).isDirectory()) return `${folder} is a file, and can hold no other`;
-  for (const place of existsSync(whole) ? [folder, whole] : [folder]) {
+  for (const location of existsSync(whole) ? [folder, whole] : [folder]) {
     try {
-      accessSync(place, constants.W_OK);
+      accessSync(location, constants.W_OK);
       return undefined;
     } catch {
       // The folder is not writable, but the file itself may be.

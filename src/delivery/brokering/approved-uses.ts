@@ -7,7 +7,7 @@ const WAIT_MS = 240_000;
 const [FIRST_LOOK_MS, LOOKS_APART_MAX_MS] = [500, 3_000];
 const ABANDONED_MAX = 100;
 
-interface Asked {
+interface PendingApproval {
   /** The wrapping token that opens the answer once the request is approved. */
   readonly token: string;
   readonly accessor: string;
@@ -20,7 +20,7 @@ export class ApprovedUses {
   readonly #clock: Clock;
   readonly #waitMs: number;
   /** Requests for which a program has stopped waiting. If it tries again, the same approval counts. */
-  readonly #abandoned = new Map<string, Asked>();
+  readonly #abandoned = new Map<string, PendingApproval>();
 
   constructor(call: AccessCall, clock: Clock, waitMs = WAIT_MS) {
     this.#call = call;
@@ -35,22 +35,22 @@ export class ApprovedUses {
   async wait(request: BrokeredRequest, signal: AbortSignal): Promise<string> {
     const { service, method, host, path } = request;
     const key = JSON.stringify([service, method, host, path]);
-    const asked = this.#takeAbandoned(key) ?? (await this.#ask(request));
+    const approval = this.#takeAbandoned(key) ?? (await this.#ask(request));
     const untilMs = this.#clock.wallMs() + this.#waitMs;
     for (let pauseMs = FIRST_LOOK_MS; !signal.aborted && this.#clock.wallMs() < untilMs; ) {
-      const useId = await this.#open(asked);
+      const useId = await this.#open(approval);
       if (useId !== undefined) return useId;
       await sleep(this.#clock, pauseMs, signal);
       pauseMs = Math.min(pauseMs * 1.5, LOOKS_APART_MAX_MS);
     }
-    if (this.#abandoned.size < ABANDONED_MAX) this.#abandoned.set(key, asked);
+    if (this.#abandoned.size < ABANDONED_MAX) this.#abandoned.set(key, approval);
     throw new StrongroomError(
       'auth.approval-needed',
-      `Others have to approve this request first (${asked.accessor}). Send it again once they have`,
+      `Others have to approve this request first (${approval.accessor}). Send it again once they have`,
     );
   }
 
-  #takeAbandoned(key: string): Asked | undefined {
+  #takeAbandoned(key: string): PendingApproval | undefined {
     const nowMs = this.#clock.wallMs();
     for (const [other, { endsAtMs }] of this.#abandoned)
       if (endsAtMs <= nowMs) this.#abandoned.delete(other);
@@ -59,7 +59,7 @@ export class ApprovedUses {
     return found;
   }
 
-  async #ask(request: BrokeredRequest): Promise<Asked> {
+  async #ask(request: BrokeredRequest): Promise<PendingApproval> {
     const { token, accessor, ttlMs } = await this.#call('approval.ask', {
       operation: 'broker.use',
       request: JSON.stringify(request),
@@ -69,7 +69,7 @@ export class ApprovedUses {
   }
 
   /** Unwraps the answer. Returns undefined while others still have to approve the request. */
-  async #open({ token }: Asked): Promise<string | undefined> {
+  async #open({ token }: PendingApproval): Promise<string | undefined> {
     try {
       const { body } = await this.#call('wrapping.unwrap', { token });
       const { data } = JSON.parse(body) as { readonly data: { readonly useId: string } };

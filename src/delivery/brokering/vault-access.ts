@@ -87,8 +87,8 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
 
   async use(request: BrokeredRequest, signal: AbortSignal): Promise<string> {
     try {
-      const asked = { consistency: FRESH, signal };
-      return (await this.#parts.call('broker.use', request, asked)).useId;
+      const callOptions = { consistency: FRESH, signal };
+      return (await this.#parts.call('broker.use', request, callOptions)).useId;
     } catch (error) {
       if (!hasCode(error, 'auth.approval-needed')) throw error;
       return await this.#approved.wait(request, signal);

@@ -30,8 +30,8 @@ export interface Login {
 /** Stores a login for the next run of the program. */
 export interface LoginMemory {
   /** The login of the previous run, with its remaining lifetime. */
-  readonly former: Login | undefined;
-  keep(login: Login): void;
+  readonly previous: Login | undefined;
+  store(login: Login): void;
   forget(): void;
 }
 
@@ -51,7 +51,7 @@ export interface LoginSessionOptions {
   readonly log: Logger;
 }
 
-type OnLogin = (login: Login, former: Login | undefined) => void;
+type OnLogin = (login: Login, previous: Login | undefined) => void;
 
 /** Timers stop while the machine sleeps, so the wall clock is checked this often. */
 const LOOK_MS = 2_000;
@@ -73,7 +73,7 @@ export class LoginSession {
 
   constructor(options: LoginSessionOptions) {
     this.#options = options;
-    this.#current = options.memory?.former;
+    this.#current = options.memory?.previous;
   }
 
   get current(): Login | undefined {
@@ -93,19 +93,19 @@ export class LoginSession {
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       login ??= await this.#logIn(signal);
       if (login === undefined) return;
-      const former = isFirst ? undefined : this.#current;
+      const previous = isFirst ? undefined : this.#current;
       this.#current = login;
       this.#isOver = false;
-      this.#options.memory?.keep(login);
-      if (!isSameToken(login.token, former?.token) || login.wrapped !== undefined)
-        for (const listener of this.#listeners) listener(login, former);
-      await this.#keep(login, signal);
+      this.#options.memory?.store(login);
+      if (!isSameToken(login.token, previous?.token) || login.wrapped !== undefined)
+        for (const listener of this.#listeners) listener(login, previous);
+      await this.#renewUntilDue(login, signal);
       login = undefined;
     }
   }
 
   /** Checks the token after a server has rejected it, because it may have been revoked. */
-  async doubt(token: string): Promise<void> {
+  async recheck(token: string): Promise<void> {
     const { clock, http } = this.#options;
     const nowMs = clock.monotonicMs();
     if (!isSameToken(token, this.#current?.token)) return;
@@ -125,12 +125,12 @@ export class LoginSession {
   /** Reuses the login of the previous run, unless the server rejects it. */
   async #takeOver(signal: AbortSignal): Promise<Login | undefined> {
     const { http, log, memory } = this.#options;
-    const former = this.#current;
-    if (former === undefined) return undefined;
+    const previous = this.#current;
+    if (previous === undefined) return undefined;
     try {
-      const login = former.isRenewable
-        ? await renewed(http, former.token, signal, QUICK_CHECK)
-        : await lookUp(http, former.token, signal, QUICK_CHECK);
+      const login = previous.isRenewable
+        ? await renewed(http, previous.token, signal, QUICK_CHECK)
+        : await lookUp(http, previous.token, signal, QUICK_CHECK);
       log.info({ ttlSeconds: secondsOf(login.ttlMs) }, 'Going on with the token from before');
       return login;
     } catch (error) {
@@ -142,7 +142,7 @@ export class LoginSession {
         return undefined;
       }
       log.warn({ error: error.message }, 'The server is away: the token from before counts');
-      return former;
+      return previous;
     }
   }
 
@@ -175,13 +175,13 @@ export class LoginSession {
     const login =
       proof.kind === 'token'
         ? await lookUp(http, proof.token, signal)
-        : await askToLogIn(http, proof, wrapTtlMs, signal);
+        : await sendLogin(http, proof, wrapTtlMs, signal);
     await method.accepted?.();
     return login;
   }
 
   /** Renews the token, and resolves when a new login is due. */
-  async #keep({ token, ttlMs, isRenewable }: Login, signal: AbortSignal): Promise<void> {
+  async #renewUntilDue({ token, ttlMs, isRenewable }: Login, signal: AbortSignal): Promise<void> {
     const { clock, random, log } = this.#options;
     if (ttlMs === undefined || token === '') {
       await this.#wait(undefined, signal);
@@ -214,7 +214,7 @@ export class LoginSession {
       const login = await renewed(http, token, signal);
       const { ttlMs = 0, isRenewable } = login;
       log.debug({ ttlSeconds: secondsOf(ttlMs) }, 'Renewed the token');
-      memory?.keep(login);
+      memory?.store(login);
       return { ttlMs, isRenewable };
     } catch (error) {
       if (signal.aborted || !(error instanceof StrongroomError) || isRefusal(error)) throw error;
@@ -238,7 +238,7 @@ export class LoginSession {
   }
 }
 
-async function askToLogIn(
+async function sendLogin(
   usual: VaultHttp,
   { path, body, http = usual }: Proof & { readonly kind: 'login' },
   wrapTtlMs: number | undefined,
@@ -269,8 +269,8 @@ async function renewed(
   signal: AbortSignal,
   limits: RequestLimits = {},
 ): Promise<Login> {
-  const asked = { method: 'POST', path: 'auth/token/renew-self', body: {}, token } as const;
-  const answer = await http.ask({ ...asked, ...limits, signal });
+  const request = { method: 'POST', path: 'auth/token/renew-self', body: {}, token } as const;
+  const answer = await http.ask({ ...request, ...limits, signal });
   // The response may lack the token.
   return { ...loginIn(requireAnswer(answer, 'Cannot renew the token')), token };
 }
@@ -281,8 +281,8 @@ async function lookUp(
   signal: AbortSignal,
   limits: RequestLimits = {},
 ): Promise<Login> {
-  const asked = { method: 'GET', path: 'auth/token/lookup-self', token } as const;
-  const answer = await http.ask({ ...asked, ...limits, signal });
+  const request = { method: 'GET', path: 'auth/token/lookup-self', token } as const;
+  const answer = await http.ask({ ...request, ...limits, signal });
   const { body } = requireAnswer(answer, 'Cannot use the token');
   const { data = {} } = body as { readonly data?: Readonly<Record<string, unknown>> };
   const seconds = Number(data['ttl'] ?? 0);

@@ -24,12 +24,12 @@ export class OwnProcesses {
   }
 
   /** Signals the program, but not the processes below it. */
-  tell(signal: NodeJS.Signals): void {
+  signalProgram(signal: NodeJS.Signals): void {
     send(this.#pid, signal);
   }
 
   /** Signals the processes that the program has left behind. */
-  tellRest(signal: NodeJS.Signals): void {
+  signalRest(signal: NodeJS.Signals): void {
     for (const { pid } of this.rest()) send(pid, signal);
   }
 
@@ -39,7 +39,7 @@ export class OwnProcesses {
     else {
       this.note();
       send(this.#pid, 'SIGKILL');
-      this.tellRest('SIGKILL');
+      this.signalRest('SIGKILL');
     }
   }
 

@@ -29,7 +29,7 @@ export function passSignals(
     .filter((name) => !(program.sharesTerminal && name === 'SIGTSTP'))
     .map((name) => {
       const pass = () =>
-        program.signal(name, { isHeard: program.sharesTerminal && wasForAll(name) });
+        program.signal(name, { isHeard: program.sharesTerminal && reachedWholeGroup(name) });
       process.on(name, pass);
       return () => process.off(name, pass);
     });
@@ -41,7 +41,7 @@ export function passSignals(
 }
 
 /** Whether the whole group got a SIGHUP, as when the terminal closes. Otherwise only this process has received it. */
-function wasForAll(name: NodeJS.Signals): boolean {
+function reachedWholeGroup(name: NodeJS.Signals): boolean {
   if (name !== 'SIGHUP') return ofTerminal.has(name);
   try {
     closeSync(openSync('/dev/tty', 'r'));

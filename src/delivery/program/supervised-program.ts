@@ -42,7 +42,7 @@ interface Run {
   readonly processes: OwnProcesses;
   /** Resolves when the program and everything that had to end with it are gone. */
   readonly gone: Promise<Ending>;
-  wasTold: boolean;
+  wasSignalled: boolean;
 }
 
 const KILL_AFTER_MS = 10_000;
@@ -118,7 +118,7 @@ export class SupervisedProgram {
     if (ends.has(name) && (this.#next !== undefined || name === 'SIGTERM')) this.#stopping.abort();
     if (isHeard) return;
     if (ends.has(name)) this.#run?.processes.note();
-    this.#run?.processes.tell(name);
+    this.#run?.processes.signalProgram(name);
   }
 
   /** Ends the program without a restart. */
@@ -151,7 +151,7 @@ export class SupervisedProgram {
       await this.#endRest(processes);
       return ending;
     });
-    this.#run = { child, processes, gone, wasTold: false };
+    this.#run = { child, processes, gone, wasSignalled: false };
     return this.#run;
   }
 
@@ -160,7 +160,7 @@ export class SupervisedProgram {
       const ending = await run.gone;
       const next = this.#next;
       // The program may have failed because of the very change that causes the restart.
-      const isWanted = run.wasTold || ending.code !== 0;
+      const isWanted = run.wasSignalled || ending.code !== 0;
       if (next !== undefined && isWanted) await next.gathered;
       if (next === undefined || !isWanted || this.#stopping.signal.aborted) {
         next?.resolve(false);
@@ -183,13 +183,13 @@ export class SupervisedProgram {
 
   #signalStop(): void {
     const run = this.#run;
-    if (run === undefined || run.wasTold) return;
-    run.wasTold = true;
+    if (run === undefined || run.wasSignalled) return;
+    run.wasSignalled = true;
     const { stopSignal = 'SIGTERM', killAfterMs = KILL_AFTER_MS } = this.#options;
     run.processes.note();
-    run.processes.tell(stopSignal);
+    run.processes.signalProgram(stopSignal);
     // A stopped process handles no other signal.
-    run.processes.tell('SIGCONT');
+    run.processes.signalProgram('SIGCONT');
     const timer = this.#clock.after(killAfterMs, () => run.processes.kill());
     void run.gone.then(() => timer.cancel());
   }
@@ -197,11 +197,11 @@ export class SupervisedProgram {
   async #endRest(processes: OwnProcesses): Promise<void> {
     if (processes.rest().length === 0) return;
     const { stopSignal = 'SIGTERM', killAfterMs = KILL_AFTER_MS } = this.#options;
-    processes.tellRest(stopSignal);
-    processes.tellRest('SIGCONT');
+    processes.signalRest(stopSignal);
+    processes.signalRest('SIGCONT');
     const untilMs = this.#clock.monotonicMs() + killAfterMs;
     while (processes.rest().length > 0) {
-      if (this.#clock.monotonicMs() >= untilMs) return processes.tellRest('SIGKILL');
+      if (this.#clock.monotonicMs() >= untilMs) return processes.signalRest('SIGKILL');
       await sleep(this.#clock, LOOK_MS);
     }
   }
@@ -219,9 +219,9 @@ export function hasTerminal(): boolean {
 
 function notStarted({ command, cwd }: ProgramOptions, cause: Error): StrongroomError {
   const code = 'code' in cause ? String(cause.code) : '';
-  const elsewhere = cwd === undefined ? '' : `, or no folder ${cwd}`;
+  const orFolder = cwd === undefined ? '' : `, or no folder ${cwd}`;
   const why: Readonly<Record<string, string>> = {
-    ENOENT: `there is no such program${elsewhere}${/\s/.test(command) ? `; a line for the shell goes after "sh -c"` : ''}`,
+    ENOENT: `there is no such program${orFolder}${/\s/.test(command) ? `; a line for the shell goes after "sh -c"` : ''}`,
     EACCES: 'it is no program that this user may run',
     E2BIG: 'its arguments and variables are too long for this system',
   };

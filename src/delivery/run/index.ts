@@ -5,7 +5,7 @@ export { keyInFile, keyInMemory } from '../sealing/index.ts';
 export { environmentWith } from './environment.ts';
 export { hasJobIdentity, jobIdentity } from './job-identity.ts';
 export { isReadByRunner, masksForGitHub } from './job-masks.ts';
-export { lastWords, maskOutput } from './mask-output.ts';
+export { drainOutput, maskOutput } from './mask-output.ts';
 export {
   type KnownSecret,
   type KnownSecrets,

@@ -55,7 +55,7 @@ function written(to: Writable, bytes: Buffer): Promise<void> | undefined {
 }
 
 /** Waits for the last output of a program that has ended, but only briefly for processes that it has left behind. */
-export async function lastWords(
+export async function drainOutput(
   masked: Promise<void>,
   program: Pick<ChildProcess, 'stdout' | 'stderr'> | undefined,
 ): Promise<void> {

@@ -6,13 +6,13 @@ import { placeText, type SecretPlace } from './wanted.ts';
 export interface SecretSource {
   call(operation: 'kv.get', request: RequestOf<'kv.get'>): Promise<ResponseOf<'kv.get'>>;
   /** A login at another server, if the vault creates one at this path. @throws StrongroomError */
-  login?(place: SecretPlace): Promise<KnownSecret | undefined>;
+  login?(location: SecretPlace): Promise<KnownSecret | undefined>;
 }
 
 export interface KnownSecret {
   readonly fields: Payload;
   /** The secret's location according to the vault's mounts. */
-  readonly place: SecretPlace;
+  readonly location: SecretPlace;
   readonly revision: number;
   /** How long a copy on a disk may be used; 0: there may be none. */
   readonly copyMs: number;
@@ -30,51 +30,51 @@ export type KnownSecrets = ReadonlyMap<string, KnownSecret>;
  */
 export async function readSecrets(
   source: SecretSource,
-  places: readonly SecretPlace[],
+  locations: readonly SecretPlace[],
 ): Promise<KnownSecrets> {
   const read = await Promise.allSettled(
-    places.map(async (place) => {
-      const login = await source.login?.(place);
-      if (login !== undefined) return [placeText(place), login] as const;
-      const answer = await source.call('kv.get', { ...place, version: 0 });
-      return [placeText(place), secretIn(answer, place)] as const;
+    locations.map(async (location) => {
+      const login = await source.login?.(location);
+      if (login !== undefined) return [placeText(location), login] as const;
+      const answer = await source.call('kv.get', { ...location, version: 0 });
+      return [placeText(location), secretIn(answer, location)] as const;
     }),
   );
   const failures = read.flatMap((one, at) =>
-    one.status === 'rejected' ? [{ place: places[at], error: one.reason as unknown }] : [],
+    one.status === 'rejected' ? [{ place: locations[at], error: one.reason as unknown }] : [],
   );
-  if (failures.length > 0) throw asOne(failures);
+  if (failures.length > 0) throw combineFailures(failures);
   return new Map(read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
 }
 
-function secretIn(answer: ResponseOf<'kv.get'>, asked: SecretPlace): KnownSecret {
+function secretIn(answer: ResponseOf<'kv.get'>, requested: SecretPlace): KnownSecret {
   const { data, revision, offlineTtlMs = 0 } = answer;
   if (data === undefined || data.length === 0) {
     throw new StrongroomError('kv.version-deleted', 'its current version is deleted');
   }
-  const home = answer.mount || asked.mount;
-  const whole = placeText(asked);
+  const home = answer.mount || requested.mount;
+  const whole = placeText(requested);
   return {
     fields: parseExactly(utf8Text(data)) as Payload,
-    place: whole.startsWith(`${home}/`)
+    location: whole.startsWith(`${home}/`)
       ? { mount: home, path: whole.slice(home.length + 1) }
-      : asked,
+      : requested,
     revision,
     copyMs: offlineTtlMs,
   };
 }
 
 /** Combines the failures. An unavailable vault is reported once, however many secrets there are. */
-function asOne(
-  failures: readonly { readonly place: SecretPlace | undefined; readonly error: unknown }[],
+function combineFailures(
+  failures: readonly { readonly location: SecretPlace | undefined; readonly error: unknown }[],
 ): unknown {
   const [first] = failures;
   if (!(first?.error instanceof StrongroomError)) return first?.error;
   const { code, details, traits } = first.error;
   if (hasCode(first.error, 'client.unreachable')) return first.error;
-  const shown = failures.map(({ place, error }) => {
+  const shown = failures.map(({ location, error }) => {
     const why = error instanceof Error ? error.message : String(error);
-    return `Cannot read ${place === undefined ? '' : placeText(place)}: ${why}`;
+    return `Cannot read ${location === undefined ? '' : placeText(location)}: ${why}`;
   });
   return new StrongroomError(code, shown.join('; '), { details, traits, cause: first.error });
 }

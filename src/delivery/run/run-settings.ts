@@ -17,7 +17,7 @@ export interface LoginSettings {
   /** The auth method's path below `auth/`. */
   readonly path: string;
   /** Parameters of the method, such as `role=shop`. */
-  readonly given: readonly string[];
+  readonly parameters: readonly string[];
 }
 
 /** The settings in `.strongroom.yaml` for one environment. */
@@ -49,7 +49,7 @@ const perEnvironment = [
 ];
 /** Secret parameters of logins. */
 const HIDDEN: ReadonlySet<string> = new Set(['jwt', 'secret_id', 'password', 'token']);
-const PLACE = 'write MOUNT/PATH, such as secret/shop/db';
+const PLACEHOLDER = 'write MOUNT/PATH, such as secret/shop/db';
 
 /**
  * Reads the file of a project.
@@ -57,7 +57,7 @@ const PLACE = 'write MOUNT/PATH, such as secret/shop/db';
  * @param asked the environment that the user has named; by default, the one in the file.
  * @throws StrongroomError `config.invalid` with the line. It contains no value, because that may be a misplaced secret.
  */
-export function runSettings({ path, text }: RunFile, asked: string | undefined): RunSettings {
+export function runSettings({ path, text }: RunFile, requested: string | undefined): RunSettings {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines });
   const [broken] = document.errors;
@@ -67,13 +67,13 @@ export function runSettings({ path, text }: RunFile, asked: string | undefined):
     throw invalid(path, start?.line, `this is no YAML (${why})`);
   }
   const fault: Fault = (at, why) => {
-    const offset = placeIn(document, at);
+    const offset = positionIn(document, at);
     return invalid(path, offset === undefined ? undefined : lines.linePos(offset).line, why);
   };
   const raw = (document.toJS({ maxAliasCount: 100 }) ?? {}) as unknown;
   const file = fieldsIn(raw, [], [...perEnvironment, 'environment', 'environments'], fault);
   const named = optionalText(file['environment'], ['environment'], fault);
-  const environment = asked ?? named;
+  const environment = requested ?? named;
   const all = mapping(file['environments'], ['environments'], fault);
   const isKnown = environment === undefined || Object.hasOwn(all, environment);
   if (!isKnown && Object.keys(all).length > 0)
@@ -95,13 +95,13 @@ export function runSettings({ path, text }: RunFile, asked: string | undefined):
 }
 
 /** Position of a name in the document. If it is missing, this is the position of the nearest part above it. */
-function placeIn(document: Document, at: Path): number | undefined {
+function positionIn(document: Document, at: Path): number | undefined {
   if (at.length === 0) return undefined;
   const above = document.getIn(at.slice(0, -1), true);
   const pairs = isMap(above) ? above.items : [];
   const name = pairs.find(({ key }) => isScalar(key) && String(key.value) === at.at(-1))?.key;
   const node = name ?? document.getIn(at, true);
-  return isNode(node) ? node.range?.[0] : placeIn(document, at.slice(0, -1));
+  return isNode(node) ? node.range?.[0] : positionIn(document, at.slice(0, -1));
 }
 
 type Fill = (text: string, at: Path) => string;
@@ -153,12 +153,12 @@ function secretFields(value: unknown, at: Path, fill: Fill, fault: Fault): Secre
     : fieldsIn(value, at, ['path', 'mount', 'prefix', 'upperCase'], fault);
   const path = fill(requiredText(fields['path'], isPlain ? at : [...at, 'path'], fault), at);
   const mount = optionalText(fields['mount'], [...at, 'mount'], fault);
-  const place = parseFieldsPlace(path, mount === undefined ? undefined : fill(mount, at));
-  if (place === undefined) throw fault(at, `this is no secret: ${PLACE}`);
+  const location = parseFieldsPlace(path, mount === undefined ? undefined : fill(mount, at));
+  if (location === undefined) throw fault(at, `this is no secret: ${PLACEHOLDER}`);
   const isUpperCase = fields['upperCase'] ?? false;
   if (typeof isUpperCase !== 'boolean')
     throw fault([...at, 'upperCase'], '"upperCase" is true or false');
-  return { ...place, prefix: optionalText(fields['prefix'], at, fault) ?? '', isUpperCase };
+  return { ...location, prefix: optionalText(fields['prefix'], at, fault) ?? '', isUpperCase };
 }
 
 function variablesIn(
@@ -170,23 +170,23 @@ function variablesIn(
   const entries = Object.entries(mapping(value, at, fault)).map(([name, text]) => {
     const here = [...at, name];
     if (!isVariableName(name)) throw fault(here, 'variables have names of letters, digits and "_"');
-    const place = typeof text === 'string' ? parseFieldPlace(fill(text, here)) : undefined;
+    const location = typeof text === 'string' ? parseFieldPlace(fill(text, here)) : undefined;
     // The text is not repeated, because it may be the secret itself.
-    if (place === undefined)
+    if (location === undefined)
       throw fault(
         here,
         `"${name}" names no field of a secret: write MOUNT/PATH#FIELD, and no values`,
       );
-    return [name, place] as const;
+    return [name, location] as const;
   });
   return Object.fromEntries(entries);
 }
 
 function loginIn(value: unknown, at: Path, fill: Fill, fault: Fault): Pick<RunSettings, 'login'> {
   if (value === undefined || value === null) return {};
-  const { method: named, path, ...given } = mapping(value, at, fault);
+  const { method: named, path, ...input } = mapping(value, at, fault);
   const method = requiredText(named, [...at, 'method'], fault);
-  const words = Object.entries(given).map(([name, text]) => {
+  const words = Object.entries(input).map(([name, text]) => {
     const here = [...at, name];
     const written = requiredText(text, here, fault);
     if (HIDDEN.has(name) && !/^(?:@|env:)./.test(written))
@@ -197,7 +197,7 @@ function loginIn(value: unknown, at: Path, fill: Fill, fault: Fault): Pick<RunSe
     return `${name}=${fill(written, here)}`;
   });
   const mount = optionalText(path, [...at, 'path'], fault) ?? method;
-  return { login: { method, path: mount, given: words } };
+  return { login: { method, path: mount, parameters: words } };
 }
 
 /** Resolves paths relative to the settings file. */
@@ -251,8 +251,8 @@ function nameOf(at: Path): string {
 }
 
 function invalid(path: string, line: number | undefined, why: string): StrongroomError {
-  const place = line === undefined ? '' : ` line ${line}:`;
-  return new StrongroomError('config.invalid', `Cannot use ${path}:${place} ${why}`, {
+  const position = line === undefined ? '' : ` line ${line}:`;
+  return new StrongroomError('config.invalid', `Cannot use ${path}:${position} ${why}`, {
     details: { next: 'fix the file; docs/run.md lists its fields' },
   });
 }

@@ -42,7 +42,7 @@ export class SealedCopies {
    * secrets.
    * @returns the names of the secrets that must not be copied.
    */
-  keep(secrets: KnownSecrets, readAtMs: number): readonly string[] {
+  store(secrets: KnownSecrets, readAtMs: number): readonly string[] {
     const forbidden = [...secrets].flatMap(([name, { copyMs }]) => (copyMs > 0 ? [] : [name]));
     if (forbidden.length > 0) this.forget();
     else {

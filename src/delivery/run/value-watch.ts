@@ -28,7 +28,7 @@ export class ValueWatch implements Disposable {
   readonly #over = new AbortController();
   #known: Readonly<Record<string, string>>;
   #isReading = false;
-  #isAsked = false;
+  #isRequested = false;
 
   constructor(options: ValueWatchOptions) {
     this.#options = options;
@@ -37,7 +37,7 @@ export class ValueWatch implements Disposable {
 
   /** Reads the values again. Calls during a read cause one more read. */
   look(): void {
-    this.#isAsked = true;
+    this.#isRequested = true;
     if (!this.#isReading) void this.#read();
   }
 
@@ -49,8 +49,8 @@ export class ValueWatch implements Disposable {
     const { clock = waitingClock, random = new SystemRandom() } = this.#options;
     const { signal } = this.#over;
     this.#isReading = true;
-    for (let failures = 0; this.#isAsked && !signal.aborted; ) {
-      this.#isAsked = false;
+    for (let failures = 0; this.#isRequested && !signal.aborted; ) {
+      this.#isRequested = false;
       try {
         const found = await this.#options.read();
         failures = 0;
@@ -60,7 +60,7 @@ export class ValueWatch implements Disposable {
         if (!(error instanceof StrongroomError)) throw error;
         if (error.traits.retry === 'never') this.#options.onTrouble(error);
         else {
-          this.#isAsked = true;
+          this.#isRequested = true;
           await sleep(clock, spreadBackoffMs(PAUSE, ++failures, random), signal);
         }
       }

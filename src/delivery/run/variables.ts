@@ -29,13 +29,13 @@ export function variablesOf(
     for (const [name, field] of namesIn(secret, fieldsOf.get(placeText(secret)) ?? {})) {
       const value = fieldsOf.get(placeText(secret))?.[field];
       if (isRiskyName(name)) refused.push(name);
-      else values[name] = fitting(name, value, secret, field);
+      else values[name] = toVariableValue(name, value, secret, field);
     }
   }
-  for (const [name, place] of Object.entries(variables)) {
-    const fields = fieldsOf.get(placeText(place)) ?? {};
-    if (!Object.hasOwn(fields, place.field)) throw noSuchField(place, place.field, fields);
-    values[name] = fitting(name, fields[place.field], place, place.field);
+  for (const [name, location] of Object.entries(variables)) {
+    const fields = fieldsOf.get(placeText(location)) ?? {};
+    if (!Object.hasOwn(fields, location.field)) throw noSuchField(location, location.field, fields);
+    values[name] = toVariableValue(name, fields[location.field], location, location.field);
   }
   return { values, refused: [...new Set(refused)].filter((name) => !Object.hasOwn(values, name)) };
 }
@@ -60,16 +60,21 @@ function namesIn(secret: SecretFields, fields: Fields): ReadonlyMap<string, stri
   return names;
 }
 
-function noSuchField(place: SecretPlace, field: string, fields: Fields): StrongroomError {
+function noSuchField(location: SecretPlace, field: string, fields: Fields): StrongroomError {
   const there = Object.keys(fields).join(', ') || 'no fields';
   return new StrongroomError(
     'cli.no-such-field',
-    `Cannot find the field ${JSON.stringify(field)} in ${placeText(place)}: it has ${there}`,
+    `Cannot find the field ${JSON.stringify(field)} in ${placeText(location)}: it has ${there}`,
   );
 }
 
 /** Converts a field to a variable's value: text stays as it is, and everything else becomes JSON. */
-function fitting(name: string, value: unknown, place: SecretPlace, field: string): string {
+function toVariableValue(
+  name: string,
+  value: unknown,
+  location: SecretPlace,
+  field: string,
+): string {
   const plain = plainNumber(value);
   const text = typeof plain === 'string' ? plain : plain === null ? '' : stringifyExactly(plain);
   const bytes = Buffer.byteLength(text) + Buffer.byteLength(name) + 2;
@@ -80,6 +85,6 @@ function fitting(name: string, value: unknown, place: SecretPlace, field: string
     : 'it contains a zero byte, which ends a variable';
   throw new StrongroomError(
     'delivery.unfit-value',
-    `Cannot pass the field ${JSON.stringify(field)} of ${placeText(place)} as a variable: ${why}`,
+    `Cannot pass the field ${JSON.stringify(field)} of ${placeText(location)} as a variable: ${why}`,
   );
 }

@@ -41,9 +41,9 @@ export function parsePlace(text: string, mount?: string): SecretPlace | undefine
 /** Parses `secret/shop/db#password`. @returns undefined if it is invalid. */
 export function parseFieldPlace(text: string, mount?: string): FieldPlace | undefined {
   const at = text.lastIndexOf('#');
-  const place = at === -1 ? undefined : parsePlace(text.slice(0, at), mount);
+  const location = at === -1 ? undefined : parsePlace(text.slice(0, at), mount);
   const field = text.slice(at + 1);
-  return place === undefined || field === '' ? undefined : { ...place, field };
+  return location === undefined || field === '' ? undefined : { ...location, field };
 }
 
 /** Parses `secret/shop/db` (all fields) or `secret/shop/db#password` (one field). */

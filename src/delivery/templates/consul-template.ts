@@ -16,7 +16,7 @@ import { scratch } from './functions/scratch.ts';
 import { type WrittenFile, writeToFile } from './functions/written-file.ts';
 import { keyOfNeed, type Need } from './need.ts';
 import { needOfCall, type Reader } from './need-of-call.ts';
-import { sureNeeds } from './sure-needs.ts';
+import { certainNeeds } from './sure-needs.ts';
 
 export interface ConsulTemplateOptions {
   /** Delimiters instead of `{{` and `}}`. */
@@ -82,7 +82,7 @@ export class ConsulTemplate {
         explained: absent,
       },
     );
-    this.#sure = sureNeeds(this.#template);
+    this.#sure = certainNeeds(this.#template);
   }
 
   /** The files that the template always reads, whatever the responses are. */

@@ -10,6 +10,6 @@ export { keyOfNeed, type Need } from './need.ts';
 export {
   type MountOfPath,
   mountIn,
-  mountQuestion,
-  questionOf,
+  mountRequest,
+  requestOf,
 } from './question-of-need.ts';

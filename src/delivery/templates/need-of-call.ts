@@ -21,8 +21,8 @@ export function needOfCall(reader: Reader, values: readonly Value[]): Need | und
     if (reader === 'file') return { kind: 'file', path: trimmed(path, /\s/) };
     return { kind: 'list', path: pathOf(path) };
   }
-  const given = pairs.filter((pair) => pair !== '').map(pairOf);
-  const written = Object.fromEntries(given);
+  const input = pairs.filter((pair) => pair !== '').map(pairOf);
+  const written = Object.fromEntries(input);
   if (reader === 'pkiCert') return { kind: 'certificate', path: pathOf(path), written };
   // Arguments mean a write, even if they are empty.
   return { kind: 'secret', path: pathOf(path), ...(pairs.length > 0 ? { written } : {}) };

@@ -9,7 +9,7 @@ export interface MountOfPath {
 }
 
 /** Asks for the mount of a path, because people leave out the `data/` of KV 2. */
-export function mountQuestion({ path }: Need): VaultQuestion {
+export function mountRequest({ path }: Need): VaultQuestion {
   return { method: 'GET', path: `sys/internal/ui/mounts/${partsOf(path).path}` };
 }
 
@@ -24,7 +24,7 @@ export function mountIn(body: unknown): MountOfPath {
 }
 
 /** The request for a need. */
-export function questionOf(
+export function requestOf(
   need: Exclude<Need, { kind: 'file' }>,
   mount: MountOfPath,
 ): VaultQuestion {

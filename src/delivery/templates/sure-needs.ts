@@ -10,7 +10,7 @@ const CHANGING =
  * The needs that a template has in any case, so that one round trip can read all of them. Needs that depend on a
  * response are left out, because such a read may be forbidden, or create a login.
  */
-export function sureNeeds(template: GoTemplate): readonly Need[] {
+export function certainNeeds(template: GoTemplate): readonly Need[] {
   const finder = new Finder(template);
   finder.nodes(template.parsed.nodes);
   return [...finder.found.values()];
@@ -68,8 +68,8 @@ class Finder {
   #call(reader: Operand & { readonly kind: 'function' }, values: readonly Operand[]): void {
     if (!isReader(reader.name)) return;
     try {
-      const given: readonly Value[] = values.map((one) => this.#template.valueOf(one));
-      const need = needOfCall(reader.name, given);
+      const input: readonly Value[] = values.map((one) => this.#template.valueOf(one));
+      const need = needOfCall(reader.name, input);
       if (need !== undefined) this.found.set(keyOfNeed(need), need);
     } catch {
       // The error is reported with its position when the template is rendered.

@@ -85,8 +85,8 @@ export function bookmarkPlugin(): Plugin {
                     ),
                   };
             const expiresAtMs = c.nowMs + (c.caller.identity ? FORGOTTEN_MS : DAY_MS);
-            const [area, place] = placeOf(c);
-            c.storage.put(area, place, encodeRecord(changed), { expiresAtMs });
+            const [area, recordPath] = recordPathOf(c);
+            c.storage.put(area, recordPath, encodeRecord(changed), { expiresAtMs });
             return changed;
           },
         },
@@ -105,7 +105,7 @@ export function bookmarkPlugin(): Plugin {
 }
 
 function bookmarksOf(c: ReadContext): Bookmarks {
-  const bytes = c.storage.get(...placeOf(c));
+  const bytes = c.storage.get(...recordPathOf(c));
   return bytes === undefined ? none : decodeRecord<Bookmarks>(bytes);
 }
 
@@ -113,7 +113,7 @@ function bookmarksOf(c: ReadContext): Bookmarks {
  * Returns where a caller's bookmarks are stored. Tokens without an identity have their own, for a day. An agent that
  * acts for a person doesn't see that person's, because no policy limits this.
  */
-function placeOf({ namespace, caller }: ReadContext) {
+function recordPathOf({ namespace, caller }: ReadContext) {
   const area = identityArea(namespace.uuid, identityKind.bookmarks);
   return [area, [(caller.actor ?? caller.identity)?.id ?? caller.hash]] as const;
 }

@@ -68,8 +68,8 @@ export function brokerPlugin(deliveries: DeliveryOutlet | undefined): Plugin {
           },
           secret: { ...secretField, about: `For credentials that name none. ${secretField.about}` },
         },
-        changed(c, given, _, name) {
-          const service = checkedService(name, given);
+        changed(c, input, _, name) {
+          const service = checkedService(name, input);
           // The caller must be able to read the secrets, or they could have one sent to a server of their own.
           const rights = new CallerRights(c);
           for (const path of credentialPaths(c, service)) rights.demand(path, 'read');
@@ -99,8 +99,8 @@ function listUsable(): Operation {
     response: { revision, services: usableList, more: moreField },
     run: {
       kind: 'read',
-      async handle(c, asked) {
-        const { after = '', limit } = pageOf(asked);
+      async handle(c, request) {
+        const { after = '', limit } = pageOf(request);
         const rights = new CallerRights(c);
         const found = [];
         for await (const [name, service] of services.all(c)) {
@@ -127,12 +127,12 @@ function use(deliveries: DeliveryOutlet | undefined): Operation {
     http: { isPosted: true },
     request: useRequest satisfies MessageSpec,
     response: { revision, useId },
-    alsoNeeds({ service: name, method, path }, place) {
-      const service = services.read(place, name);
+    alsoNeeds({ service: name, method, path }, context) {
+      const service = services.read(context, name);
       // Only callers who may see the service learn that it doesn't exist.
       if (service === undefined)
         return { access: [{ path: `sys/broker/services/${name}`, anyOf: ['read'] }] };
-      const access = credentialPaths(place, service).map((at) => ({
+      const access = credentialPaths(context, service).map((at) => ({
         path: at,
         anyOf: ['use', 'read'] as const,
       }));

@@ -22,7 +22,7 @@ import type { serviceFields } from './service-messages.ts';
 
 export type StoredService = Omit<BrokeredService, 'name'>;
 
-type Given = MessageOf<typeof serviceFields> & {
+type ServiceInput = MessageOf<typeof serviceFields> & {
   readonly template: string;
   readonly secret: string;
 };
@@ -32,13 +32,13 @@ type Given = MessageOf<typeof serviceFields> & {
  * @param given `secret` is for the credentials that name none.
  * @throws StrongroomError `request.invalid`
  */
-export function checkedService(name: string, given: Given): StoredService {
-  const { secret } = given;
-  const ready = readyMade(name, given);
-  const kind = oneOf<ServiceKind>(serviceKinds, given.kind || 'http', 'kind');
+export function checkedService(name: string, input: ServiceInput): StoredService {
+  const { secret } = input;
+  const ready = readyMade(name, input);
+  const kind = oneOf<ServiceKind>(serviceKinds, input.kind || 'http', 'kind');
   const usual = kind === 'http' ? 'header' : 'login';
-  const hosts = (given.hosts.length > 0 ? given.hosts : (ready?.hosts ?? [])).map(checkedHost);
-  const credentials = sentCredentials(given, ready, hosts).map((one) =>
+  const hosts = (input.hosts.length > 0 ? input.hosts : (ready?.hosts ?? [])).map(checkedHost);
+  const credentials = sentCredentials(input, ready, hosts).map((one) =>
     checkedCredential(one, { secret, insertion: usual }),
   );
   if (hosts.length === 0) {
@@ -48,13 +48,13 @@ export function checkedService(name: string, given: Given): StoredService {
   }
   if (credentials.length === 0)
     throw invalidRequest('Name the secret with the credential: secret=secret/github#token');
-  const { readOnly, database, caCert } = given;
+  const { readOnly, database, caCert } = input;
   const service = { kind, hosts, credentials, readOnly, database, caCert };
   if (kind !== 'http') requireDatabase(service);
-  return { ...service, rules: given.rules.map(checkedRule) };
+  return { ...service, rules: input.rules.map(checkedRule) };
 }
 
-function readyMade(name: string, { template, hosts }: Given): ReadyMadeService | undefined {
+function readyMade(name: string, { template, hosts }: ServiceInput): ReadyMadeService | undefined {
   const wanted = template || (hosts.length === 0 ? name : '');
   const found = Object.hasOwn(readyMadeServices, wanted) ? readyMadeServices[wanted] : undefined;
   if (found === undefined && template !== '')
@@ -64,7 +64,7 @@ function readyMade(name: string, { template, hosts }: Given): ReadyMadeService |
 
 /** Returns the request's credentials, or else the ready-made service's. A request may override just the variable. */
 function sentCredentials(
-  { credentials, secret }: Given,
+  { credentials, secret }: ServiceInput,
   ready: ReadyMadeService | undefined,
   hosts: readonly string[],
 ): readonly SentCredential[] {
@@ -100,17 +100,17 @@ type SentCredential = {
 };
 
 function checkedCredential(
-  given: SentCredential,
+  input: SentCredential,
   usual: { readonly secret: string; readonly insertion: Insertion },
 ): ServiceCredential {
-  const { username = '', variable = '', parts = [], hosts = [] } = given;
-  const insertion = oneOf<Insertion>(insertions, given.insertion || usual.insertion, 'insertion');
+  const { username = '', variable = '', parts = [], hosts = [] } = input;
+  const insertion = oneOf<Insertion>(insertions, input.insertion || usual.insertion, 'insertion');
   const isHeader = insertion === 'header';
   const credential: ServiceCredential = {
-    secret: (given.secret || usual.secret).trim().replace(/^\/+/, ''),
+    secret: (input.secret || usual.secret).trim().replace(/^\/+/, ''),
     insertion,
-    header: isHeader ? given.header || 'Authorization' : '',
-    format: isHeader ? given.format || 'Bearer {value}' : '',
+    header: isHeader ? input.header || 'Authorization' : '',
+    format: isHeader ? input.format || 'Bearer {value}' : '',
     username,
     variable,
     parts: partsOf(insertion, parts),
@@ -132,15 +132,15 @@ function checkedCredential(
   return credential;
 }
 
-function partsOf(insertion: Insertion, given: readonly string[]): readonly PlaceholderPart[] {
+function partsOf(insertion: Insertion, input: readonly string[]): readonly PlaceholderPart[] {
   if (insertion !== 'placeholder') return [];
-  if (given.length === 0) return ['path', 'query', 'header'];
-  return given.map((one) => oneOf<PlaceholderPart>(placeholderParts, one, 'parts'));
+  if (input.length === 0) return ['path', 'query', 'header'];
+  return input.map((one) => oneOf<PlaceholderPart>(placeholderParts, one, 'parts'));
 }
 
-function checkedRule(given: Given['rules'][number]): ServiceRule {
-  const { methods, paths, groups, approvals } = given;
-  const effect = oneOf<RuleEffect>(ruleEffects, given.effect || 'allow', 'effect');
+function checkedRule(input: ServiceInput['rules'][number]): ServiceRule {
+  const { methods, paths, groups, approvals } = input;
+  const effect = oneOf<RuleEffect>(ruleEffects, input.effect || 'allow', 'effect');
   if (effect === 'approve' && groups.length === 0)
     throw invalidRequest('Name the groups whose members can approve a request');
   return {
@@ -170,8 +170,8 @@ function requireDatabase({ hosts, credentials }: Pick<StoredService, 'hosts' | '
     throw invalidRequest('A database needs one host with its port, such as "db.example.com:5432"');
 }
 
-function oneOf<Word extends string>(words: readonly Word[], given: string, field: string): Word {
-  const found = words.find((word) => word === given.toLowerCase());
+function oneOf<Word extends string>(words: readonly Word[], input: string, field: string): Word {
+  const found = words.find((word) => word === input.toLowerCase());
   if (found !== undefined) return found;
-  throw invalidRequest(unknownWord(field, given, words));
+  throw invalidRequest(unknownWord(field, input, words));
 }

@@ -21,7 +21,7 @@ import {
   monthOf,
   putCountingSettings,
 } from '../../vault/tokens/index.ts';
-import { activityIn, comings, type Period } from './activity.ts';
+import { activityIn, visitsOf, type Period } from './activity.ts';
 import * as messages from './activity-messages.ts';
 import { mountsById } from './known-mounts.ts';
 
@@ -43,7 +43,7 @@ export function activityOperations(): readonly Operation[] {
       response: messages.activityResponse,
       run: {
         kind: 'read',
-        handle: (c, asked) => activityIn(c.storage, c.namespace, periodOf(c, asked)),
+        handle: (c, request) => activityIn(c.storage, c.namespace, periodOf(c, request)),
       },
     }),
     defineOperation({
@@ -54,7 +54,7 @@ export function activityOperations(): readonly Operation[] {
       needsSudo: () => true,
       request: messages.listClientsRequest,
       response: messages.listClientsResponse,
-      run: { kind: 'read', handle: (c, asked) => listClients(c, asked) },
+      run: { kind: 'read', handle: (c, request) => listClients(c, request) },
     }),
     ...settingsOperations(),
   ];
@@ -82,12 +82,12 @@ function settingsOperations(): readonly Operation[] {
       response: { revision },
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
+        handle({ storage }, request) {
           const before = countingSettings(storage);
           const settings: CountingSettings = {
-            isOn: asked.isOn ?? before.isOn,
-            reportMonths: asked.reportMonths ?? before.reportMonths,
-            retentionMonths: asked.retentionMonths ?? before.retentionMonths,
+            isOn: request.isOn ?? before.isOn,
+            reportMonths: request.reportMonths ?? before.reportMonths,
+            retentionMonths: request.retentionMonths ?? before.retentionMonths,
           };
           if (settings.reportMonths < 1) throw invalid('default_report_months must be at least 1');
           if (settings.retentionMonths < 1 || settings.retentionMonths > RETENTION_MONTHS_MAX)
@@ -110,22 +110,22 @@ export const clientKind: RecordKind = {
 /** @throws StrongroomError `request.invalid` */
 function periodOf(
   { storage, nowMs }: Pick<ReadContext, 'storage' | 'nowMs'>,
-  asked: MessageOf<typeof messages.activityRequest>,
+  request: MessageOf<typeof messages.activityRequest>,
 ): Period {
   const { reportMonths, retentionMonths } = countingSettings(storage);
   const now = monthOf(nowMs);
-  const last = asked.endAtMs === 0 ? now : Math.min(now, monthOf(asked.endAtMs));
-  const first = asked.startAtMs === 0 ? last - reportMonths + 1 : monthOf(asked.startAtMs);
+  const last = request.endAtMs === 0 ? now : Math.min(now, monthOf(request.endAtMs));
+  const first = request.startAtMs === 0 ? last - reportMonths + 1 : monthOf(request.startAtMs);
   if (first > last) throw invalid('start_time is later than end_time');
   return { first: Math.max(first, now - retentionMonths), last };
 }
 
-async function listClients(c: ReadContext, asked: MessageOf<typeof messages.listClientsRequest>) {
+async function listClients(c: ReadContext, request: MessageOf<typeof messages.listClientsRequest>) {
   const { storage, namespace: outer } = c;
-  const { first, last } = periodOf(c, asked);
-  const [from = '', ...rest] = asked.after === '' ? [] : asked.after.split(' ');
+  const { first, last } = periodOf(c, request);
+  const [from = '', ...rest] = request.after === '' ? [] : request.after.split(' ');
   const clients: ReturnType<typeof shownClient>[] = [];
-  let isFound = asked.after === '';
+  let isFound = request.after === '';
   for await (const namespace of namespacesWithin(storage, outer)) {
     const isFirst = !isFound && namespaceId(namespace) === from;
     isFound ||= isFirst;
@@ -134,12 +134,12 @@ async function listClients(c: ReadContext, asked: MessageOf<typeof messages.list
     const area = clientArea(namespace.uuid);
     for await (const { path, value } of storage.walk(area, [], isFirst ? rest : undefined)) {
       const [id = ''] = path;
-      const [came] = comings(decodeRecord<ClientRecord>(value))
+      const [visit] = visitsOf(decodeRecord<ClientRecord>(value))
         .filter(({ month }) => month >= first && month <= last)
         .sort((a, b) => a.atMs - b.atMs);
-      if (came === undefined) continue;
-      const mount = mounts.get(came.mount) ?? { path: '', accessor: came.mount };
-      clients.push(shownClient(c, namespace, id, { ...mount, firstAtMs: came.atMs }));
+      if (visit === undefined) continue;
+      const mount = mounts.get(visit.mount) ?? { path: '', accessor: visit.mount };
+      clients.push(shownClient(c, namespace, id, { ...mount, firstAtMs: visit.atMs }));
       if (clients.length >= CLIENTS_IN_PAGE)
         return { clients, next: `${namespaceId(namespace)} ${id}` };
     }
@@ -152,7 +152,7 @@ function shownClient(
   { storage }: ReadContext,
   namespace: ReadContext['namespace'],
   id: string,
-  came: { readonly path: string; readonly accessor: string; readonly firstAtMs: number },
+  visit: { readonly path: string; readonly accessor: string; readonly firstAtMs: number },
 ) {
   const entity = entityOfClient(id);
   return {
@@ -161,9 +161,9 @@ function shownClient(
     name: entity === undefined ? '' : readEntity(storage, namespace.uuid, entity)?.name,
     namespaceId: namespaceId(namespace),
     namespacePath: namespace.path,
-    mountPath: came.path,
-    mountAccessor: came.accessor,
-    firstAtMs: came.firstAtMs,
+    mountPath: visit.path,
+    mountAccessor: visit.accessor,
+    firstAtMs: visit.firstAtMs,
   };
 }
 

@@ -37,22 +37,22 @@ export async function activityIn(
     fresh: new Map() as ByNamespace,
   }));
   for await (const namespace of namespacesWithin(storage, outer)) {
-    const place = { namespace, mounts: await mountsById(storage, namespace.uuid) };
-    whole.set(place, new Tally());
+    const counted = { namespace, mounts: await mountsById(storage, namespace.uuid) };
+    whole.set(counted, new Tally());
     for await (const { path, value } of storage.walk(clientArea(namespace.uuid), [])) {
       const [id = ''] = path;
       const isEntity = entityOfClient(id) !== undefined;
-      const came = comings(decodeRecord<ClientRecord>(value));
-      const within = came.filter(({ month }) => month >= first && month <= last);
+      const visits = visitsOf(decodeRecord<ClientRecord>(value));
+      const within = visits.filter(({ month }) => month >= first && month <= last);
       if (within.length === 0) continue;
-      count(whole, place, isEntity, within);
-      const firstEver = Math.min(...came.map(({ month }) => month));
+      count(whole, counted, isEntity, within);
+      const firstEver = Math.min(...visits.map(({ month }) => month));
       for (const month of new Set(within.map((one) => one.month))) {
         const of = months[month - first];
         const then = within.filter((one) => one.month === month);
         if (of === undefined) continue;
-        count(of.all, place, isEntity, then);
-        if (month === firstEver) count(of.fresh, place, isEntity, then);
+        count(of.all, counted, isEntity, then);
+        if (month === firstEver) count(of.fresh, counted, isEntity, then);
       }
     }
   }
@@ -75,13 +75,13 @@ export async function activityIn(
   };
 }
 
-interface Coming {
+interface Visit {
   readonly mount: string;
   readonly month: number;
   readonly atMs: number;
 }
 
-export function comings({ seen }: ClientRecord): readonly Coming[] {
+export function visitsOf({ seen }: ClientRecord): readonly Visit[] {
   return Object.entries(seen).flatMap(([mount, times]) =>
     times.map((seconds) => ({ mount, month: monthOf(seconds * 1000), atMs: seconds * 1000 })),
   );
@@ -89,16 +89,16 @@ export function comings({ seen }: ClientRecord): readonly Coming[] {
 
 function count(
   tallies: ByNamespace,
-  place: CountedNamespace,
+  counted: CountedNamespace,
   isEntity: boolean,
-  came: readonly Coming[],
+  visits: readonly Visit[],
 ): void {
-  let tally = tallies.get(place);
+  let tally = tallies.get(counted);
   if (tally === undefined) {
     tally = new Tally();
-    tallies.set(place, tally);
+    tallies.set(counted, tally);
   }
-  tally.add(isEntity, [...new Set(came.map(({ mount }) => mount))]);
+  tally.add(isEntity, [...new Set(visits.map(({ mount }) => mount))]);
 }
 
 function shown(tallies: ByNamespace) {

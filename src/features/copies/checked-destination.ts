@@ -16,18 +16,18 @@ type Fields = MessageOf<typeof connectionFields> & MessageOf<typeof optionFields
  */
 export function changedDestination(
   kind: StoreKind,
-  asked: Payload,
+  request: Payload,
   before: Destination | undefined,
   random: Random,
 ): Destination {
-  const given = Object.fromEntries(
+  const input = Object.fromEntries(
     // Masked values are dropped, because programs that read a destination and write it back send them.
-    Object.entries(asked).filter(([, value]) => value !== HIDDEN),
+    Object.entries(request).filter(([, value]) => value !== HIDDEN),
   );
-  const endpoint = given['endpoint'] ?? before?.endpoint;
+  const endpoint = input['endpoint'] ?? before?.endpoint;
   // A new endpoint needs the credentials again, or people who can't read them could have them sent to their server.
   const known = endpoint === before?.endpoint ? before : before && withoutCredentials(before);
-  const fields: Fields = changedFields({ ...connectionFields, ...optionFields }, given, known);
+  const fields: Fields = changedFields({ ...connectionFields, ...optionFields }, input, known);
   const usable: readonly string[] = ['endpoint', 'caCert', ...kind.fields];
   const other = Object.keys(connectionFields).find(
     (name) => !usable.includes(name) && String(fields[name as ConnectionField]) !== '',
@@ -40,7 +40,7 @@ export function changedDestination(
   if (granularity === undefined)
     throw invalidRequest(unknownWord('granularity', fields.granularity, granularities));
   const isUsual = before?.secretNameTemplate === kind.template[before?.granularity ?? granularity];
-  const wanted = isUsual && !isGiven(given, 'secretNameTemplate') ? '' : fields.secretNameTemplate;
+  const wanted = isUsual && !isSet(input, 'secretNameTemplate') ? '' : fields.secretNameTemplate;
   const secretNameTemplate = wanted || kind.template[granularity];
   checkTemplate(secretNameTemplate, granularity, kind);
   return {
@@ -57,8 +57,8 @@ function withoutCredentials(before: Destination): Partial<Destination> {
   return Object.fromEntries(Object.entries(before).filter(isOpen));
 }
 
-function isGiven(given: Payload, name: string): boolean {
-  return given[name] !== undefined;
+function isSet(input: Payload, name: string): boolean {
+  return input[name] !== undefined;
 }
 
 /** Returns why an endpoint is unsafe for credentials. It must use TLS, unless it is on this machine. */

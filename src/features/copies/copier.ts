@@ -23,7 +23,7 @@ import {
   type Destination,
   destinationAt,
   destinationsIn,
-  type SecretPlace,
+  type SecretLocation,
   type SyncStatus,
   settledStatuses,
 } from './copy-records.ts';
@@ -111,19 +111,19 @@ export class Copier implements Disposable {
 
   /** Copies a secret now. Resolves after the first attempt, or when the time is up. */
   async copyNow(
-    place: SecretPlace,
+    location: SecretLocation,
     destination: string,
     { kinds: [copiedKind = 0] }: Pick<Copied, 'kinds'>,
     timeoutMs: number,
   ): Promise<void> {
     if (this.#job === undefined) return;
     if (copySettings(this.#core.records).isDisabled) return this.#lookSoon();
-    const isFollowed = this.#followed.has(areaText(place, copiedKind));
+    const isFollowed = this.#followed.has(areaText(location, copiedKind));
     // A full scan would take long if a program sets up thousands of associations.
     if (this.#lead !== undefined && isFollowed)
-      this.#queueOf(destination, place).offer(place, { isChanged: true });
+      this.#queueOf(destination, location).offer(location, { isChanged: true });
     else this.#lookSoon();
-    const key = keyOf(destination, place);
+    const key = keyOf(destination, location);
     const { promise, resolve } = deferred<void>();
     const waiting = this.#waiting.get(key) ?? new Set();
     this.#waiting.set(key, waiting.add(resolve));
@@ -187,9 +187,9 @@ export class Copier implements Disposable {
       const found = opened(() => storage.placeOf(key));
       if (found === undefined) continue;
       const { namespace, mount, path } = found;
-      const place = { namespace, mountId: hex(mount), path: path.join('/') };
-      for (const destination of Object.keys(copiesOf(view, place)))
-        this.#queueOf(destination, place).offer(place, { isChanged: true });
+      const location = { namespace, mountId: hex(mount), path: path.join('/') };
+      for (const destination of Object.keys(copiesOf(view, location)))
+        this.#queueOf(destination, location).offer(location, { isChanged: true });
     }
   }
 
@@ -204,12 +204,12 @@ export class Copier implements Disposable {
       const ending = await endingIn(view, namespace);
       const empty = new Set(ending);
       let mounts: ReadonlyMap<string, MountRef> | undefined;
-      for await (const { place, copies } of copiedIn(view, namespace)) {
+      for await (const { location, copies } of copiedIn(view, namespace)) {
         mounts ??= await mountsById(view, namespace);
-        const mount = mounts.get(place.mountId);
+        const mount = mounts.get(location.mountId);
         const copied = mount && this.engineOf(mount);
-        for (const kind of copied?.kinds ?? []) followed.add(areaText(place, kind));
-        troubled += this.#lookAt(view, place, copies, mount, { checks, ending });
+        for (const kind of copied?.kinds ?? []) followed.add(areaText(location, kind));
+        troubled += this.#lookAt(view, location, copies, mount, { checks, ending });
         for (const destination of Object.keys(copies)) empty.delete(destination);
       }
       for (const destination of empty) await this.#end(namespace, destination);
@@ -226,7 +226,7 @@ export class Copier implements Disposable {
   /** @returns the number of associations that aren't as they should be. */
   #lookAt(
     view: StorageView,
-    place: SecretPlace,
+    location: SecretLocation,
     copies: CopiedSecret,
     mount: MountRef | undefined,
     { checks, ending }: { checks: Map<string, number>; ending: ReadonlySet<string> },
@@ -234,7 +234,7 @@ export class Copier implements Disposable {
     const nowMs = this.#core.clock.monotonicMs();
     let troubled = 0;
     for (const [destination, association] of Object.entries(copies)) {
-      const key = keyOf(destination, place);
+      const key = keyOf(destination, location);
       if (!this.#checkedMs.has(key)) this.#checkedMs.set(key, nowMs);
       const checkedMs = this.#checkedMs.get(key) ?? nowMs;
       const count = checks.get(destination) ?? 0;
@@ -245,15 +245,15 @@ export class Copier implements Disposable {
       }
       if (!UNTROUBLED.has(association.status)) troubled++;
       const isEnding = ending.has(destination) || association.ending !== undefined;
-      if (isCheck || isEnding || this.#isDue(view, place, destination, association, mount))
-        this.#queueOf(destination, place).offer(place, { isCheck });
+      if (isCheck || isEnding || this.#isDue(view, location, destination, association, mount))
+        this.#queueOf(destination, location).offer(location, { isCheck });
     }
     return troubled;
   }
 
   #isDue(
     storage: StorageView,
-    { path }: SecretPlace,
+    { path }: SecretLocation,
     consumer: string,
     { status, version }: Association,
     mount: MountRef | undefined,
@@ -271,7 +271,7 @@ export class Copier implements Disposable {
     throw anotherLeads();
   }
 
-  #queueOf(destination: string, { namespace }: SecretPlace): DestinationQueue {
+  #queueOf(destination: string, { namespace }: SecretLocation): DestinationQueue {
     const lead = this.#leading;
     const id = queueId(namespace, destination);
     const known = lead.queues.get(id);
@@ -283,7 +283,7 @@ export class Copier implements Disposable {
         settings: () => copySettings(this.#core.records),
         leadership: lead.id,
         signal: lead.stop.signal,
-        attempted: (place, result) => this.#attempted(destination, place, result),
+        attempted: (location, result) => this.#attempted(destination, location, result),
       },
       destination,
     );
@@ -291,20 +291,20 @@ export class Copier implements Disposable {
     return queue;
   }
 
-  #attempted(destination: string, place: SecretPlace, result: Attempt): void {
+  #attempted(destination: string, location: SecretLocation, result: Attempt): void {
     const [type = ''] = destination.split('/');
     this.#metrics.attempts.add(1, { type, result });
-    const waiting = this.#waiting.get(keyOf(destination, place));
-    if (waiting !== undefined && !this.#isPending(destination, place))
+    const waiting = this.#waiting.get(keyOf(destination, location));
+    if (waiting !== undefined && !this.#isPending(destination, location))
       for (const done of waiting) done();
     // The secret may have been moved with its copies, or these were the last of an ending destination.
     if (result === 'ended') this.#lookSoon();
   }
 
   /** Whether a person's last change of a copy has not been attempted yet. */
-  #isPending(destination: string, place: SecretPlace): boolean {
+  #isPending(destination: string, location: SecretLocation): boolean {
     using view = this.#core.storage.view();
-    const association = copiesOf(view, place)[destination];
+    const association = copiesOf(view, location)[destination];
     return association?.status === 'PENDING' && association.reason === '';
   }
 
@@ -344,11 +344,11 @@ function queueId(namespace: Uuid, destination: string): string {
 }
 
 /** The beginning of the store keys of all records of a kind in the mount of a secret. */
-function areaText({ namespace, mountId }: SecretPlace, kind: number): string {
+function areaText({ namespace, mountId }: SecretLocation, kind: number): string {
   return latin1Text(sealedRange(namespace, fromHex(mountId), kind).start);
 }
 
-function keyOf(destination: string, { namespace, mountId, path }: SecretPlace): string {
+function keyOf(destination: string, { namespace, mountId, path }: SecretLocation): string {
   return `${destination} ${hex(namespace)}/${mountId}/${path}`;
 }
 

@@ -72,7 +72,7 @@ export const optionFields = {
   },
 } as const satisfies MessageSpec;
 
-export const place = {
+export const destinationFields = {
   type: text(
     'The type of store: gh, gitlab, vercel-project, aws-sm, aws-ssm, gcp-sm, azure-kv or k8s',
     32,
@@ -94,7 +94,7 @@ export const HIDDEN = '*****';
 
 export const destinationResponse = {
   revision,
-  ...place,
+  ...destinationFields,
   connectionDetails: {
     type: { message: message('SyncConnection', leftOut(connectionFields)) },
     about: `Where the copies are; credentials are shown as ${HIDDEN}`,
@@ -202,7 +202,7 @@ export const destinationsOfSecretResponse = {
 export const listDestinationsResponse = {
   revision,
   destinations: {
-    type: { list: { message: message('SyncDestinationName', place) } },
+    type: { list: { message: message('SyncDestinationName', destinationFields) } },
     about: 'Sorted by type and name',
   },
 } as const;

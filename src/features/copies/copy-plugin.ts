@@ -26,16 +26,16 @@ import {
   type Destination,
   destinationAt,
   destinationsIn,
-  placeOf,
+  locationOf,
   putAssociation,
   putDestination,
-  type SecretPlace,
+  type SecretLocation,
 } from './copy-records.ts';
 import { settingOperations } from './copy-settings.ts';
 import { statesOperation } from './destination-states.ts';
 import { storeKind } from './store-kinds.ts';
 import { testOperation } from './test-destination.ts';
-import { mountOf, toldCopies, toldDestination } from './told-copies.ts';
+import { mountOf, copyStates, destinationResponseOf } from './told-copies.ts';
 
 const PATH = 'sys/sync/destinations/{type}/{name}';
 const DESTINATIONS_MAX = 256;
@@ -43,7 +43,7 @@ const ID_BYTES = 16;
 /** How long a request waits for the first copy, so that people see at once whether it works. */
 const FIRST_MS = 3_000;
 
-type Place = Pick<ReadContext, 'storage' | 'namespace'>;
+type DestinationName = Pick<ReadContext, 'storage' | 'namespace'>;
 interface Named {
   readonly type: string;
   readonly name: string;
@@ -75,11 +75,12 @@ export function copyPlugin({ copier }: { readonly copier: Copier }): Plugin {
         summary: 'Shows a destination for copies, without its credentials',
         pathTemplate: PATH,
         capability: 'read',
-        request: messages.place,
+        request: messages.destinationFields,
         response: messages.destinationResponse,
         run: {
           kind: 'read',
-          handle: (c, asked) => toldDestination(at(asked), requireDestination(c, asked)),
+          handle: (c, request) =>
+            destinationResponseOf(at(request), requireDestination(c, request)),
         },
       }),
       deleteOperation(copier),
@@ -89,15 +90,18 @@ export function copyPlugin({ copier }: { readonly copier: Copier }): Plugin {
         pathTemplate: 'sys/sync/destinations/{type}',
         capability: 'list',
         request: {
-          type: { ...messages.place.type, about: 'Only destinations of this type; default: all' },
+          type: {
+            ...messages.destinationFields.type,
+            about: 'Only destinations of this type; default: all',
+          },
         },
         response: messages.listDestinationsResponse,
         run: {
           kind: 'read',
           async handle({ storage, namespace }, { type: wanted }) {
             const destinations: Named[] = [];
-            for await (const [place] of destinationsIn(storage, namespace.uuid)) {
-              const [type = '', name = ''] = place.split('/');
+            for await (const [destinationId] of destinationsIn(storage, namespace.uuid)) {
+              const [type = '', name = ''] = destinationId.split('/');
               if (wanted === '' || wanted === type) destinations.push({ type, name });
             }
             return { destinations };
@@ -125,32 +129,36 @@ function putOperation(copier: Copier, how: 'put' | 'patch'): Operation {
     capability: how === 'put' ? 'create-or-update' : 'patch',
     ...(how === 'patch' ? {} : { exists: isThere }),
     request: {
-      ...messages.place,
+      ...messages.destinationFields,
       ...changeOf({ ...messages.connectionFields, ...messages.optionFields }),
     },
     response: messages.destinationResponse,
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const { type, name, ...given } = asked;
+      async handle(c, request) {
+        const { type, name, ...input } = request;
         const kind = await storeKind(type);
-        const place = `${type}/${checkName(name, 'name')}`;
-        const before = destinationAt(c.storage, c.namespace.uuid, place);
+        const destinationId = `${type}/${checkName(name, 'name')}`;
+        const before = destinationAt(c.storage, c.namespace.uuid, destinationId);
         if (before === undefined) {
           if (how === 'patch') throw notFound();
-          await requireRoom(c);
+          await requireCapacity(c);
         }
         if (before?.ending !== undefined) throw inUse('it is being deleted with its copies');
-        const after = changedDestination(kind, given as Payload, before, c.random);
-        if (before !== undefined && isMoved(kind, before, after) && (await hasCopies(c, place)))
+        const after = changedDestination(kind, input as Payload, before, c.random);
+        if (
+          before !== undefined &&
+          isMoved(kind, before, after) &&
+          (await hasCopies(c, destinationId))
+        )
           throw inUse(
             'it has copies, and would go to another place; remove its associations first, or create another destination',
           );
         if (before !== undefined && changesAccount(kind, before, after))
-          await requireReadable(copier, c, place);
-        putDestination(c.storage, c.namespace.uuid, place, after);
-        c.afterCommit(() => copier.changed(c.namespace.uuid, place));
-        return toldDestination(place, after);
+          await requireReadable(copier, c, destinationId);
+        putDestination(c.storage, c.namespace.uuid, destinationId, after);
+        c.afterCommit(() => copier.changed(c.namespace.uuid, destinationId));
+        return destinationResponseOf(destinationId, after);
       },
     },
   });
@@ -172,24 +180,24 @@ function deleteOperation(copier: Copier): Operation {
     pathTemplate: PATH,
     capability: 'delete',
     request: {
-      ...messages.place,
+      ...messages.destinationFields,
       purge: { type: 'bool', about: 'Delete all copies there, and then the destination' },
       keepCopies: { type: 'bool', about: 'Leave the copies at the store, and forget them' },
     },
     response: { revision },
     run: {
       kind: 'write',
-      async handle(c, asked) {
-        const place = at(asked);
-        const { purge, keepCopies } = asked;
-        const destination = destinationAt(c.storage, c.namespace.uuid, place);
+      async handle(c, request) {
+        const location = at(request);
+        const { purge, keepCopies } = request;
+        const destination = destinationAt(c.storage, c.namespace.uuid, location);
         // Repeated requests are common, because clients wait until it is gone.
         if (destination === undefined) return {};
-        if (!purge && !keepCopies && (await hasCopies(c, place)))
+        if (!purge && !keepCopies && (await hasCopies(c, location)))
           throw inUse('it has copies; use purge=true to delete them, or keep_copies=true');
         const ending = keepCopies ? 'without-copies' : 'after-copies';
-        putDestination(c.storage, c.namespace.uuid, place, { ...destination, ending });
-        c.afterCommit(() => copier.changed(c.namespace.uuid, place));
+        putDestination(c.storage, c.namespace.uuid, location, { ...destination, ending });
+        c.afterCommit(() => copier.changed(c.namespace.uuid, location));
         return {};
       },
     },
@@ -204,7 +212,7 @@ function setOperation(copier: Copier): Operation {
     capability: 'update',
     addsData: true,
     request: {
-      ...messages.place,
+      ...messages.destinationFields,
       ...messages.secretFields,
       takeOver: {
         type: 'bool',
@@ -214,26 +222,26 @@ function setOperation(copier: Copier): Operation {
     response: messages.associatedResponse,
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const {
           result: { place, copied },
         } = await c.transact((storage) => {
           const context = { ...c, storage };
-          const destination = requireDestination(context, asked);
+          const destination = requireDestination(context, request);
           if (destination.ending !== undefined) throw inUse('it is being deleted with its copies');
-          const { mount, path, copied } = secretAt(copier, context, asked);
+          const { mount, path, copied } = secretAt(copier, context, request);
           // The caller must be able to read the secret, or they could have it copied to a store where they can.
           new CallerRights(c).demand(copied.policyPath(mount, path), 'read');
-          const reader = { storage, mount, nowMs: c.nowMs, consumer: at(asked) };
+          const reader = { storage, mount, nowMs: c.nowMs, consumer: at(request) };
           if (copied.current(reader, path) === undefined)
             throw pluginError(
               'sync.not-found',
               'Cannot copy the secret: there is none at this path',
             );
-          const secret = placeOf(mount, path);
-          const before = copiesOf(storage, secret)[at(asked)];
+          const secret = locationOf(mount, path);
+          const before = copiesOf(storage, secret)[at(request)];
           const { secretNameTemplate: template, granularity } = destination;
-          putAssociation(storage, secret, at(asked), {
+          putAssociation(storage, secret, at(request), {
             id: before?.id ?? hex(c.random.bytes(ID_BYTES)),
             edition: (before?.edition ?? 0) + 1,
             naming: {
@@ -250,12 +258,12 @@ function setOperation(copier: Copier): Operation {
             reason: '',
             updatedAtMs: c.nowMs,
             version: before?.version ?? 0,
-            ...(asked.takeOver ? { takesOver: true as const } : {}),
+            ...(request.takeOver ? { takesOver: true as const } : {}),
           });
           return { place: secret, copied };
         });
-        await copier.copyNow(place, at(asked), copied, FIRST_MS);
-        return await toldAfter(copier, c, asked, place);
+        await copier.copyNow(place, at(request), copied, FIRST_MS);
+        return await statusAfterAttempt(copier, c, request, place);
       },
     },
   });
@@ -278,50 +286,55 @@ function removeOperation(copier: Copier): Operation {
     pathTemplate: `${PATH}/associations/remove`,
     capability: 'update',
     request: {
-      ...messages.place,
+      ...messages.destinationFields,
       ...messages.secretFields,
       keepCopies: { type: 'bool', about: 'Leave the copies at the store, and forget them' },
     },
     response: messages.associatedResponse,
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const {
           result: { place, copied },
         } = await c.transact((storage) => {
           const context = { ...c, storage };
-          requireDestination(context, asked);
-          const { mount, path, copied } = secretAt(copier, context, asked);
-          const secret = placeOf(mount, path);
-          const before = copiesOf(storage, secret)[at(asked)];
+          requireDestination(context, request);
+          const { mount, path, copied } = secretAt(copier, context, request);
+          const secret = locationOf(mount, path);
+          const before = copiesOf(storage, secret)[at(request)];
           if (before === undefined) return { place: secret, copied };
-          putAssociation(storage, secret, at(asked), {
+          putAssociation(storage, secret, at(request), {
             ...before,
             edition: before.edition + 1,
             status: 'PENDING',
             reason: '',
             updatedAtMs: c.nowMs,
-            ending: asked.keepCopies ? 'without-copies' : 'after-copies',
+            ending: request.keepCopies ? 'without-copies' : 'after-copies',
           });
           return { place: secret, copied };
         });
-        await copier.copyNow(place, at(asked), copied, FIRST_MS);
-        return await toldAfter(copier, c, asked, place);
+        await copier.copyNow(place, at(request), copied, FIRST_MS);
+        return await statusAfterAttempt(copier, c, request, place);
       },
     },
   });
 }
 
 /** The state of the association after the first attempt. */
-async function toldAfter(
+async function statusAfterAttempt(
   copier: Copier,
   c: ProcedureContext,
-  asked: Named & NamedSecret,
-  place: SecretPlace,
+  request: Named & NamedSecret,
+  location: SecretLocation,
 ) {
-  const { type: storeType, name: storeName } = asked;
+  const { type: storeType, name: storeName } = request;
   const { result: associatedSecrets } = await c.transact((storage) =>
-    toldCopies({ copier, storage, nowMs: c.nowMs }, place, copiesOf(storage, place), at(asked)),
+    copyStates(
+      { copier, storage, nowMs: c.nowMs },
+      location,
+      copiesOf(storage, location),
+      at(request),
+    ),
   );
   return { associatedSecrets, storeType, storeName };
 }
@@ -333,21 +346,21 @@ function listOperations(copier: Copier): readonly Operation[] {
       summary: 'Shows which secrets are copied to a destination, and the state of each copy',
       pathTemplate: `${PATH}/associations`,
       capability: 'read',
-      request: messages.place,
+      request: messages.destinationFields,
       response: messages.associatedResponse,
       run: {
         kind: 'read',
-        async handle(c, asked) {
-          requireDestination(c, asked);
+        async handle(c, request) {
+          requireDestination(c, request);
           const associatedSecrets = [];
-          for await (const { place, copies } of copiedIn(c.storage, c.namespace.uuid)) {
+          for await (const { location, copies } of copiedIn(c.storage, c.namespace.uuid)) {
             c.signal.throwIfAborted();
-            if (at(asked) in copies)
+            if (at(request) in copies)
               associatedSecrets.push(
-                ...(await toldCopies({ ...c, copier }, place, copies, at(asked))),
+                ...(await copyStates({ ...c, copier }, location, copies, at(request))),
               );
           }
-          return { associatedSecrets, storeType: asked.type, storeName: asked.name };
+          return { associatedSecrets, storeType: request.type, storeName: request.name };
         },
       },
     }),
@@ -362,9 +375,9 @@ function listOperations(copier: Copier): readonly Operation[] {
         kind: 'read',
         async handle(c) {
           const secrets = [];
-          for await (const { place, copies } of copiedIn(c.storage, c.namespace.uuid)) {
+          for await (const { location, copies } of copiedIn(c.storage, c.namespace.uuid)) {
             c.signal.throwIfAborted();
-            const [first] = await toldCopies({ ...c, copier }, place, copies);
+            const [first] = await copyStates({ ...c, copier }, location, copies);
             const { mount = '', secretName = '' } = first ?? {};
             secrets.push({ mount, secretName, associations: Object.keys(copies).length });
           }
@@ -381,12 +394,12 @@ function listOperations(copier: Copier): readonly Operation[] {
       response: messages.destinationsOfSecretResponse,
       run: {
         kind: 'read',
-        async handle(c, asked) {
-          const found = mountAt(c.storage, c.namespace.uuid, wholePath(asked));
+        async handle(c, request) {
+          const found = mountAt(c.storage, c.namespace.uuid, wholePath(request));
           if (found === undefined || found.path === '') return { associatedDestinations: [] };
-          const place = placeOf(found.mount, found.path);
-          const copies = copiesOf(c.storage, place);
-          return { associatedDestinations: await toldCopies({ ...c, copier }, place, copies) };
+          const location = locationOf(found.mount, found.path);
+          const copies = copiesOf(c.storage, location);
+          return { associatedDestinations: await copyStates({ ...c, copier }, location, copies) };
         },
       },
     }),
@@ -397,8 +410,8 @@ function at({ type, name }: Named): string {
   return `${type}/${name}`;
 }
 
-function requireDestination({ storage, namespace }: Place, asked: Named): Destination {
-  const found = destinationAt(storage, namespace.uuid, at(asked));
+function requireDestination({ storage, namespace }: DestinationName, request: Named): Destination {
+  const found = destinationAt(storage, namespace.uuid, at(request));
   if (found === undefined) throw notFound();
   return found;
 }
@@ -408,8 +421,8 @@ function wholePath({ mount, secretName }: NamedSecret): string {
 }
 
 /** @throws StrongroomError `sync.not-found` */
-function secretAt(copier: Copier, { storage, namespace }: Place, asked: NamedSecret) {
-  const found = mountAt(storage, namespace.uuid, wholePath(asked));
+function secretAt(copier: Copier, { storage, namespace }: DestinationName, request: NamedSecret) {
+  const found = mountAt(storage, namespace.uuid, wholePath(request));
   const copied = found && copier.engineOf(found.mount);
   if (copied === undefined || found === undefined || found.path === '')
     throw pluginError(
@@ -419,13 +432,16 @@ function secretAt(copier: Copier, { storage, namespace }: Place, asked: NamedSec
   return { ...found, copied };
 }
 
-async function requireRoom({ storage, namespace }: WriteContext): Promise<void> {
+async function requireCapacity({ storage, namespace }: WriteContext): Promise<void> {
   let count = 0;
   for await (const _ of destinationsIn(storage, namespace.uuid)) count++;
   if (count >= DESTINATIONS_MAX) throw inUse(`this namespace has ${count} destinations already`);
 }
 
-async function hasCopies({ storage, namespace }: Place, destination: string): Promise<boolean> {
+async function hasCopies(
+  { storage, namespace }: DestinationName,
+  destination: string,
+): Promise<boolean> {
   for await (const { copies } of copiedIn(storage, namespace.uuid))
     if (destination in copies) return true;
   return false;
@@ -438,12 +454,12 @@ async function requireReadable(
   destination: string,
 ): Promise<void> {
   const rights = new CallerRights(c);
-  for await (const { place, copies } of copiedIn(c.storage, c.namespace.uuid)) {
+  for await (const { location, copies } of copiedIn(c.storage, c.namespace.uuid)) {
     if (!(destination in copies)) continue;
-    const mount = await mountOf(c.storage, place);
+    const mount = await mountOf(c.storage, location);
     const copied = mount && copier.engineOf(mount);
     if (mount !== undefined && copied !== undefined)
-      rights.demand(copied.policyPath(mount, place.path), 'read');
+      rights.demand(copied.policyPath(mount, location.path), 'read');
   }
 }
 

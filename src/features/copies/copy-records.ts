@@ -112,9 +112,9 @@ type Reads = Pick<StorageView, 'get'>;
 export function destinationAt(
   storage: Reads,
   namespace: Uuid,
-  place: string,
+  destinationId: string,
 ): Destination | undefined {
-  const bytes = storage.get(areaOf(namespace, 'destination'), place.split('/'));
+  const bytes = storage.get(areaOf(namespace, 'destination'), destinationId.split('/'));
   return bytes && decodeRecord<Destination>(bytes);
 }
 
@@ -130,25 +130,32 @@ export async function* destinationsIn(
 export function putDestination(
   storage: StorageTransaction,
   namespace: Uuid,
-  place: string,
+  destinationId: string,
   destination: Destination,
 ): void {
-  storage.put(areaOf(namespace, 'destination'), place.split('/'), encodeRecord(destination));
+  storage.put(
+    areaOf(namespace, 'destination'),
+    destinationId.split('/'),
+    encodeRecord(destination),
+  );
 }
 
 /** Where a secret is. Its mount is named by its id, which stays if the mount is moved. */
-export interface SecretPlace {
+export interface SecretLocation {
   readonly namespace: Uuid;
   /** The mount's id in hex. */
   readonly mountId: string;
   readonly path: string;
 }
 
-export function placeOf(mount: MountRef, path: string): SecretPlace {
+export function locationOf(mount: MountRef, path: string): SecretLocation {
   return { namespace: mount.area(0).namespace as Uuid, mountId: hex(mount.uuid), path };
 }
 
-export function copiesOf(storage: Reads, { namespace, mountId, path }: SecretPlace): CopiedSecret {
+export function copiesOf(
+  storage: Reads,
+  { namespace, mountId, path }: SecretLocation,
+): CopiedSecret {
   const at = [mountId, ...pathSegments(path, 'path')];
   const bytes = storage.get(areaOf(namespace, 'copiedSecret'), at);
   return bytes === undefined ? {} : decodeRecord<CopiedSecret>(bytes);
@@ -156,7 +163,7 @@ export function copiesOf(storage: Reads, { namespace, mountId, path }: SecretPla
 
 export function putCopies(
   storage: StorageTransaction,
-  { namespace, mountId, path }: SecretPlace,
+  { namespace, mountId, path }: SecretLocation,
   copies: CopiedSecret,
 ): void {
   const [area, at] = [areaOf(namespace, 'copiedSecret'), [mountId, ...pathSegments(path, 'path')]];
@@ -167,14 +174,14 @@ export function putCopies(
 /** Changes or removes one association of a secret. */
 export function putAssociation(
   storage: StorageTransaction,
-  place: SecretPlace,
+  location: SecretLocation,
   destination: string,
   association: Association | undefined,
 ): void {
-  const { [destination]: _, ...others } = copiesOf(storage, place);
+  const { [destination]: _, ...others } = copiesOf(storage, location);
   putCopies(
     storage,
-    place,
+    location,
     association === undefined ? others : { ...others, [destination]: association },
   );
 }
@@ -183,11 +190,11 @@ export function putAssociation(
 export async function* copiedIn(
   storage: StorageView,
   namespace: Uuid,
-): AsyncIterable<{ readonly place: SecretPlace; readonly copies: CopiedSecret }> {
+): AsyncIterable<{ readonly location: SecretLocation; readonly copies: CopiedSecret }> {
   for await (const { path, value } of storage.walk(areaOf(namespace, 'copiedSecret'), [])) {
     const [mountId = '', ...segments] = path;
-    const place = { namespace, mountId, path: segments.join('/') };
-    yield { place, copies: decodeRecord<CopiedSecret>(value) };
+    const location = { namespace, mountId, path: segments.join('/') };
+    yield { location, copies: decodeRecord<CopiedSecret>(value) };
   }
 }
 
@@ -197,7 +204,7 @@ export function moveCopies(
   from: { readonly mount: MountRef; readonly path: string },
   to: { readonly mount: MountRef; readonly path: string },
 ): void {
-  const [before, after] = [placeOf(from.mount, from.path), placeOf(to.mount, to.path)];
+  const [before, after] = [locationOf(from.mount, from.path), locationOf(to.mount, to.path)];
   const copies = copiesOf(storage, before);
   if (Object.keys(copies).length === 0) return;
   putCopies(storage, before, {});

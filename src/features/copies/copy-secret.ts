@@ -17,7 +17,7 @@ import {
   destinationAt,
   type Ending,
   putAssociation,
-  type SecretPlace,
+  type SecretLocation,
   type SyncStatus,
   settledStatuses,
 } from './copy-records.ts';
@@ -30,7 +30,7 @@ const CHANGING_MS = 1_000;
 const WRITES_MAX = 6;
 
 /** Thrown if a secret can't be copied yet, which is not a failure. */
-export class NotYet extends Error {
+export class CopyPostponed extends Error {
   readonly pauseMs: number;
 
   constructor(pauseMs: number) {
@@ -50,7 +50,7 @@ export interface CopyParts {
 }
 
 interface Copying {
-  readonly place: SecretPlace;
+  readonly location: SecretLocation;
   /** The destination's type and name, such as "gh/shop". */
   readonly destination: string;
   readonly kind: StoreKind;
@@ -110,15 +110,15 @@ export async function copySecret(parts: CopyParts, c: Copying): Promise<'done' |
 async function planOf(parts: CopyParts, c: Copying): Promise<Plan | undefined> {
   const { storage, clock } = parts;
   using view = storage.view();
-  const { place, destination: at } = c;
-  const association = copiesOf(view, place)[at];
-  const destination = destinationAt(view, place.namespace, at);
+  const { location, destination: at } = c;
+  const association = copiesOf(view, location)[at];
+  const destination = destinationAt(view, location.namespace, at);
   if (association === undefined || destination === undefined) return undefined;
   const { writing } = association;
   const leftMs = (writing?.untilMs ?? 0) - clock.wallMs();
   // A request of the previous leader may still be on its way, and would replace what is written now.
   if (writing !== undefined && writing.by !== parts.leadership && leftMs > 0)
-    throw new NotYet(Math.min(leftMs, WRITES_MAX * REQUEST_MS_MAX));
+    throw new CopyPostponed(Math.min(leftMs, WRITES_MAX * REQUEST_MS_MAX));
   const ending = destination.ending ?? association.ending;
   const current = ending === undefined ? await currentOf(parts, view, c) : 'gone';
   const nothing = { association, destination, wanted: [], version: 0 };
@@ -136,15 +136,15 @@ async function planOf(parts: CopyParts, c: Copying): Promise<Plan | undefined> {
 
 /** Reads the secret's current value. Returns `gone` if the mount was removed, or has another type now. */
 async function currentOf({ engines, clock }: CopyParts, storage: StorageView, c: Copying) {
-  const { place, destination: consumer } = c;
-  const id = fromHex(place.mountId);
-  for await (const mount of mountsOf(storage, place.namespace)) {
+  const { location, destination: consumer } = c;
+  const id = fromHex(location.mountId);
+  for await (const mount of mountsOf(storage, location.namespace)) {
     if (!equalBytes(mount.uuid, id)) continue;
     const copied = engines.find(({ type }) => type === mount.type)?.copied;
     if (copied === undefined) return 'gone';
     const nowMs = clock.wallMs();
-    const current = copied.current({ storage, mount, nowMs, consumer }, place.path);
-    if (current === 'changing') throw new NotYet(CHANGING_MS);
+    const current = copied.current({ storage, mount, nowMs, consumer }, location.path);
+    if (current === 'changing') throw new CopyPostponed(CHANGING_MS);
     return current;
   }
   return 'gone';
@@ -162,11 +162,11 @@ async function announce(
   const atMs = clock.wallMs();
   await runner.run(
     async (tx) => {
-      const association = copiesOf(tx, c.place)[c.destination];
+      const association = copiesOf(tx, c.location)[c.destination];
       const current = plan.ending !== undefined ? undefined : await currentOf(parts, tx, c);
       const version = current === 'gone' ? 0 : (current?.version ?? 0);
       if (association?.edition !== plan.association.edition || version !== plan.version)
-        throw new NotYet(0);
+        throw new CopyPostponed(0);
       const copies = { ...association.copies };
       for (const step of steps) {
         if (step.kind !== 'write') continue;
@@ -183,7 +183,7 @@ async function announce(
       }
       const count = Math.min(steps.length, WRITES_MAX);
       const writing = { by: leadership, untilMs: atMs + count * REQUEST_MS_MAX };
-      putAssociation(tx, c.place, c.destination, { ...association, copies, writing });
+      putAssociation(tx, c.location, c.destination, { ...association, copies, writing });
     },
     { signal },
   );
@@ -264,13 +264,13 @@ function statusOfFailure({ kind, message: reason }: StoreFailure): Outcome {
 /** Stores the result of the steps. Changes that a person has made in the meantime are kept. */
 async function finish(
   { runner, clock, signal }: CopyParts,
-  { place, destination }: Copying,
+  { location, destination }: Copying,
   plan: Plan | undefined,
   results: ReadonlyMap<string, CopyRecord | undefined>,
   outcome: Outcome,
 ): Promise<void> {
   const work = (tx: StorageTransaction) => {
-    const association = copiesOf(tx, place)[destination];
+    const association = copiesOf(tx, location)[destination];
     if (association === undefined) return;
     const copies = { ...association.copies };
     for (const [name, record] of results) {
@@ -281,7 +281,7 @@ async function finish(
     const isSettled = isCurrent && settledStatuses.has(outcome.status);
     const isDone = isSettled && ['SYNCED', 'UNSYNCED'].includes(outcome.status);
     if (isDone && plan?.ending !== undefined && Object.keys(copies).length === 0)
-      return putAssociation(tx, place, destination, undefined);
+      return putAssociation(tx, location, destination, undefined);
     const { writing: _, takesOver, ...rest } = association;
     const { status, reason } = isCurrent ? outcome : association;
     const next: Association = {
@@ -294,7 +294,7 @@ async function finish(
     };
     // Most checks find nothing new, and must not add anything to the log.
     if (isDeepStrictEqual(next, association)) return;
-    putAssociation(tx, place, destination, { ...next, updatedAtMs: clock.wallMs() });
+    putAssociation(tx, location, destination, { ...next, updatedAtMs: clock.wallMs() });
   };
   await runner.run(work, { signal });
 }

@@ -46,8 +46,8 @@ export function settingOperations(changed: () => void): readonly Operation[] {
       response: { revision, ...fields },
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const after = changedFields(fields, asked, setting.read(c.storage), USUAL);
+        handle(c, request) {
+          const after = changedFields(fields, request, setting.read(c.storage), USUAL);
           setting.put(c.storage, after);
           c.afterCommit(changed);
           return after;

@@ -1,7 +1,7 @@
 import { type JobParts, runGuarded } from '../../jobs/index.ts';
 import { backoffMs, type Clock, hasCode, type Reach, sleep } from '../../lib/index.ts';
-import type { Destination, SecretPlace } from './copy-records.ts';
-import { type CopyParts, copySecret, NotYet } from './copy-secret.ts';
+import type { Destination, SecretLocation } from './copy-records.ts';
+import { type CopyParts, copySecret, CopyPostponed } from './copy-secret.ts';
 import type { CopyStore, StoreKind } from './copy-store.ts';
 import { openStore } from './open-store.ts';
 import { storeKind } from './store-kinds.ts';
@@ -18,7 +18,7 @@ const JOB = 'copies';
 export type Attempt = 'done' | 'failed' | 'ended';
 
 interface Waiting {
-  readonly place: SecretPlace;
+  readonly location: SecretLocation;
   isCheck: boolean;
   /** Whether the secret has changed since its last attempt. */
   isChanged: boolean;
@@ -31,7 +31,7 @@ export interface QueueParts extends CopyParts, JobParts {
   readonly reach: Reach;
   readonly settings: () => { readonly isDisabled: boolean; readonly queueCapacity: number };
   /** Called after each attempt. */
-  readonly attempted: (place: SecretPlace, result: Attempt) => void;
+  readonly attempted: (location: SecretLocation, result: Attempt) => void;
 }
 
 /**
@@ -67,13 +67,13 @@ export class DestinationQueue {
    * @param isCheck also looks whether somebody else has changed the copies.
    * @param isChanged the secret has changed, so earlier failures say nothing about it.
    */
-  offer(place: SecretPlace, { isCheck = false, isChanged = false } = {}): void {
-    const key = `${place.mountId}/${place.path}`;
+  offer(location: SecretLocation, { isCheck = false, isChanged = false } = {}): void {
+    const key = `${location.mountId}/${location.path}`;
     const known = this.#waiting.get(key);
     if (known === undefined) {
       // A secret that doesn't fit into the queue is added by the next full scan.
       if (this.#waiting.size >= this.#parts.settings().queueCapacity) return;
-      this.#waiting.set(key, { place, isCheck, isChanged, notBeforeMs: 0, failures: 0 });
+      this.#waiting.set(key, { location, isCheck, isChanged, notBeforeMs: 0, failures: 0 });
     } else {
       known.isCheck ||= isCheck;
       known.isChanged ||= isChanged;
@@ -128,14 +128,14 @@ export class DestinationQueue {
   }
 
   async #copy(key: string, one: Waiting): Promise<void> {
-    const { place, isCheck } = one;
+    const { location, isCheck } = one;
     // A change from now on queues the secret again.
     this.#waiting.delete(key);
     try {
-      if (this.#parts.settings().isDisabled) throw new NotYet(STOPPED_MS);
+      if (this.#parts.settings().isDisabled) throw new CopyPostponed(STOPPED_MS);
       const kind = await storeKind(this.#destination.split('/')[0] ?? '');
       const result = await copySecret(this.#parts, {
-        place,
+        location,
         destination: this.#destination,
         kind,
         open: (destination) => this.#open(kind, destination),
@@ -143,13 +143,13 @@ export class DestinationQueue {
       });
       this.#failures = 0;
       this.#isBusy = false;
-      this.#parts.attempted(place, result);
+      this.#parts.attempted(location, result);
     } catch (error) {
       // The namespace was deleted, and its parent has taken over its copies.
       if (hasCode(error, 'barrier.no-namespace-key')) return;
       this.#again(key, one, error);
-      if (error instanceof NotYet) return;
-      this.#parts.attempted(place, 'failed');
+      if (error instanceof CopyPostponed) return;
+      this.#parts.attempted(location, 'failed');
       // The reason is in the status of the association.
       if (!(error instanceof StoreFailure)) throw error;
     }
@@ -159,19 +159,19 @@ export class DestinationQueue {
     const nowMs = this.#parts.clock.monotonicMs();
     const isOfSecret = error instanceof StoreFailure && error.isOfCopy;
     let notBeforeMs = nowMs;
-    if (error instanceof NotYet) notBeforeMs += error.pauseMs;
+    if (error instanceof CopyPostponed) notBeforeMs += error.pauseMs;
     else if (isOfSecret) notBeforeMs += backoffMs(SECRET_PAUSE, one.failures + 1);
     else {
-      const askedMs = error instanceof StoreFailure ? error.pauseMs : 0;
+      const requestedMs = error instanceof StoreFailure ? error.pauseMs : 0;
       this.#failures++;
-      this.#isBusy = askedMs > 0;
+      this.#isBusy = requestedMs > 0;
       this.#isRefused = error instanceof StoreFailure && error.kind === 'refused';
-      this.#pausedUntilMs = nowMs + Math.max(askedMs, backoffMs(STORE_PAUSE, this.#failures));
+      this.#pausedUntilMs = nowMs + Math.max(requestedMs, backoffMs(STORE_PAUSE, this.#failures));
     }
     // If the secret has changed in the meantime, it is already waiting again.
     if (this.#waiting.has(key)) return;
     const failures = one.failures + (isOfSecret ? 1 : 0);
-    const isChanged = one.isChanged && error instanceof NotYet;
+    const isChanged = one.isChanged && error instanceof CopyPostponed;
     this.#waiting.set(key, { ...one, isChanged, notBeforeMs, failures });
   }
 

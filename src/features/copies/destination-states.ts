@@ -1,5 +1,5 @@
 import { defineOperation, message, type Operation, revision } from '../../vault/index.ts';
-import { place } from './copy-messages.ts';
+import { destinationFields } from './copy-messages.ts';
 import { type Association, copiedIn, destinationsIn, type SyncStatus } from './copy-records.ts';
 
 /** The states of copies, worst first. */
@@ -20,7 +20,7 @@ const response = {
     type: {
       list: {
         message: message('SyncDestinationState', {
-          ...place,
+          ...destinationFields,
           secrets: { type: 'uint32', about: 'How many secrets are copied there' },
           troubled: { type: 'uint32', about: 'How many of them failed, or were changed by others' },
           syncStatus: {

@@ -1,13 +1,13 @@
 import type { StorageView } from '../../vault/storage/index.ts';
-import { copiesOf, type SecretPlace } from './copy-records.ts';
+import { copiesOf, type SecretLocation } from './copy-records.ts';
 
 /** Compares the copies of a secret with its current version. */
 export function driftOfCopies(
   storage: Pick<StorageView, 'get'>,
-  place: SecretPlace,
+  location: SecretLocation,
   currentVersion: number,
 ) {
-  return Object.entries(copiesOf(storage, place)).map(([destination, { version, status }]) => ({
+  return Object.entries(copiesOf(storage, location)).map(([destination, { version, status }]) => ({
     destination,
     version,
     lagging: status !== 'SYNCED' || version < currentVersion,

@@ -9,14 +9,14 @@ const ID_LENGTH = 8;
  * Hands the copies of a deleted namespace to its parent, which deletes them. The key of the namespace is about to be
  * destroyed, and with it the credentials for its stores.
  */
-export async function leaveCopies(
+export async function handOverCopies(
   storage: StorageTransaction,
   namespace: Uuid,
   above: { readonly namespace: Uuid; readonly name: string },
 ): Promise<void> {
   const left = new Map<string, string>();
   const suffix = `of-${above.name}-${hex(namespace).slice(0, ID_LENGTH)}`;
-  for await (const { place, copies } of copiedIn(storage, namespace)) {
+  for await (const { location, copies } of copiedIn(storage, namespace)) {
     const renamed = Object.entries(copies).map(([destination, association]) => {
       const name = `${destination}-${suffix}`;
       left.set(destination, name);
@@ -24,7 +24,7 @@ export async function leaveCopies(
       const { writing } = association;
       return [name, writing ? { ...association, writing: { ...writing, by: '' } } : association];
     });
-    putCopies(storage, { ...place, namespace: above.namespace }, Object.fromEntries(renamed));
+    putCopies(storage, { ...location, namespace: above.namespace }, Object.fromEntries(renamed));
   }
   for await (const [name, destination] of destinationsIn(storage, namespace)) {
     const leftName = left.get(name);

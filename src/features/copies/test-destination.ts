@@ -20,19 +20,24 @@ export function testOperation(copier: Copier): Operation {
     pathTemplate: 'sys/sync/destinations/{type}/{name}/test',
     capability: 'update',
     request: {
-      ...messages.place,
+      ...messages.destinationFields,
       ...changeOf({ ...messages.connectionFields, ...messages.optionFields }),
     },
     response: { revision },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
-        const { type, name, ...given } = asked;
+      async handle(c, request) {
+        const { type, name, ...input } = request;
         const kind = await storeKind(type);
-        const place = `${type}/${checkName(name, 'name')}`;
+        const destinationId = `${type}/${checkName(name, 'name')}`;
         const { uuid, path } = c.namespace;
         const { result: destination } = await c.transact((storage) =>
-          changedDestination(kind, given as Payload, destinationAt(storage, uuid, place), c.random),
+          changedDestination(
+            kind,
+            input as Payload,
+            destinationAt(storage, uuid, destinationId),
+            c.random,
+          ),
         );
         const naming = {
           namespacePath: path,
@@ -44,7 +49,7 @@ export function testOperation(copier: Copier): Operation {
         const signal = AbortSignal.timeout(TEST_MS_MAX);
         const store = copier.open(type, kind, destination, signal);
         try {
-          await store.look(nameForTest(destination, place, naming, kind));
+          await store.look(nameForTest(destination, destinationId, naming, kind));
         } catch (error) {
           if (!(error instanceof StoreFailure)) throw error;
           const isRefused = error.kind === 'refused';

@@ -8,14 +8,14 @@ import type {
   CopiedSecret,
   CopyRecord,
   Destination,
-  SecretPlace,
+  SecretLocation,
   SyncStatus,
 } from './copy-records.ts';
 import type { Connection } from './copy-store.ts';
 
 /** Returns a destination for a response, without its credentials. */
-export function toldDestination(place: string, destination: Destination) {
-  const [type = '', name = ''] = place.split('/');
+export function destinationResponseOf(destinationId: string, destination: Destination) {
+  const [type = '', name = ''] = destinationId.split('/');
   const { secretNameTemplate, granularity, customTags, restoresCopies } = destination;
   const shown = Object.keys(connectionFields).map((field) => {
     const value = destination[field as keyof typeof connectionFields];
@@ -37,16 +37,16 @@ interface Reader {
 }
 
 /** The state of the copies of a secret, perhaps only of those in one destination. */
-export async function toldCopies(
+export async function copyStates(
   { copier, storage, nowMs }: Reader,
-  place: SecretPlace,
+  location: SecretLocation,
   copies: CopiedSecret,
   only?: string,
 ) {
-  const mount = await mountOf(storage, place);
+  const mount = await mountOf(storage, location);
   const copied = mount && copier.engineOf(mount);
   const versionFor = (consumer: string) => {
-    const current = mount && copied?.current({ storage, mount, nowMs, consumer }, place.path);
+    const current = mount && copied?.current({ storage, mount, nowMs, consumer }, location.path);
     return current === 'changing' ? 0 : (current?.version ?? 0);
   };
   return Object.entries(copies)
@@ -54,15 +54,15 @@ export async function toldCopies(
     .flatMap(([destination, association]) => {
       const currentVersion = versionFor(destination);
       const lagging = currentVersion > association.version;
-      const shown = toldAssociation(destination, association, place, mount);
+      const shown = associationStates(destination, association, location, mount);
       return shown.map((copy) => ({ ...copy, currentVersion, lagging }));
     });
 }
 
-function toldAssociation(
+function associationStates(
   destination: string,
   association: Association,
-  { path }: SecretPlace,
+  { path }: SecretLocation,
   mount: MountRef | undefined,
 ) {
   const [storeType = '', storeName = ''] = destination.split('/');
@@ -101,7 +101,7 @@ function statusOf({ trouble, revision }: CopyRecord, all: SyncStatus): SyncStatu
 
 export async function mountOf(
   storage: StorageView,
-  { namespace, mountId }: SecretPlace,
+  { namespace, mountId }: SecretLocation,
 ): Promise<MountRef | undefined> {
   const id = fromHex(mountId);
   for await (const mount of mountsOf(storage, namespace))

@@ -76,12 +76,12 @@ export class Deliveries implements DeliveryOutlet {
   }
 
   /** Puts back deliveries that could not be stored, so they are reported again. */
-  giveBack(deliveries: readonly Delivery[]): void {
-    this.#notes.giveBack(deliveries);
+  requeue(deliveries: readonly Delivery[]): void {
+    this.#notes.requeue(deliveries);
   }
 
   /** Stores the deliveries of a node, on the leader. @throws StrongroomError */
-  async keep(deliveries: readonly Delivery[], signal: Cancellation): Promise<void> {
+  async store(deliveries: readonly Delivery[], signal: Cancellation): Promise<void> {
     const secrets = bySecret(deliveries);
     for (let at = 0; at < secrets.length; at += SECRETS_AT_ONCE) {
       const some = secrets.slice(at, at + SECRETS_AT_ONCE);

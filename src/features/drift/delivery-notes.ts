@@ -43,7 +43,7 @@ const AGAIN_MS = 6 * 3_600_000;
  */
 export class DeliveryNotes {
   readonly #ids = new WeakMap<Uuid, string>();
-  readonly #told = new Map<string, { readonly version: number; readonly atMs: number }>();
+  readonly #reported = new Map<string, { readonly version: number; readonly atMs: number }>();
   readonly #waiting = new Map<string, Delivery>();
 
   note({ path, version }: DeliveredVersion, recipient: Recipient): void {
@@ -52,7 +52,7 @@ export class DeliveryNotes {
     const holder = knownName(caller);
     const { consumer = holder } = recipient;
     const key = `${mountId}${path}\n${consumer}\n${holder}`;
-    const shown = this.#told.get(key);
+    const shown = this.#reported.get(key);
     if (shown !== undefined && shown.version === version && nowMs - shown.atMs < AGAIN_MS) return;
     if (!this.#waiting.has(key) && this.#waiting.size >= WAITING_MAX) return;
     this.#remember(key, version, nowMs);
@@ -81,7 +81,7 @@ export class DeliveryNotes {
   }
 
   /** Puts back deliveries that could not be stored, except where a newer one waits. */
-  giveBack(deliveries: readonly Delivery[]): void {
+  requeue(deliveries: readonly Delivery[]): void {
     for (const one of deliveries) {
       const key = `${one.mountId}${one.path}\n${one.consumer}\n${one.holder}`;
       if (!this.#waiting.has(key) && this.#waiting.size < WAITING_MAX) this.#waiting.set(key, one);
@@ -90,7 +90,7 @@ export class DeliveryNotes {
 
   /** Clears what was read through the barrier, because none of it may remain when the node is sealed. */
   forget(): void {
-    this.#told.clear();
+    this.#reported.clear();
     this.#waiting.clear();
   }
 
@@ -104,11 +104,11 @@ export class DeliveryNotes {
   }
 
   #remember(key: string, version: number, atMs: number): void {
-    this.#told.delete(key);
-    this.#told.set(key, { version, atMs });
-    if (this.#told.size <= REPORTED_MAX) return;
-    for (const oldest of this.#told.keys()) {
-      this.#told.delete(oldest);
+    this.#reported.delete(key);
+    this.#reported.set(key, { version, atMs });
+    if (this.#reported.size <= REPORTED_MAX) return;
+    for (const oldest of this.#reported.keys()) {
+      this.#reported.delete(oldest);
       break;
     }
   }

@@ -12,11 +12,18 @@ import {
   type WriteContext,
 } from '../../vault/index.ts';
 import { type DeliveryOutlet, PAGE_LIMIT_MAX } from '../../vault/plugin/index.ts';
-import { placeOf as placeOfCopies } from '../copies/copy-records.ts';
+import { locationOf as placeOfCopies } from '../copies/copy-records.ts';
 import { driftOfCopies } from '../copies/drift-of-copies.ts';
 import * as messages from './drift-messages.ts';
 import { type Drift, driftOf, laggingIn } from './lagging.ts';
-import { areaOf, byEngine, hasOthers, holdingsOf, placeOf, usersOf } from './stored-deliveries.ts';
+import {
+  areaOf,
+  byEngine,
+  hasOthers,
+  holdingsOf,
+  recordPathOf,
+  usersOf,
+} from './stored-deliveries.ts';
 
 const PATH = 'sys/drift/{path}';
 /** Maximum number of secrets in one response, because each may have many readers. */
@@ -111,9 +118,9 @@ export function driftPlugin(
             const holdings = before.filter((one) => one.consumer !== consumer);
             if (holdings.length === before.length)
               throw pluginError('drift.not-found', `No program "${consumer}" is known to have it`);
-            const place = placeOf(at.mount, at.path);
+            const location = recordPathOf(at.mount, at.path);
             const users = usersOf(c.storage, at.mount, at.path, c.nowMs);
-            c.storage.put(areaOf(at.mount), place, encodeRecord({ holdings, users }));
+            c.storage.put(areaOf(at.mount), location, encodeRecord({ holdings, users }));
             return {};
           },
         },
@@ -130,7 +137,7 @@ function reportOperation(
 ): Operation {
   /** Returns where the secret is, if the caller may read it. */
   const find = (c: ReadContext, rights: CallerRights, whole: string) => {
-    const at = placeAt(c, whole);
+    const at = locationAt(c, whole);
     if (at === undefined || !delivering.has(at.mount.type)) return undefined;
     const { mount, path } = at;
     const { watching } = engines.find(({ type }) => type === mount.type) ?? {};
@@ -171,7 +178,7 @@ function reportOperation(
 }
 
 /** Resolves a reported path. Returns undefined for an invalid one, so that it doesn't fail the whole report. */
-function placeAt({ storage, namespace }: ReadContext, path: string) {
+function locationAt({ storage, namespace }: ReadContext, path: string) {
   try {
     const at = mountAt(storage, namespace.uuid, path);
     return at?.path === '' ? undefined : at;

@@ -52,7 +52,7 @@ function deliveriesIn(namespace: Uuid): RecordArea {
   return { namespace, mount: SYSTEM_MOUNT, kind: DELIVERIES };
 }
 
-export function placeOf({ uuid }: Pick<MountRef, 'uuid'>, path: string): readonly string[] {
+export function recordPathOf({ uuid }: Pick<MountRef, 'uuid'>, path: string): readonly string[] {
   return [hex(uuid), ...pathSegments(path, 'path')];
 }
 
@@ -78,7 +78,7 @@ export function holdingsOf(
   path: string,
   nowMs: number,
 ): readonly Holding[] {
-  const bytes = storage.get(areaOf(mount), placeOf(mount, path));
+  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
   return bytes === undefined ? [] : livingIn(bytes, nowMs);
 }
 
@@ -89,7 +89,7 @@ export function hasOthers(
   path: string,
   nowMs: number,
 ): boolean {
-  const bytes = storage.get(areaOf(mount), placeOf(mount, path));
+  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
   const { othersAtMs = 0 } = bytes === undefined ? {} : decodeRecord<Deliveries>(bytes);
   return othersAtMs > nowMs - FORGOTTEN_MS;
 }
@@ -120,7 +120,7 @@ export function lastReaderOf(
   mount: MountRef,
   path: string,
 ): Holding | undefined {
-  const bytes = storage.get(areaOf(mount), placeOf(mount, path));
+  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
   if (bytes === undefined) return undefined;
   const { holdings } = decodeRecord<Deliveries>(bytes);
   return holdings.reduce<Holding | undefined>(
@@ -136,7 +136,7 @@ export function usersOf(
   path: string,
   nowMs: number,
 ): readonly SecretUser[] {
-  const bytes = storage.get(areaOf(mount), placeOf(mount, path));
+  const bytes = storage.get(areaOf(mount), recordPathOf(mount, path));
   return bytes === undefined ? [] : living(decodeRecord<Deliveries>(bytes).users ?? [], nowMs);
 }
 
@@ -169,7 +169,7 @@ export function storeDeliveries(
       const mount = mounts.get(key);
       const engine = mount && delivering.get(mount.type);
       if (mount !== undefined)
-        keepOne(storage, { mount, engine, path: first.path }, deliveries, nowMs);
+        storeOne(storage, { mount, engine, path: first.path }, deliveries, nowMs);
     } catch (error) {
       // The namespace was deleted, with everything in it.
       if (!hasCode(error, 'barrier.no-namespace-key')) throw error;
@@ -183,18 +183,18 @@ interface Read {
   readonly path: string;
 }
 
-function keepOne(
+function storeOne(
   storage: StorageTransaction,
   { mount, engine, path }: Read,
   deliveries: readonly Delivery[],
   nowMs: number,
 ): void {
-  const [area, place] = [areaOf(mount), placeOf(mount, path)];
+  const [area, recordPath] = [areaOf(mount), recordPathOf(mount, path)];
   if (engine?.current(storage, mount, path) === undefined) {
-    storage.delete(area, place);
+    storage.delete(area, recordPath);
     return;
   }
-  const bytes = storage.get(area, place);
+  const bytes = storage.get(area, recordPath);
   const {
     holdings: all,
     users: allUsers = [],
@@ -213,7 +213,7 @@ function keepOne(
     ...(lastMs === 0 ? {} : { othersAtMs: lastMs }),
     ...(users.length === 0 ? {} : { users }),
   };
-  storage.put(area, place, encodeRecord(stored));
+  storage.put(area, recordPath, encodeRecord(stored));
 }
 
 /** Returns the mount of a delivery, or undefined if something else is mounted there now. */

@@ -14,7 +14,7 @@ import { SEGMENT_BYTES_MAX } from '../../vault/storage/index.ts';
 import {
   type HolderKind,
   type HolderParts,
-  lookThrough,
+  scanHolders,
   type RightsHolder,
   rightsHolders,
   tokenHolders,
@@ -87,7 +87,7 @@ export function breadth(parts: HolderParts): Operation {
         const holders: HolderBreadth[] = [];
         let count = 0;
         const kinds = await kindsIn(parts, context);
-        const next = await lookThrough(context, kinds, after, (kind, found) => {
+        const next = await scanHolders(context, kinds, after, (kind, found) => {
           if (who !== '' && found.name !== who && found.id !== who) return true;
           const ofOther = () => (brief ? [] : grantsOf(found));
           const grants =
@@ -143,14 +143,14 @@ function rulesOf(
   if (bytes === undefined) return [];
   const { rules, since = {} } = decodeRecord<PolicyRecord>(bytes);
   const uses = new Map(Object.entries(usesOf(storage, namespace.uuid, policy)));
-  const came = new Map(Object.entries(since));
+  const sinceByPolicy = new Map(Object.entries(since));
   return rules.map((rule) => {
     const { path } = rule;
     const capabilities = everyCapability(rule);
     const used = uses.get(path) ?? {};
     // It is too early to know whether a recent rule is unused.
     const isOld =
-      countedSince !== undefined && Math.max(countedSince, came.get(path) ?? 0) <= before;
+      countedSince !== undefined && Math.max(countedSince, sinceByPolicy.get(path) ?? 0) <= before;
     return {
       path,
       capabilities,

@@ -45,14 +45,14 @@ function boundsOf({ wrapping }: Grant): string {
 }
 
 function reasonOf(
-  question: RefusedQuestion,
+  check: RefusedQuestion,
   policies: readonly string[],
   deciding: readonly string[],
 ): string {
-  const { bound } = question;
-  if (bound === undefined) return ownReason(question, policies, deciding);
+  const { bound } = check;
+  if (bound === undefined) return ownReason(check, policies, deciding);
   return bound.kind === 'ceiling'
-    ? `The ceiling of the agent doesn't allow it: ${ownReason(question, bound.policies, deciding)}`
+    ? `The ceiling of the agent doesn't allow it: ${ownReason(check, bound.policies, deciding)}`
     : 'The authorization_details of its signed token do not allow it';
 }
 

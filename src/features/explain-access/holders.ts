@@ -19,7 +19,7 @@ import type { Authenticator } from '../../vault/tokens/index.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
 
 /** Where to search for holders of rights. */
-export type HolderPlace = Pick<ReadContext, 'storage' | 'namespace' | 'nowMs'>;
+export type HolderScope = Pick<ReadContext, 'storage' | 'namespace' | 'nowMs'>;
 
 export interface HolderParts {
   readonly authenticator: Pick<Authenticator, 'findByHash'>;
@@ -55,8 +55,8 @@ const LOOKED_AT_MAX = 1_000;
  * @param take returns whether there is room for more.
  * @returns the position for the next call; "" at the end.
  */
-export async function lookThrough(
-  { storage }: HolderPlace,
+export async function scanHolders(
+  { storage }: HolderScope,
   kinds: readonly HolderKind[],
   after: string,
   take: (kind: string, found: RightsHolder) => boolean,
@@ -65,14 +65,14 @@ export async function lookThrough(
   const start = kinds.findIndex(({ key }) => key === from);
   let last = rest.join('/');
   let left = LOOKED_AT_MAX;
-  const turns = new SearchPauses();
+  const pauses = new SearchPauses();
   for (const { key, kind, area, find } of kinds.slice(Math.max(0, start))) {
     const page = last === '' ? { limit: left } : { after: last, limit: left };
     const { names, more } = await storage.list(area, [], page);
     for (const name of names) {
       const found = find(name);
       if (found !== undefined && !take(kind, found)) return `${key}/${name}`;
-      if (turns.isOver) await turns.next();
+      if (pauses.isOver) await pauses.next();
     }
     left -= names.length;
     if (more || left === 0) return `${key}/${names.at(-1) ?? last}`;
@@ -84,7 +84,7 @@ export async function lookThrough(
 /** Returns all kinds of holders except tokens. */
 export async function rightsHolders(
   parts: HolderParts,
-  context: HolderPlace,
+  context: HolderScope,
 ): Promise<readonly HolderKind[]> {
   return [
     policyHolders(parts, context),
@@ -94,7 +94,7 @@ export async function rightsHolders(
   ];
 }
 
-function policyHolders({ acls }: HolderParts, { namespace }: HolderPlace): HolderKind {
+function policyHolders({ acls }: HolderParts, { namespace }: HolderScope): HolderKind {
   return {
     key: 'policy',
     kind: 'policy',
@@ -105,7 +105,7 @@ function policyHolders({ acls }: HolderParts, { namespace }: HolderPlace): Holde
 
 export function entityHolders(
   { acls, identities }: HolderParts,
-  { namespace }: HolderPlace,
+  { namespace }: HolderScope,
 ): HolderKind {
   return {
     key: 'entity',
@@ -130,7 +130,7 @@ function calledBy({ name, aliases }: KnownIdentity): string {
 /** @param which all tokens, or only those without an entity. */
 export function tokenHolders(
   { authenticator }: HolderParts,
-  { namespace, nowMs }: HolderPlace,
+  { namespace, nowMs }: HolderScope,
   which: 'all' | 'nobodys',
 ): HolderKind {
   return {
@@ -149,7 +149,7 @@ export function tokenHolders(
 
 export function groupHolders(
   { acls }: HolderParts,
-  { storage, namespace }: HolderPlace,
+  { storage, namespace }: HolderScope,
 ): HolderKind {
   return {
     key: 'group',
@@ -167,7 +167,7 @@ export function groupHolders(
 /** Returns the roles of auth methods, which grant policies to those who log in. */
 async function roleHolders(
   { acls, engines }: HolderParts,
-  { storage, namespace }: HolderPlace,
+  { storage, namespace }: HolderScope,
 ): Promise<readonly HolderKind[]> {
   const found: HolderKind[] = [];
   const mounts = systemArea(namespace.uuid, systemKind.mount);

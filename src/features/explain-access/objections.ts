@@ -22,7 +22,7 @@ type Words = Omit<Objection, 'because'>;
 const WORDS: Readonly<
   Record<
     Exclude<RefusedToken['fault'], 'signed'>,
-    (record: TokenRecord | undefined, home: string | undefined, asked: string) => Words
+    (record: TokenRecord | undefined, home: string | undefined, requested: string) => Words
   >
 > = {
   'none-given': () => ({
@@ -63,8 +63,8 @@ const WORDS: Readonly<
     reason: `Its token is from before the entity ${record?.entityId} was unregistered as an agent`,
     remedy: NEW_TOKEN,
   }),
-  'of-another-namespace': (_, home = '', asked) => ({
-    reason: `Its token is of the namespace "${home}", and is good there and below, not in "${asked || 'root'}"`,
+  'of-another-namespace': (_, home = '', requested) => ({
+    reason: `Its token is of the namespace "${home}", and is good there and below, not in "${requested || 'root'}"`,
     remedy: `Ask in that namespace (--namespace=${home}, X-Vault-Namespace), or with a token of this one`,
   }),
 };

@@ -13,8 +13,8 @@ export function pathInPolicies(
   const isListed = capability === 'list' || capability === 'scan';
   const found = mountAt(storage, namespace.uuid, path);
   const isNamed = found?.mount.type === 'kv' && found.path !== '' && !PARTS.test(found.path);
-  const place = isNamed
+  const policyPath = isNamed
     ? `${found.mount.path}/${isListed ? 'metadata' : 'data'}/${found.path}`
     : path;
-  return isListed ? folderPath(place) : place;
+  return isListed ? folderPath(policyPath) : policyPath;
 }

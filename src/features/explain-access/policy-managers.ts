@@ -1,6 +1,6 @@
 import { defineOperation, type Operation, revision } from '../../vault/index.ts';
 import type { Acl } from '../../vault/policy/index.ts';
-import { entityHolders, groupHolders, type HolderParts, lookThrough } from './holders.ts';
+import { entityHolders, groupHolders, type HolderParts, scanHolders } from './holders.ts';
 
 const SHOWN_MAX = 5;
 /** A policy name that only wildcards match, to find the callers who may write every policy. */
@@ -25,7 +25,7 @@ export function policyManagers(parts: HolderParts): Operation {
       async handle(context) {
         const managersAmong = async (kind: ReturnType<typeof groupHolders>) => {
           const names: string[] = [];
-          await lookThrough(context, [kind], '', (_, { acl, name }) => {
+          await scanHolders(context, [kind], '', (_, { acl, name }) => {
             if (mayManage(acl)) names.push(name);
             return names.length < SHOWN_MAX;
           });
@@ -40,6 +40,6 @@ export function policyManagers(parts: HolderParts): Operation {
 }
 
 function mayManage(acl: Acl): boolean {
-  const asked = { path: ANY_POLICY, sudo: false, parameters: () => ({}) } as const;
-  return acl.allows({ ...asked, capability: 'update' });
+  const request = { path: ANY_POLICY, sudo: false, parameters: () => ({}) } as const;
+  return acl.allows({ ...request, capability: 'update' });
 }

@@ -82,22 +82,22 @@ export class RefusalMemory {
   add(source: string, refusal: Refusal, nowMs: number): string {
     const { who, namespace, capabilities, path } = refusal;
     const apart = refusal.isApart === true ? refusal.correlationId : '';
-    const asked = `${who.hash}:${refusal.operation}:${capabilities[0]}:${namespace}:${path}:${apart}`;
+    const requestKey = `${who.hash}:${refusal.operation}:${capabilities[0]}:${namespace}:${path}:${apart}`;
     const own = this.#sources.get(source) ?? new Map<string, StoredRefusal>();
-    const former = own.get(asked);
-    if (former === undefined) this.#evict(source, own);
+    const previous = own.get(requestKey);
+    if (previous === undefined) this.#evict(source, own);
     const stored: StoredRefusal = {
       ...refusal,
-      id: former?.id ?? `${this.#node}-${base32(this.#random.bytes(ID_BYTES))}`,
-      firstAtMs: former?.firstAtMs ?? nowMs,
+      id: previous?.id ?? `${this.#node}-${base32(this.#random.bytes(ID_BYTES))}`,
+      firstAtMs: previous?.firstAtMs ?? nowMs,
       lastAtMs: nowMs,
-      times: (former?.times ?? 0) + 1,
+      times: (previous?.times ?? 0) + 1,
     };
-    own.delete(asked);
-    own.set(asked, stored);
+    own.delete(requestKey);
+    own.set(requestKey, stored);
     this.#byId.set(stored.id, stored);
     this.#sources.set(source, own);
-    if (former === undefined) this.#moved(source, own.size - 1, own.size);
+    if (previous === undefined) this.#moved(source, own.size - 1, own.size);
     return stored.id;
   }
 
@@ -124,8 +124,8 @@ export class RefusalMemory {
   }
 
   #dropOldest(source: string, theirs: Map<string, StoredRefusal>): void {
-    for (const [asked, { id }] of theirs) {
-      theirs.delete(asked);
+    for (const [requestKey, { id }] of theirs) {
+      theirs.delete(requestKey);
       this.#byId.delete(id);
       this.#moved(source, theirs.size + 1, theirs.size);
       if (theirs.size === 0) this.#sources.delete(source);

@@ -12,7 +12,7 @@ const UNAUTHENTICATED_MAX = 512;
 /** Remembers why requests were refused, for callers who may know it. */
 export class RememberedRefusals implements Refusals {
   readonly #memory: RefusalMemory;
-  readonly #strangers: RefusalMemory;
+  readonly #unauthenticated: RefusalMemory;
   readonly #hash: (value: string) => string;
 
   constructor(parts: {
@@ -22,24 +22,24 @@ export class RememberedRefusals implements Refusals {
     readonly hash: (value: string) => string;
   }) {
     this.#memory = new RefusalMemory(parts.node, parts.random);
-    this.#strangers = new RefusalMemory(parts.node, parts.random, UNAUTHENTICATED_MAX);
+    this.#unauthenticated = new RefusalMemory(parts.node, parts.random, UNAUTHENTICATED_MAX);
     this.#hash = parts.hash;
   }
 
   /** Returns the error for the caller. If permission was denied, it contains the id of the stored refusal. */
   told(error: unknown, refused: RefusedRequest & { readonly caller: Caller }): unknown {
     const { caller, request, nowMs } = refused;
-    const keep = (of: Against) =>
+    const remember = (of: Against) =>
       this.#memory.add(sourceOf(caller), { ...this.#about(refused, caller), ...of }, nowMs);
     if (error instanceof PolicyRefusal) {
       const { question } = error;
       const { path, capability, sudo } = question;
       const capabilities = sudo ? [capability, 'sudo'] : [capability];
-      return new PolicyRefusal(question, keep({ path, capabilities, question }));
+      return new PolicyRefusal(question, remember({ path, capabilities, question }));
     }
-    if (!isUntold(error)) return error;
+    if (!lacksId(error)) return error;
     const objection = otherObjection(error, caller.record, request.remoteAddress);
-    return withId(error, keep({ objection }));
+    return withId(error, remember({ objection }));
   }
 
   /** Returns the error for a client without a valid token. It contains an id whatever is wrong with the token. */
@@ -48,7 +48,7 @@ export class RememberedRefusals implements Refusals {
     refused: RefusedRequest,
     authenticator: Pick<Authenticator, 'explain'>,
   ): unknown {
-    if (!isUntold(error)) return error;
+    if (!lacksId(error)) return error;
     const { request, namespace, nowMs } = refused;
     const token = explained(authenticator, request.token, nowMs, namespace);
     const { holder } = token;
@@ -58,7 +58,7 @@ export class RememberedRefusals implements Refusals {
     };
     const id =
       holder === undefined
-        ? this.#strangers.add(addressGroupOfPeer(request.remoteAddress), refusal, nowMs)
+        ? this.#unauthenticated.add(addressGroupOfPeer(request.remoteAddress), refusal, nowMs)
         : this.#memory.add(sourceOf(holder), refusal, nowMs);
     return withCheck(withId(error, id), token.check ?? '');
   }
@@ -73,7 +73,7 @@ export class RememberedRefusals implements Refusals {
     const { request, nowMs } = refused;
     const reason = check === '' ? 'Its auth method does not say which check failed' : check;
     const objection = { because: 'login', reason, remedy: '' };
-    const refusal = this.#strangers.add(
+    const refusal = this.#unauthenticated.add(
       addressGroupOfPeer(request.remoteAddress),
       { ...this.#about(refused, undefined), capabilities: [], objection, isApart: true },
       nowMs,
@@ -84,7 +84,7 @@ export class RememberedRefusals implements Refusals {
   }
 
   find(id: string, nowMs: number): StoredRefusal | undefined {
-    return this.#memory.find(id, nowMs) ?? this.#strangers.find(id, nowMs);
+    return this.#memory.find(id, nowMs) ?? this.#unauthenticated.find(id, nowMs);
   }
 
   #about(refused: RefusedRequest, holder: Holder | undefined): Refusal {
@@ -128,7 +128,7 @@ function explained(
 }
 
 /** Whether a refusal still needs an id. One from another node already has it. */
-function isUntold(error: unknown): error is StrongroomError {
+function lacksId(error: unknown): error is StrongroomError {
   return hasCode(error, 'auth.permission-denied') && error.details['refusal'] === undefined;
 }
 

@@ -10,7 +10,7 @@ import {
 import type { OperationPaths } from '../../vault/mounts/index.ts';
 import { type Acl, allowable, couldAllow } from '../../vault/policy/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../vault/storage/index.ts';
-import { type HolderParts, lookThrough, rightsHolders, tokenHolders } from './holders.ts';
+import { type HolderParts, scanHolders, rightsHolders, tokenHolders } from './holders.ts';
 import { pathInPolicies } from './path-in-policies.ts';
 
 const holder = message('WhoCanHolder', {
@@ -62,13 +62,13 @@ export function whoCan(parts: WhoCanParts): Operation {
       kind: 'read',
       async handle(context, { path, capability, after }) {
         const wanted = capabilityOf(capability || 'read');
-        const place = pathInPolicies(context, path.replace(/^\/+/, ''), wanted);
-        const uses = parts.paths.at(context, place);
+        const policyPath = pathInPolicies(context, path.replace(/^\/+/, ''), wanted);
+        const uses = parts.paths.at(context, policyPath);
         // `read` includes `use`, because a caller who can read a secret can send it anywhere.
         const enough: readonly Capability[] = wanted === 'use' ? ['use', 'read'] : [wanted];
         const isHolder = ({ sides }: Acl) =>
-          sides.every(({ acl }) => enough.some((one) => couldAllow(acl, place, one, uses)));
-        return { ...(await holdersOf(parts, context, isHolder, after)), path: place };
+          sides.every(({ acl }) => enough.some((one) => couldAllow(acl, policyPath, one, uses)));
+        return { ...(await holdersOf(parts, context, isHolder, after)), path: policyPath };
       },
     },
   });
@@ -89,7 +89,7 @@ async function holdersOf(
 ) {
   const holders: Holder[] = [];
   const kinds = [...(await rightsHolders(parts, context)), tokenHolders(parts, context, 'all')];
-  const next = await lookThrough(context, kinds, after, (kind, { acl, ...of }) => {
+  const next = await scanHolders(context, kinds, after, (kind, { acl, ...of }) => {
     if (isHolder(acl)) holders.push({ kind, ...of });
     return true;
   });

@@ -9,7 +9,7 @@ const OWN: ReadonlySet<string> = new Set(
   'iat aud exp nbf iss sub jti azp namespace nonce auth_time at_hash c_hash'.split(' '),
 );
 /** Matches a placeholder. Some tools generate JSON, and therefore put quotation marks around it. */
-const PLACE = /"\{\{\s*([^{}]*?)\s*\}\}"|\{\{\s*([^{}]*?)\s*\}\}/g;
+const PLACEHOLDER = /"\{\{\s*([^{}]*?)\s*\}\}"|\{\{\s*([^{}]*?)\s*\}\}/g;
 /** Replaces the placeholder with this number while the text is parsed as JSON. */
 const mark = (at: number) => `\0${at}`;
 const MARKED = /^\0(\d+)$/;
@@ -30,7 +30,7 @@ export class ClaimsTemplate {
   /** @throws StrongroomError `request.invalid` */
   static parse(text: string): ClaimsTemplate {
     const words: string[] = [];
-    const marked = text.replace(PLACE, (_, quoted: string | undefined, plain: string) => {
+    const marked = text.replace(PLACEHOLDER, (_, quoted: string | undefined, plain: string) => {
       const word = quoted ?? plain;
       if (valueOf(word, NOBODY, 0) === undefined)
         throw refused(`nothing is known as ${JSON.stringify(word)}`);
@@ -67,12 +67,12 @@ export class ClaimsTemplate {
 }
 
 /** Returns the template's text, which some tools send in base64. It isn't reformatted, because tools compare it. */
-export function plainTemplate(given: string): string {
-  const text = given.trim();
+export function plainTemplate(input: string): string {
+  const text = input.trim();
   if (text === '') return '';
-  if (text.includes('{') || !/^[\w+/=\s-]+$/.test(text)) return given;
+  if (text.includes('{') || !/^[\w+/=\s-]+$/.test(text)) return input;
   const plain = Buffer.from(text, 'base64').toString('utf8');
-  return plain.includes('{') ? plain : given;
+  return plain.includes('{') ? plain : input;
 }
 
 const NOBODY: KnownIdentity = {

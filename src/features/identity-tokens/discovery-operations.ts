@@ -40,8 +40,8 @@ export function discoveryOperations(parts: DiscoveryParts): readonly Operation[]
           const namespace = parts.namespaces.find(namespacePath);
           const isAbsent = namespace.isAbsent === true;
           // A missing namespace looks like one without keys.
-          const given = isAbsent ? '' : addressOf(parts, namespace.uuid);
-          const issuer = issuerAt(given || (await parts.address()), namespace);
+          const input = isAbsent ? '' : addressOf(parts, namespace.uuid);
+          const issuer = issuerAt(input || (await parts.address()), namespace);
           return {
             issuer,
             jwksUri: `${issuer}/.well-known/keys`,
@@ -120,8 +120,8 @@ export function warningsOfIssuer(issuer: string | undefined): readonly string[] 
 }
 
 /** @throws StrongroomError `request.invalid` for more than a scheme, a host and a port. */
-export function checkAddress(given: string): string {
-  const text = given.trim().replace(/\/$/, '');
+export function checkAddress(input: string): string {
+  const text = input.trim().replace(/\/$/, '');
   if (text === '') return '';
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol) && /^https?:\/\/[^/?#@\s]+$/i.test(text))

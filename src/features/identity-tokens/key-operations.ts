@@ -58,7 +58,7 @@ export function keyOperations(): readonly Operation[] {
       addsData: true,
       request: messages.putKeyRequest,
       response: messages.change,
-      run: { kind: 'write', handle: (c, asked) => changeKey(c, asked) },
+      run: { kind: 'write', handle: (c, request) => changeKey(c, request) },
     }),
     ...keys.others({
       shown: ({ algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds }) => {
@@ -125,17 +125,17 @@ export function keyKind(random: Random): Pick<RecordKind, 'ended'> {
   };
 }
 
-async function changeKey(c: WriteContext, asked: MessageOf<typeof messages.putKeyRequest>) {
+async function changeKey(c: WriteContext, request: MessageOf<typeof messages.putKeyRequest>) {
   const { storage, namespace, nowMs, random } = c;
-  const name = checkName(asked.name, 'name');
+  const name = checkName(request.name, 'name');
   const before =
     name === DEFAULT_KEY ? await requireKey(c, name) : readKey(storage, namespace.uuid, name);
-  const algorithm = algorithmOf(asked.algorithm || (before?.algorithm ?? 'RS256'));
+  const algorithm = algorithmOf(request.algorithm || (before?.algorithm ?? 'RS256'));
   const settings = {
     algorithm,
-    rotationPeriodMs: asked.rotationPeriodMs ?? before?.rotationPeriodMs ?? DAY_MS,
-    verificationTtlMs: asked.verificationTtlMs ?? before?.verificationTtlMs ?? DAY_MS,
-    allowedClientIds: asked.allowedClientIds?.items ?? before?.allowedClientIds ?? [],
+    rotationPeriodMs: request.rotationPeriodMs ?? before?.rotationPeriodMs ?? DAY_MS,
+    verificationTtlMs: request.verificationTtlMs ?? before?.verificationTtlMs ?? DAY_MS,
+    allowedClientIds: request.allowedClientIds?.items ?? before?.allowedClientIds ?? [],
   };
   await checkTimes(storage, namespace.uuid, name, settings);
   const rotatesAtMs = Math.min(
@@ -147,8 +147,8 @@ async function changeKey(c: WriteContext, asked: MessageOf<typeof messages.putKe
     return {};
   }
   if (before === undefined) await requireCapacity(storage, namespace.uuid);
-  const former = before === undefined ? [] : retired(before, nowMs).former;
-  const made = await newKey({ ...settings, former, rotatesAtMs }, random);
+  const previous = before === undefined ? [] : retired(before, nowMs).former;
+  const made = await newKey({ ...settings, former: previous, rotatesAtMs }, random);
   putKey(storage, namespace.uuid, name, made);
   return {};
 }
@@ -182,11 +182,11 @@ export async function requireKey(
   return made;
 }
 
-function algorithmOf(given: string): Algorithm {
-  const found = ALGORITHMS.find((one) => one === given);
+function algorithmOf(input: string): Algorithm {
+  const found = ALGORITHMS.find((one) => one === input);
   if (found !== undefined) return found;
   throw invalidRequest(
-    `unknown signing algorithm ${JSON.stringify(given)}; there are ${ALGORITHMS.join(', ')}`,
+    `unknown signing algorithm ${JSON.stringify(input)}; there are ${ALGORITHMS.join(', ')}`,
   );
 }
 

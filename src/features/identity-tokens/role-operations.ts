@@ -41,17 +41,17 @@ export function roleOperations(): readonly Operation[] {
 
 async function changedRole(
   c: WriteContext,
-  asked: MessageOf<typeof messages.roleChange>,
+  request: MessageOf<typeof messages.roleChange>,
   before: TokenRole | undefined,
 ): Promise<TokenRole> {
-  const keyName = asked.key || (before?.key ?? '');
+  const keyName = request.key || (before?.key ?? '');
   if (keyName === '') throw invalidRequest('the key parameter is required');
   const key = await requireKey(c, keyName);
   const role: TokenRole = {
     key: keyName,
-    template: plainTemplate(asked.template ?? before?.template ?? ''),
-    clientId: asked.clientId || (before?.clientId ?? randomLetters(c.random, 26)),
-    ttlMs: asked.ttlMs ?? before?.ttlMs ?? Math.min(TTL_MS, key.verificationTtlMs),
+    template: plainTemplate(request.template ?? before?.template ?? ''),
+    clientId: request.clientId || (before?.clientId ?? randomLetters(c.random, 26)),
+    ttlMs: request.ttlMs ?? before?.ttlMs ?? Math.min(TTL_MS, key.verificationTtlMs),
   };
   if (role.template !== '') ClaimsTemplate.parse(role.template);
   if (role.ttlMs > key.verificationTtlMs)

@@ -31,8 +31,11 @@ const library = () => import('jose');
 export async function newPair(algorithm: Algorithm, random: Random): Promise<KeyPair> {
   const { exportJWK, generateKeyPair } = await library();
   const pair = await generateKeyPair(algorithm, { extractable: true });
-  const [told, secret] = await Promise.all([exportJWK(pair.publicKey), exportJWK(pair.privateKey)]);
-  return { told: { ...told, use: 'sig', alg: algorithm, kid: newUuid(random) }, secret };
+  const [publicJwk, secret] = await Promise.all([
+    exportJWK(pair.publicKey),
+    exportJWK(pair.privateKey),
+  ]);
+  return { told: { ...publicJwk, use: 'sig', alg: algorithm, kid: newUuid(random) }, secret };
 }
 
 /** Makes the next key pair the current one. Signatures of the previous pair remain valid for a while. */
@@ -52,9 +55,9 @@ export function rotated(
 
 /** Adds the current key pair to those that are only used to check signatures. */
 export function retired(key: SigningKey, nowMs: number, ttlMs = key.verificationTtlMs): SigningKey {
-  const former = key.former.filter(({ untilMs }) => untilMs > nowMs);
-  if (ttlMs > 0) former.push({ told: key.current.told, untilMs: nowMs + ttlMs });
-  return { ...key, former };
+  const previous = key.former.filter(({ untilMs }) => untilMs > nowMs);
+  if (ttlMs > 0) previous.push({ told: key.current.told, untilMs: nowMs + ttlMs });
+  return { ...key, former: previous };
 }
 
 /** The public keys for checking signatures. */

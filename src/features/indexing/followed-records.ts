@@ -215,9 +215,9 @@ export class FollowedRecords<Area> implements Disposable {
   async #indexChanged(keys: readonly string[], barrier: Barrier): Promise<void> {
     // Later changes are processed again.
     using view = this.#backend.store.view();
-    const turns = new SearchPauses();
+    const pauses = new SearchPauses();
     for (const text of keys) {
-      if (turns.isOver) await turns.next();
+      if (pauses.isOver) await pauses.next();
       const key = new Uint8Array(Buffer.from(text, 'latin1'));
       const place = opened(() => barrier.openPlace(key));
       const area = place === undefined ? undefined : await this.#areaOf(place);
@@ -253,9 +253,9 @@ export class FollowedRecords<Area> implements Disposable {
       bytesMax: READ_BYTES,
       keysOnly: this.#follower.isNameEnough(area),
     });
-    const turns = new SearchPauses();
+    const pauses = new SearchPauses();
     for (const [at, { key, value }] of entries.entries()) {
-      if (at % STEP_RECORDS === STEP_RECORDS - 1 || turns.isOver) await turns.next();
+      if (at % STEP_RECORDS === STEP_RECORDS - 1 || pauses.isOver) await pauses.next();
       const found = opened(() => barrier.openPlace(key));
       if (found !== undefined)
         this.#follower.take(area, { key: latin1Text(key), place: found, value }, barrier);

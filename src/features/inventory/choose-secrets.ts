@@ -6,12 +6,12 @@ import { SearchPauses } from '../indexing/search-pauses.ts';
 import type { Passing } from '../search/name-index.ts';
 import { mountsInOrder, withinMount } from '../search/searched-mounts.ts';
 import { VisibleNames } from '../search/visible-names.ts';
-import { FirstOnes, inOrder, type Rank } from './first-ones.ts';
+import { TopItems, inOrder, type Rank } from './first-ones.ts';
 import {
   type InventoryParts,
   MountInventory,
   type SecretsAtOnce,
-  unknownStanding,
+  unknownStatus,
 } from './inventory-names.ts';
 import {
   countProblems,
@@ -20,7 +20,7 @@ import {
   type Moment,
   matches,
   PROBLEMS,
-  type Standing,
+  type SecretStatus,
 } from './problems.ts';
 
 export const orders = ['problems', 'end', 'newest', 'oldest', 'read', 'unread', 'path'] as const;
@@ -52,34 +52,34 @@ export interface Chosen {
 export async function chooseSecrets(
   parts: InventoryParts,
   context: ReadContext,
-  asked: SecretQuery,
+  query: SecretQuery,
   moment: Moment,
 ): Promise<readonly Chosen[]> {
   const inside = relativePath(context.caller.namespace, context.namespace);
   if (inside === undefined) return [];
-  const isByPath = asked.order === 'path';
-  const choice = new Choice(asked, moment);
-  const turns = new SearchPauses();
+  const isByPath = query.order === 'path';
+  const choice = new Choice(query, moment);
+  const pauses = new SearchPauses();
   const mounts = [...(await mountsInOrder(context))];
   if (!isByPath) mounts.sort((a, b) => inOrder(`${a.path}/`, `${b.path}/`));
   for (const mount of mounts) {
     const at = MountInventory.of(parts, context, mount);
-    const folder = withinMount(mount, folderPath(asked.below));
-    const after = isByPath ? withinMount(mount, asked.after, 'after') : '';
+    const folder = withinMount(mount, folderPath(query.below));
+    const after = isByPath ? withinMount(mount, query.after, 'after') : '';
     if (at === undefined || folder === undefined || after === undefined) continue;
     const sight = new VisibleNames(context.caller.acl, mount, at.searching, inside);
-    const own = asked.below.endsWith('/') ? '' : (withinMount(mount, asked.below) ?? '');
+    const own = query.below.endsWith('/') ? '' : (withinMount(mount, query.below) ?? '');
     // The same path may be a secret and a folder.
     if (own !== '' && own > after && at.has(own) === true)
-      choice.take(at, own, at.standing(own), sight);
-    const steps = asked.direct
+      choice.take(at, own, at.factsOf(own), sight);
+    const steps = query.direct
       ? choice.inFolder(at, { folder, after }, sight)
       : isByPath
         ? choice.byPath(at, { folder, after }, sight)
         : choice.byNumbers(at, folder, sight);
     for await (const _ of steps) {
-      if (!turns.isOver) continue;
-      await turns.next();
+      if (!pauses.isOver) continue;
+      await pauses.next();
       context.signal.throwIfAborted();
     }
     if (isByPath && choice.first.isFull) break;
@@ -89,21 +89,21 @@ export async function chooseSecrets(
 
 /** The secrets that were chosen so far. */
 class Choice {
-  readonly first: FirstOnes<Chosen>;
-  readonly #asked: SecretQuery;
+  readonly first: TopItems<Chosen>;
+  readonly #query: SecretQuery;
   readonly #moment: Moment;
   /** The rank of secrets with hidden metadata, so that neither position nor absence reveals anything about them. */
   readonly #blind: Omit<Rank, 'path'>;
   readonly #isAnything: boolean;
 
-  constructor(asked: SecretQuery, moment: Moment) {
-    this.#asked = asked;
+  constructor(query: SecretQuery, moment: Moment) {
+    this.#query = query;
     this.#moment = moment;
-    this.#blind = this.#numbersOf(unknownStanding);
-    this.#isAnything = isAnything(asked);
-    this.first = new FirstOnes(
-      asked.limit + 1,
-      asked.order === 'path' ? undefined : rankIn(asked.after),
+    this.#blind = this.#numbersOf(unknownStatus);
+    this.#isAnything = isAnything(query);
+    this.first = new TopItems(
+      query.limit + 1,
+      query.order === 'path' ? undefined : rankIn(query.after),
     );
   }
 
@@ -116,7 +116,7 @@ class Choice {
     const passing: Passing = {};
     let count = 0;
     for (const one of await at.names(from, (beginning) => sight.most(beginning), passing)) {
-      if (one !== undefined) this.take(at, one.path, at.standing(one.path), sight, passing);
+      if (one !== undefined) this.take(at, one.path, at.factsOf(one.path), sight, passing);
       if (this.first.isFull) return;
       if (++count % NAMES_A_STEP === 0) yield;
     }
@@ -139,7 +139,7 @@ class Choice {
     for (const one of await at.names(from, most, passing)) {
       const end = one === undefined ? -1 : one.path.indexOf('/', folder.length);
       if (one !== undefined && end < 0)
-        this.take(at, one.path, at.standing(one.path), sight, passing);
+        this.take(at, one.path, at.factsOf(one.path), sight, passing);
       else if (one !== undefined) {
         const path = one.path.slice(0, end + 1);
         // A folder is listed with the one above, and also for callers who may list something in it.
@@ -172,15 +172,15 @@ class Choice {
     sight: VisibleNames,
     passing: Passing,
   ): void {
-    const isBounded = !this.#hasRoomForHidden && hasOutline(this.#asked);
+    const isBounded = !this.#mayIncludeHidden && hasOutline(this.#query);
     const outline = isBounded ? some.outline(this.#moment.nowMs) : undefined;
     if (outline?.some((one) => this.#mayBeChosen(one)) === false) return;
     for (let nth = 0; nth < some.count; nth++) {
-      const standing = some.standing(nth);
-      if (!this.#mayBeChosen(standing)) continue;
+      const facts = some.factsOf(nth);
+      if (!this.#mayBeChosen(facts)) continue;
       const path = some.path(nth);
       const isPassed = passing.below !== undefined && path.startsWith(passing.below);
-      if (!isPassed && path.startsWith(folder)) this.take(at, path, standing, sight, passing);
+      if (!isPassed && path.startsWith(folder)) this.take(at, path, facts, sight, passing);
     }
   }
 
@@ -188,16 +188,16 @@ class Choice {
   take(
     at: MountInventory,
     path: string,
-    standing: Standing,
+    facts: SecretStatus,
     sight: VisibleNames,
     passing: Passing = {},
   ): void {
     const { first } = this;
     const whole = `${at.mount.path}/${path}`;
-    const rank = { ...this.#numbersOf(standing), path: whole };
+    const rank = { ...this.#numbersOf(facts), path: whole };
     const blind = { ...this.#blind, path: whole };
-    const isFirst = this.#isMeant(standing) && first.hasRoomFor(rank);
-    const mayBeHidden = this.#isAnything && first.hasRoomFor(blind);
+    const isFirst = this.#isMeant(facts) && first.accepts(rank);
+    const mayBeHidden = this.#isAnything && first.accepts(blind);
     // Policy checks cost more than everything else, so they run only for secrets that would be returned.
     if (!isFirst && !mayBeHidden) return;
     const seen = sight.of({ path, isInName: true });
@@ -209,34 +209,32 @@ class Choice {
   }
 
   /** Whether a secret with hidden metadata could be chosen. These are returned whatever their state. */
-  get #hasRoomForHidden(): boolean {
+  get #mayIncludeHidden(): boolean {
     const { first, second } = this.#blind;
-    return this.#isAnything && this.first.mayHaveRoomFor(first, second);
+    return this.#isAnything && this.first.mayAccept(first, second);
   }
 
   /** Whether a secret could be among the results. Called for many secrets, so it creates no objects. */
-  #mayBeChosen(standing: Standing): boolean {
+  #mayBeChosen(facts: SecretStatus): boolean {
     const { first } = this;
-    const { order } = this.#asked;
-    if (this.#hasRoomForHidden) return true;
+    const { order } = this.#query;
+    if (this.#mayIncludeHidden) return true;
     return (
-      first.mayHaveRoomFor(
-        firstNumber(order, standing, this.#moment),
-        secondNumber(order, standing),
-      ) && this.#isMeant(standing)
+      first.mayAccept(firstNumber(order, facts, this.#moment), secondNumber(order, facts)) &&
+      this.#isMeant(facts)
     );
   }
 
-  #numbersOf(standing: Standing): Omit<Rank, 'path'> {
-    const { order } = this.#asked;
+  #numbersOf(facts: SecretStatus): Omit<Rank, 'path'> {
+    const { order } = this.#query;
     return {
-      first: firstNumber(order, standing, this.#moment),
-      second: secondNumber(order, standing),
+      first: firstNumber(order, facts, this.#moment),
+      second: secondNumber(order, facts),
     };
   }
 
-  #isMeant(standing: Standing): boolean {
-    return matches(standing, this.#asked, this.#moment);
+  #isMeant(facts: SecretStatus): boolean {
+    return matches(facts, this.#query, this.#moment);
   }
 }
 
@@ -244,7 +242,7 @@ class Choice {
 const NAMES_A_STEP = 32;
 
 /** Returns the position at which the next page starts. */
-export function placeOf({ rank: { first, second, path } }: Chosen, order: Order): string {
+export function positionOf({ rank: { first, second, path } }: Chosen, order: Order): string {
   return order === 'path' ? path : [first, second, path].join(' ');
 }
 
@@ -255,7 +253,7 @@ function hasOutline({ order, deleted }: SecretQuery): boolean {
 
 const LAST = Number.MAX_SAFE_INTEGER;
 
-function firstNumber(order: Order, one: Standing, at: Moment): number {
+function firstNumber(order: Order, one: SecretStatus, at: Moment): number {
   switch (order) {
     case 'path':
       return 0;
@@ -274,7 +272,7 @@ function firstNumber(order: Order, one: Standing, at: Moment): number {
   }
 }
 
-function secondNumber(order: Order, one: Standing): number {
+function secondNumber(order: Order, one: SecretStatus): number {
   return order === 'problems' ? one.changedAtMs || LAST : 0;
 }
 

@@ -8,7 +8,7 @@ export interface Rank {
 }
 
 /** Collects the first `max` items. Items with equal numbers have to be added in the order of their paths. */
-export class FirstOnes<T extends { readonly rank: Rank }> {
+export class TopItems<T extends { readonly rank: Rank }> {
   readonly ones: T[] = [];
   readonly #max: number;
   readonly #after: Rank | undefined;
@@ -24,7 +24,7 @@ export class FirstOnes<T extends { readonly rank: Rank }> {
   }
 
   /** Whether an item with these numbers may be among the first. Excludes most items without their names. */
-  mayHaveRoomFor(first: number, second: number): boolean {
+  mayAccept(first: number, second: number): boolean {
     const after = this.#after;
     if (
       after !== undefined &&
@@ -38,8 +38,8 @@ export class FirstOnes<T extends { readonly rank: Rank }> {
     );
   }
 
-  hasRoomFor(rank: Rank): boolean {
-    if (!this.mayHaveRoomFor(rank.first, rank.second)) return false;
+  accepts(rank: Rank): boolean {
+    if (!this.mayAccept(rank.first, rank.second)) return false;
     return this.#after === undefined || compared(rank, this.#after) > 0;
   }
 

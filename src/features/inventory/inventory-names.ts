@@ -4,7 +4,7 @@ import { NO_ENTRY } from '../indexing/hash-chains.ts';
 import type { FoundName, NameIndex, Passing, Seen } from '../search/name-index.ts';
 import type { SearchPace } from '../search/search-pace.ts';
 import type { KnownFacts } from './outline.ts';
-import type { Standing } from './problems.ts';
+import type { SecretStatus } from './problems.ts';
 
 export interface InventoryParts {
   readonly pace: SearchPace;
@@ -14,7 +14,7 @@ export interface InventoryParts {
 }
 
 /** The facts about a secret of which only the name is known, or may be shown. */
-export const unknownStanding: Standing = {
+export const unknownStatus: SecretStatus = {
   createdAtMs: 0,
   changedAtMs: 0,
   endsAtMs: 0,
@@ -26,10 +26,10 @@ export const unknownStanding: Standing = {
 export interface SecretsAtOnce {
   readonly count: number;
   /** @param nth in the order of their paths, from 0. @returns an object that the next call may reuse. */
-  standing(nth: number): Standing;
+  factsOf(nth: number): SecretStatus;
   path(nth: number): string;
   /** Returns a few entries that bound all others, see `Outline`. Undefined if each secret has to be checked. */
-  outline(nowMs: number): readonly Standing[] | undefined;
+  outline(nowMs: number): readonly SecretStatus[] | undefined;
 }
 
 /** The secrets of one mount, from memory if possible. */
@@ -106,8 +106,8 @@ export class MountInventory {
     if (this.inventory?.few !== undefined) {
       const names = [...(await this.names({ after: '', folder }))].flatMap((one) => one ?? []);
       const path = (nth: number) => names[nth]?.path ?? '';
-      const standing = (nth: number) => this.standing(path(nth));
-      return [{ count: names.length, path, standing, outline: () => undefined }];
+      const factsOf = (nth: number) => this.factsOf(path(nth));
+      return [{ count: names.length, path, factsOf, outline: () => undefined }];
     }
     const index = this.#parts.pace.names.of(this.mount, this.searching);
     return index === undefined ? [] : this.#blocksOf(index, folder, seen);
@@ -121,13 +121,13 @@ export class MountInventory {
     const { facts } = this.#parts.pace.names;
     const known = { createdAtMs: 0, changedAtMs: 0, endsAtMs: 0, isOwned: false, readAtMs: 0 };
     for (const { numbers, name } of index.numbered(folder, seen)) {
-      const standing = (nth: number) => {
+      const factsOf = (nth: number) => {
         if (facts.read(numbers[nth] ?? NO_ENTRY, known)) return this.#standingOf(known);
-        return this.inventory === undefined ? unknownStanding : this.standing(name(nth));
+        return this.inventory === undefined ? unknownStatus : this.factsOf(name(nth));
       };
       const outline = (nowMs: number) =>
         facts.outlineOf(numbers, nowMs)?.map((one) => this.#standingOf(one));
-      yield { count: numbers.length, path: name, standing, outline };
+      yield { count: numbers.length, path: name, factsOf, outline };
     }
   }
 
@@ -145,18 +145,18 @@ export class MountInventory {
   }
 
   /** Returns the facts about a secret. Reads the store only if they aren't in memory. */
-  standing(path: string): Standing {
+  factsOf(path: string): SecretStatus {
     const { facts } = this.#parts.pace.names;
     const entry = facts.entryOf(this.#factKey, path);
     const known = facts.at(entry);
     if (known !== undefined) return this.#standingOf(known);
     const described = this.inventory?.describe({ ...this.#at, mount: this.mount }, path);
-    if (described === undefined) return unknownStanding;
+    if (described === undefined) return unknownStatus;
     const readAtMs = this.#isNoted ? facts.readAtMs(entry) : undefined;
     return { ...described, readAtMs };
   }
 
-  #standingOf(known: KnownFacts): Standing {
+  #standingOf(known: KnownFacts): SecretStatus {
     return this.#isNoted ? known : { ...known, readAtMs: undefined };
   }
 }

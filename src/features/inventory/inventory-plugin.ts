@@ -11,7 +11,7 @@ import { folderPath } from '../../vault/policy/index.ts';
 import { lastReaderOf, usersOf } from '../drift/stored-deliveries.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';
 import { warningsOf } from '../search/search-plugin.ts';
-import { type Chosen, chooseSecrets, type Order, orders, placeOf } from './choose-secrets.ts';
+import { type Chosen, chooseSecrets, type Order, orders, positionOf } from './choose-secrets.ts';
 import * as messages from './inventory-messages.ts';
 import type { InventoryParts } from './inventory-names.ts';
 import { isAnything, type Moment, problemsOf } from './problems.ts';
@@ -39,7 +39,7 @@ export function inventoryPlugin(parts: InventoryParts): Plugin {
         response: messages.listResponse,
         run: {
           kind: 'read',
-          handle: (c, asked) => list(parts, c, asked, alone),
+          handle: (c, request) => list(parts, c, request, alone),
         },
       }),
       defineOperation({
@@ -57,8 +57,8 @@ export function inventoryPlugin(parts: InventoryParts): Plugin {
             const { endings, more, lookedAtMs } = endingsOf(c.storage, c.namespace.uuid);
             const seen = endings.filter(({ seenBy, endsAtMs }) => {
               const { path, capability, sudo } = seenBy;
-              const place = capability === 'list' ? folderPath(path) : path;
-              return endsAtMs > c.nowMs && rights.may(place, capability, sudo);
+              const policyPath = capability === 'list' ? folderPath(path) : path;
+              return endsAtMs > c.nowMs && rights.may(policyPath, capability, sudo);
             });
             const shown = seen.map(({ kind, path, name, owner, endsAtMs }) => ({
               kind,
@@ -92,16 +92,16 @@ async function list(
   const shown = chosen.slice(0, limit);
   const last = shown.at(-1);
   const rights = new CallerRights(c);
-  const turns = new SearchPauses();
+  const pauses = new SearchPauses();
   const secrets: NonNullable<Awaited<ReturnType<typeof rowOf>>>[] = [];
   for (const one of shown) {
     const row = await rowOf(c, rights, one, moment);
     if (row !== undefined) secrets.push(row);
-    if (turns.isOver) await turns.next();
+    if (pauses.isOver) await pauses.next();
   }
   return {
     secrets,
-    next: chosen.length > limit && last !== undefined ? placeOf(last, order) : '',
+    next: chosen.length > limit && last !== undefined ? positionOf(last, order) : '',
     readsKnownSinceMs: moment.readsKnownSinceMs ?? 0,
     warnings: warningsOf(parts.pace),
   };
@@ -125,7 +125,7 @@ async function rowOf(
   if (isHidden) return { path: rank.path, hidden: true };
   if (path.endsWith('/')) return { path: rank.path };
   const { mount } = at;
-  const { readAtMs: known } = at.standing(path);
+  const { readAtMs: known } = at.factsOf(path);
   const found = at.inventory?.describe({ storage, mount, nowMs }, path);
   if (found === undefined) return at.inventory === undefined ? { path: rank.path } : undefined;
   const reader = known === undefined ? undefined : lastReaderOf(storage, mount, path);
@@ -135,9 +135,9 @@ async function rowOf(
       ? undefined
       : Math.max(known, reader?.seenAtMs ?? 0, users[0]?.seenAtMs ?? 0);
   const maySeeNames = rights.may(`sys/drift/${rank.path}`, 'read');
-  const { isOwned: _, ...told } = found;
+  const { isOwned: _, ...rest } = found;
   return {
-    ...told,
+    ...rest,
     path: rank.path,
     whyUnchanged: (await at.inventory?.whyUnchanged?.(c, mount, path)) ?? '',
     lastReadAtMs: readAtMs ?? 0,

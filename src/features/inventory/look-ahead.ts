@@ -77,20 +77,20 @@ export class Inventory {
         (tx) => storeEndings(tx, namespace.uuid, { endings: shown, more, lookedAtMs: nowMs }),
         { signal },
       );
-      const place = { storage: view, namespace, nowMs };
-      reach.push(...(await reachOf(this.#parts.reach, place, sample, signal)));
+      const scope = { storage: view, namespace, nowMs };
+      reach.push(...(await reachOf(this.#parts.reach, scope, sample, signal)));
     }
     return { ages, endings, ending: counted, reach };
   }
 
   /** Returns the warnings that a receiver hasn't got yet. */
-  async untold(receiver: string, endings: readonly EndingSoon[]): Promise<readonly EndingSoon[]> {
+  async unsent(receiver: string, endings: readonly EndingSoon[]): Promise<readonly EndingSoon[]> {
     using view = this.#parts.storage.view();
     return await unsentWarnings(view, receiver, endings);
   }
 
   /** Records that a receiver has got warnings. @param all what ends soon. Other records are removed. */
-  async noteTold(
+  async noteSent(
     receiver: string,
     taken: readonly EndingSoon[],
     all: readonly EndingSoon[],
@@ -108,7 +108,7 @@ export class Inventory {
     ages: Map<Age, number>,
   ): AsyncIterable<Ending> {
     const untilMs = nowMs + WARNINGS.first;
-    const turns = new SearchPauses();
+    const pauses = new SearchPauses();
     const context = { storage, namespace, nowMs };
     for (const mount of await mountsInOrder(context)) {
       signal.throwIfAborted();
@@ -120,19 +120,19 @@ export class Inventory {
         // Collected before the first `yield`, because other code can run there, and `some` may change.
         const ending: Ending[] = [];
         for (let nth = 0; nth < some.count; nth++) {
-          const standing = some.standing(nth);
-          if (isOver(standing, { nowMs })) continue;
+          const facts = some.factsOf(nth);
+          if (isOver(facts, { nowMs })) continue;
           sample.add(at, () => some.path(nth));
-          if (standing.changedAtMs > 0) {
-            const age = ageOf(standing, nowMs);
+          if (facts.changedAtMs > 0) {
+            const age = ageOf(facts, nowMs);
             ages.set(age, (ages.get(age) ?? 0) + 1);
           }
-          if (standing.endsAtMs > 0 && standing.endsAtMs <= untilMs)
-            ending.push(endingSecret(at, some.path(nth), standing));
+          if (facts.endsAtMs > 0 && facts.endsAtMs <= untilMs)
+            ending.push(endingSecret(at, some.path(nth), facts));
         }
         yield* ending;
-        if (!turns.isOver) continue;
-        await turns.next();
+        if (!pauses.isOver) continue;
+        await pauses.next();
         signal.throwIfAborted();
       }
     }
@@ -143,7 +143,7 @@ export class Inventory {
 function endingSecret(
   at: MountInventory,
   path: string,
-  { createdAtMs, changedAtMs, endsAtMs }: ReturnType<MountInventory['standing']>,
+  { createdAtMs, changedAtMs, endsAtMs }: ReturnType<MountInventory['factsOf']>,
 ): Ending {
   return {
     kind: 'secret',

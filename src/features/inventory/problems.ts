@@ -6,7 +6,7 @@ const PROBLEM_MS = 90 * DAY_MS;
 export type Problem = 'unowned' | 'old' | 'unread';
 
 /** The facts about a secret, as far as the caller may know them. */
-export interface Standing extends SecretFacts {
+export interface SecretStatus extends SecretFacts {
   /** When the secret was last read. 0: no read is known; undefined: reads aren't recorded. */
   readonly readAtMs: number | undefined;
 }
@@ -25,7 +25,7 @@ export interface Moment {
   readonly readsKnownSinceMs: number | undefined;
 }
 
-export function problemsOf(one: Standing, at: Moment): readonly Problem[] {
+export function problemsOf(one: SecretStatus, at: Moment): readonly Problem[] {
   const problems: Problem[] = [];
   if (one.isOwned === false) problems.push('unowned');
   if (ageMs(one, at) >= PROBLEM_MS) problems.push('old');
@@ -37,7 +37,7 @@ export function problemsOf(one: Standing, at: Moment): readonly Problem[] {
 export const PROBLEMS = 3;
 
 /** Like `problemsOf`, but creates no list, for loops over a million secrets. */
-export function countProblems(one: Standing, at: Moment): number {
+export function countProblems(one: SecretStatus, at: Moment): number {
   return (
     (one.isOwned === false ? 1 : 0) +
     (ageMs(one, at) >= PROBLEM_MS ? 1 : 0) +
@@ -50,7 +50,7 @@ export function isOver({ endsAtMs }: SecretFacts, { nowMs }: Pick<Moment, 'nowMs
   return endsAtMs !== 0 && endsAtMs <= nowMs;
 }
 
-export function matches(one: Standing, wanted: Filters, at: Moment): boolean {
+export function matches(one: SecretStatus, wanted: Filters, at: Moment): boolean {
   if (isOver(one, at) !== wanted.deleted) return false;
   if (wanted.unowned && one.isOwned !== false) return false;
   if (wanted.olderThanMs > 0 && ageMs(one, at) < wanted.olderThanMs) return false;
@@ -71,7 +71,7 @@ function ageMs({ changedAtMs }: SecretFacts, { nowMs }: Moment): number {
 
 /** For how long it is certain that nobody has read the secret. */
 function unreadMs(
-  { readAtMs, createdAtMs }: Standing,
+  { readAtMs, createdAtMs }: SecretStatus,
   { nowMs, readsKnownSinceMs }: Moment,
 ): number {
   if (readAtMs === undefined) return 0;

@@ -2,8 +2,8 @@ import type { Cancellation } from '../../lib/index.ts';
 import type { Acl } from '../../vault/policy/index.ts';
 import {
   type HolderParts,
-  type HolderPlace,
-  lookThrough,
+  type HolderScope,
+  scanHolders,
   rightsHolders,
   tokenHolders,
 } from '../explain-access/holders.ts';
@@ -38,27 +38,27 @@ export class Sample {
 /** Estimates how many secrets each person, program and token of a namespace can read there. */
 export async function reachOf(
   parts: ReachParts,
-  place: HolderPlace,
+  scope: HolderScope,
   sample: Sample,
   signal: Cancellation,
 ): Promise<ReadableCounts> {
   if (sample.count === 0) return [];
   const kinds = [
-    ...(await rightsHolders(parts, place)),
-    tokenHolders(parts, place, 'nobodys'),
+    ...(await rightsHolders(parts, scope)),
+    tokenHolders(parts, scope, 'nobodys'),
   ].filter(({ kind }) => IDENTITIES.has(kind));
-  const turns = new SearchPauses();
+  const pauses = new SearchPauses();
   const reach: number[] = [];
   for (let after = ''; ; ) {
     const acls: Acl[] = [];
-    after = await lookThrough(place, kinds, after, (_, { acl }) => acls.push(acl) < HOLDERS_MAX);
+    after = await scanHolders(scope, kinds, after, (_, { acl }) => acls.push(acl) < HOLDERS_MAX);
     for (const acl of acls) {
       const read = sample.paths.filter((path) =>
         acl.allows({ path, capability: 'read', sudo: false, parameters: () => ({}) }),
       );
       reach.push(Math.round((read.length / sample.paths.length) * sample.count));
-      if (!turns.isOver) continue;
-      await turns.next();
+      if (!pauses.isOver) continue;
+      await pauses.next();
       signal.throwIfAborted();
     }
     if (after === '' || reach.length >= HOLDERS_MAX) return reach;

@@ -17,16 +17,16 @@ export async function unsentWarnings(
   receiver: string,
   all: readonly EndingSoon[],
 ): Promise<readonly EndingSoon[]> {
-  const former = sentInLegacyFormat(view, receiver);
-  const untold: EndingSoon[] = [];
-  const turns = new SearchPauses();
+  const previous = sentInLegacyFormat(view, receiver);
+  const unsent: EndingSoon[] = [];
+  const pauses = new SearchPauses();
   for (const { namespaceId, endings } of byNamespace(all)) {
     const shown = sentTo(view, namespaceId, receiver);
     for (const one of endings)
-      if (!shown.has(markOf(one)) && !former.has(idOf(one))) untold.push(one);
-    if (turns.isOver) await turns.next();
+      if (!shown.has(markOf(one)) && !previous.has(idOf(one))) unsent.push(one);
+    if (pauses.isOver) await pauses.next();
   }
-  return untold;
+  return unsent;
 }
 
 /**
@@ -46,11 +46,11 @@ export function noteSentWarnings(
   )) {
     const before = sentTo(tx, namespaceId, receiver);
     const shown = endings.filter((one) => isTaken.has(idOf(one)) || before.has(markOf(one)));
-    const place = [SENT, receiver];
-    tx.put(areaOf(namespaceId), place, encodeRecord(shown.map(markOf)));
+    const recordPath = [SENT, receiver];
+    tx.put(areaOf(namespaceId), recordPath, encodeRecord(shown.map(markOf)));
   }
-  const former = sentInLegacyFormat(tx, receiver);
-  if (former.size > 0 && !all.some((one) => former.has(idOf(one))))
+  const previous = sentInLegacyFormat(tx, receiver);
+  if (previous.size > 0 && !all.some((one) => previous.has(idOf(one))))
     tx.delete(areaOf(ROOT_NAMESPACE), [LEGACY_SENT, receiver]);
 }
 

@@ -78,6 +78,6 @@ export function storeEndings(
     const some = endings.slice(at * ENDINGS_IN_RECORD, (at + 1) * ENDINGS_IN_RECORD);
     storage.put(area, [ENDINGS, String(at)], encodeRecord(some));
   }
-  const formerly = Math.ceil(before.endings.length / ENDINGS_IN_RECORD);
-  for (let at = records; at < formerly; at++) storage.delete(area, [ENDINGS, String(at)]);
+  const previousCount = Math.ceil(before.endings.length / ENDINGS_IN_RECORD);
+  for (let at = records; at < previousCount; at++) storage.delete(area, [ENDINGS, String(at)]);
 }

@@ -2,7 +2,7 @@ import { HashChains, NO_ENTRY } from '../indexing/hash-chains.ts';
 import { NumberList } from '../indexing/number-list.ts';
 
 /** A 64-bit fingerprint of a value. With a million entries, only one text in 10^13 matches by accident. */
-export interface Print {
+export interface Fingerprint {
   readonly high: number;
   readonly low: number;
 }
@@ -27,7 +27,7 @@ export class FingerprintTable {
   }
 
   /** @param name of the record. */
-  add({ high, low }: Print, name: string): void {
+  add({ high, low }: Fingerprint, name: string): void {
     const entry = this.#free.pop() ?? this.#used++;
     this.#highs.set(entry, high);
     this.#setName(entry, name);
@@ -36,7 +36,7 @@ export class FingerprintTable {
   }
 
   /** Returns the names of the records with this value. */
-  find({ high, low }: Print, max: number): readonly string[] {
+  find({ high, low }: Fingerprint, max: number): readonly string[] {
     const found = new Set<string>();
     const chains = this.#byPrint;
     for (

@@ -5,7 +5,7 @@ import { type Clock, hex, readU32 } from '../../lib/index.ts';
 import type { MountRef, Plugin, Recognised, VaultBackend } from '../../vault/index.ts';
 import type { StorageAccess } from '../../vault/storage/index.ts';
 import { type FollowedRecord, FollowedRecords, opened } from '../indexing/followed-records.ts';
-import { FingerprintTable, type Print } from './fingerprint-table.ts';
+import { FingerprintTable, type Fingerprint } from './fingerprint-table.ts';
 import { type RecognisedNamespaces, recognisedSetting } from './recognised-namespaces.ts';
 
 /** Limit for the fingerprints of all secrets together, which takes about 600 MB. */
@@ -52,7 +52,7 @@ interface KnownValuesParts extends JobParts {
  */
 export class KnownValues implements Disposable {
   readonly #parts: KnownValuesParts;
-  readonly #tell: () => void;
+  readonly #updateMetrics: () => void;
   #records: FollowedRecords<Area> | undefined;
   /** The settings with which the index was built. */
   #namespaces: RecognisedNamespaces = {};
@@ -65,7 +65,7 @@ export class KnownValues implements Disposable {
       name: 'strongroom_fingerprint_index_bytes',
       help: 'Fingerprints of stored secrets that the leader keeps in memory, to know them when they leak.',
     });
-    this.#tell = () => size.set(this.bytes);
+    this.#updateMetrics = () => size.set(this.bytes);
   }
 
   get bytes(): number {
@@ -107,7 +107,7 @@ export class KnownValues implements Disposable {
   find(mount: MountRef, recognised: Recognised, digest: Uint8Array): readonly KnownValue[] {
     const area = this.#records?.of(mount.area(recognised.kind));
     if (area === undefined) return [];
-    const names = area.table.find(printOf(digest), RECORDS_MAX + 1);
+    const names = area.table.find(fingerprintOf(digest), RECORDS_MAX + 1);
     if (names.length === 0 || names.length > RECORDS_MAX) return [];
     using view = this.#parts.storage.view();
     return names.flatMap((name) => {
@@ -144,7 +144,7 @@ export class KnownValues implements Disposable {
         const records = this.#followed();
         return records !== undefined && (await records.step()) && records.waiting > 0;
       });
-      this.#tell();
+      this.#updateMetrics();
       return hasMore ?? false;
     });
     this.#steps = step;
@@ -195,13 +195,13 @@ export class KnownValues implements Disposable {
     opened(() =>
       barrier.readValue(place, value, (bytes) => {
         for (const { digest } of digestsOf(recognised, bytes, key))
-          table.add(printOf(digest), name);
+          table.add(fingerprintOf(digest), name);
       }),
     );
   }
 }
 
-function printOf(digest: Uint8Array): Print {
+function fingerprintOf(digest: Uint8Array): Fingerprint {
   return { high: readU32(digest, 0), low: readU32(digest, 4) };
 }
 

@@ -38,7 +38,7 @@ const FOUND = 'sys/leaks/found';
 
 export interface LeakParts {
   readonly values: KnownValues;
-  readonly book: LeakRegistry;
+  readonly leakRegistry: LeakRegistry;
   readonly storage: StorageAccess;
 }
 
@@ -168,11 +168,12 @@ export function leakOperations(parts: LeakParts, engines: readonly Plugin[]): re
       response: { revision },
       run: {
         kind: 'write',
-        handle(c, { path, version: asked, source: by, sinceMs, ended }) {
+        handle(c, { path, version: requested, source: by, sinceMs, ended }) {
           const [name, at] = [pathSegments(path, 'path').join('/'), c.nowMs];
           const noted: Leak = {
             path: name,
-            version: asked || parts.book.currentVersion(c.storage, c.namespace.uuid, name),
+            version:
+              requested || parts.leakRegistry.currentVersion(c.storage, c.namespace.uuid, name),
             source: sourceOf(by),
             foundAtMs: Math.min(sinceMs || at, at),
             endedAtMs: ended ? at : 0,
@@ -201,9 +202,9 @@ export function leakOperations(parts: LeakParts, engines: readonly Plugin[]): re
           for await (const one of leaksIn(c.storage, c.namespace.uuid)) {
             if ((open && one.endedAtMs > 0) || !mayList(c, c.storage, engines, one.path)) continue;
             if (leaks.length === PAGE_LIMIT_MAX) return { leaks, more: true };
-            const { fields: _, place: __, ...told } = one;
+            const { fields: _, place: __, ...rest } = one;
             // The version of an account's password is the time of its last change, which doesn't fit this field.
-            leaks.push(one.version > VERSION_MAX ? { ...told, version: 0 } : told);
+            leaks.push(one.version > VERSION_MAX ? { ...rest, version: 0 } : rest);
           }
           return { leaks, more: false };
         },
@@ -213,7 +214,7 @@ export function leakOperations(parts: LeakParts, engines: readonly Plugin[]): re
 }
 
 async function recognise(
-  { values, book, storage }: LeakParts,
+  { values, leakRegistry, storage }: LeakParts,
   engines: readonly Plugin[],
   c: ProcedureContext,
   digests: Uint8Array,
@@ -224,7 +225,7 @@ async function recognise(
   requireKey(view, c.namespace);
   await values.catchUp(CATCH_UP_MS);
   const hits: { readonly digest: number; readonly value: KnownValue }[] = [];
-  const turns = new SearchPauses();
+  const pauses = new SearchPauses();
   for (const mount of await mountsInOrder({ storage: view, namespace: c.namespace })) {
     const { recognised } = engines.find(({ type }) => type === mount.type) ?? {};
     if (recognised === undefined) continue;
@@ -232,8 +233,8 @@ async function recognise(
       const digest = digests.subarray(at, at + DIGEST_BYTES);
       for (const one of values.find(mount, recognised, digest))
         hits.push({ digest: at / DIGEST_BYTES, value: one });
-      if (!turns.isOver) continue;
-      await turns.next();
+      if (!pauses.isOver) continue;
+      await pauses.next();
       c.signal.throwIfAborted();
     }
   }
@@ -246,7 +247,7 @@ async function recognise(
     }),
   );
   const leaked = shown.filter(({ isInUse }) => isInUse);
-  if (leaked.length > 0) await noteAll(book, c, leaked);
+  if (leaked.length > 0) await noteAll(leakRegistry, c, leaked);
   return {
     found: shown.map(({ isInUse, ...one }) => ({
       ...one,
@@ -277,7 +278,7 @@ const missing = {
 
 /** Records leaks in one transaction. An open leak is recorded once, however often it is found. */
 async function noteAll(
-  book: LeakRegistry,
+  leakRegistry: LeakRegistry,
   c: ProcedureContext,
   secrets: readonly { readonly path: string; readonly version: number; readonly field: string }[],
 ): Promise<void> {
@@ -292,22 +293,22 @@ async function noteAll(
         fields: secrets.flatMap((one) => (one.path === path ? [one.field] : [])),
       } as const;
       if (leakAt(tx, c.namespace.uuid, noted)?.endedAtMs === 0) return [];
-      book.put(tx, c.namespace.uuid, noted);
+      leakRegistry.put(tx, c.namespace.uuid, noted);
       return [noted];
     }),
   );
-  for (const one of result) book.noted(one);
+  for (const one of result) leakRegistry.noted(one);
 }
 
-function note({ book }: LeakParts, c: WriteContext, noted: Leak): void {
+function note({ leakRegistry }: LeakParts, c: WriteContext, noted: Leak): void {
   const before = leakAt(c.storage, c.namespace.uuid, noted);
   // A value that was replaced and leaks again is a new leak.
   const open = before?.endedAtMs === 0 ? before : undefined;
   if (open !== undefined && noted.endedAtMs === 0) return;
   const { foundAtMs, source: by } = open ?? noted;
   const since = { ...noted, foundAtMs, source: by };
-  book.put(c.storage, c.namespace.uuid, since);
-  c.afterCommit(() => book.noted(since, open === undefined));
+  leakRegistry.put(c.storage, c.namespace.uuid, since);
+  c.afterCommit(() => leakRegistry.noted(since, open === undefined));
 }
 
 /** Whether the caller may see the secret's name, because they may list its folder. */

@@ -10,7 +10,7 @@ import type {
   StorageView,
   TransactionRunner,
 } from '../../vault/storage/index.ts';
-import { areaOf, type Leak, leakAt, leakSources, leaksIn, placeOf, putLeak } from './leak.ts';
+import { areaOf, type Leak, leakAt, leakSources, leaksIn, recordPathOf, putLeak } from './leak.ts';
 import { deleteLeakedValue } from './leaked-value.ts';
 import { LeakedValues } from './leaked-values.ts';
 import { recognisedSetting } from './recognised-namespaces.ts';
@@ -152,15 +152,15 @@ export class LeakRegistry implements Disposable {
     const { runner } = this.#parts;
     if (leak.endedAtMs > 0) {
       if (nowMs - leak.endedAtMs > RETENTION_MS)
-        await runner.run((tx) => tx.delete(areaOf(namespace), placeOf(leak)), this.#stopping);
+        await runner.run((tx) => tx.delete(areaOf(namespace), recordPathOf(leak)), this.#stopping);
       return true;
     }
-    const key = `${hex(namespace)}/${placeOf(leak).join('/')}`;
-    const standing = await this.#values.standing(view, namespace, leak);
-    if (standing.kind === 'unknown') return false;
-    if (standing.kind === 'in-force') {
+    const key = `${hex(namespace)}/${recordPathOf(leak).join('/')}`;
+    const status = await this.#values.statusOf(view, namespace, leak);
+    if (status.kind === 'unknown') return false;
+    if (status.kind === 'in-force') {
       this.#seen.set(key, nowMs);
-      const { path, version } = standing;
+      const { path, version } = status;
       const isKnown = leak.place !== undefined && leak.path === path && leak.version === version;
       if (!isKnown)
         await runner.run(
@@ -170,7 +170,7 @@ export class LeakRegistry implements Disposable {
       return false;
     }
     // The value may have worked for a while after it was replaced.
-    const endedAtMs = Math.max(standing.atMs || nowMs, this.#seen.get(key) ?? 0, leak.foundAtMs);
+    const endedAtMs = Math.max(status.atMs || nowMs, this.#seen.get(key) ?? 0, leak.foundAtMs);
     this.#seen.delete(key);
     await runner.run((tx) => {
       deleteLeakedValue(tx, namespace, leak);
@@ -188,7 +188,7 @@ export class LeakRegistry implements Disposable {
     now: Pick<Leak, 'path' | 'version'>,
   ): void {
     const known = leakAt(tx, namespace, { ...leak, ...now })?.foundAtMs ?? leak.foundAtMs;
-    tx.delete(areaOf(namespace), placeOf(leak));
+    tx.delete(areaOf(namespace), recordPathOf(leak));
     const moved = { ...leak, ...now, foundAtMs: Math.min(leak.foundAtMs, known) };
     putLeak(tx, namespace, this.#values.carry(tx, namespace, leak, moved));
   }

@@ -24,14 +24,14 @@ export interface Leak {
 
 /** @returns whether the leak is new. */
 export function putLeak(storage: StorageTransaction, namespace: Uuid, leak: Leak): boolean {
-  const [area, place] = [areaOf(namespace), placeOf(leak)];
-  const isNew = !storage.has(area, place);
-  storage.put(area, place, encodeRecord(leak));
+  const [area, recordPath] = [areaOf(namespace), recordPathOf(leak)];
+  const isNew = !storage.has(area, recordPath);
+  storage.put(area, recordPath, encodeRecord(leak));
   return isNew;
 }
 
 export function leakAt(storage: StorageView, namespace: Uuid, of: Pick<Leak, 'path' | 'version'>) {
-  const bytes = storage.get(areaOf(namespace), placeOf(of));
+  const bytes = storage.get(areaOf(namespace), recordPathOf(of));
   return bytes === undefined ? undefined : decodeRecord<Leak>(bytes);
 }
 
@@ -45,6 +45,6 @@ export function areaOf(namespace: Uuid) {
   return systemArea(namespace, systemKind.leak);
 }
 
-export function placeOf({ path, version }: Pick<Leak, 'path' | 'version'>): readonly string[] {
+export function recordPathOf({ path, version }: Pick<Leak, 'path' | 'version'>): readonly string[] {
   return [...path.split('/'), `v${version}`];
 }

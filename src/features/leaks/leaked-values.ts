@@ -16,13 +16,13 @@ import {
 const KEY_BYTES = 32;
 
 /** Whether a leaked value can still be used. `unknown`: the vault can't decide this, so a person has to. */
-export type LeakStanding =
+export type LeakStatus =
   | { readonly kind: 'in-force'; readonly path: string; readonly version: number }
   /** `atMs`: when it was replaced; 0: unknown. */
   | { readonly kind: 'gone'; readonly atMs: number }
   | { readonly kind: 'unknown' };
 
-interface SecretPlace {
+interface SecretLocation {
   readonly mount: MountRef;
   readonly path: string;
 }
@@ -67,8 +67,8 @@ export class LeakedValues {
     return to;
   }
 
-  async standing(storage: StorageView, namespace: Uuid, leak: Leak): Promise<LeakStanding> {
-    const at = await whereIs(storage, namespace, leak);
+  async statusOf(storage: StorageView, namespace: Uuid, leak: Leak): Promise<LeakStatus> {
+    const at = await locate(storage, namespace, leak);
     if (at === 'gone') return { kind: 'gone', atMs: 0 };
     if (at === undefined || at.path === '') return { kind: 'unknown' };
     const path = `${at.mount.path}/${at.path}`;
@@ -93,13 +93,13 @@ export class LeakedValues {
       : { kind: 'gone', atMs: sinceMs };
   }
 
-  #inForce(storage: StorageView, { mount, path }: SecretPlace): ValuesInForce | undefined {
+  #inForce(storage: StorageView, { mount, path }: SecretLocation): ValuesInForce | undefined {
     const engine = this.#engines.find(({ type }) => type === mount.type);
     return path === '' ? undefined : engine?.inForce?.({ storage, mount }, path);
   }
 
   /** Returns the leaked values, or if the fields are unknown, those that look like secrets. Undefined if not stored. */
-  #leakedOf(storage: StorageView, at: SecretPlace, leak: Leak): readonly string[] | undefined {
+  #leakedOf(storage: StorageView, at: SecretLocation, leak: Leak): readonly string[] | undefined {
     const now = this.#inForce(storage, at);
     const engine = this.#engines.find(({ type }) => type === at.mount.type);
     const isOlder = now !== undefined && now.version > leak.version;
@@ -138,16 +138,16 @@ function isAmong(
   return fields === undefined ? digests.every(isThere) : digests.some(isThere);
 }
 
-function hasLease(storage: StorageView, { mount, path }: SecretPlace): boolean {
+function hasLease(storage: StorageView, { mount, path }: SecretLocation): boolean {
   return storage.has(mount.area(mountedKind.lease), path.split('/'));
 }
 
 /** Finds a secret whose mount may have been moved or removed. Returns undefined if the path is below no mount. */
-async function whereIs(
+async function locate(
   storage: StorageView,
   namespace: Uuid,
   { path, place }: Leak,
-): Promise<SecretPlace | 'gone' | undefined> {
+): Promise<SecretLocation | 'gone' | undefined> {
   const at = mountAt(storage, namespace, path);
   if (place === undefined || (at !== undefined && hex(at.mount.uuid) === place.mount)) return at;
   for await (const mount of mountsOf(storage, namespace))

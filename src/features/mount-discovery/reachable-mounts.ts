@@ -119,11 +119,11 @@ function reachOperations(listed: ListedParts): readonly Operation[] {
 
 /** Finds the mount on a path, which may begin with namespaces below the requested one. */
 async function mountOn(
-  { storage, namespace: asked }: ReadContext,
+  { storage, namespace: requested }: ReadContext,
   { namespaces }: ListedParts,
   wanted: string,
 ) {
-  let [namespace, before] = [asked, ''];
+  let [namespace, before] = [requested, ''];
   for (;;) {
     const all = await everyMount(storage, namespace);
     const inside = wanted.slice(before.length);

@@ -22,9 +22,9 @@ export function reachableNamespaces(): Operation {
     response: { revision, names: { type: { list: 'string' }, about: 'Sorted' }, more: moreField },
     run: {
       kind: 'read',
-      async handle(context, asked) {
+      async handle(context, request) {
         const above = namespaceSegments(context.namespace.path);
-        const { limit, ...start } = pageOf(asked);
+        const { limit, ...start } = pageOf(request);
         const found: string[] = [];
         // The caller may see none of the namespaces on a page, so this reads on until it has enough.
         for (let after = start.after; ; ) {

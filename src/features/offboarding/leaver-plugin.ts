@@ -166,10 +166,10 @@ async function disable(c: ProcedureContext, name: string): Promise<void> {
 }
 
 async function endTokens(c: ProcedureContext, tokens: readonly TokenPlace[]): Promise<void> {
-  await inParts(c, tokens, (storage, place) => {
-    const record = readToken(storage, place);
+  await inParts(c, tokens, (storage, location) => {
+    const record = readToken(storage, location);
     if (record !== undefined && record.revoked === undefined)
-      putToken(storage, place.namespace, place.hash, { ...record, revoked: 'with-children' });
+      putToken(storage, location.namespace, location.hash, { ...record, revoked: 'with-children' });
   });
 }
 

@@ -73,10 +73,10 @@ export async function accessOf(
       if (record === DAMAGED || !isTokenOf(record, ids)) continue;
       if (tokens.length < TOKENS_MAX) tokens.push({ namespace: uuid, hash: path[0] ?? '' });
     }
-    const asked = systemArea(uuid, systemKind.askedRequest);
-    for await (const { path, value } of storage.walk(asked, []))
+    const requestArea = systemArea(uuid, systemKind.askedRequest);
+    for await (const { path, value } of storage.walk(requestArea, []))
       if (isRequestOf(decodeRecord<ApprovalRequest>(value), ids))
-        requests.push({ area: asked, path });
+        requests.push({ area: requestArea, path });
     secretIds.push(...(await madeIn(storage, plugins, uuid, ids)));
     leases.push(...(await leasesOfBatchTokens(storage, uuid, ids)));
   }
@@ -130,8 +130,8 @@ async function leasesOf(
       const bytes = name === `${CUBBYHOLE}/` ? undefined : storage.get(held, [hash, name]);
       if (bytes === undefined) continue;
       const at = decodeRecord<LeaseEntry>(bytes);
-      const place = { namespace: fromHex(at.namespace), mount: fromHex(at.mount) };
-      found.push({ area: { ...place, kind: mountedKind.lease }, path: at.path });
+      const location = { namespace: fromHex(at.namespace), mount: fromHex(at.mount) };
+      found.push({ area: { ...location, kind: mountedKind.lease }, path: at.path });
     }
   }
   return found;

@@ -24,38 +24,38 @@ export function authorizeOperation(): Operation {
     response: messages.authorizeResponse,
     run: {
       kind: 'write',
-      handle(c, asked) {
-        const decided = decide(c, asked);
-        if ('error' in decided) return { ...decided, state: asked.state };
+      handle(c, request) {
+        const decided = decide(c, request);
+        if ('error' in decided) return { ...decided, state: request.state };
         const code = randomLetters(c.random, 32);
         putCode(c.storage, c.namespace.uuid, code, decided);
-        return { code, state: asked.state };
+        return { code, state: request.state };
       },
     },
   });
 }
 
-function decide(c: WriteContext, asked: AuthorizeRequest): LoginCode | Refusal {
+function decide(c: WriteContext, request: AuthorizeRequest): LoginCode | Refusal {
   const { storage, namespace, caller, nowMs } = c;
-  const provider = providers.read({ storage, namespace }, asked.name);
+  const provider = providers.read({ storage, namespace }, request.name);
   if (provider === undefined) return refusal('invalid_request', 'provider not found');
-  const application = applicationOf(storage, namespace.uuid, provider, asked.clientId);
+  const application = applicationOf(storage, namespace.uuid, provider, request.clientId);
   if (application === undefined)
     return refusal('invalid_client_id', 'client with client_id not found');
-  if (!application.redirectUris.some((one) => isSameRedirect(one, asked.redirectUri)))
+  if (!application.redirectUris.some((one) => isSameRedirect(one, request.redirectUri)))
     return refusal('invalid_redirect_uri', 'redirect_uri is not allowed for the client');
-  const scopes = wantedScopes(provider, asked.scope);
+  const scopes = wantedScopes(provider, request.scope);
   if (!scopes.includes(OPENID))
     return refusal('invalid_request', 'scope parameter must contain the "openid" value');
-  if (asked.responseType !== 'code')
+  if (request.responseType !== 'code')
     return refusal('unsupported_response_type', 'response_type must be "code"');
-  const isProven = asked.codeChallenge !== '';
+  const isProven = request.codeChallenge !== '';
   if (!isProven && application.clientType === 'public')
     return refusal('invalid_request', 'PKCE is required for public clients');
   // With "plain", the URL would contain a secret that only the application may know.
   if (
     isProven &&
-    (asked.codeChallengeMethod !== 'S256' || !/^[\w-]{43}$/.test(asked.codeChallenge))
+    (request.codeChallengeMethod !== 'S256' || !/^[\w-]{43}$/.test(request.codeChallenge))
   )
     return refusal('invalid_request', 'code_challenge_method must be "S256"');
   const { identity, record } = caller;
@@ -68,16 +68,16 @@ function decide(c: WriteContext, asked: AuthorizeRequest): LoginCode | Refusal {
     return refusal('access_denied', 'identity entity not authorized by client assignment');
   // A token that was created with another token doesn't show when the person logged in.
   const authenticatedAtMs = record.issuer === undefined ? 0 : record.createdAtMs;
-  if (asked.maxAgeMs !== undefined && nowMs - authenticatedAtMs > asked.maxAgeMs)
+  if (request.maxAgeMs !== undefined && nowMs - authenticatedAtMs > request.maxAgeMs)
     return refusal('max_age_violation', 'active re-authentication is required by max_age');
   return {
-    provider: asked.name,
-    clientId: asked.clientId,
+    provider: request.name,
+    clientId: request.clientId,
     entityId: identity.id,
-    redirectUri: asked.redirectUri,
+    redirectUri: request.redirectUri,
     scopes,
-    nonce: asked.nonce,
-    challenge: asked.codeChallenge,
+    nonce: request.nonce,
+    challenge: request.codeChallenge,
     authenticatedAtMs,
     expiresAtMs: nowMs + CODE_MS,
   };

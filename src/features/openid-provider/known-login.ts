@@ -50,8 +50,8 @@ export function mayLogIn(
 }
 
 /** Returns the requested scopes that exist. */
-export function wantedScopes({ scopesSupported }: Provider, asked: string): readonly string[] {
-  const words = new Set(asked.split(/\s+/));
+export function wantedScopes({ scopesSupported }: Provider, requested: string): readonly string[] {
+  const words = new Set(requested.split(/\s+/));
   return [OPENID, ...scopesSupported].filter((one) => words.has(one));
 }
 
@@ -59,11 +59,11 @@ export function wantedScopes({ scopesSupported }: Provider, asked: string): read
 export function claimsOf(
   storage: StorageView,
   namespace: Uuid,
-  asked: readonly string[],
+  requested: readonly string[],
   identity: KnownIdentity,
   nowMs: number,
 ): Claims {
-  const templates = asked.flatMap((name) => {
+  const templates = requested.flatMap((name) => {
     const text =
       name === OPENID
         ? ''

@@ -41,7 +41,7 @@ interface GrantedLogin {
   readonly key: SigningKey;
   readonly code: LoginCode;
   /** The requested claims about the person. */
-  readonly told: Payload;
+  readonly claims: Payload;
 }
 
 /** Exchanges a code for tokens (OpenID Connect Core 1.0, 3.1.3). The application authenticates by secret or PKCE. */
@@ -58,12 +58,12 @@ export function redeemOperation(parts: ProviderParts): Operation {
     run: {
       kind: 'node',
       at: 'leader',
-      async handle({ namespacePath, nowMs, signal }, asked) {
+      async handle({ namespacePath, nowMs, signal }, request) {
         const namespace = parts.namespaces.find(namespacePath);
         if (namespace.isAbsent === true) return refusal('invalid_client', NOT_KNOWN);
         requireUnlocked(namespace);
         const outcome = await parts.runner.run(
-          (storage) => exchange(storage, namespace, asked, nowMs),
+          (storage) => exchange(storage, namespace, request, nowMs),
           { signal },
         );
         if (outcome.kind !== 'done')
@@ -71,8 +71,8 @@ export function redeemOperation(parts: ProviderParts): Operation {
         const { result } = outcome;
         if ('error' in result) return result;
         using view = parts.storage.view();
-        const issuer = await issuerOf(view, namespace, asked.name, parts.address);
-        return await tokensFor(result, { issuer, namespace, nowMs, code: asked.code });
+        const issuer = await issuerOf(view, namespace, request.name, parts.address);
+        return await tokensFor(result, { issuer, namespace, nowMs, code: request.code });
       },
     },
   });
@@ -85,34 +85,34 @@ const NO_GRANT = 'authorization grant is invalid or expired';
 function exchange(
   storage: StorageTransaction,
   { uuid }: NamespaceRef,
-  asked: RedeemRequest,
+  request: RedeemRequest,
   nowMs: number,
 ): GrantedLogin | Refusal {
-  const provider = providers.read({ storage, namespace: { uuid } }, asked.name);
-  const application = provider && applicationOf(storage, uuid, provider, asked.clientId);
+  const provider = providers.read({ storage, namespace: { uuid } }, request.name);
+  const application = provider && applicationOf(storage, uuid, provider, request.clientId);
   if (application === undefined) return refusal('invalid_client', NOT_KNOWN);
   const isSecret = application.clientType === 'confidential';
-  if (isSecret && !isSameSecret(application.clientSecret, asked.clientSecret))
+  if (isSecret && !isSameSecret(application.clientSecret, request.clientSecret))
     return refusal('invalid_client', NOT_KNOWN);
   const key = readKey(storage, uuid, application.key);
   if (key === undefined || !signsFor(key, application.clientId))
     return refusal('invalid_client', 'client is not authorized to use the key');
-  if (asked.grantType !== 'authorization_code')
+  if (request.grantType !== 'authorization_code')
     return refusal('unsupported_grant_type', 'grant_type must be "authorization_code"');
-  const code = takeCode(storage, uuid, asked.code, nowMs);
+  const code = takeCode(storage, uuid, request.code, nowMs);
   const isTheirs =
     code?.clientId === application.clientId &&
-    code.provider === asked.name &&
-    code.redirectUri === asked.redirectUri;
+    code.provider === request.name &&
+    code.redirectUri === request.redirectUri;
   if (code === undefined || !isTheirs) return refusal('invalid_grant', NO_GRANT);
-  if (!isVerified(code, asked.codeVerifier))
+  if (!isVerified(code, request.codeVerifier))
     return refusal('invalid_grant', 'invalid code_verifier for token exchange');
   // The person's rights may have changed since the code was issued.
   const identity = activePerson(storage, uuid, code.entityId);
   if (identity === undefined || !mayLogIn(storage, uuid, application, identity))
     return refusal('invalid_grant', 'identity entity not authorized by client assignment');
-  const told = claimsOf(storage, uuid, code.scopes, identity, nowMs);
-  return { application, key, code: { ...code, entityId: identity.id }, told };
+  const claims = claimsOf(storage, uuid, code.scopes, identity, nowMs);
+  return { application, key, code: { ...code, entityId: identity.id }, claims };
 }
 
 /** Checks the PKCE verifier (RFC 7636 4.6). A login without a challenge must not have one (RFC 9700 2.1.1). */
@@ -122,7 +122,7 @@ function isVerified({ challenge }: LoginCode, verifier: string): boolean {
 }
 
 async function tokensFor(
-  { application, key, code, told }: GrantedLogin,
+  { application, key, code, claims }: GrantedLogin,
   of: {
     readonly issuer: string;
     readonly namespace: NamespaceRef;
@@ -148,7 +148,7 @@ async function tokensFor(
     ACCESS_TOKEN,
   );
   const idToken = await sign(key, {
-    ...told,
+    ...claims,
     ...common,
     aud: application.clientId,
     exp: endOf(application.idTokenTtlMs),
@@ -173,6 +173,6 @@ export async function issuerOf(
   address: ClusterAddress,
 ): Promise<string> {
   const own = providers.read({ storage, namespace }, name)?.issuer ?? '';
-  const given = own || configuredAddress(storage, namespace.uuid);
-  return providerAt(given || (await address()), namespace, name);
+  const input = own || configuredAddress(storage, namespace.uuid);
+  return providerAt(input || (await address()), namespace, name);
 }

@@ -24,8 +24,8 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
     providers.put({
       summary: 'Creates an OpenID provider, or changes the given settings',
       requestFields: changeOf(messages.provider),
-      changed(c, asked, before) {
-        const provider = changedFields(messages.provider, asked, before);
+      changed(c, request, before) {
+        const provider = changedFields(messages.provider, request, before);
         for (const scope of provider.scopesSupported)
           if (scopes.read(c, scope) === undefined)
             throw invalidRequest(`scope "${scope}" does not exist`);
@@ -42,9 +42,9 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
     scopes.put({
       summary: 'Defines the claims of a scope',
       requestFields: changeOf(messages.scope),
-      changed(_, asked, before, name) {
+      changed(_, request, before, name) {
         if (name === OPENID) throw invalidRequest('the "openid" scope name is reserved');
-        const scope = changedFields(messages.scope, asked, before);
+        const scope = changedFields(messages.scope, request, before);
         const template = plainTemplate(scope.template);
         if (template !== '') ClaimsTemplate.parse(template);
         return { ...scope, template };
@@ -57,9 +57,9 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
     assignments.put({
       summary: 'Sets who may log in to applications with this assignment',
       requestFields: changeOf(messages.assignment),
-      changed(_, asked, before, name) {
+      changed(_, request, before, name) {
         if (name === ALL) throw invalidRequest(`the assignment "${ALL}" cannot be changed`);
-        return changedFields(messages.assignment, asked, before);
+        return changedFields(messages.assignment, request, before);
       },
     }),
     ...assignments.others({
@@ -79,14 +79,14 @@ export function settingOperations(address: ClusterAddress): readonly Operation[]
 }
 
 /** Refuses to delete a record that others refer to, because a new one with the same name would take its place. */
-async function requireUnused<Kept>(
-  users: AsyncIterable<readonly [string, Kept]>,
+async function requireUnused<Stored>(
+  users: AsyncIterable<readonly [string, Stored]>,
   name: string,
   what: string,
-  namesIn: (user: Kept) => readonly string[],
+  namesIn: (user: Stored) => readonly string[],
 ): Promise<void> {
   const naming: string[] = [];
-  for await (const [user, kept] of users) if (namesIn(kept).includes(name)) naming.push(user);
+  for await (const [user, stored] of users) if (namesIn(stored).includes(name)) naming.push(user);
   if (naming.length > 0)
     throw invalidRequest(
       `unable to delete "${name}" because it is currently referenced by these ${what}: ${naming.join(', ')}`,
@@ -95,13 +95,13 @@ async function requireUnused<Kept>(
 
 async function changedApplication(
   c: WriteContext,
-  asked: MessageOf<typeof messages.clientChange>,
+  request: MessageOf<typeof messages.clientChange>,
   before: Application | undefined,
   name: string,
 ): Promise<Application> {
   const { storage, namespace, random } = c;
-  const clientType = typeOf(asked.clientType || (before?.clientType ?? 'confidential'));
-  const keyName = asked.key || (before?.key ?? 'default');
+  const clientType = typeOf(request.clientType || (before?.clientType ?? 'confidential'));
+  const keyName = request.key || (before?.key ?? 'default');
   if (before !== undefined && before.clientType !== clientType)
     throw invalidRequest('client_type modification is not allowed');
   if (before !== undefined && before.key !== keyName)
@@ -112,12 +112,14 @@ async function changedApplication(
     clientSecret: before?.clientSecret ?? newSecret(clientType, c),
     clientType,
     key: keyName,
-    redirectUris: asked.redirectUris?.items ?? before?.redirectUris ?? [],
-    assignments: asked.assignments?.items ?? before?.assignments ?? [],
+    redirectUris: request.redirectUris?.items ?? before?.redirectUris ?? [],
+    assignments: request.assignments?.items ?? before?.assignments ?? [],
     idTokenTtlMs:
-      asked.idTokenTtlMs ?? before?.idTokenTtlMs ?? Math.min(DAY_MS, key.verificationTtlMs),
+      request.idTokenTtlMs ?? before?.idTokenTtlMs ?? Math.min(DAY_MS, key.verificationTtlMs),
     accessTokenTtlMs:
-      asked.accessTokenTtlMs ?? before?.accessTokenTtlMs ?? Math.min(DAY_MS, key.verificationTtlMs),
+      request.accessTokenTtlMs ??
+      before?.accessTokenTtlMs ??
+      Math.min(DAY_MS, key.verificationTtlMs),
   };
   for (const one of application.assignments)
     if (assignments.read(c, one) === undefined)
@@ -135,8 +137,8 @@ async function changedApplication(
   return application;
 }
 
-function typeOf(given: string): Application['clientType'] {
-  if (given === 'confidential' || given === 'public') return given;
+function typeOf(input: string): Application['clientType'] {
+  if (input === 'confidential' || input === 'public') return input;
   throw invalidRequest('invalid client_type: it is "confidential" or "public"');
 }
 

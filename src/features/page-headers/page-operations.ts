@@ -81,14 +81,14 @@ function pageOperations(): readonly Operation[] {
       response: change,
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
-          if (OWN.test(asked.name)) throw invalidRequest('this header cannot be set');
-          if (asked.values.length === 0)
+        handle({ storage }, request) {
+          if (OWN.test(request.name)) throw invalidRequest('this header cannot be set');
+          if (request.values.length === 0)
             throw invalidRequest('header must have at least one value');
           // Other characters could start another header.
-          if (!asked.values.every((one) => /^[\x20-\x7e]{1,2048}$/.test(one)))
+          if (!request.values.every((one) => /^[\x20-\x7e]{1,2048}$/.test(one)))
             throw invalidRequest('a value has other than 1 to 2048 printable ASCII characters');
-          pageHeaders.put(storage, { name: asked.name, values: asked.values });
+          pageHeaders.put(storage, { name: request.name, values: request.values });
           return {};
         },
       },
@@ -103,8 +103,8 @@ function pageOperations(): readonly Operation[] {
       response: change,
       run: {
         kind: 'write',
-        handle({ storage }, asked) {
-          pageHeaders.delete(storage, asked.name);
+        handle({ storage }, request) {
+          pageHeaders.delete(storage, request.name);
           return {};
         },
       },

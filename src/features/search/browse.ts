@@ -65,13 +65,13 @@ async function browse(parts: SearchParts, context: ReadContext, path: string) {
     storage.has(mount.area(searching.kind), `${folder}${name}`.split('/'));
   const names = new Set(
     [listed, values]
-      .flatMap((place) => namedBelow(acl, place))
+      .flatMap((policyPath) => namedBelow(acl, policyPath))
       .filter((name) => name.endsWith('/') || isStored(name)),
   );
   await parts.pace.catchUp(CATCH_UP_MS);
   const sight = new VisibleNames(acl, mount, searching, inside);
   const passing: Passing = {};
-  const turns = new SearchPauses();
+  const pauses = new SearchPauses();
   const index = parts.pace.names.of(mount, searching);
   const seen = (beginning: string) => sight.most(beginning);
   for (const one of index?.find([], { folder, after: '' }, seen, passing) ?? []) {
@@ -85,7 +85,7 @@ async function browse(parts: SearchParts, context: ReadContext, path: string) {
       // One visible secret is enough to show its folder.
       if (deeper.length > 0) passing.below = `${folder}${name}/`;
     }
-    if (turns.isOver) await turns.next();
+    if (pauses.isOver) await pauses.next();
   }
   const sorted = [...names].sort();
   const creating = new Reach(acl, 'create');

@@ -48,8 +48,8 @@ export class NameIndex {
   put(path: string, tags: Readonly<Record<string, string>>, number = 0): void {
     const name = packed(path);
     const folded = packed(foldedText(path));
-    const said = Object.entries(tags).map(([key, value]) => foldedText(`${key}=${value}`));
-    const text = [name, folded === name ? '' : folded, packed(said.join('\t'))].join(NAME_END);
+    const tagText = Object.entries(tags).map(([key, value]) => foldedText(`${key}=${value}`));
+    const text = [name, folded === name ? '' : folded, packed(tagText.join('\t'))].join(NAME_END);
     this.#change(name, { text, number });
   }
 
@@ -93,8 +93,8 @@ export class NameIndex {
       for (const line of isSought ? (block?.find(words, behind) ?? []) : []) {
         const name = nameOfLine(line);
         if (name < start || name === after || !name.startsWith(folder)) continue;
-        const said = line.slice(0, line.indexOf(NAME_END, name.length + 1));
-        const isInName = words.every((word) => said.includes(word));
+        const tagText = line.slice(0, line.indexOf(NAME_END, name.length + 1));
+        const isInName = words.every((word) => tagText.includes(word));
         if (name < passed || (!isInName && name < unread)) continue;
         yield { path: unpacked(name), isInName };
         if (passing.below === undefined) continue;

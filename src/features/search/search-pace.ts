@@ -25,8 +25,8 @@ export class SearchPace implements Disposable {
   readonly names: SearchedNames;
   readonly #parts: JobParts & { readonly clock: Clock };
   readonly #clock: Clock;
-  readonly #patience: BusyWrites;
-  readonly #tell: () => void;
+  readonly #busyWrites: BusyWrites;
+  readonly #updateMetrics: () => void;
   #job: BackgroundJob | undefined;
   /** Whether the last step failed, because the node is sealed or something is wrong. */
   #hasFailed = false;
@@ -38,13 +38,13 @@ export class SearchPace implements Disposable {
   ) {
     this.#parts = parts;
     this.#clock = parts.clock;
-    this.#patience = new BusyWrites(parts.clock);
+    this.#busyWrites = new BusyWrites(parts.clock);
     this.names = new SearchedNames(parts, () => this.#wake());
     const size = parts.metrics.gauge({
       name: 'strongroom_search_index_bytes',
       help: 'Names and tags of secrets that this node keeps in memory for searching.',
     });
-    this.#tell = () => size.set(this.names.bytes);
+    this.#updateMetrics = () => size.set(this.names.bytes);
   }
 
   start(): void {
@@ -58,8 +58,8 @@ export class SearchPace implements Disposable {
 
   /** Indexes waiting names for about `forMs`, or longer if many of them may have been waiting. */
   async catchUp(forMs: number): Promise<void> {
-    const hadPatience = this.#patience.end();
-    const until = this.#clock.monotonicMs() + (hadPatience ? Math.max(forMs, WAITED_MS) : forMs);
+    const wasBusy = this.#busyWrites.end();
+    const until = this.#clock.monotonicMs() + (wasBusy ? Math.max(forMs, WAITED_MS) : forMs);
     while (this.names.waiting > 0 && this.#clock.monotonicMs() <= until) {
       await this.#step();
       if (this.#hasFailed) return;
@@ -78,7 +78,7 @@ export class SearchPace implements Disposable {
   }
 
   async #round(): Promise<NextRound> {
-    if (this.names.isRead && this.#patience.has(this.names)) return WAIT_MS;
+    if (this.names.isRead && this.#busyWrites.has(this.names)) return WAIT_MS;
     const startMs = this.#clock.monotonicMs();
     await this.#step();
     if (this.#hasFailed) return 'again';
@@ -94,7 +94,7 @@ export class SearchPace implements Disposable {
     this.#steps = this.#steps.then(async () => {
       const isDone = await runGuarded(this.#parts, JOB, () => this.names.step());
       this.#hasFailed = isDone !== true;
-      this.#tell();
+      this.#updateMetrics();
     });
     return this.#steps;
   }

@@ -71,7 +71,7 @@ export function searchPlugin(parts: SearchParts): Plugin {
         capability: 'none',
         request: searchRequest,
         response: searchResponse,
-        run: { kind: 'read', handle: (context, asked) => find(parts, context, asked) },
+        run: { kind: 'read', handle: (context, request) => find(parts, context, request) },
       }),
       browseOperation(parts),
     ],
@@ -85,16 +85,16 @@ interface SearchRequest {
   readonly limit: number;
 }
 
-async function find(parts: SearchParts, context: ReadContext, asked: SearchRequest) {
+async function find(parts: SearchParts, context: ReadContext, request: SearchRequest) {
   const { pace } = parts;
-  const words = searchWords(asked.text);
+  const words = searchWords(request.text);
   if (words.length === 0) {
     throw invalidRequest('Cannot search for nothing: give a word');
   }
   await pace.catchUp(CATCH_UP_MS);
-  const limit = Math.min(asked.limit || FOUND_DEFAULT, PAGE_LIMIT_MAX);
+  const limit = Math.min(request.limit || FOUND_DEFAULT, PAGE_LIMIT_MAX);
   const found: { readonly path: string; readonly inMetadata: boolean }[] = [];
-  for await (const one of visible(parts, context, asked, words)) {
+  for await (const one of visible(parts, context, request, words)) {
     if (found.length === limit) return { found, more: true, warnings: warningsOf(pace) };
     found.push(one);
   }
@@ -111,7 +111,7 @@ async function* visible(
   const { caller, namespace } = context;
   const inside = relativePath(caller.namespace, namespace);
   if (inside === undefined) return;
-  const turns = new SearchPauses();
+  const pauses = new SearchPauses();
   for (const mount of await mountsInOrder(context)) {
     const { searching } = engines.find((one) => one.type === mount.type) ?? {};
     const index = searching === undefined ? undefined : pace.names.of(mount, searching);
@@ -131,7 +131,7 @@ async function* visible(
           yield { path: `${mount.path}/${one.path}`, inMetadata: !one.isInName };
         else if (found.below !== undefined) passing.below = found.below;
       }
-      if (turns.isOver) await turns.next();
+      if (pauses.isOver) await pauses.next();
     }
   }
 }

@@ -74,12 +74,12 @@ export class VisibleNames {
     const folder = path.slice(0, path.lastIndexOf('/') + 1);
     if (folder === this.#folder) return;
     this.#folder = folder;
-    const place = folderPath(this.#searching.policyPath(this.#mount, folder));
-    this.#isFolderListed = this.#may(place, 'list');
+    const policyPath = folderPath(this.#searching.policyPath(this.#mount, folder));
+    this.#isFolderListed = this.#may(policyPath, 'list');
   }
 
   #may(path: string, capability: Capability): boolean {
-    const asked = this.#before + path;
-    return this.#acl.allows({ path: asked, capability, sudo: false, parameters: () => ({}) });
+    const fullPath = this.#before + path;
+    return this.#acl.allows({ path: fullPath, capability, sudo: false, parameters: () => ({}) });
   }
 }

@@ -35,10 +35,10 @@ export function toolsPlugin(): Plugin {
         response: { revision, sum: { type: 'string', sensitive: true, about: 'The hash' } },
         run: {
           kind: 'read',
-          handle: (_, asked) => ({
-            sum: createHash(nodeName(asked.algorithm))
-              .update(asked.input)
-              .digest(encoding(asked.format || 'hex')),
+          handle: (_, request) => ({
+            sum: createHash(nodeName(request.algorithm))
+              .update(request.input)
+              .digest(encoding(request.format || 'hex')),
           }),
         },
       }),

@@ -62,8 +62,8 @@ export class ExtensionsApi {
       const sent = request(`${this.#url}/${path}`, { method, headers: { ...headers, ...own } });
       sent.on('error', reject);
       sent.on('response', (answer) => {
-        const { statusCode = 0, headers: given } = answer;
-        const id = String(given['lambda-extension-identifier'] ?? '');
+        const { statusCode = 0, headers: input } = answer;
+        const id = String(input['lambda-extension-identifier'] ?? '');
         text(answer).then((shown) => {
           if (statusCode < 300) return resolve({ id, body: shown });
           const why = `Lambda refuses "${path}" with status ${statusCode}`;

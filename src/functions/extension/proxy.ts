@@ -59,22 +59,26 @@ async function answer(
   response: ServerResponse,
   { session, answers, settings }: ProxyParts,
 ): Promise<void> {
-  const asked = await proxiedRequest(request);
+  const proxied = await proxiedRequest(request);
   if (request.headers['x-vault-token-options'] === 'revoke') session.forget();
-  const wishes = String(request.headers['x-vault-cache-control'] ?? '').split(/\s*,\s*/);
-  const path = cachedPath(asked);
+  const cacheControl = String(request.headers['x-vault-cache-control'] ?? '').split(/\s*,\s*/);
+  const path = cachedPath(proxied);
   const mayCache =
-    settings.cachesByDefault || wishes.includes('cache') || wishes.includes('recache');
-  if (path !== undefined && !wishes.includes('nocache') && (mayCache || answers.isFresh(path)))
-    return sendAnswer(response, await answers.get(path, wishes.includes('recache')));
-  const body = asked.body.length === 0 ? undefined : asked.body;
-  sendAnswer(response, await session.pass({ ...asked, body }));
+    settings.cachesByDefault || cacheControl.includes('cache') || cacheControl.includes('recache');
+  if (
+    path !== undefined &&
+    !cacheControl.includes('nocache') &&
+    (mayCache || answers.isFresh(path))
+  )
+    return sendAnswer(response, await answers.get(path, cacheControl.includes('recache')));
+  const body = proxied.body.length === 0 ? undefined : proxied.body;
+  sendAnswer(response, await session.pass({ ...proxied, body }));
 }
 
 /** Returns the path under which a request's answer is cached; undefined if it is not cached. */
 function cachedPath({ method, path, query, token, headers }: ProxiedRequest): string | undefined {
   if (method !== 'GET' || token !== '' || OWN.some((name) => name in headers)) return undefined;
   const fields = new URLSearchParams(query).toString();
-  const place = path.split('/').map(encodeURIComponent).join('/');
-  return fields === '' ? place : `${place}?${fields}`;
+  const encoded = path.split('/').map(encodeURIComponent).join('/');
+  return fields === '' ? encoded : `${encoded}?${fields}`;
 }

@@ -58,13 +58,13 @@ async function initialise(api: ExtensionsApi, work: Work): Promise<void> {
   }
   const [path] = settings.cache.paths;
   const first = path === undefined ? session.read([]) : answers.get(path);
-  const told = first.then(
+  const logged = first.then(
     () => log('debug', 'Logged in'),
     (error: unknown) => log('warn', 'Cannot log in yet', { reason: reasonOf(error) }),
   );
   // Meanwhile, the function's runtime starts.
   await api.register();
-  await Promise.race([told, sleep(HEAD_START_MS, undefined, { ref: false })]);
+  await Promise.race([logged, sleep(HEAD_START_MS, undefined, { ref: false })]);
 }
 
 async function refreshFiles({ settings, answers, log }: Work): Promise<void> {

@@ -87,7 +87,7 @@ function filesIn(environment: Environment): readonly SecretFile[] {
   const of = (name: string) => environment[name]?.trim() ?? '';
   const first = of('VAULT_SECRET_PATH');
   const found =
-    first === '' ? [] : [{ path: first, file: placeOf(of('VAULT_SECRET_FILE') || FILE) }];
+    first === '' ? [] : [{ path: first, file: pathOf(of('VAULT_SECRET_FILE') || FILE) }];
   for (const ending of endings) {
     const [path, file] = [of(`VAULT_SECRET_PATH${ending}`), of(`VAULT_SECRET_FILE${ending}`)];
     if (path === '' || file === '')
@@ -95,7 +95,7 @@ function filesIn(environment: Environment): readonly SecretFile[] {
         'config.invalid',
         `Set both VAULT_SECRET_PATH${ending} and VAULT_SECRET_FILE${ending}`,
       );
-    found.push({ path, file: placeOf(file) });
+    found.push({ path, file: pathOf(file) });
   }
   const files = found.map(({ file }) => file);
   const double = files.find((file, at) => files.indexOf(file) !== at);
@@ -103,6 +103,6 @@ function filesIn(environment: Environment): readonly SecretFile[] {
   throw new StrongroomError('config.invalid', `Two secrets would be written to ${double}`);
 }
 
-function placeOf(file: string): string {
+function pathOf(file: string): string {
   return posix.isAbsolute(file) ? file : posix.join(FOLDER, file);
 }

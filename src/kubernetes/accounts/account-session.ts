@@ -1,5 +1,5 @@
 import {
-  CommonAnswers,
+  SharedAnswers,
   FollowedChanges,
   LoginSession,
   ReadGate,
@@ -43,7 +43,7 @@ export class AccountSession implements AsyncDisposable {
   readonly #session: LoginSession;
   readonly #changes: FollowedChanges;
   readonly #gate: ReadGate;
-  readonly #common: CommonAnswers;
+  readonly #common: SharedAnswers;
   readonly #end = new AbortController();
   readonly #ports: SessionPorts;
   readonly #done: Promise<void>;
@@ -81,7 +81,7 @@ export class AccountSession implements AsyncDisposable {
       ...ports,
     });
     this.#gate = new ReadGate({ ...GATE, ...ports });
-    this.#common = new CommonAnswers(ports.clock);
+    this.#common = new SharedAnswers(ports.clock);
     this.#done = this.#session.run(this.#end.signal);
   }
 

@@ -19,7 +19,7 @@ const IDLE_MS_MAX = 60_000;
 export class AccountSessions implements AsyncDisposable {
   readonly #ports: SessionPorts;
   readonly #token: (login: AccountLogin) => Promise<string>;
-  readonly #kept = new Map<string, SharedSession>();
+  readonly #sessions = new Map<string, SharedSession>();
   readonly #end = new AbortController();
 
   /** @param token creates a token for a service account. */
@@ -30,19 +30,19 @@ export class AccountSessions implements AsyncDisposable {
 
   use(login: AccountLogin): UsedSession {
     const key = keyOf(login);
-    const known = this.#kept.get(key);
+    const known = this.#sessions.get(key);
     const stored = known ?? {
       session: new AccountSession(login, () => this.#token(login), this.#ports),
       users: 0,
     };
-    if (known === undefined) this.#kept.set(key, stored);
+    if (known === undefined) this.#sessions.set(key, stored);
     stored.users++;
-    let isGivenBack = false;
+    let isReleased = false;
     return {
       session: stored.session,
       [Symbol.dispose]: () => {
-        if (isGivenBack) return;
-        isGivenBack = true;
+        if (isReleased) return;
+        isReleased = true;
         stored.users--;
         if (stored.users === 0) void this.#endLater(key, stored, this.#ports.clock);
       },
@@ -51,15 +51,15 @@ export class AccountSessions implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#end.abort();
-    const all = [...this.#kept.values()];
-    this.#kept.clear();
+    const all = [...this.#sessions.values()];
+    this.#sessions.clear();
     await Promise.all(all.map(({ session }) => session[Symbol.asyncDispose]()));
   }
 
   async #endLater(key: string, stored: SharedSession, clock: Clock): Promise<void> {
     await sleep(clock, IDLE_MS_MAX, this.#end.signal);
-    if (stored.users > 0 || this.#kept.get(key) !== stored) return;
-    this.#kept.delete(key);
+    if (stored.users > 0 || this.#sessions.get(key) !== stored) return;
+    this.#sessions.delete(key);
     await stored.session[Symbol.asyncDispose]();
   }
 }

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { KubernetesApi } from '../api/kubernetes-api.ts';
 
-export interface TokenWish {
+export interface TokenRequest {
   readonly namespace: string;
   readonly serviceAccount: string;
   readonly audience: string;
@@ -15,7 +15,7 @@ const SECONDS = 600;
 /** Creates a token with which a service account can log in to the vault. @throws StrongroomError */
 export async function serviceAccountToken(
   api: Pick<KubernetesApi, 'ask'>,
-  { namespace, serviceAccount, audience, pod }: TokenWish,
+  { namespace, serviceAccount, audience, pod }: TokenRequest,
 ): Promise<string> {
   const answer = await api.ask(
     `Cannot make a token for the service account "${serviceAccount}" of "${namespace}"`,

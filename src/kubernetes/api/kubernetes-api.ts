@@ -11,7 +11,7 @@ export interface KubernetesApiOptions {
   readonly token: () => string | Promise<string>;
 }
 
-export interface KubernetesQuestion {
+export interface KubernetesRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -51,10 +51,10 @@ export class KubernetesApi implements Disposable {
    * @throws StrongroomError `kubeapi.unreachable`, `kubeapi.conflict`, `kubeapi.refused` with the status in
    * `details.status`
    */
-  async ask(what: string, question: KubernetesQuestion): Promise<Payload> {
+  async ask(what: string, request: KubernetesRequest): Promise<Payload> {
     const limit = AbortSignal.timeout(TIMEOUT_MS);
-    const { signal = limit } = question;
-    const bounded = { ...question, signal: AbortSignal.any([signal, limit]) };
+    const { signal = limit } = request;
+    const bounded = { ...request, signal: AbortSignal.any([signal, limit]) };
     const answer = await this.#send(what, bounded, this.#agent);
     const text = await textOf(answer).catch((error) => {
       throw unreachable(what, error);
@@ -68,9 +68,9 @@ export class KubernetesApi implements Disposable {
   /** Yields the objects of a response, one from each line, until the server or the signal ends it. */
   async *stream(
     what: string,
-    question: KubernetesQuestion & { readonly signal: AbortSignal },
+    request: KubernetesRequest & { readonly signal: AbortSignal },
   ): AsyncGenerator<Payload> {
-    const answer = await this.#send(what, question, this.#streams);
+    const answer = await this.#send(what, request, this.#streams);
     const { statusCode: status = 0 } = answer;
     if (status !== 200) throw refusal(what, status, objectIn(await textOf(answer)));
     let rest = '';
@@ -94,8 +94,8 @@ export class KubernetesApi implements Disposable {
     this.#streams.destroy();
   }
 
-  async #send(what: string, question: KubernetesQuestion, agent: Agent): Promise<IncomingMessage> {
-    const { method, path, query, body, patch, signal } = question;
+  async #send(what: string, request: KubernetesRequest, agent: Agent): Promise<IncomingMessage> {
+    const { method, path, query, body, patch, signal } = request;
     const url = new URL(`${this.#host}${path}`);
     for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
     const text = body === undefined ? undefined : JSON.stringify(body);

@@ -116,17 +116,17 @@ export class ObjectWatch<T extends KubernetesObject> {
       timeoutSeconds: String(WATCH_SECONDS + random.below(60)),
     };
     const { path } = this.#what;
-    const question = { method: 'GET', path, query, signal: silence.signal } as const;
-    let hasTold = false;
-    for await (const shown of api.stream(`Cannot watch ${path}`, question)) {
+    const request = { method: 'GET', path, query, signal: silence.signal } as const;
+    let hasReported = false;
+    for await (const shown of api.stream(`Cannot watch ${path}`, request)) {
       silence.broken();
       const { type, object } = shown as unknown as WatchEvent<T>;
       if (type === 'ERROR') throw watchFailure(path, object as unknown as Payload);
-      hasTold = true;
+      hasReported = true;
       this.#version = object.metadata.resourceVersion ?? this.#version;
       if (type !== 'BOOKMARK') this.#take(object, type === 'DELETED');
     }
-    return hasTold;
+    return hasReported;
   }
 
   #take(object: T, isGone: boolean): void {

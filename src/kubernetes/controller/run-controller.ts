@@ -37,7 +37,7 @@ export async function runController(ports: ControllerPorts, signal: AbortSignal)
       for (const sync of syncs.values()) if (sync.target === keyOf(secret)) sync.check();
     },
   );
-  const wishes = new ObjectWatch<SyncedSecret>(
+  const syncedSecrets = new ObjectWatch<SyncedSecret>(
     { path: SYNCED_SECRETS },
     { ...ports, onFailure },
     (object, isGone) => {
@@ -53,6 +53,6 @@ export async function runController(ports: ControllerPorts, signal: AbortSignal)
       syncs.set(key, new SecretSync(object, { ...ports, sessions, workloads, targetAt }));
     },
   );
-  await Promise.all([targets.run(signal), wishes.run(signal)]);
+  await Promise.all([targets.run(signal), syncedSecrets.run(signal)]);
   for (const sync of syncs.values()) sync.close();
 }

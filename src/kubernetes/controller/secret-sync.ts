@@ -177,10 +177,12 @@ export class SecretSync {
     const { type } = read.spec.target;
     if (before?.type !== undefined && before.type !== type) throw ofOtherType(before.type, type);
     const isSame = before !== undefined && isEqual(before.data, data);
-    const former = before?.metadata.annotations?.[CHANGE] ?? '';
+    const previous = before?.metadata.annotations?.[CHANGE] ?? '';
     // Programs that start with a new Secret need no restart.
     const change =
-      isSame || before === undefined ? former : new Date(this.#ports.clock.wallMs()).toISOString();
+      isSame || before === undefined
+        ? previous
+        : new Date(this.#ports.clock.wallMs()).toISOString();
     if (!isSame) await this.#put(data, type, change);
     if (change !== '')
       for (const workload of read.spec.restart)
@@ -231,13 +233,13 @@ export class SecretSync {
       type,
       data,
     };
-    const question = {
+    const request = {
       method: 'PATCH',
       path: `/api/v1/namespaces/${this.#namespace}/secrets/${this.#name}`,
       signal: this.#end.signal,
     } as const;
     const made = (await this.#ports.api.ask('Cannot write the Secret', {
-      ...question,
+      ...request,
       patch: 'apply',
       query: { fieldManager: 'strongroom', force: 'true' },
       body,
@@ -246,7 +248,7 @@ export class SecretSync {
     const others = Object.keys(made.data ?? {}).filter((key) => data[key] === undefined);
     if (others.length > 0)
       await this.#ports.api.ask('Cannot clear the Secret', {
-        ...question,
+        ...request,
         patch: 'merge',
         body: { data: Object.fromEntries(others.map((key) => [key, null])) },
       });

@@ -60,8 +60,8 @@ export function readSpec({ spec }: SyncedSecret): ReadSpec {
   const parsed = specSchema.safeParse(spec ?? {});
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    const place = ['spec', ...(issue?.path ?? [])].map(String).join('.');
-    throw new StrongroomError('config.invalid', `${place} ${schemaFault(issue?.message ?? '')}`);
+    const field = ['spec', ...(issue?.path ?? [])].map(String).join('.');
+    throw new StrongroomError('config.invalid', `${field} ${schemaFault(issue?.message ?? '')}`);
   }
   const { path, data } = parsed.data;
   if (path === undefined && Object.keys(data).length === 0)

@@ -84,8 +84,8 @@ export class Workloads {
     const body: Payload = {
       spec: { template: { metadata: { annotations: Object.fromEntries(fresh) } } },
     };
-    const question = { method: 'PATCH', patch: 'merge', path, body, signal } as const;
-    await api.ask('Cannot restart a workload', question);
+    const request = { method: 'PATCH', patch: 'merge', path, body, signal } as const;
+    await api.ask('Cannot restart a workload', request);
     log.info({ workload: path.replace(/^.*\/namespaces\//, '') }, 'Restarted it with new secrets');
   }
 }

@@ -31,7 +31,7 @@ export class PodVolume implements Disposable {
   readonly #needs = new Map<string, Need>();
   readonly #waiting = new Set<() => void>();
   readonly #ports: VolumePorts;
-  #given: DeliveredFiles | undefined;
+  #delivered: DeliveredFiles | undefined;
   #writing: { cancel(): void } | undefined;
   readonly #changed = (): void => {
     for (const look of Array.from(this.#waiting)) look();
@@ -66,13 +66,13 @@ export class PodVolume implements Disposable {
   keepFresh(target: string, objects: readonly MountedObject[], mode: number): void {
     this.#writing?.cancel();
     this.#writing = undefined;
-    this.#given = { target, objects, mode, atMs: this.#ports.clock.monotonicMs() };
+    this.#delivered = { target, objects, mode, atMs: this.#ports.clock.monotonicMs() };
     // A secret may have changed since the response to the driver.
     this.#writeSoon();
   }
 
   [Symbol.dispose](): void {
-    this.#given = undefined;
+    this.#delivered = undefined;
     this.#writing?.cancel();
     this.#want([]);
     this.#end.abort();
@@ -80,12 +80,12 @@ export class PodVolume implements Disposable {
   }
 
   #writeSoon(): void {
-    if (this.#given === undefined || this.#writing !== undefined) return;
+    if (this.#delivered === undefined || this.#writing !== undefined) return;
     const { clock } = this.#ports;
-    const waitMs = this.#given.atMs + DRIVER_MS - clock.monotonicMs();
+    const waitMs = this.#delivered.atMs + DRIVER_MS - clock.monotonicMs();
     this.#writing = clock.after(Math.max(0, waitMs), () => {
       this.#writing = undefined;
-      if (this.#given !== undefined) this.#write(this.#given);
+      if (this.#delivered !== undefined) this.#write(this.#delivered);
     });
   }
 

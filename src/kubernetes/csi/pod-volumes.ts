@@ -43,9 +43,9 @@ export class PodVolumes implements AsyncDisposable {
 
   /** @throws StrongroomError */
   async mount({ attributes, target, permission }: MountRequest): Promise<readonly MountedFile[]> {
-    const wish = readProviderClass(attributes);
-    const login = await this.#loginOf(wish);
-    const { pod, token, audience } = wish;
+    const providerClass = readProviderClass(attributes);
+    const login = await this.#loginOf(providerClass);
+    const { pod, token, audience } = providerClass;
     const account = `${pod.namespace}/${pod.serviceAccount}/${audience}`;
     const proofs = this.#proofs.get(account) ?? new Map<string, Proof>();
     this.#proofs.set(account, proofs);
@@ -54,12 +54,12 @@ export class PodVolumes implements AsyncDisposable {
     const ofPod = this.#volumes.get(pod.uid) ?? new Map<string, PodVolume>();
     this.#volumes.set(pod.uid, ofPod);
     // A pod can have several volumes, each with its own class.
-    const key = JSON.stringify([login, wish.objects.map(({ objectName }) => objectName)]);
+    const key = JSON.stringify([login, providerClass.objects.map(({ objectName }) => objectName)]);
     const volume = ofPod.get(key) ?? new PodVolume(this.#sessions.use(login), this.#options);
     ofPod.set(key, volume);
     const mode = /^\d+$/.test(permission) ? Number(permission) : MODE;
-    const files = await volume.files(wish.objects, mode, AbortSignal.timeout(MOUNT_MS));
-    if (this.#isVolume(target)) volume.keepFresh(target, wish.objects, mode);
+    const files = await volume.files(providerClass.objects, mode, AbortSignal.timeout(MOUNT_MS));
+    if (this.#isVolume(target)) volume.keepFresh(target, providerClass.objects, mode);
     return files;
   }
 
@@ -83,9 +83,11 @@ export class PodVolumes implements AsyncDisposable {
     return podsFolder !== undefined && resolve(target).startsWith(`${resolve(podsFolder)}/`);
   }
 
-  async #loginOf(wish: ProviderClass): Promise<AccountLogin & { readonly audience: string }> {
+  async #loginOf(
+    providerClass: ProviderClass,
+  ): Promise<AccountLogin & { readonly audience: string }> {
     const { vault } = this.#options;
-    const { address, caFile, serverName, skipsVerification, audience, pod } = wish;
+    const { address, caFile, serverName, skipsVerification, audience, pod } = providerClass;
     const ca = caFile === '' ? vault.ca : await readFile(caFile, 'utf8');
     return {
       connection: {
@@ -94,11 +96,11 @@ export class PodVolumes implements AsyncDisposable {
         ca,
         ...(serverName === '' ? {} : { serverName }),
         ...(skipsVerification ? { skipsVerification } : {}),
-        namespace: wish.namespace,
+        namespace: providerClass.namespace,
         consumer: `${pod.namespace}/${pod.serviceAccount}`.slice(0, 128),
       },
-      authMount: wish.authMount,
-      role: wish.role,
+      authMount: providerClass.authMount,
+      role: providerClass.role,
       namespace: pod.namespace,
       serviceAccount: pod.serviceAccount,
       audience,
@@ -112,8 +114,8 @@ export class PodVolumes implements AsyncDisposable {
     const proof = [...(proofs?.values() ?? [])].at(-1);
     if (proof?.token !== undefined && isGood(proof.token)) return proof.token;
     const { pod } = proof ?? {};
-    const wish = { namespace, serviceAccount, audience, pod };
-    return await serviceAccountToken(this.#options.api, wish);
+    const tokenRequest = { namespace, serviceAccount, audience, pod };
+    return await serviceAccountToken(this.#options.api, tokenRequest);
   }
 }
 

@@ -138,11 +138,11 @@ function jsonIn(text: string): object {
   throw invalid('the driver has sent attributes that are no JSON');
 }
 
-function checked<T>(schema: z.ZodType<T>, value: unknown, place: string): T {
+function checked<T>(schema: z.ZodType<T>, value: unknown, source: string): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
-  const at = [place, ...(issue?.path ?? [])].filter((one) => one !== '').join('.');
+  const at = [source, ...(issue?.path ?? [])].filter((one) => one !== '').join('.');
   throw invalid(`"${at}" ${schemaFault(issue?.message ?? '')}`);
 }
 

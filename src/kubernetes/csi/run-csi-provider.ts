@@ -65,8 +65,8 @@ function providerServer(volumes: PodVolumes, { log }: CsiProviderOptions): Serve
     },
     {
       version: (_: Asked, answer: Answer) => answer(null, writeVersionResponse(programVersion())),
-      mount: (asked: Asked, answer: Answer) => {
-        mounted(volumes, asked.request).then(
+      mount: (request: Asked, answer: Answer) => {
+        mounted(volumes, request.request).then(
           (response) => answer(null, response),
           (error: Error) => {
             const isKnown = error instanceof StrongroomError;

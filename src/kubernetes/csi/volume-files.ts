@@ -35,8 +35,8 @@ const FOLDER_MODE = 0o755;
  */
 export function writeVolume(volume: string, files: readonly MountedFile[]): boolean {
   const data = `${volume}/${DATA}`;
-  const former = unless('ENOENT', () => readlinkSync(data));
-  if (former === undefined || files.every((file) => isWritten(data, file))) return false;
+  const previous = unless('ENOENT', () => readlinkSync(data));
+  if (previous === undefined || files.every((file) => isWritten(data, file))) return false;
   const made = mkdtempSync(`${volume}/..${new Date().toISOString().replace(/\W/g, '_')}.`);
   try {
     // mkdtemp only gives access to the owner, but the files have their own permissions.
@@ -47,7 +47,7 @@ export function writeVolume(volume: string, files: readonly MountedFile[]): bool
     rmSync(made, { recursive: true, force: true });
     throw error;
   }
-  removePrevious(join(volume, former), files);
+  removePrevious(join(volume, previous), files);
   return true;
 }
 

@@ -1,9 +1,9 @@
 import type { Payload } from '../../lib/index.ts';
 import { compileTemplate } from '../compile-template.ts';
-import { annotationNamed, type WantedFile, type Wishes } from './annotations.ts';
+import { annotationNamed, type WantedFile, type PodSettings } from './annotations.ts';
 
 /** Paths in the container of the agent. */
-export const places = {
+export const agentPaths = {
   /** The configuration, from annotations of the pod. */
   config: '/strongroom/config',
   /** The token with which the pod logs in to the vault. */
@@ -11,7 +11,7 @@ export const places = {
   tls: '/vault/tls',
 } as const;
 /** Created once all secrets are written. The other containers start then. */
-export const READY = `${places.token}-ready/written`;
+export const READY = `${agentPaths.token}-ready/written`;
 
 export interface InjectorDefaults {
   /** The vault's nodes. The agent uses the first one that answers. */
@@ -21,28 +21,29 @@ export interface InjectorDefaults {
 }
 
 /** The configuration of the agent in a pod, in the format of `vault agent`. */
-export function agentConfig(wishes: Wishes, defaults: InjectorDefaults): Payload {
-  const { role, authPath, namespace, files, folder, tellsToken, isOnce, logLevel } = wishes;
-  const ca = wishes.caCert ?? (defaults.ca === undefined ? undefined : `${places.config}/ca.pem`);
+export function agentConfig(podSettings: PodSettings, defaults: InjectorDefaults): Payload {
+  const { role, authPath, namespace, files, folder, tellsToken, isOnce, logLevel } = podSettings;
+  const ca =
+    podSettings.caCert ?? (defaults.ca === undefined ? undefined : `${agentPaths.config}/ca.pem`);
   const sink = { type: 'file', config: { path: `${folder}/token`, mode: FILE_MODE } };
   return {
     vault: {
-      address: wishes.address ?? defaults.addresses.join(),
+      address: podSettings.address ?? defaults.addresses.join(),
       ...(ca === undefined ? {} : { ca_cert: ca }),
-      ...(wishes.serverName === undefined ? {} : { tls_server_name: wishes.serverName }),
-      ...(wishes.skipsVerification ? { tls_skip_verify: true } : {}),
+      ...(podSettings.serverName === undefined ? {} : { tls_server_name: podSettings.serverName }),
+      ...(podSettings.skipsVerification ? { tls_skip_verify: true } : {}),
     },
     auto_auth: {
       method: {
         type: 'kubernetes',
         mount_path: authPath,
         ...(namespace === undefined ? {} : { namespace }),
-        config: { role, token_path: `${places.token}/token` },
+        config: { role, token_path: `${agentPaths.token}/token` },
       },
       ...(tellsToken ? { sink } : {}),
-      ...(wishes.revokesToken ? { revoke_on_shutdown: true } : {}),
+      ...(podSettings.revokesToken ? { revoke_on_shutdown: true } : {}),
     },
-    ...(files.length === 0 ? {} : { template: files.map((file) => templateOf(file, wishes)) }),
+    ...(files.length === 0 ? {} : { template: files.map((file) => templateOf(file, podSettings)) }),
     log_format: 'json',
     ...(logLevel === undefined ? {} : { log_level: logLevel }),
     ...(isOnce ? { exit_after_auth: true } : { ready_file: READY }),
@@ -52,7 +53,7 @@ export function agentConfig(wishes: Wishes, defaults: InjectorDefaults): Payload
 /** Every user in the pod may read the files, because no other pod has access to the volume. */
 const FILE_MODE = '0644';
 
-function templateOf(file: WantedFile, { folder, usualForm }: Wishes): Payload {
+function templateOf(file: WantedFile, { folder, usualForm }: PodSettings): Payload {
   const { permissions, command, isStrict } = file;
   return {
     destination: `${file.folder ?? folder}/${file.file}`,
@@ -67,7 +68,7 @@ function templateOf(file: WantedFile, { folder, usualForm }: Wishes): Payload {
 /** @throws StrongroomError `config.invalid` if a template is invalid. */
 function textOf(
   { name, path, template, templateFile, left, right }: WantedFile,
-  usualForm: Wishes['usualForm'],
+  usualForm: PodSettings['usualForm'],
 ): Payload {
   const delimiters = {
     ...(left ? { left_delimiter: left } : {}),

@@ -23,7 +23,7 @@ export interface WantedFile {
 }
 
 /** The settings in the annotations of a pod. */
-export interface Wishes {
+export interface PodSettings {
   readonly role: string;
   readonly authPath: string;
   readonly namespace: string | undefined;
@@ -52,7 +52,7 @@ export interface Wishes {
   /** The format of files without a template. */
   readonly usualForm: 'map' | 'json';
   /** Warnings about annotations that have no effect here. */
-  readonly doubts: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 const FOLDER = '/vault/secrets';
@@ -130,18 +130,18 @@ const KNOWN = new Set([
  * @returns undefined if the pod requests nothing, or was already processed.
  * @throws StrongroomError `config.invalid`, with a message for its author.
  */
-export function readWishes(
+export function readPodSettings(
   annotations: Readonly<Record<string, string>>,
   firstUser?: number,
-): Wishes | undefined {
-  const given = new Map(
+): PodSettings | undefined {
+  const annotated = new Map(
     Object.entries(annotations).flatMap(([name, value]) =>
       name.startsWith(PREFIX) ? [[name.slice(PREFIX.length), value.trim()] as const] : [],
     ),
   );
-  const flag = (name: string) => isTrue(name, given.get(name));
+  const flag = (name: string) => isTrue(name, annotated.get(name));
   if (!flag('agent-inject') || annotations[STATUS] === 'injected') return undefined;
-  const text = (name: string) => given.get(name) || undefined;
+  const text = (name: string) => annotated.get(name) || undefined;
   for (const [name, why] of Object.entries(UNMET))
     if (text(name) !== undefined) throw invalid(name, why);
   const usualForm = text('agent-inject-default-template') ?? 'map';
@@ -177,7 +177,7 @@ export function readWishes(
     tlsSecret: text('tls-secret'),
     skipsVerification: flag('tls-skip-verify'),
     audience: text('auth-config-audience'),
-    files: filesIn(given),
+    files: filesIn(annotated),
     folder: text('secret-volume-path') ?? FOLDER,
     containers: (text('agent-inject-containers') ?? '')
       .split(',')
@@ -193,19 +193,19 @@ export function readWishes(
     logLevel: text('log-level'),
     revokesToken: flag('agent-revoke-on-shutdown'),
     usualForm,
-    doubts: warningsIn(given),
+    warnings: warningsIn(annotated),
   };
 }
 
-function filesIn(given: ReadonlyMap<string, string>): readonly WantedFile[] {
-  const names = [...given.keys()].flatMap(
+function filesIn(annotated: ReadonlyMap<string, string>): readonly WantedFile[] {
+  const names = [...annotated.keys()].flatMap(
     (name) => /^agent-inject-(?:secret|template-file|template)-(.+)$/.exec(name)?.[1] ?? [],
   );
   return [...new Set(names)].map((name) => {
-    const of = (what: string) => given.get(`${what}-${name}`) || undefined;
+    const of = (what: string) => annotated.get(`${what}-${name}`) || undefined;
     const keepsCase = isTrue(
       'preserve-secret-case',
-      of('preserve-secret-case') ?? given.get('preserve-secret-case'),
+      of('preserve-secret-case') ?? annotated.get('preserve-secret-case'),
     );
     return {
       name,
@@ -217,14 +217,14 @@ function filesIn(given: ReadonlyMap<string, string>): readonly WantedFile[] {
       permissions: of('agent-inject-perms'),
       command: of('agent-inject-command'),
       isStrict: isTrue('error-on-missing-key', of('error-on-missing-key')),
-      left: of('agent-template-left-delim') ?? given.get('agent-template-left-delim'),
-      right: of('agent-template-right-delim') ?? given.get('agent-template-right-delim'),
+      left: of('agent-template-left-delim') ?? annotated.get('agent-template-left-delim'),
+      right: of('agent-template-right-delim') ?? annotated.get('agent-template-right-delim'),
     };
   });
 }
 
-function warningsIn(given: ReadonlyMap<string, string>): readonly string[] {
-  return [...given.keys()]
+function warningsIn(annotated: ReadonlyMap<string, string>): readonly string[] {
+  return [...annotated.keys()]
     .filter((name) => !KNOWN.has(name) && !OF_FILE.test(name))
     .map(
       (name) => `${PREFIX}${name} does nothing here: ${IDLE[name] ?? 'there is no such setting'}`,

@@ -1,6 +1,6 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
-import { agentConfig, type InjectorDefaults, places, READY } from './agent-config.ts';
-import { readWishes, STATUS, type Wishes } from './annotations.ts';
+import { agentConfig, type InjectorDefaults, agentPaths, READY } from './agent-config.ts';
+import { readPodSettings, STATUS, type PodSettings } from './annotations.ts';
 
 /** The fields of a pod that matter here. */
 export interface Pod {
@@ -49,25 +49,25 @@ export function podPatch(pod: Pod, settings: InjectorSettings): PodPatch | undef
   const { containers = [], initContainers = [], volumes = [], securityContext } = pod.spec ?? {};
   const annotations = pod.metadata?.annotations ?? {};
   const user = containers[0]?.securityContext?.runAsUser ?? securityContext?.runAsUser;
-  const wishes = readWishes(annotations, user);
-  if (wishes === undefined) return undefined;
-  const folders = foldersOf(wishes);
+  const podSettings = readPodSettings(annotations, user);
+  if (podSettings === undefined) return undefined;
+  const folders = foldersOf(podSettings);
   const shared = folders.map((mountPath, at) => ({ name: `${AGENT}-secrets-${at}`, mountPath }));
   const isWanted = ({ name }: Container) =>
-    wishes.containers.length === 0 || wishes.containers.includes(name);
+    podSettings.containers.length === 0 || podSettings.containers.includes(name);
   refuseTaken([...initContainers, ...containers].filter(isWanted), folders);
   const withMounts = (one: Container) =>
     isWanted(one) ? { ...one, volumeMounts: [...(one.volumeMounts ?? []), ...shared] } : one;
-  const agent = agentContainer(wishes, settings, shared);
+  const agent = agentContainer(podSettings, settings, shared);
   const others = initContainers.map(withMounts);
   const spec = {
-    initContainers: wishes.isFirst ? [agent, ...others] : [...others, agent],
+    initContainers: podSettings.isFirst ? [agent, ...others] : [...others, agent],
     containers: containers.map(withMounts),
-    volumes: [...volumes, ...volumesOf(wishes, settings, shared)],
+    volumes: [...volumes, ...volumesOf(podSettings, settings, shared)],
   };
   const added = {
     [STATUS]: 'injected',
-    [CONFIG]: JSON.stringify(agentConfig(wishes, settings)),
+    [CONFIG]: JSON.stringify(agentConfig(podSettings, settings)),
     ...(settings.ca === undefined ? {} : { [CA]: settings.ca }),
   };
   return {
@@ -75,7 +75,7 @@ export function podPatch(pod: Pod, settings: InjectorSettings): PodPatch | undef
       { op: 'add', path: '/metadata/annotations', value: { ...annotations, ...added } },
       ...Object.entries(spec).map(([name, value]) => ({ op: 'add', path: `/spec/${name}`, value })),
     ],
-    warnings: wishes.doubts,
+    warnings: podSettings.warnings,
   };
 }
 
@@ -90,21 +90,21 @@ function refuseTaken(containers: readonly Container[], folders: readonly string[
         );
 }
 
-function foldersOf({ folder, files }: Wishes): readonly string[] {
+function foldersOf({ folder, files }: PodSettings): readonly string[] {
   return [...new Set([folder, ...files.flatMap((file) => file.folder ?? [])])];
 }
 
 function agentContainer(
-  wishes: Wishes,
+  podSettings: PodSettings,
   { image }: InjectorSettings,
   shared: readonly Payload[],
 ): Payload & { readonly name: string } {
-  const { isOnce, runAs, resources, tlsSecret } = wishes;
+  const { isOnce, runAs, resources, tlsSecret } = podSettings;
   const { user, group } = runAs;
   return {
     name: AGENT,
     image,
-    args: ['agent', `-config=${places.config}/agent.json`],
+    args: ['agent', `-config=${agentPaths.config}/agent.json`],
     // An agent that writes only once ends before the others start.
     ...(isOnce
       ? {}
@@ -130,12 +130,12 @@ function agentContainer(
     },
     volumeMounts: [
       ...shared,
-      { name: `${AGENT}-config`, mountPath: places.config, readOnly: true },
-      { name: `${AGENT}-identity`, mountPath: places.token, readOnly: true },
-      { name: `${AGENT}-ready`, mountPath: `${places.token}-ready` },
+      { name: `${AGENT}-config`, mountPath: agentPaths.config, readOnly: true },
+      { name: `${AGENT}-identity`, mountPath: agentPaths.token, readOnly: true },
+      { name: `${AGENT}-ready`, mountPath: `${agentPaths.token}-ready` },
       ...(tlsSecret === undefined
         ? []
-        : [{ name: `${AGENT}-tls`, mountPath: places.tls, readOnly: true }]),
+        : [{ name: `${AGENT}-tls`, mountPath: agentPaths.tls, readOnly: true }]),
     ],
   };
 }
@@ -144,7 +144,7 @@ function agentContainer(
  * If an annotation sets the request or the limit of a resource, both defaults are left out, because a request must not
  * exceed its limit.
  */
-function amountsOf({ limits, requests }: Wishes['resources']): Payload {
+function amountsOf({ limits, requests }: PodSettings['resources']): Payload {
   const isNamed = (what: string) => limits[what] !== undefined || requests[what] !== undefined;
   const own = Object.entries(RESOURCES).flatMap(([what, own]) => (isNamed(what) ? [] : [own]));
   return {
@@ -154,7 +154,7 @@ function amountsOf({ limits, requests }: Wishes['resources']): Payload {
 }
 
 function volumesOf(
-  { audience, tlsSecret }: Wishes,
+  { audience, tlsSecret }: PodSettings,
   { ca }: InjectorSettings,
   shared: readonly Payload[],
 ): readonly Payload[] {

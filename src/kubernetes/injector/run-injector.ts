@@ -67,8 +67,8 @@ async function answer(
     response.writeHead(200).end('ok');
     return;
   }
-  const asked = await reviewIn(request);
-  if (asked === undefined) {
+  const review = await reviewIn(request);
+  if (review === undefined) {
     response.writeHead(400).end('This takes an AdmissionReview');
     return;
   }
@@ -77,7 +77,7 @@ async function answer(
     JSON.stringify({
       apiVersion: 'admission.k8s.io/v1',
       kind: 'AdmissionReview',
-      response: { uid: asked.uid, ...verdictOn(asked.object, settings, log) },
+      response: { uid: review.uid, ...verdictOn(review.object, settings, log) },
     }),
   );
 }
@@ -111,8 +111,10 @@ async function reviewIn(
     pieces.push(piece);
   }
   try {
-    const { request: asked } = JSON.parse(Buffer.concat(pieces).toString('utf8'));
-    return typeof asked?.uid === 'string' && typeof asked.object === 'object' ? asked : undefined;
+    const { request: admission } = JSON.parse(Buffer.concat(pieces).toString('utf8'));
+    return typeof admission?.uid === 'string' && typeof admission.object === 'object'
+      ? admission
+      : undefined;
   } catch {
     return undefined;
   }

@@ -1,6 +1,6 @@
 import { isCiphertext } from './ciphertext.ts';
 import type { FoundText, Rule } from './rule.ts';
-import { isMixed, isStandIn, looksRandom } from './strength.ts';
+import { isMixed, isPlaceholder, looksRandom } from './strength.ts';
 
 /** Names in front of a value that show that it is a secret. */
 const NAMES = [
@@ -73,7 +73,7 @@ export const otherSecrets: readonly Rule[] = [
     about: 'a signed token (JWT) that has not expired',
     keywords: ['eyj'],
     pattern: /eyJ[\w-]{10,2000}\.(?<claims>eyJ[\w-]{10,8000})\.[\w-]{20,1400}/,
-    isReal: isLivingJwt,
+    isReal: isUnexpiredJwt,
     isKnownForm: true,
   },
   {
@@ -146,7 +146,7 @@ function isRandom({ secret }: Pick<FoundText, 'secret'>): boolean {
     secret.length >= 12 &&
     !CODE.test(secret) &&
     !isCiphertext(secret) &&
-    !isStandIn(secret) &&
+    !isPlaceholder(secret) &&
     looksRandom(secret)
   );
 }
@@ -160,12 +160,12 @@ export function isPassword(found: Pick<FoundText, 'secret'>): boolean {
     !/\s/.test(secret) &&
     !CODE.test(secret) &&
     !isCiphertext(secret) &&
-    !isStandIn(secret) &&
+    !isPlaceholder(secret) &&
     isMixed(secret)
   );
 }
 
-function isLivingJwt({ groups, nowMs }: FoundText): boolean {
+function isUnexpiredJwt({ groups, nowMs }: FoundText): boolean {
   try {
     const claims = JSON.parse(fromBase64(groups['claims'] ?? '')) as Record<string, unknown>;
     const endMs = typeof claims['exp'] === 'number' ? claims['exp'] * 1000 : Infinity;

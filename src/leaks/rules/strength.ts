@@ -29,7 +29,7 @@ const FOLLOWERS: Readonly<Record<string, string>> = {
 };
 
 /** Words that people write instead of a secret. */
-const STAND_INS =
+const PLACEHOLDER_WORDS =
   /example|sample|change.?me|place.?holder|dummy|replace|insert|redacted|your[-_ ]?|my[-_ ]?secret|not.?a.?real|fake|hunter2|x{4,}|\*{3,}|\.{3}|1234567|abcdef(?!\d)|deadbeef|qwerty/gi;
 /** A placeholder, in any of the usual template languages. */
 const TEMPLATE = /\$\{|\$\(|\{\{|\}\}|<[\w -]+>|%\(|%[sdv]\b|^\$\w+$|^%\w+%$|^@\w+@$|#\{/;
@@ -47,7 +47,7 @@ const PAIRS = pairScores();
  * How much more likely a text is random than made of words, as a logarithm, which is added up over pairs of characters.
  * The length of a text says nothing, and its entropy little: `getStaticRoleOfMount` has as much as a password.
  */
-function chanceOf(text: string): number {
+function randomnessOf(text: string): number {
   let chance = 0;
   let before = 0;
   for (let at = 0; at < text.length; at++) {
@@ -90,7 +90,7 @@ const DIFFERENT_MIN = 8;
 /** Whether a text is random, like keys and good passwords. */
 export function looksRandom(text: string): boolean {
   return (
-    chanceOf(text) >= RANDOM_MIN && hasDifferent(text, Math.min(DIFFERENT_MIN, text.length - 2))
+    randomnessOf(text) >= RANDOM_MIN && hasDifferent(text, Math.min(DIFFERENT_MIN, text.length - 2))
   );
 }
 
@@ -104,10 +104,10 @@ function hasDifferent(text: string, wanted: number): boolean {
  * Whether a text only replaces a secret, as an example or a placeholder of a template. A word such as "example" inside
  * a random text does not count.
  */
-export function isStandIn(text: string): boolean {
+export function isPlaceholder(text: string): boolean {
   if (TEMPLATE.test(text)) return true;
   if (new Set(text).size <= 4) return true;
-  const bare = text.replace(STAND_INS, '');
+  const bare = text.replace(PLACEHOLDER_WORDS, '');
   return bare.length < text.length && !(bare.length >= 16 && looksRandom(bare));
 }
 

@@ -30,22 +30,25 @@ interface ScannedFolder {
  * Reads a file, or all files below a folder. In a repository, the files that Git ignores are left out.
  * @throws StrongroomError `cli.file-unreadable` if the path does not exist.
  */
-export async function* textsBelow(path: string, told: ScannedFolder): AsyncGenerator<ScannedText> {
+export async function* textsBelow(
+  path: string,
+  scanned: ScannedFolder,
+): AsyncGenerator<ScannedText> {
   const found = statOf(path);
-  if (found.isDirectory()) return yield* textsIn(path, told);
-  const shown = pathFrom(told.from, path);
+  if (found.isDirectory()) return yield* textsIn(path, scanned);
+  const shown = pathFrom(scanned.from, path);
   // A user who names a binary file should learn that it was not scanned.
-  yield* textsOf(Buffer.from(path), shown, found, () => told.leftOut(shown, 'binary'));
+  yield* textsOf(Buffer.from(path), shown, found, () => scanned.leftOut(shown, 'binary'));
 }
 
-async function* textsIn(folder: string, told: ScannedFolder): AsyncGenerator<ScannedText> {
+async function* textsIn(folder: string, scanned: ScannedFolder): AsyncGenerator<ScannedText> {
   const inGit = repositoryOf(folder) === undefined ? [] : filesInGit(folder);
   // A folder that Git ignores is still scanned if the user names it.
-  const names = inGit.length > 0 ? inGit : filesBelow(folder, told);
-  const top = pathFrom(told.from, folder);
+  const names = inGit.length > 0 ? inGit : filesBelow(folder, scanned);
+  const top = pathFrom(scanned.from, folder);
   for (const name of names) {
     const shown = join(top, textOf(name)).replaceAll(sep, '/');
-    if (told.isPassedOver(shown)) continue;
+    if (scanned.isPassedOver(shown)) continue;
     const file = fileIn(folder, name);
     try {
       // Skips links, and files that have been deleted since.
@@ -53,10 +56,10 @@ async function* textsIn(folder: string, told: ScannedFolder): AsyncGenerator<Sca
       if (stats?.isFile() === true) yield* textsOf(file, shown, stats);
       // A submodule, or another repository inside this one. Git does not list its files.
       else if (stats?.isDirectory() === true && existsSync(fileIn(folder, `${name}/.git`)))
-        yield* textsIn(join(folder, textOf(name)), told);
+        yield* textsIn(join(folder, textOf(name)), scanned);
     } catch (error) {
       if (!(error instanceof StrongroomError && error.code === 'cli.file-unreadable')) throw error;
-      told.leftOut(shown, 'unreadable');
+      scanned.leftOut(shown, 'unreadable');
     }
   }
 }
@@ -86,11 +89,11 @@ async function* textsOf(
     } else {
       const bytes = plainText(readFileSync(file));
       isText = bytes !== undefined;
-      if (bytes !== undefined) yield { place: { path }, bytes };
+      if (bytes !== undefined) yield { origin: { path }, bytes };
     }
     if (isText) return;
     isBinary();
-    yield { place: { path }, bytes: new Uint8Array() };
+    yield { origin: { path }, bytes: new Uint8Array() };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
     throw unreadable(path, error);

@@ -121,7 +121,7 @@ class ChangeReader {
     const bytes = plainText(Buffer.concat(this.#lines)) ?? new Uint8Array();
     if (this.#path !== undefined && this.#lines.length > 0)
       this.#ready.push({
-        place: { path: this.#path, ...this.#commit },
+        origin: { path: this.#path, ...this.#commit },
         bytes,
         lineOf(nth) {
           const run = runs.findLast((one) => one.nth <= nth);

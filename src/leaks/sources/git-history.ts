@@ -49,7 +49,7 @@ export async function* historyOf(
       leftOut: (name, why) => leftOut(why === 'submodule' ? within(name) : name, why),
     };
     for await (const text of historyOf(inner, [], inside))
-      yield { ...text, place: { ...text.place, path: within(text.place.path) } };
+      yield { ...text, origin: { ...text.origin, path: within(text.origin.path) } };
   }
 }
 

@@ -42,8 +42,8 @@ export function repositoryOf(folder: string): string | undefined {
  * folder, and have one byte per character, because not every name is valid UTF-8.
  */
 export function filesInGit(folder: string): readonly string[] {
-  const asked = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const { status, stdout, stderr } = runGit(asked, folder, 'latin1');
+  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  const { status, stdout, stderr } = runGit(args, folder, 'latin1');
   if (status !== 0) throw gitFailed(stderr);
   return [...new Set(stdout.split('\0').filter((name) => name !== ''))];
 }
@@ -70,9 +70,9 @@ export async function* outputOfGit(
     signal,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  let said = '';
+  let stderr = '';
   git.stderr.setEncoding('utf8').on('data', (text: string) => {
-    said = (said + text).slice(0, 1000);
+    stderr = (stderr + text).slice(0, 1000);
   });
   const ended = new Promise<number | null>((resolve, reject) => {
     git.once('error', reject);
@@ -96,7 +96,7 @@ export async function* outputOfGit(
       'cli.usage',
       `Cannot read the history: ${resolve(cwd)} is in no Git repository`,
     );
-  throw isPartialClone(cwd) ? partsMissing() : gitFailed(said);
+  throw isPartialClone(cwd) ? partsMissing() : gitFailed(stderr);
 }
 
 function isPartialClone(folder: string): boolean {
@@ -112,7 +112,7 @@ function partsMissing(): StrongroomError {
   );
 }
 
-function gitFailed(said: string): StrongroomError {
-  const why = said.trim().split('\n')[0] ?? '';
+function gitFailed(stderr: string): StrongroomError {
+  const why = stderr.trim().split('\n')[0] ?? '';
   return new StrongroomError('cli.usage', `Cannot read the history: Git says: ${why}`);
 }

@@ -16,7 +16,7 @@ const KEY_BYTES_MAX = 16 * 1024;
  * @param binary called if it is not a text. Nothing of it is read then.
  */
 export async function* partsOf(
-  place: TextOrigin,
+  origin: TextOrigin,
   chunks: AsyncIterable<Uint8Array>,
   binary: () => void = () => {},
 ): AsyncGenerator<ScannedText> {
@@ -28,7 +28,7 @@ export async function* partsOf(
   const part = (whole: Uint8Array): ScannedText => {
     const before = linesBefore;
     linesBefore += linesIn(whole);
-    return { place, bytes: readableText(whole), lineOf: (nth) => before + nth + 1 };
+    return { origin, bytes: readableText(whole), lineOf: (nth) => before + nth + 1 };
   };
   for await (const chunk of inUtf8(chunks)) {
     // A log that was truncated while a program wrote to it begins with a gap of zero bytes.

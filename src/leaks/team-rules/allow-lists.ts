@@ -8,7 +8,7 @@ export interface Judged {
   /** The whole match of the rule. */
   readonly match: string;
   readonly line: string;
-  readonly place: TextOrigin;
+  readonly origin: TextOrigin;
 }
 
 /** Findings that a team has reviewed and accepted. */
@@ -37,7 +37,7 @@ export class AllowList {
   allows(found: Judged): boolean {
     const { condition, commits, targetRules, regexTarget } = this.#text;
     if (targetRules.length > 0 && !targetRules.includes(found.rule)) return false;
-    const { path, commit } = found.place;
+    const { path, commit } = found.origin;
     const target =
       regexTarget === 'line' ? found.line : regexTarget === 'match' ? found.match : found.secret;
     const lower = found.secret.toLowerCase();

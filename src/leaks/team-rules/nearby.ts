@@ -1,7 +1,7 @@
 import type { RequiredText } from './config-file.ts';
 
 /** Converts offsets in a text to lines and columns. */
-export class TextPlaces {
+export class TextPositions {
   readonly #lineStarts: readonly number[];
 
   constructor(text: string) {
@@ -10,27 +10,27 @@ export class TextPlaces {
     this.#lineStarts = starts;
   }
 
-  of(at: number): Place {
+  of(at: number): Position {
     const line = firstFrom(this.#lineStarts, at + 1) - 1;
     return { line, column: at - (this.#lineStarts[line] ?? 0) };
   }
 }
 
-interface Place {
+interface Position {
   readonly line: number;
   readonly column: number;
 }
 
 /** The matches of a rule that other rules require nearby. */
-export class FoundPlaces {
+export class MatchPositions {
   readonly #lines: readonly number[];
   /** The sorted columns of the matches, by line. */
   readonly #columns: ReadonlyMap<number, readonly number[]>;
   readonly #anyColumns: readonly number[];
 
-  constructor(places: readonly Place[]) {
+  constructor(positions: readonly Position[]) {
     const columns = new Map<number, number[]>();
-    for (const { line, column } of places) {
+    for (const { line, column } of positions) {
       const known = columns.get(line);
       if (known === undefined) columns.set(line, [column]);
       else known.push(column);
@@ -38,10 +38,10 @@ export class FoundPlaces {
     for (const all of columns.values()) all.sort((a, b) => a - b);
     this.#columns = columns;
     this.#lines = [...columns.keys()].sort((a, b) => a - b);
-    this.#anyColumns = places.map(({ column }) => column).sort((a, b) => a - b);
+    this.#anyColumns = positions.map(({ column }) => column).sort((a, b) => a - b);
   }
 
-  hasNear({ line, column }: Place, { withinLines, withinColumns }: RequiredText): boolean {
+  hasNear({ line, column }: Position, { withinLines, withinColumns }: RequiredText): boolean {
     const isNear = (columns: readonly number[]) =>
       withinColumns === undefined ||
       (columns[firstFrom(columns, column - withinColumns)] ?? Infinity) <= column + withinColumns;

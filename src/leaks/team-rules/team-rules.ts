@@ -4,7 +4,7 @@ import { AllowList } from './allow-lists.ts';
 import { type RuleText, readConfigFile, refused } from './config-file.ts';
 import { type Expression, expressionOf, isIn } from './expressions.ts';
 import { mergedRules } from './merged-rules.ts';
-import { FoundPlaces, TextPlaces } from './nearby.ts';
+import { MatchPositions, TextPositions } from './nearby.ts';
 
 const LINE_MAX = 2000;
 
@@ -62,29 +62,29 @@ export class TeamRules implements MoreRules {
     return this.#allowed.some((one) => one.allows({ ...found, match: found.secret }));
   }
 
-  *find(text: string, place: TextOrigin): ReturnType<MoreRules['find']> & Generator {
+  *find(text: string, origin: TextOrigin): ReturnType<MoreRules['find']> & Generator {
     const lower = text.toLowerCase();
-    const nearby = new Nearby(text, (rule) => this.#matches(rule, text, place), this.#rules);
+    const nearby = new Nearby(text, (rule) => this.#matches(rule, text, origin), this.#rules);
     for (const rule of this.#rules.values()) {
       if (!rule.isReported || rule.regex === undefined) continue;
       if (rule.keywords.length > 0 && !rule.keywords.some((word) => lower.includes(word))) continue;
-      for (const match of this.#matches(rule, text, place))
+      for (const match of this.#matches(rule, text, origin))
         if (rule.required.every((one) => nearby.has(match, one))) yield match;
     }
   }
 
-  *findFile(place: TextOrigin): ReturnType<MoreRules['findFile']> & Generator {
+  *findFile(origin: TextOrigin): ReturnType<MoreRules['findFile']> & Generator {
     for (const rule of this.#rules.values()) {
       if (!rule.isReported || rule.regex !== undefined || rule.path === undefined) continue;
-      const judged = { rule: rule.id, secret: '', match: '', line: '', place };
+      const judged = { rule: rule.id, secret: '', match: '', line: '', place: origin };
       const isAllowed = [...rule.allowed, ...this.#allowed].some((one) => one.allows(judged));
-      if (!isAllowed && isIn(rule.path, place.path)) yield rule;
+      if (!isAllowed && isIn(rule.path, origin.path)) yield rule;
     }
   }
 
-  *#matches(rule: TeamRule, text: string, place: TextOrigin): Generator<Match> {
+  *#matches(rule: TeamRule, text: string, origin: TextOrigin): Generator<Match> {
     if (rule.regex === undefined) return;
-    if (rule.path !== undefined && !isIn(rule.path, place.path)) return;
+    if (rule.path !== undefined && !isIn(rule.path, origin.path)) return;
     const matcher = rule.regex.matcher(text);
     while (matcher.find()) {
       const [from, to] = [matcher.start(), matcher.end()];
@@ -98,7 +98,7 @@ export class TeamRules implements MoreRules {
         secret,
         match: text.slice(from, to),
         line: lineAt(text, from, to),
-        place,
+        place: origin,
       };
       if (rule.allowed.some((one) => one.allows(judged))) continue;
       yield { rule, at, end, secret };
@@ -121,8 +121,8 @@ class Nearby {
   readonly #text: string;
   readonly #matches: (rule: TeamRule) => Iterable<Match>;
   readonly #rules: ReadonlyMap<string, TeamRule>;
-  readonly #found = new Map<string, FoundPlaces>();
-  #places: TextPlaces | undefined;
+  readonly #found = new Map<string, MatchPositions>();
+  #positions: TextPositions | undefined;
 
   constructor(
     text: string,
@@ -135,16 +135,16 @@ class Nearby {
   }
 
   has(match: Match, required: RuleText['required'][number]): boolean {
-    this.#places ??= new TextPlaces(this.#text);
-    const places = this.#places;
+    this.#positions ??= new TextPositions(this.#text);
+    const positions = this.#positions;
     let found = this.#found.get(required.id);
     if (found === undefined) {
       const rule = this.#rules.get(required.id);
       const all = rule === undefined ? [] : [...this.#matches(rule)];
-      found = new FoundPlaces(all.map(({ at }) => places.of(at)));
+      found = new MatchPositions(all.map(({ at }) => positions.of(at)));
       this.#found.set(required.id, found);
     }
-    return found.hasNear(places.of(match.at), required);
+    return found.hasNear(positions.of(match.at), required);
   }
 }
 

@@ -198,11 +198,11 @@ async function run(
   program: string,
   args: readonly string[],
 ): Promise<void> {
-  const { status, said } = await attempt(postgres, program, args);
+  const { status, stderr } = await attempt(postgres, program, args);
   if (status === 0) return;
   throw new StrongroomError(
     'cluster.start-failed',
-    `Cannot run PostgreSQL's ${program}: ${said.trim().split('\n').at(-1) ?? 'it says nothing'}; see ${join(postgres.folder, 'log')}`,
+    `Cannot run PostgreSQL's ${program}: ${stderr.trim().split('\n').at(-1) ?? 'it says nothing'}; see ${join(postgres.folder, 'log')}`,
   );
 }
 
@@ -210,16 +210,16 @@ async function attempt(
   { folder, programs }: LocalPostgres,
   program: string,
   args: readonly string[],
-): Promise<{ readonly status: number; readonly said: string }> {
+): Promise<{ readonly status: number; readonly stderr: string }> {
   const path = join(programs, program);
   const [command, all] =
     process.getuid?.() === 0
       ? ['setpriv', [`--reuid=${USER}`, `--regid=${USER}`, '--init-groups', path, ...args]]
       : [path, args];
   return await new Promise((resolve) => {
-    execFile(command, [...all], { cwd: folder }, (error, _, said) => {
+    execFile(command, [...all], { cwd: folder }, (error, _, stderr) => {
       const { code } = (error ?? {}) as { readonly code?: unknown };
-      resolve({ status: error === null ? 0 : typeof code === 'number' ? code : 1, said });
+      resolve({ status: error === null ? 0 : typeof code === 'number' ? code : 1, stderr });
     });
   });
 }

@@ -28,17 +28,17 @@ export interface AttemptParts {
  * An action that one person starts and enough share holders approve. The leader allows one at a time, and ends it when
  * nobody takes part any more. People get the nonce from the person who started it.
  */
-export class Attempt<Wish> implements Disposable {
+export class Attempt<Settings> implements Disposable {
   readonly nonce: string;
-  readonly wish: Wish;
+  readonly settings: Settings;
   readonly agreement: Agreement;
   readonly #clock: Clock;
   readonly #ended: () => void;
   #timer: Timer | undefined;
 
-  constructor(parts: AttemptParts, wish: Wish, ended: () => void) {
+  constructor(parts: AttemptParts, settings: Settings, ended: () => void) {
     this.nonce = newNonce(parts.random);
-    this.wish = wish;
+    this.settings = settings;
     this.agreement = parts.newAgreement();
     this.#clock = parts.clock;
     this.#ended = ended;
@@ -71,17 +71,17 @@ export function newNonce(random: Random): string {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function requireNonce(wanted: string, given: string): void {
-  if (isNonce(wanted, given)) return;
+export function requireNonce(wanted: string, input: string): void {
+  if (isNonce(wanted, input)) return;
   throw invalidRequest('The nonce is not that of what is under way: ask the person who started it');
 }
 
-export function isNonce(wanted: string, given: string): boolean {
-  return timingSafeEqual(sha256(utf8Bytes(wanted)), sha256(utf8Bytes(given)));
+export function isNonce(wanted: string, input: string): boolean {
+  return timingSafeEqual(sha256(utf8Bytes(wanted)), sha256(utf8Bytes(input)));
 }
 
 /** Whether the caller may take part without a share or a nonce. */
-export function isLetIn(
+export function isAuthorised(
   { isOpenToAll }: Pick<AttemptParts, 'isOpenToAll'>,
   context: { readonly isTrusted: () => boolean },
 ): boolean {

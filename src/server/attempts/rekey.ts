@@ -12,7 +12,7 @@ import type { SystemRecords } from '../cluster/system-records.ts';
 import {
   Attempt,
   type AttemptParts,
-  isLetIn,
+  isAuthorised,
   isNonce,
   newNonce,
   notAllowed,
@@ -27,7 +27,7 @@ type RekeyControls = SealControls['rekey'];
 const BACKUP_RECORD = 'cluster/rekey-backup';
 const WRITE_MS = 15_000;
 
-interface Wish {
+interface Settings {
   readonly slot: string;
   readonly shares: number;
   readonly threshold: number;
@@ -58,8 +58,8 @@ interface RekeyParts extends AttemptParts {
 export class Rekey implements RekeyControls, Disposable {
   readonly #parts: RekeyParts;
   /** Serialises submissions, because several people may send a share at the same time. */
-  readonly #turns = new KeyedMutex();
-  #attempt: Attempt<Wish> | undefined;
+  readonly #mutex = new KeyedMutex();
+  #attempt: Attempt<Settings> | undefined;
   #proof: Proof | undefined;
 
   constructor(parts: RekeyParts) {
@@ -72,13 +72,13 @@ export class Rekey implements RekeyControls, Disposable {
   }
 
   start(...[context, request]: Parameters<RekeyControls['start']>) {
-    return this.#alone(async () => {
-      if (!isLetIn(this.#parts, context) && request.share === '')
+    return this.#exclusively(async () => {
+      if (!isAuthorised(this.#parts, context) && request.share === '')
         throw notAllowed('begin to make new shares', 'one of the present shares');
       requireOpen(this.#parts.seal.status().sealed);
       if (this.#attempt !== undefined) throw refused('new shares are being agreed on already');
-      const wish = { ...(await wishOf(request)), slot: this.#slot(request.slot) };
-      const attempt = new Attempt(this.#parts, wish, () => this.#end());
+      const settings = { ...(await settingsOf(request)), slot: this.#slot(request.slot) };
+      const attempt = new Attempt(this.#parts, settings, () => this.#end());
       try {
         // Throws if the cluster has no shares.
         attempt.agreement.state();
@@ -93,10 +93,10 @@ export class Rekey implements RekeyControls, Disposable {
   }
 
   cancel(...[context, { nonce }]: Parameters<RekeyControls['cancel']>) {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       const attempt = this.#attempt;
       if (attempt === undefined) return this.#progress();
-      if (!isLetIn(this.#parts, context) && !isNonce(attempt.nonce, nonce))
+      if (!isAuthorised(this.#parts, context) && !isNonce(attempt.nonce, nonce))
         throw notAllowed('give up making new shares', 'the nonce of the attempt');
       this.#end();
       return this.#progress();
@@ -104,19 +104,19 @@ export class Rekey implements RekeyControls, Disposable {
   }
 
   give(...[context, { share, nonce }]: Parameters<RekeyControls['give']>) {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       const attempt = this.#attempt;
       if (attempt === undefined || this.#proof !== undefined)
         throw refused('nothing is waiting for present shares');
       const { isReached } = await attempt.give(share, nonce);
       if (!isReached) return this.#progress();
-      const { wish } = attempt;
-      const prepared = await this.#parts.seal.prepareShares(wish.slot, wish);
-      const sealed = await sealedFor(wish.readers, prepared.shares);
+      const { settings } = attempt;
+      const prepared = await this.#parts.seal.prepareShares(settings.slot, settings);
+      const sealed = await sealedFor(settings.readers, prepared.shares);
       const newShares = sealed.length > 0 ? sealed.map((one) => one.share) : prepared.shares;
       this.#proof = { nonce: newNonce(this.#parts.random), prepared, sealed };
       const shown = { ...this.#progress(), complete: true, newShares };
-      if (!wish.requireVerification) {
+      if (!settings.requireVerification) {
         await this.#adopt(attempt, this.#proof, context.signal);
         return { ...shown, verificationNonce: '' };
       }
@@ -130,15 +130,15 @@ export class Rekey implements RekeyControls, Disposable {
     return {
       started: true,
       nonce: proof.nonce,
-      shares: attempt.wish.shares,
-      threshold: attempt.wish.threshold,
-      sharesNeeded: attempt.wish.threshold,
+      shares: attempt.settings.shares,
+      threshold: attempt.settings.threshold,
+      sharesNeeded: attempt.settings.threshold,
       sharesGiven: given,
     };
   }
 
   prove(...[context, { share, nonce }]: Parameters<RekeyControls['prove']>) {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       const { attempt, proof } = this.#underProof();
       requireNonce(proof.nonce, nonce);
       const { isReached } = await proof.prepared.agreement.give(share);
@@ -150,9 +150,9 @@ export class Rekey implements RekeyControls, Disposable {
   }
 
   restartProof(...[context, { nonce }]: Parameters<RekeyControls['restartProof']>) {
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       const { proof } = this.#underProof();
-      if (!isLetIn(this.#parts, context) && !isNonce(proof.nonce, nonce))
+      if (!isAuthorised(this.#parts, context) && !isNonce(proof.nonce, nonce))
         throw notAllowed('restart the verification', 'its nonce');
       proof.prepared.agreement.reset();
       proof.nonce = newNonce(this.#parts.random);
@@ -178,40 +178,40 @@ export class Rekey implements RekeyControls, Disposable {
     this.#end();
   }
 
-  #alone<T>(task: () => Promise<T>): Promise<T> {
-    return this.#turns.run('', task);
+  #exclusively<T>(task: () => Promise<T>): Promise<T> {
+    return this.#mutex.run('', task);
   }
 
   #progress() {
     const attempt = this.#attempt;
     if (attempt === undefined)
       return { started: false, sharesNeeded: this.#parts.seal.status().sharesNeeded };
-    const { nonce, wish, agreement } = attempt;
+    const { nonce, settings, agreement } = attempt;
     const { needed, given } = agreement.state();
     return {
       started: true,
       nonce,
-      shares: wish.shares,
-      threshold: wish.threshold,
+      shares: settings.shares,
+      threshold: settings.threshold,
       sharesNeeded: needed,
       sharesGiven: given,
-      pgpFingerprints: wish.readers.map(({ fingerprint }) => fingerprint),
-      backup: wish.backup,
-      verificationRequired: wish.requireVerification,
+      pgpFingerprints: settings.readers.map(({ fingerprint }) => fingerprint),
+      backup: settings.backup,
+      verificationRequired: settings.requireVerification,
       verificationNonce: this.#proof?.nonce ?? '',
     };
   }
 
-  #underProof(): { readonly attempt: Attempt<Wish>; readonly proof: Proof } {
+  #underProof(): { readonly attempt: Attempt<Settings>; readonly proof: Proof } {
     if (this.#attempt !== undefined && this.#proof !== undefined)
       return { attempt: this.#attempt, proof: this.#proof };
     throw refused('no new shares wait to be brought back');
   }
 
   /** Puts the new shares into use. From here on the previous ones are invalid. */
-  async #adopt(attempt: Attempt<Wish>, proof: Proof, signal: Cancellation): Promise<void> {
-    const { nonce, wish } = attempt;
-    if (wish.backup)
+  async #adopt(attempt: Attempt<Settings>, proof: Proof, signal: Cancellation): Promise<void> {
+    const { nonce, settings } = attempt;
+    if (settings.backup)
       await this.#write(utf8Bytes(JSON.stringify({ nonce, sealed: proof.sealed })), signal);
     try {
       await proof.prepared.adopt();
@@ -243,7 +243,9 @@ export class Rekey implements RekeyControls, Disposable {
   }
 }
 
-async function wishOf(request: Parameters<RekeyControls['start']>[1]): Promise<Omit<Wish, 'slot'>> {
+async function settingsOf(
+  request: Parameters<RekeyControls['start']>[1],
+): Promise<Omit<Settings, 'slot'>> {
   const { shares, threshold, pgpKeys, backup, requireVerification } = request;
   requireFitCounts(shares, threshold);
   if (pgpKeys.length > 0 && pgpKeys.length !== shares)

@@ -3,7 +3,7 @@ import type { RecoveryControls } from '../../vault/index.ts';
 import {
   Attempt,
   type AttemptParts,
-  isLetIn,
+  isAuthorised,
   isNonce,
   notAllowed,
   requireOpen,
@@ -30,7 +30,7 @@ interface RootAttemptParts extends AttemptParts {
 /** Enough share holders together create a root token that only one of them can read. */
 export class RootAttempt implements RootAttemptControls, Disposable {
   readonly #parts: RootAttemptParts;
-  readonly #turns = new KeyedMutex();
+  readonly #mutex = new KeyedMutex();
   #attempt: Attempt<Cover> | undefined;
 
   constructor(parts: RootAttemptParts) {
@@ -43,8 +43,8 @@ export class RootAttempt implements RootAttemptControls, Disposable {
   }
 
   start(...[context, request]: Parameters<RootAttemptControls['start']>) {
-    return this.#turns.run('', async () => {
-      if (!isLetIn(this.#parts, context) && request.share === '')
+    return this.#mutex.run('', async () => {
+      if (!isAuthorised(this.#parts, context) && request.share === '')
         throw notAllowed('begin to make a root token', 'a share');
       requireOpen(this.#parts.isSealed());
       if (this.#attempt !== undefined) throw invalidRequest('root generation already in progress');
@@ -64,10 +64,10 @@ export class RootAttempt implements RootAttemptControls, Disposable {
   }
 
   cancel(...[context, { nonce }]: Parameters<RootAttemptControls['cancel']>) {
-    return this.#turns.run('', async () => {
+    return this.#mutex.run('', async () => {
       const attempt = this.#attempt;
       if (attempt === undefined) return this.#progress();
-      if (!isLetIn(this.#parts, context) && !isNonce(attempt.nonce, nonce))
+      if (!isAuthorised(this.#parts, context) && !isNonce(attempt.nonce, nonce))
         throw notAllowed('give up making a root token', 'the nonce of the attempt');
       this.#end();
       return this.#progress();
@@ -75,13 +75,13 @@ export class RootAttempt implements RootAttemptControls, Disposable {
   }
 
   give(...[context, { share, nonce }]: Parameters<RootAttemptControls['give']>) {
-    return this.#turns.run('', async () => {
+    return this.#mutex.run('', async () => {
       const attempt = this.#attempt;
       if (attempt === undefined) throw invalidRequest('no root generation in progress');
       const { isReached, needed } = await attempt.give(share, nonce);
       if (!isReached) return this.#progress();
       const shown = { ...this.#progress(), sharesGiven: needed, complete: true };
-      const cover = attempt.wish;
+      const cover = attempt.settings;
       // An agreement can be used once, even if a later step fails.
       this.#end();
       const length = 'pad' in cover ? cover.pad.length : PAD_LENGTH;
@@ -112,15 +112,15 @@ export class RootAttempt implements RootAttemptControls, Disposable {
   #progress() {
     const attempt = this.#attempt;
     if (attempt === undefined) return { started: false, otpLength: PAD_LENGTH };
-    const { nonce, wish, agreement } = attempt;
+    const { nonce, settings, agreement } = attempt;
     const { needed, given } = agreement.state();
     return {
       started: true,
       nonce,
       sharesNeeded: needed,
       sharesGiven: given,
-      otpLength: 'pad' in wish ? wish.pad.length : 0,
-      pgpFingerprint: 'pad' in wish ? '' : wish.reader.fingerprint,
+      otpLength: 'pad' in settings ? settings.pad.length : 0,
+      pgpFingerprint: 'pad' in settings ? '' : settings.reader.fingerprint,
     };
   }
 

@@ -10,7 +10,7 @@ export interface KnownChain {
 }
 
 /** Why a head must be rejected; undefined if it is valid. */
-export function whyWrong(
+export function faultOfHead(
   head: CommittedHead,
   clusterId: string,
   known: KnownChain,

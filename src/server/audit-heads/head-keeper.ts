@@ -2,7 +2,7 @@ import { type Clock, KeyedMutex, StrongroomError, utf8Bytes, utf8Text } from '..
 import type { Revision } from '../../store/index.ts';
 import type { CommittedHead } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
-import { whyWrong } from './head-check.ts';
+import { faultOfHead } from './head-check.ts';
 import {
   encodeStoredHead,
   HEADS_A_SINK_MAX,
@@ -10,7 +10,7 @@ import {
   headsOfSink,
   isOfSame,
   parseStoredHead,
-  placesOf,
+  recordNamesOf,
   type StoredHead,
 } from './head-records.ts';
 
@@ -52,20 +52,20 @@ export class HeadKeeper {
     const newest = newestOf(stored);
     const key = this.#records.get(headKeyRecord(head.node));
     const publicKey = key === undefined ? undefined : utf8Text(key.value);
-    const why = whyWrong(head, this.#clusterId, { publicKey, newest: newest?.head });
+    const why = faultOfHead(head, this.#clusterId, { publicKey, newest: newest?.head });
     if (why !== undefined) throw refused(head, why);
     if (newest?.head.sequence === head.sequence) return;
     const nowMs = this.#clock.wallMs();
     const count = (newest?.count ?? -1) + 1;
-    const places = placesOf(head, nowMs, count);
+    const recordNames = recordNamesOf(head, nowMs, count);
     const bytes = encodeStoredHead({ head, keptAtMs: nowMs, count });
-    const changes = new Map([[places.recent, bytes]]);
+    const changes = new Map([[recordNames.recent, bytes]]);
     if (key === undefined) changes.set(headKeyRecord(head.node), utf8Bytes(head.publicKey));
     for (const span of ['hour', 'day'] as const) {
-      const before = this.#records.get(places[span]);
-      const keptBefore = before === undefined ? undefined : parseStoredHead(before.value);
-      if (keptBefore !== undefined && isOfSame(span, keptBefore.keptAtMs, nowMs)) continue;
-      changes.set(places[span], bytes);
+      const before = this.#records.get(recordNames[span]);
+      const storedBefore = before === undefined ? undefined : parseStoredHead(before.value);
+      if (storedBefore !== undefined && isOfSame(span, storedBefore.keptAtMs, nowMs)) continue;
+      changes.set(recordNames[span], bytes);
     }
     const expected = new Map([[headKeyRecord(head.node), key?.revision ?? (0 as Revision)]]);
     const limit = AbortSignal.timeout(WRITE_MS);

@@ -6,13 +6,13 @@ import { type CommittedHead, encodeJson, headSchema } from '../cluster/peer-requ
  * each day for a year. Their number is bounded, and a flood of new heads does not overwrite the evidence of yesterday.
  */
 export const HEADS_PREFIX = 'audit/heads/';
-const RECENT_KEPT = 64;
-const HOURS_KEPT = 72;
-const DAYS_KEPT = 366;
+const RECENT_COUNT = 64;
+const HOURLY_COUNT = 72;
+const DAILY_COUNT = 366;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 /** The most records that the heads of one sink take. */
-export const HEADS_A_SINK_MAX = RECENT_KEPT + HOURS_KEPT + DAYS_KEPT;
+export const HEADS_A_SINK_MAX = RECENT_COUNT + HOURLY_COUNT + DAILY_COUNT;
 
 const padded = (node: number) => String(node).padStart(10, '0');
 
@@ -24,30 +24,30 @@ export const headsOfNode = (node: number) => `${HEADS_PREFIX}${padded(node)}/`;
 export const headsOfSink = (node: number, sink: string) => `${headsOfNode(node)}${sink}/`;
 
 /** The records of a new head: by count in the newest ring, and by the committing leader's clock in the others. */
-export function placesOf(
+export function recordNamesOf(
   head: CommittedHead,
   nowMs: number,
   count: number,
 ): { readonly recent: string; readonly hour: string; readonly day: string } {
   const of = headsOfSink(head.node, head.sink);
   return {
-    recent: `${of}recent/${count % RECENT_KEPT}`,
-    hour: `${of}hour/${Math.floor(nowMs / HOUR_MS) % HOURS_KEPT}`,
-    day: `${of}day/${Math.floor(nowMs / DAY_MS) % DAYS_KEPT}`,
+    recent: `${of}recent/${count % RECENT_COUNT}`,
+    hour: `${of}hour/${Math.floor(nowMs / HOUR_MS) % HOURLY_COUNT}`,
+    day: `${of}day/${Math.floor(nowMs / DAY_MS) % DAILY_COUNT}`,
   };
 }
 
 /** The records that the ring of newest heads must have, given the newest head. */
-export function recentPlaces(newest: CommittedHead, count: number): readonly string[] {
+export function recentRecordNames(newest: CommittedHead, count: number): readonly string[] {
   const of = headsOfSink(newest.node, newest.sink);
-  const taken = Math.min(count + 1, RECENT_KEPT);
+  const taken = Math.min(count + 1, RECENT_COUNT);
   return Array.from({ length: taken }, (_, at) => `${of}recent/${at}`);
 }
 
 /** Whether two times are in the same hour or day. */
-export function isOfSame(span: 'hour' | 'day', keptAtMs: number, nowMs: number): boolean {
+export function isOfSame(span: 'hour' | 'day', committedAtMs: number, nowMs: number): boolean {
   const lengthMs = span === 'hour' ? HOUR_MS : DAY_MS;
-  return Math.floor(keptAtMs / lengthMs) === Math.floor(nowMs / lengthMs);
+  return Math.floor(committedAtMs / lengthMs) === Math.floor(nowMs / lengthMs);
 }
 
 /** A head with the fields that the leader adds. The node's signature does not cover those. */

@@ -2,13 +2,13 @@ import { utf8Text } from '../../lib/index.ts';
 import type { Counter, Logger, Metrics } from '../../telemetry/index.ts';
 import type { CommittedHead } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
-import { whyWrong } from './head-check.ts';
+import { faultOfHead } from './head-check.ts';
 import {
   HEADS_PREFIX,
   headKeyRecord,
   headsOfSink,
   parseStoredHead,
-  recentPlaces,
+  recentRecordNames,
   type StoredHead,
 } from './head-records.ts';
 
@@ -57,8 +57,8 @@ export class HeadWatch implements Disposable {
     // The node is shutting down.
     if (found === undefined) return;
     const heads = found.flatMap(({ name, value }) => {
-      const kept = parseStoredHead(value);
-      return kept === undefined ? [] : [{ name, kept }];
+      const stored = parseStoredHead(value);
+      return stored === undefined ? [] : [{ name, kept: stored }];
     });
     heads.sort((a, b) => a.kept.count - b.kept.count);
     for (const { name, kept } of heads) this.#check(name, kept.head, { isOld: true });
@@ -90,7 +90,7 @@ export class HeadWatch implements Disposable {
     const key = this.#records.get(headKeyRecord(head.node));
     const newest = this.#newest.get(chain);
     const isBehind = isOld && newest !== undefined && head.sequence < newest.sequence;
-    const why = whyWrong(head, this.#clusterId, {
+    const why = faultOfHead(head, this.#clusterId, {
       publicKey: key === undefined ? undefined : utf8Text(key.value),
       newest: isBehind ? undefined : newest,
     });
@@ -112,10 +112,11 @@ export class HeadWatch implements Disposable {
 }
 
 /** Returns the missing records of a chain. Its newest heads form a ring, so the last count shows which must exist. */
-function missingIn(heads: readonly { readonly kept: StoredHead }[]): readonly string[] {
+function missingIn(heads: readonly { readonly stored: StoredHead }[]): readonly string[] {
   const newest = new Map<string, StoredHead>();
-  for (const { kept } of heads) newest.set(headsOfSink(kept.head.node, kept.head.sink), kept);
-  return [...newest.values()].flatMap(({ head, count }) => recentPlaces(head, count));
+  for (const { stored } of heads)
+    newest.set(headsOfSink(stored.head.node, stored.head.sink), stored);
+  return [...newest.values()].flatMap(({ head, count }) => recentRecordNames(head, count));
 }
 
 interface HeadWatchOptions {

@@ -19,17 +19,18 @@ export function renewCertificate(foundation: Foundation, { authority }: Service)
     name: 'strongroom_certificate_end_timestamp_seconds',
     help: 'When the certificate that this node shows ends.',
   });
-  const tell = () => ends.set(describeCertificate(peers.tls().certificatePem).notAfterMs / 1000);
+  const updateGauge = () =>
+    ends.set(describeCertificate(peers.tls().certificatePem).notAfterMs / 1000);
   return new BackgroundJob(foundation, {
     name: 'certificate-renewal',
     everyMs: RENEWAL_LOOK_MS,
     async run() {
-      tell();
+      updateGauge();
       const { certificatePem } = peers.tls();
       const { role } = describeCertificate(certificatePem);
       const isPromoted = identity.kind === 'voter' && role === 'replica';
       const isDue = isPromoted || hosts.isLacking() || shouldRenew(certificatePem, clock.wallMs());
-      if (isDue) await authority.renew().finally(tell);
+      if (isDue) await authority.renew().finally(updateGauge);
     },
   });
 }

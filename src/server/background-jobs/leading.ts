@@ -79,11 +79,11 @@ export function digestRounds(
     records,
     isLeader: () => participation.isLeader(),
     voters: () => raft.status().membership.voters,
-    async ask(node, asked) {
+    async ask(node, request) {
       const limit = AbortSignal.timeout(ANSWER_MS);
-      if (node === identity.node) return integrity.digests(asked, limit);
+      if (node === identity.node) return integrity.digests(request, limit);
       const { calls } = service.exchange;
-      return digestsOf(await calls.ask(node, { kind: 'digests', ...asked }, limit));
+      return digestsOf(await calls.ask(node, { kind: 'digests', ...request }, limit));
     },
     verifyEveryMs,
     clock,
@@ -150,7 +150,7 @@ export function spreadSealWrap(foundation: Foundation, { seal }: Service): Backg
 }
 
 /** On the leader: replaces a root key that people opened with shares, as soon as an HSM works again. */
-export function mendGlass(foundation: Foundation, service: Service): BackgroundJob {
+export function recoverFromBreakGlass(foundation: Foundation, service: Service): BackgroundJob {
   const { participation, log } = foundation;
   const parts = { ...service, log };
   return new BackgroundJob(foundation, {

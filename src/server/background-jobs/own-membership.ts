@@ -3,7 +3,7 @@ import { writeContacts } from '../cluster/contacts.ts';
 import { encodeMember, memberRecord } from '../cluster/members.ts';
 import type { Foundation } from '../foundation.ts';
 import type { NodeAddresses } from '../open-identity.ts';
-import { takePartAs } from '../participation/kind-change.ts';
+import { changeKindTo } from '../participation/kind-change.ts';
 import { retireIfRemoved, retireIfWrittenOff, seemsRemoved } from '../parts/removal-watch.ts';
 import { settleSoleVoter } from '../recover/sole-voter.ts';
 import type { Service } from '../service.ts';
@@ -15,7 +15,7 @@ const FOUNDING_MS = 500;
 const WRITE_MS = 10_000;
 
 /** Saves the members that this node knows to its disk. */
-export function keepContacts({ config, members, log }: Foundation): Disposable {
+export function saveContacts({ config, members, log }: Foundation): Disposable {
   let writing = Promise.resolve();
   const write = () => {
     const known = members.all();
@@ -88,7 +88,7 @@ export function followKind(foundation: Foundation): BackgroundJob {
     async run() {
       if (identity.kind === 'voter') return 'done';
       if ((members.get(identity.node)?.kind ?? 'replica') === 'replica') return 'again';
-      end(await takePartAs('voter', config.dataDir, identity));
+      end(await changeKindTo('voter', config.dataDir, identity));
       return 'done';
     },
   });
@@ -111,17 +111,17 @@ export function settle(foundation: Foundation): BackgroundJob {
 }
 
 /** Checks whether this node was removed. It has to ask, because the others no longer contact it then. */
-export function askWhetherRemoved(foundation: Foundation, { exchange }: Service): BackgroundJob {
+export function watchOwnRemoval(foundation: Foundation, { exchange }: Service): BackgroundJob {
   const { clock } = foundation;
-  let askAtMs = 0;
+  let checkAtMs = 0;
   return new BackgroundJob(foundation, {
     name: 'removal-check',
     everyMs: REMOVAL_LOOK_MS,
     async run(signal) {
       let because: Error | undefined;
       // Runs at once after a start, before this node can be part of a majority of nodes that were all written off.
-      if (clock.monotonicMs() >= askAtMs) {
-        askAtMs = clock.monotonicMs() + WRITTEN_OFF_LOOK_MS;
+      if (clock.monotonicMs() >= checkAtMs) {
+        checkAtMs = clock.monotonicMs() + WRITTEN_OFF_LOOK_MS;
         because = await retireIfWrittenOff(foundation, exchange, signal);
       }
       if (because === undefined && seemsRemoved(foundation)) {

@@ -16,7 +16,7 @@ import {
   digestRounds,
   fitLeader,
   markGone,
-  mendGlass,
+  recoverFromBreakGlass,
   newestLeads,
   rewrap,
   signNotices,
@@ -24,10 +24,10 @@ import {
 } from './leading.ts';
 import {
   advertise,
-  askWhetherRemoved,
+  watchOwnRemoval,
   enterFounder,
   followKind,
-  keepContacts,
+  saveContacts,
   settle,
 } from './own-membership.ts';
 
@@ -38,7 +38,7 @@ export async function startBackgroundJobs(
   addresses: NodeAddresses,
 ): Promise<AsyncDisposable> {
   const { participation, members, records, identity, clock, log, metrics } = foundation;
-  const duties: (Disposable | AsyncDisposable)[] = [];
+  const jobs: (Disposable | AsyncDisposable)[] = [];
   if (participation.raft !== undefined) {
     const keeper = new MembershipKeeper({
       raft: participation.raft,
@@ -49,7 +49,7 @@ export async function startBackgroundJobs(
     });
     service.keeper = keeper;
     members.onChange(() => keeper.nudge());
-    duties.push(
+    jobs.push(
       keeper,
       fitLeader(foundation, service, participation.raft),
       newestLeads(foundation, service, participation.raft),
@@ -57,11 +57,11 @@ export async function startBackgroundJobs(
     );
   }
   const { clusterId } = identity;
-  duties.push(
-    keepContacts(foundation),
+  jobs.push(
+    saveContacts(foundation),
     await HeadWatch.open({ records, clusterId, log: log.child({ part: 'audit heads' }), metrics }),
   );
-  duties.push(
+  jobs.push(
     new HeadSigner({
       sinks: service.sinks,
       identity: foundation.identity,
@@ -77,12 +77,12 @@ export async function startBackgroundJobs(
     gatherRuleUses(foundation, service),
     reportDeliveries(foundation, service),
     countLag(foundation, service),
-    askWhetherRemoved(foundation, service),
+    watchOwnRemoval(foundation, service),
     rewrap(foundation, service),
     watchCaKey(foundation, service),
     signNotices(foundation, service),
     markGone(foundation, service),
-    mendGlass(foundation, service),
+    recoverFromBreakGlass(foundation, service),
     spreadSealWrap(foundation, service),
     noteSealWrapped(foundation),
     settle(foundation),
@@ -98,9 +98,9 @@ export async function startBackgroundJobs(
   return {
     async [Symbol.asyncDispose]() {
       stopLeading();
-      for (const duty of duties.reverse()) {
-        if (Symbol.asyncDispose in duty) await duty[Symbol.asyncDispose]();
-        else duty[Symbol.dispose]();
+      for (const job of jobs.reverse()) {
+        if (Symbol.asyncDispose in job) await job[Symbol.asyncDispose]();
+        else job[Symbol.dispose]();
       }
     },
   };

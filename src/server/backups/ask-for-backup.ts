@@ -10,13 +10,13 @@ const TRIES_MAX = 5;
  * Requests a backup. It starts as soon as no other one is running.
  * @throws StrongroomError `store.conflict`
  */
-export async function askForBackup(records: Pick<SystemRecords, 'get' | 'write'>): Promise<void> {
+export async function requestBackup(records: Pick<SystemRecords, 'get' | 'write'>): Promise<void> {
   for (let tries = 1; tries <= TRIES_MAX; tries++) {
     const record = records.get(BACKUP_RECORD);
     const state = decodeBackupState(record?.value);
-    const asked = encodeBackupState({ ...state, askedAfterTurn: state.turns });
+    const updated = encodeBackupState({ ...state, askedAfterTurn: state.turns });
     const isWritten = await records.write(
-      new Map([[BACKUP_RECORD, asked]]),
+      new Map([[BACKUP_RECORD, updated]]),
       new Map([[BACKUP_RECORD, record?.revision ?? (0 as Revision)]]),
       AbortSignal.timeout(WRITE_MS),
     );

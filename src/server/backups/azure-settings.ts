@@ -57,8 +57,8 @@ export async function azureStorageSettings(
 }
 
 function endpointOf(config: AzureStorageConfig, environment: Environment): string {
-  const given = config.endpoint || environment['AZURE_STORAGE_SERVICE_ENDPOINT'];
-  if (given) return given;
+  const configured = config.endpoint || environment['AZURE_STORAGE_SERVICE_ENDPOINT'];
+  if (configured) return configured;
   const account = config.account || environment['AZURE_STORAGE_ACCOUNT'] || '';
   if (ACCOUNT.test(account)) return `https://${account}.blob.core.windows.net`;
   throw unusable(STORE, 'it names no storage account: set account or AZURE_STORAGE_ACCOUNT');

@@ -21,7 +21,7 @@ import { TURN_LOST_MS } from './backup-turns.ts';
 import { type Depot, once } from './depot.ts';
 import { depotConfigOf, openDepot, variablesForStores } from './open-depot.ts';
 import type { ProofAnswer, TakenBackup } from './proof.ts';
-import { proveApart } from './proof-process.ts';
+import { proveInProcess } from './proof-process.ts';
 import { prune } from './stored-backups.ts';
 import { takeBackup } from './take-backup.ts';
 
@@ -29,7 +29,7 @@ const BEAT_MS = 5_000;
 /** How long a backup continues without confirmation: less than the leader's timeout, so two nodes never overlap. */
 const GIVE_UP_MS = TURN_LOST_MS / 2;
 /** How often a node checks whether the one that is making a backup is gone. */
-const ASK_AGAIN_MS = 10_000;
+const RETRY_MS = 10_000;
 const REASON_CHARS_MAX = 500;
 const REPORT_TRIES_MAX = 10;
 const REPORT_RETRY_MS = 1_000;
@@ -55,7 +55,7 @@ export class BackupJob {
   readonly #options: BackupJobOptions;
   readonly #metrics: ReturnType<typeof backupMetrics>;
   readonly #folder: string;
-  #askAgainAtMs = 0;
+  #retryAtMs = 0;
   #isTidy = false;
 
   constructor(options: BackupJobOptions) {
@@ -78,9 +78,9 @@ export class BackupJob {
     const mayBegin =
       state.turn === undefined
         ? isDue(state, config.everyMs, clock.wallMs())
-        : clock.monotonicMs() >= this.#askAgainAtMs;
+        : clock.monotonicMs() >= this.#retryAtMs;
     if (!mayBegin) return;
-    this.#askAgainAtMs = clock.monotonicMs() + ASK_AGAIN_MS;
+    this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
     const answer = await askLeader({ kind: 'backup-begin', everyMs: config.everyMs });
     const turn = Number(answer['turn']);
     if (turn > 0) await this.#take(turn, signal);
@@ -172,7 +172,7 @@ export class BackupJob {
       root: Uint8Array.from(root.key.reveal()),
     };
     try {
-      return await proveApart(order, signal);
+      return await proveInProcess(order, signal);
     } finally {
       order.root.fill(0);
     }

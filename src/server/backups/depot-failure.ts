@@ -12,9 +12,9 @@ export function depotFailed(
 }
 
 /** @returns undefined if the store says that there is no such file. */
-export async function unlessMissing<T>(asked: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
-    return await asked;
+    return await operation;
   } catch (error) {
     if (hasCode(error, 'store.backup-depot-failed') && error.details['status'] === 404) return;
     throw error;

@@ -4,7 +4,7 @@ import { type Cancellation, isStoreAddress, StrongroomError } from '../../lib/in
 import { ALL_NAMES } from './backup-name.ts';
 import type { Depot } from './depot.ts';
 import { depotConfigOf, openDepot } from './open-depot.ts';
-import { firstWhole } from './pieces/first-whole.ts';
+import { firstComplete } from './pieces/first-whole.ts';
 import { readBackup } from './pieces/read-backup.ts';
 import { backupsAmong } from './stored-backups.ts';
 
@@ -56,7 +56,7 @@ async function lastProved(depot: Depot, signal: Cancellation): Promise<string> {
     ]);
   }
   const newestFirst = proved.map(({ name }) => name).reverse();
-  const whole = await firstWhole(depot, files, newestFirst, signal);
+  const whole = await firstComplete(depot, files, newestFirst, signal);
   if (whole !== undefined) return whole;
   throw choose(`none of the proved backups in ${depot.address} has all its pieces any more`, all);
 }

@@ -12,7 +12,10 @@ const SPACE_FACTOR = 2;
 const MIB = 1024 * 1024;
 
 /** Proves a backup in a separate process. Its folder is removed afterwards in any case. */
-export async function proveApart(order: ProofOrder, signal: Cancellation): Promise<ProofAnswer> {
+export async function proveInProcess(
+  order: ProofOrder,
+  signal: Cancellation,
+): Promise<ProofAnswer> {
   const lack = await lackOfSpace(order);
   if (lack !== undefined) return { kind: 'failed', reason: lack };
   await rm(order.folder, { recursive: true, force: true });

@@ -47,17 +47,17 @@ export async function s3Settings(
   if (!BUCKET.test(bucket)) throw invalid('it names no bucket: s3://BUCKET/FOLDER');
   const region =
     config.region ?? environment['AWS_REGION'] ?? environment['AWS_DEFAULT_REGION'] ?? 'us-east-1';
-  const given =
+  const configured =
     config.endpoint ?? environment['AWS_ENDPOINT_URL_S3'] ?? environment['AWS_ENDPOINT_URL'];
   const caFile = config.caFile ?? environment['AWS_CA_BUNDLE'];
   return {
     scheme: 's3',
     bucket,
     prefix,
-    endpoint: endpointOf(given ?? `https://s3.${region}.${domainOf(region)}`),
+    endpoint: endpointOf(configured ?? `https://s3.${region}.${domainOf(region)}`),
     region,
     // A wildcard certificate does not match a bucket name with dots.
-    isPathStyle: config.pathStyle ?? (given !== undefined || bucket.includes('.')),
+    isPathStyle: config.pathStyle ?? (configured !== undefined || bucket.includes('.')),
     ca: caFile === undefined ? undefined : await readSetting(caFile, 'the CA of the S3 store'),
     credentials: await credentialsOf(config, environment),
   };

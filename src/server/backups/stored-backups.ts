@@ -2,7 +2,7 @@ import type { Cancellation } from '../../lib/index.ts';
 import { type BackupName, damageName, namesOf, parseBackupName, proofName } from './backup-name.ts';
 import type { Depot, DepotFile } from './depot.ts';
 
-export interface KeepFor {
+export interface Retention {
   /** Every backup that is not damaged is retained for this many days. */
   readonly allDays: number;
   /** The last backup of each day is retained for this many days. */
@@ -49,9 +49,9 @@ export function backupsAmong(files: readonly DepotFile[]): readonly StoredBackup
  * Backups that can be removed. The last proved one always stays. In each day and month, a proved backup is preferred to
  * unproved ones. The last few damaged ones stay until a proved one follows.
  */
-export function outlived(
+export function expiredBackups(
   backups: readonly StoredBackup[],
-  keep: KeepFor,
+  retention: Retention,
   nowMs: number,
 ): readonly StoredBackup[] {
   const of = (wanted: StoredBackup['state']) => backups.filter(({ state }) => state === wanted);
@@ -62,9 +62,9 @@ export function outlived(
     const latest = new Map([...of('unproved'), ...of('proved')].map((one) => [span(one), one]));
     for (const one of latest.values()) if (nowMs - one.takenAtMs < days * DAY_MS) stays.add(one);
   };
-  lastOf(keep.allDays, ({ name }) => name);
-  lastOf(keep.dailyDays, ({ takenAtMs }) => new Date(takenAtMs).toISOString().slice(0, 10));
-  lastOf(keep.monthlyDays, ({ takenAtMs }) => new Date(takenAtMs).toISOString().slice(0, 7));
+  lastOf(retention.allDays, ({ name }) => name);
+  lastOf(retention.dailyDays, ({ takenAtMs }) => new Date(takenAtMs).toISOString().slice(0, 10));
+  lastOf(retention.monthlyDays, ({ takenAtMs }) => new Date(takenAtMs).toISOString().slice(0, 7));
   const since = lastProved?.takenAtMs ?? 0;
   const damaged = of('damaged').filter(({ takenAtMs }) => takenAtMs >= since);
   for (const one of damaged.slice(-DAMAGED_MAX)) stays.add(one);
@@ -74,11 +74,11 @@ export function outlived(
 /** Removes expired backups and their notes. @returns how many. */
 export async function prune(
   depot: Depot,
-  options: { readonly clusterId: string; readonly keep: KeepFor; readonly nowMs: number },
+  options: { readonly clusterId: string; readonly keep: Retention; readonly nowMs: number },
   signal: Cancellation,
 ): Promise<number> {
   const prefix = namesOf(options.clusterId);
-  const old = outlived(await listBackups(depot, prefix, signal), options.keep, options.nowMs);
+  const old = expiredBackups(await listBackups(depot, prefix, signal), options.keep, options.nowMs);
   for (const { name, state } of old) {
     // The backup goes first. A note without its backup is harmless, but a damaged backup without its note would count.
     await depot.remove(name, signal);

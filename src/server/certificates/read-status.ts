@@ -41,8 +41,8 @@ export interface RequestedStatus {
 }
 
 /** Builds an OCSP request: whether a certificate is revoked (RFC 6960 4.1). */
-export function statusQuestion(asked: RequestedStatus): Uint8Array {
-  const id = sequence(sequence(objectId(SHA1_ID), NULL), ...idOf(asked));
+export function statusQuestion(request: RequestedStatus): Uint8Array {
+  const id = sequence(sequence(objectId(SHA1_ID), NULL), ...idOf(request));
   return sequence(sequence(sequence(sequence(id))));
 }
 
@@ -53,31 +53,31 @@ export function statusQuestion(asked: RequestedStatus): Uint8Array {
  */
 export function readStatus(
   answer: Uint8Array,
-  asked: RequestedStatus & { readonly others: readonly Shown[]; readonly nowMs: number },
+  request: RequestedStatus & { readonly others: readonly Shown[]; readonly nowMs: number },
 ) {
   const [state, wrapped] = derInside(answer);
   if (state?.content[0] !== 0) throw new Error('It only says that something went wrong');
   const [type, basic] = derParts(derParts(wrapped)[0]);
   if (hexOf(type) !== BASIC_ANSWER) throw new Error('It has another form');
-  const [data, algorithm, signature, given] = derParts(derParts(basic)[0]);
-  const authorities = [asked.authority, ...asked.others].map(({ node }) => node);
-  const signers = (given === undefined ? [] : derParts(derParts(given)[0]))
+  const [data, algorithm, signature, certificates] = derParts(derParts(basic)[0]);
+  const authorities = [request.authority, ...request.others].map(({ node }) => node);
+  const signers = (certificates === undefined ? [] : derParts(derParts(certificates)[0]))
     .map(({ whole }) => new X509Certificate(whole))
-    .filter((one) => maySign(one, authorities, asked.nowMs));
+    .filter((one) => maySign(one, authorities, request.nowMs));
   const hash = HASHES.get(hexOf(derParts(algorithm)[0]));
   const hasSigned = ({ publicKey }: X509Certificate) =>
     hash !== undefined && isSigned(data, signature, hash, publicKey);
   if (![...authorities, ...signers].some(hasSigned))
     throw new Error('Nobody with the right to do so has signed it');
-  const wanted = Buffer.concat(idOf(asked));
+  const wanted = Buffer.concat(idOf(request));
   const responses = derParts(derParts(data).find(({ tag }) => tag === tags.sequence));
   for (const one of responses) {
     const [id, status, thisUpdate, next] = derParts(one);
     const [named, ...rest] = derParts(id);
-    const isAsked =
+    const isMatch =
       hexOf(derParts(named)[0]) === SHA1 &&
       equalBytes(wanted, Buffer.concat(rest.map(({ whole }) => whole)));
-    if (!isAsked) continue;
+    if (!isMatch) continue;
     return {
       status: statusOf(status),
       thisUpdateMs: timeOf(thisUpdate),

@@ -134,7 +134,7 @@ export class Admission {
   }
 
   /** Stores the CA's key behind the barrier, once. From then on no node has it on its own disk. */
-  async keepCaKey(privateKeyPem: string): Promise<void> {
+  async storeCaKey(privateKeyPem: string): Promise<void> {
     const sealed = this.#openBarrier().sealValue(caKey.place, utf8Bytes(privateKeyPem));
     await this.#write(new Map([[caKey.name, sealed]]), new Map());
   }
@@ -159,7 +159,7 @@ export class Admission {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
       const { id, found, stored, verdict } = await check();
       const granted = stored.record.hosts ?? [];
-      if (verdict === 'again') return this.#issue(this.#letIn(stored), request, granted);
+      if (verdict === 'again') return this.#issue(this.#admittedMember(stored), request, granted);
       refuseContradiction(stored.record, request);
       if (attempt === 0) await this.#refuseForeignHosts(request, keyFingerprint, granted);
 
@@ -221,11 +221,11 @@ export class Admission {
     const { keyFingerprint } = checkRequest(request.certificateRequest);
     const check = await this.#checkFor(request, keyFingerprint);
     if ((await check()).verdict === 'again') return undefined;
-    const former = (await readMembers(this.#records)).find(({ name }) => name === request.name);
-    if (former === undefined) return undefined;
-    const [own] = await this.#network.chainAt(former.peerAddress);
+    const previous = (await readMembers(this.#records)).find(({ name }) => name === request.name);
+    if (previous === undefined) return undefined;
+    const [own] = await this.#network.chainAt(previous.peerAddress);
     const isThere = own !== undefined && keyFingerprintOf(own) === keyFingerprint;
-    return isThere ? former.node : undefined;
+    return isThere ? previous.node : undefined;
   }
 
   /** The cluster's own proof for a node that joined with the join key; "" for a join token. */
@@ -364,7 +364,7 @@ export class Admission {
    * The member that a used token admitted. A removed node still has its token and key, but must stay out.
    * @throws StrongroomError `cluster.join-refused`
    */
-  #letIn({ node }: StoredToken): Member {
+  #admittedMember({ node }: StoredToken): Member {
     const record = node === undefined ? undefined : this.#records.get(memberRecord(node));
     if (record !== undefined) return decodeMember(record.value);
     throw new StrongroomError(

@@ -33,12 +33,12 @@ export const PREVIOUS_CA_MS_MAX = 20 * DAY_MS;
 const ABSENT_MS = 10 * 60_000;
 
 /** A node's progress in a CA rotation: the CAs that it trusts, and the one that signed its certificate, in PEM. */
-export interface Standing {
+export interface CaTrust {
   readonly trusted: string;
   readonly shown: string;
 }
 
-export function standingOf({ caPem, certificatePem }: NodeTls): Standing {
+export function caTrustOf({ caPem, certificatePem }: NodeTls): CaTrust {
   return { trusted: caPem, shown: issuerAmong(certificatePem, caPem) ?? '' };
 }
 
@@ -52,7 +52,7 @@ export interface CaRotationParts {
   readonly firstCaPem: string;
   readonly clusterId: string;
   /** Queries a node's progress. Rejects with `request.invalid` if its version does not know this request. */
-  readonly ask: (node: number, signal: Cancellation) => Promise<Standing>;
+  readonly ask: (node: number, signal: Cancellation) => Promise<CaTrust>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -140,13 +140,13 @@ export class CaRotation {
   async #begin(
     before: Authority | undefined,
     since: Revision,
-    keepFormerMs: number,
+    previousCaMs: number,
     signal: Cancellation,
   ): Promise<void> {
     const { records, clusterId, clock, random, firstCaPem, log } = this.#parts;
-    if (keepFormerMs > PREVIOUS_CA_MS_MAX) {
+    if (previousCaMs > PREVIOUS_CA_MS_MAX) {
       throw invalidRequest(
-        `Cannot keep the former CA for ${Math.ceil(keepFormerMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
+        `Cannot keep the former CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
       );
     }
     const barrier = this.#openBarrier();
@@ -170,7 +170,7 @@ export class CaRotation {
       isFinishing: false,
       startedAtMs: nowMs,
       stageAtMs: nowMs,
-      untilMs: nowMs + (keepFormerMs === 0 ? PREVIOUS_CA_MS : keepFormerMs),
+      untilMs: nowMs + (previousCaMs === 0 ? PREVIOUS_CA_MS : previousCaMs),
     };
     const sealed = barrier.sealValue(nextCaKey.place, utf8Bytes(ca.privateKeyPem));
     await this.#write(authority, since, new Map([[nextCaKey.name, sealed]]));
@@ -221,14 +221,14 @@ export class CaRotation {
     authority: Authority | undefined,
     signal: Cancellation,
   ): Promise<Progress> {
-    let standing: Standing;
+    let trust: CaTrust;
     try {
-      standing = await this.#parts.ask(node, signal);
+      trust = await this.#parts.ask(node, signal);
     } catch (error) {
       return hasCode(error, 'request.invalid') ? 'too-old' : 'unreachable';
     }
-    if (authority === undefined || standing.shown === authority.present) return 'moved';
-    return certificatesIn(standing.trusted).includes(authority.present) ? 'trusts' : 'behind';
+    if (authority === undefined || trust.shown === authority.present) return 'moved';
+    return certificatesIn(trust.trusted).includes(authority.present) ? 'trusts' : 'behind';
   }
 
   #openBarrier(): Barrier {

@@ -11,7 +11,7 @@ import { clusterAt } from '../certificates/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 
 /** How long to look for an existing cluster. Nodes that start at the same time may answer a little later. */
-const ASK_MS = 15_000;
+const QUERY_MS = 15_000;
 const PAUSE_MS = 1_000;
 const CALL_MS = 5_000;
 
@@ -33,7 +33,7 @@ export async function founds(
     'Checking whether there is a cluster before founding one',
   );
   if (join.keyFile !== undefined) return await foundsWithOthers(config, join.addresses, options);
-  const untilMs = clock.monotonicMs() + ASK_MS;
+  const untilMs = clock.monotonicMs() + QUERY_MS;
   do {
     const found = await findCluster(join.addresses, signal);
     if (found !== undefined) {

@@ -97,7 +97,7 @@ export async function joinCluster(
     const address = settings.addresses[attempt % settings.addresses.length] ?? '';
     try {
       const answer = await join(address);
-      return understand(answer, request.privateKeyPem, config);
+      return parseResponse(answer, request.privateKeyPem, config);
     } catch (error) {
       const isFinal = error instanceof StrongroomError && error.traits.retry === 'never';
       if (isFinal && !hasCode(error, 'seal.uninitialized')) throw error;
@@ -166,7 +166,7 @@ function notWithThisKey(address: string): StrongroomError {
   );
 }
 
-function understand(
+function parseResponse(
   answer: ResponseOf<'cluster.join'>,
   privateKeyPem: string,
   config: NodeConfig,

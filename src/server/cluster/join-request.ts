@@ -26,13 +26,17 @@ const file = (dataDir: string) => join(tlsPaths(dataDir).folder, 'joining.json')
  */
 export async function openJoinRequest(
   dataDir: string,
-  asker: JoiningNode,
+  joining: JoiningNode,
 ): Promise<CertificateRequest> {
   const stored = await readStored(dataDir);
-  if (stored !== undefined && isDeepStrictEqual(stored.asker, asker)) return stored;
-  const request = await createCertificateRequest({ name: asker.name });
+  if (stored !== undefined && isDeepStrictEqual(stored.asker, joining)) return stored;
+  const request = await createCertificateRequest({ name: joining.name });
   await mkdir(dirname(file(dataDir)), { recursive: true, mode: 0o700 });
-  await writeAtomically(file(dataDir), `${JSON.stringify({ asker, ...request })}\n`, 0o600);
+  await writeAtomically(
+    file(dataDir),
+    `${JSON.stringify({ asker: joining, ...request })}\n`,
+    0o600,
+  );
   return request;
 }
 

@@ -23,7 +23,7 @@ export async function readMembers(records: Pick<SystemRecords, 'list'>): Promise
 export type PeerContact = Pick<Member, 'node' | 'peerAddress'>;
 
 /** The fields of a member record that the node may change itself. */
-export type Whereabouts = Pick<Member, 'peerAddress' | 'metricsAddress' | 'version'> &
+export type MemberAddresses = Pick<Member, 'peerAddress' | 'metricsAddress' | 'version'> &
   Partial<Pick<Member, 'apiAddress'>>;
 
 /**
@@ -32,10 +32,10 @@ export type Whereabouts = Pick<Member, 'peerAddress' | 'metricsAddress' | 'versi
  *
  * @throws StrongroomError `cluster.unknown-member`; `store.conflict`, after which it may try again.
  */
-export async function noteWhereabouts(
+export async function recordAddresses(
   records: Pick<SystemRecords, 'get' | 'write'>,
   node: number,
-  now: Whereabouts,
+  now: MemberAddresses,
   signal: Cancellation,
 ): Promise<void> {
   const name = memberRecord(node);
@@ -68,7 +68,7 @@ export class Members implements Disposable {
   readonly #listeners = new Set<() => void>();
   #members = new Map<number, Member>();
   /** Members whose address differs from their record, which cannot be changed without a leader. */
-  readonly #met = new Map<number, { readonly at: string; readonly insteadOf: string }>();
+  readonly #met = new Map<number, { readonly at: string; readonly replaces: string }>();
   #reloading = false;
   #again = false;
 
@@ -108,7 +108,7 @@ export class Members implements Disposable {
   }
 
   /** The addresses that members have announced, without this node's own routes, which do not help others. */
-  places(): readonly PeerContact[] {
+  announced(): readonly PeerContact[] {
     return this.all().flatMap(({ node }) => {
       const peerAddress = this.#placeOf(node);
       return peerAddress === undefined ? [] : [{ node, peerAddress }];
@@ -122,13 +122,13 @@ export class Members implements Disposable {
   met({ node, peerAddress }: PeerContact): void {
     const recorded = this.#members.get(node)?.peerAddress;
     if (recorded === undefined || recorded === peerAddress) this.#met.delete(node);
-    else this.#met.set(node, { at: peerAddress, insteadOf: recorded });
+    else this.#met.set(node, { at: peerAddress, replaces: recorded });
   }
 
   #placeOf(node: number): string | undefined {
     const recorded = this.#members.get(node)?.peerAddress;
     const met = this.#met.get(node);
-    return met !== undefined && met.insteadOf === recorded ? met.at : recorded;
+    return met !== undefined && met.replaces === recorded ? met.at : recorded;
   }
 
   onChange(listener: () => void): () => void {

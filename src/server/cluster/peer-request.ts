@@ -170,7 +170,7 @@ const peerRequestSchema = z.discriminatedUnion('kind', [
 ]);
 
 /** The answer to `here-i-am`. */
-export const placesSchema = z.object({
+export const contactsSchema = z.object({
   places: z.array(z.object({ node: z.number(), peerAddress: address })),
 });
 
@@ -178,7 +178,7 @@ export const placesSchema = z.object({
 export const shownKeysSchema = z.object({ proof: z.string() });
 
 /** The answer to `authority`, PEM. */
-export const standingSchema = z.object({ trusted: z.string(), shown: z.string() });
+export const caTrustSchema = z.object({ trusted: z.string(), shown: z.string() });
 
 export type PeerRequest = z.infer<typeof peerRequestSchema>;
 

@@ -74,7 +74,7 @@ export const peerRights: Readonly<Record<PeerAccess, Right>> = {
 };
 
 /** Whether this member has the right. A node without a member record has none. */
-export function mayCome(
+export function hasRight(
   member: Pick<Member, 'kind'> | undefined,
   access: PeerAccess,
   hasKeys = false,
@@ -89,9 +89,9 @@ export function requireRight(
   access: PeerAccess,
   hasKeys: boolean,
 ): void {
-  if (mayCome(member, access, hasKeys)) return;
+  if (hasRight(member, access, hasKeys)) return;
   const refused = `Cannot answer "${access}" of another node`;
-  if (mayCome(member, access, true)) {
+  if (hasRight(member, access, true)) {
     throw new StrongroomError(
       'seal.sealed',
       `${refused}: it did not show that it is unsealed; is it of an earlier release?`,

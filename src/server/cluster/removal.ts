@@ -11,7 +11,7 @@ import type { SystemRecords } from './system-records.ts';
 
 /** The id of the next node. Ids are counted up and never used again. */
 export const NEXT_NODE_RECORD = 'cluster/next-node';
-const ASK_MS = 1_000;
+const QUERY_MS = 1_000;
 
 const noteFile = (dataDir: string) => join(dataDir, 'removed.json');
 
@@ -44,16 +44,16 @@ function headerOf(error: unknown, name: string): unknown {
  * Asks the other voters whether this node was removed. More than half of them must confirm it, so that one node that
  * lies cannot shut down the others. If any voter still accepts this node, it was not removed.
  */
-export async function askWhetherRemoved(
+export async function confirmRemoval(
   self: number,
   members: readonly Member[],
   ask: (node: number, signal: Cancellation) => Promise<unknown>,
   signal: Cancellation,
 ): Promise<boolean> {
   const voters = members.filter(({ node, kind }) => node !== self && kind === 'voter');
-  using limit = withTimeout(signal, ASK_MS);
+  using limit = withTimeout(signal, QUERY_MS);
   let shown = 0;
-  const asked = voters.map(async ({ node }) => {
+  const queries = voters.map(async ({ node }) => {
     try {
       await ask(node, limit);
     } catch (error) {
@@ -61,7 +61,7 @@ export async function askWhetherRemoved(
       throw error;
     }
   });
-  const isMember = await Promise.any(asked).then(
+  const isMember = await Promise.any(queries).then(
     () => true,
     () => false,
   );
@@ -74,15 +74,15 @@ export async function askWhetherRemoved(
  *
  * @param isProof whether a notice is signed by this cluster's CA and about this node.
  */
-export async function askWhetherWrittenOff(
+export async function confirmWriteOff(
   self: number,
   members: readonly Member[],
   ask: (node: number, signal: Cancellation) => Promise<unknown>,
   isProof: (notice: string) => boolean,
   signal: Cancellation,
 ): Promise<boolean> {
-  using limit = withTimeout(signal, ASK_MS);
-  const asked = members
+  using limit = withTimeout(signal, QUERY_MS);
+  const queries = members
     .filter(({ node, kind }) => node !== self && kind === 'voter')
     .map(async ({ node }) => {
       const refusal = await ask(node, limit).then(
@@ -92,7 +92,7 @@ export async function askWhetherWrittenOff(
       const notice = headerOf(refusal, NOTICE_HEADER);
       if (typeof notice !== 'string' || !isProof(notice)) throw refusal;
     });
-  return Promise.any(asked).then(
+  return Promise.any(queries).then(
     () => true,
     () => false,
   );

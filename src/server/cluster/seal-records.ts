@@ -38,7 +38,7 @@ export class ReplicatedSealRecords implements SealRecords {
 
   async write(changes: Values, expected: Values = new Map(), proof?: Uint8Array): Promise<void> {
     if (this.#parts.isLeader()) return this.writeHere(changes, expected);
-    if (isLeadersOwn(changes)) throw leadsNoMore();
+    if (isLeadersOwn(changes)) throw lostLeadership();
     const request = {
       kind: 'seal-records',
       changes: toBase64(changes),
@@ -47,7 +47,7 @@ export class ReplicatedSealRecords implements SealRecords {
     const { askLeader, catchUp } = this.#parts;
     try {
       if (proof === undefined) await askLeader(request);
-      else await this.#askWithProof(request, proof);
+      else await this.#sendWithProof(request, proof);
     } catch (error) {
       // The caller will read the records and try again, so it must see the change that was in the way.
       if (hasCode(error, 'store.conflict')) await catchUp(AbortSignal.timeout(WRITE_MS));
@@ -57,7 +57,7 @@ export class ReplicatedSealRecords implements SealRecords {
   }
 
   /** Sends a change to the leader with a proof. A leader of an older version can't read one, and needs none. */
-  async #askWithProof(request: SealWrite, proof: Uint8Array): Promise<void> {
+  async #sendWithProof(request: SealWrite, proof: Uint8Array): Promise<void> {
     const { askLeader } = this.#parts;
     try {
       await askLeader({ ...request, proof: Buffer.from(proof).toString('base64') });
@@ -120,7 +120,7 @@ function same(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
   return a === undefined || b === undefined ? a === b : equalBytes(a, b);
 }
 
-function leadsNoMore(): StrongroomError {
+function lostLeadership(): StrongroomError {
   return new StrongroomError(
     'raft.not-leader',
     'Cannot change the seal here: leadership has just gone to another node; ask again',

@@ -5,7 +5,7 @@ import type { Members, PeerContact } from './members.ts';
 /** Interval of the search, so a member that has moved is found within seconds at little cost. */
 const LOOK_MS = 1_000;
 /** Members that have not moved answer well within this time. Only after that are their API addresses tried. */
-const ASK_AROUND_MS = 300;
+const API_SEARCH_AFTER_MS = 300;
 /** How often this node tries to connect to a member that is off. */
 const RECONNECT_MS = 5_000;
 
@@ -18,7 +18,7 @@ export interface SearchParts extends JobParts {
    * Sends this node's address to the member at `place`.
    * @returns the members and addresses that it knows; undefined if a certificate does not prove that it is there.
    */
-  readonly tell: (place: PeerContact) => Promise<readonly PeerContact[] | undefined>;
+  readonly announce: (contact: PeerContact) => Promise<readonly PeerContact[] | undefined>;
   /** API addresses in the configuration. Each may lead to any member. */
   readonly contacts: readonly string[];
   /** Finds the member behind an API address, and where other nodes reach it; undefined if there is none. */
@@ -44,10 +44,10 @@ interface Round {
 export class Search implements AsyncDisposable {
   readonly #parts: SearchParts;
   readonly #job: BackgroundJob;
-  #hasTold = false;
+  #hasAnnounced = false;
   /** Members that do not have this node's address yet. */
-  #untold: ReadonlySet<number> = new Set();
-  #tellAgainMs = 0;
+  #uninformed: ReadonlySet<number> = new Set();
+  #announceAgainMs = 0;
 
   constructor(parts: SearchParts) {
     this.#parts = parts;
@@ -62,11 +62,11 @@ export class Search implements AsyncDisposable {
   async #look(): Promise<void> {
     const { members, self, isWell, clock } = this.#parts;
     const isKnown = members.get(self.node)?.peerAddress === self.peerAddress;
-    if (!this.#hasTold || !isKnown || !isWell()) {
+    if (!this.#hasAnnounced || !isKnown || !isWell()) {
       await this.round();
-      this.#hasTold = true;
-    } else if (this.#untold.size > 0 && clock.monotonicMs() >= this.#tellAgainMs) {
-      const round = this.#begin((node) => this.#untold.has(node));
+      this.#hasAnnounced = true;
+    } else if (this.#uninformed.size > 0 && clock.monotonicMs() >= this.#announceAgainMs) {
+      const round = this.#begin((node) => this.#uninformed.has(node));
       await this.#follow(this.#known(), round);
       this.#end(round);
     }
@@ -75,11 +75,14 @@ export class Search implements AsyncDisposable {
   /** Searches once for every member. */
   async round(): Promise<void> {
     const round = this.#begin(() => true);
-    const soon = new Promise<void>((resolve) => this.#parts.clock.after(ASK_AROUND_MS, resolve));
-    const asked = this.#follow(this.#known(), round);
-    await Promise.race([asked, soon]);
-    if (round.missing.size > 0) await this.#follow(await this.#askAround(round.missing), round);
-    await asked;
+    const soon = new Promise<void>((resolve) =>
+      this.#parts.clock.after(API_SEARCH_AFTER_MS, resolve),
+    );
+    const following = this.#follow(this.#known(), round);
+    await Promise.race([following, soon]);
+    if (round.missing.size > 0)
+      await this.#follow(await this.#queryApiAddresses(round.missing), round);
+    await following;
     this.#end(round);
   }
 
@@ -90,8 +93,8 @@ export class Search implements AsyncDisposable {
   }
 
   #end({ missing }: Round): void {
-    this.#untold = missing;
-    this.#tellAgainMs = this.#parts.clock.monotonicMs() + RECONNECT_MS;
+    this.#uninformed = missing;
+    this.#announceAgainMs = this.#parts.clock.monotonicMs() + RECONNECT_MS;
   }
 
   #known(): readonly PeerContact[] {
@@ -103,41 +106,41 @@ export class Search implements AsyncDisposable {
   }
 
   /** Sends this node's address to the members at `places`, and to those that they report. */
-  async #follow(places: readonly PeerContact[], round: Round): Promise<void> {
-    await this.#contactAll(await this.#contactAll(places, round), round);
+  async #follow(contacts: readonly PeerContact[], round: Round): Promise<void> {
+    await this.#contactAll(await this.#contactAll(contacts, round), round);
   }
 
   /** @returns the members and addresses that the answers contain. */
   async #contactAll(
-    places: readonly PeerContact[],
+    contacts: readonly PeerContact[],
     { missing, tried }: Round,
   ): Promise<readonly PeerContact[]> {
-    const { members, tell } = this.#parts;
+    const { members, announce } = this.#parts;
     const answers = await Promise.all(
-      places.map(async (place) => {
-        const { node, peerAddress } = place;
+      contacts.map(async (contact) => {
+        const { node, peerAddress } = contact;
         const route = members.routeTo(node);
         const attempt = `${node} at ${peerAddress}`;
         if (!missing.has(node) || tried.has(attempt)) return [];
         // A member behind a tunnel can be reached only through it.
         if (route !== undefined && route !== peerAddress) return [];
         tried.add(attempt);
-        const heard = await tell(place);
+        const heard = await announce(contact);
         if (heard === undefined) return [];
         missing.delete(node);
-        if (route === undefined) members.met(place);
+        if (route === undefined) members.met(contact);
         return heard;
       }),
     );
     return answers.flat();
   }
 
-  async #askAround(missing: ReadonlySet<number>): Promise<readonly PeerContact[]> {
+  async #queryApiAddresses(missing: ReadonlySet<number>): Promise<readonly PeerContact[]> {
     const { members, contacts, locate } = this.#parts;
     const recorded = members.all().filter(({ node }) => missing.has(node));
     const addresses = new Set([...contacts, ...recorded.map(({ apiAddress }) => apiAddress)]);
     const found = await Promise.all([...addresses].map((address) => locate(address)));
-    return found.filter((place) => place !== undefined);
+    return found.filter((contact) => contact !== undefined);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -192,12 +192,12 @@ function readText(file: string): string {
 }
 
 /** The position of a field, or of its value, in the file: " (line 3, column 5)"; empty if it is not there. */
-type PlaceOf = (path: readonly PropertyKey[], what: 'key' | 'value') => string;
+type PositionOf = (path: readonly PropertyKey[], what: 'key' | 'value') => string;
 
 function parseYaml(
   text: string,
   source: string,
-): { readonly raw: unknown; readonly placeOf: PlaceOf } {
+): { readonly raw: unknown; readonly placeOf: PositionOf } {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, logLevel: 'error' });
   const [first] = document.errors;
@@ -205,7 +205,7 @@ function parseYaml(
   const where = at === undefined ? '' : ` at line ${at.line}, column ${at.col}`;
   // Reports only the position, because the parser's own message quotes the line, which might hold a misplaced secret.
   if (first !== undefined) throw notYaml(source, `${where} (${first.code})`);
-  const placeOf: PlaceOf = (path, what) => {
+  const placeOf: PositionOf = (path, what) => {
     const offset = offsetOf(document, path, what);
     if (offset === undefined) return '';
     const { line, col } = lines.linePos(offset);
@@ -240,9 +240,9 @@ function offsetOf(
   return isNode(key) ? key.range?.[0] : undefined;
 }
 
-function explain(issue: z.core.$ZodIssue, raw: unknown, placeOf: PlaceOf): string[] {
-  const place = issue.path.map(String).join('.');
-  const at = (key: string) => (place === '' ? key : `${place}.${key}`);
+function explain(issue: z.core.$ZodIssue, raw: unknown, placeOf: PositionOf): string[] {
+  const field = issue.path.map(String).join('.');
+  const at = (key: string) => (field === '' ? key : `${field}.${key}`);
   if (issue.code === 'unrecognized_keys') {
     const known = knownKeys(nodeConfigSchema, issue.path, raw);
     return issue.keys.map((key) => {
@@ -254,7 +254,7 @@ function explain(issue: z.core.$ZodIssue, raw: unknown, placeOf: PlaceOf): strin
     });
   }
   const message = schemaFault(issue.message);
-  return [place === '' ? `it ${message}` : `"${place}" ${message}${placeOf(issue.path, 'value')}`];
+  return [field === '' ? `it ${message}` : `"${field}" ${message}${placeOf(issue.path, 'value')}`];
 }
 
 /** The field names that the schema allows at a path of the document. */

@@ -74,10 +74,10 @@ export function createClusterControls(parts: ClusterControlsParts): ClusterContr
       return {};
     },
     async join({ remoteAddress, signal }, request) {
-      const asked = { ...request, from: remoteAddress };
-      const lost = await parts.admission.lostMember(asked);
+      const input = { ...request, from: remoteAddress };
+      const lost = await parts.admission.lostMember(input);
       if (lost !== undefined) await removeMember(parts, lost, signal);
-      const { member, certificate } = await parts.admission.join(asked);
+      const { member, certificate } = await parts.admission.join(input);
       parts.keeper()?.nudge();
       return {
         node: member.node,
@@ -87,7 +87,7 @@ export function createClusterControls(parts: ClusterControlsParts): ClusterContr
         kind: member.kind,
         region: member.region,
         members: parts.members.all().map((one) => describe(one, undefined, 0)),
-        keyProof: await parts.admission.proofFor(asked, certificate),
+        keyProof: await parts.admission.proofFor(input, certificate),
       };
     },
     async address() {
@@ -257,7 +257,7 @@ function refuseUnfit(node: number, report: NodeReport | undefined): void {
 }
 
 /** Hands over leadership before the leader is demoted or removed. The client then repeats its request. */
-async function leaveLeadership(
+async function handOverLeadership(
   parts: ClusterControlsParts,
   node: number,
   signal: Cancellation,
@@ -278,7 +278,7 @@ async function takeVote(
   signal: Cancellation,
 ): Promise<void> {
   const { node } = member;
-  await leaveLeadership(parts, node, signal);
+  await handOverLeadership(parts, node, signal);
   await changeKind(parts, member, 'learner', signal);
   const done = () => {
     const { membership, settled } = requireRaft(parts).status();

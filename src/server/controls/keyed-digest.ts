@@ -49,8 +49,8 @@ export class KeyedDigest implements Disposable {
   }
 
   #write(message: string | Uint8Array): number {
-    const room = typeof message === 'string' ? message.length * UTF8_BYTES_MAX : message.length;
-    if (BLOCK_BYTES + room > this.#inner.length) this.#reserve(BLOCK_BYTES + room);
+    const bytesMax = typeof message === 'string' ? message.length * UTF8_BYTES_MAX : message.length;
+    if (BLOCK_BYTES + bytesMax > this.#inner.length) this.#reserve(BLOCK_BYTES + bytesMax);
     if (typeof message === 'string') return this.#inner.write(message, BLOCK_BYTES, 'utf8');
     this.#inner.set(message, BLOCK_BYTES);
     return message.length;

@@ -26,22 +26,22 @@ interface NewSharesParts {
  */
 export async function requirePeople(
   { records, clock }: NewSharesParts,
-  asked: NewSharesRequest,
+  request: NewSharesRequest,
 ): Promise<void> {
   const read = (name: string) => records.get(name)?.value;
-  const present = sealFactsOf({ read })?.slots.find(({ name }) => name === asked.slot)?.shares;
+  const present = sealFactsOf({ read })?.slots.find(({ name }) => name === request.slot)?.shares;
   if (present === undefined || present.threshold === 1) return;
   const held = read(CEREMONIES_RECORD);
   const ended = held === undefined ? [] : (JSON.parse(utf8Text(held)) as readonly Ceremony[]);
   const fault =
-    asked.ceremony === ''
+    request.ceremony === ''
       ? 'a token alone is not enough'
-      : await faultOfCeremony(asked, ended, clock.wallMs());
+      : await faultOfCeremony(request, ended, clock.wallMs());
   if (fault === undefined) return;
   throw new StrongroomError(
     'seal.shares-needed',
-    `Cannot make new shares of slot "${asked.slot}": ${fault}. It takes ${present.threshold} people with their present shares (strongroom operator rotate kek ${asked.slot}), or a ceremony (strongroom ceremony script replace-custodian)`,
-    { details: { slot: asked.slot, needed: present.threshold } },
+    `Cannot make new shares of slot "${request.slot}": ${fault}. It takes ${present.threshold} people with their present shares (strongroom operator rotate kek ${request.slot}), or a ceremony (strongroom ceremony script replace-custodian)`,
+    { details: { slot: request.slot, needed: present.threshold } },
   );
 }
 

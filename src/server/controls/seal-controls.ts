@@ -82,7 +82,7 @@ export function createSealControls(parts: SealControlsParts): SealControls {
         const { rootToken } = await parts.bootstrap();
         if (request.sealAgain) await sealBy(rootToken);
         const { clusterId } = seal.status();
-        return { ...(await holders.told(rootToken, shares)), clusterId };
+        return { ...(await holders.encryptFor(rootToken, shares)), clusterId };
       }),
     async unseal(context, request) {
       if (request.reset) requireMayReset(parts, context.token, request.share);
@@ -133,7 +133,7 @@ export function createSealControls(parts: SealControlsParts): SealControls {
     },
     async rotateKeyring() {
       const epoch = await keyring.rotate();
-      await keyring.alone(() => seal.rotateSealWrap(keyring.stored));
+      await keyring.exclusively(() => seal.rotateSealWrap(keyring.stored));
       await noteEpoch(records, epoch, parts.clock.wallMs());
       const { rootId } = seal.status();
       return { epoch, rootId, kekFingerprint: '', shares: [], dropped: [] };

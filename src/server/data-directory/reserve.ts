@@ -19,7 +19,7 @@ export async function releaseReserve(dataDir: string): Promise<boolean> {
 }
 
 /** Fills a file that is deleted when the disk is full. Random bytes, because some file systems store no zeros. */
-export async function keepReserve(dataDir: string, clock: Clock): Promise<void> {
+export async function writeReserve(dataDir: string, clock: Clock): Promise<void> {
   const { size } = await stat(file(dataDir)).catch(() => ({ size: 0 }));
   if (size >= RESERVE_BYTES) return;
   const piece = randomFillSync(Buffer.allocUnsafe(PIECE_BYTES));

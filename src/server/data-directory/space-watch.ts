@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { BackgroundJob } from '../../jobs/index.ts';
 import { type Clock, StrongroomError } from '../../lib/index.ts';
 import type { Gauge, Logger, Metrics } from '../../telemetry/index.ts';
-import { keepReserve } from './reserve.ts';
+import { writeReserve } from './reserve.ts';
 import { refusesBelow, type Space, spaceAt, warnsBelow } from './space.ts';
 
 const LOOK_MS = 1_000;
@@ -47,7 +47,7 @@ export class SpaceWatch implements AsyncDisposable {
   readonly #full = new Map<string, Space>();
   readonly #low = new Set<string>();
   /** Space above the limit at which writes are refused, for each folder that receives data. */
-  readonly #room = new Map<string, number>();
+  readonly #spareBytes = new Map<string, number>();
   /** The free space of the other voters, which the leader learns from their reports. */
   others: OtherVolumes | undefined;
   readonly #job: BackgroundJob;
@@ -92,7 +92,7 @@ export class SpaceWatch implements AsyncDisposable {
 
   /** How much data can still be added here. */
   get roomBytes(): number {
-    return Math.max(0, Math.min(...this.#room.values()));
+    return Math.max(0, Math.min(...this.#spareBytes.values()));
   }
 
   /** @throws StrongroomError `store.disk-full` */
@@ -147,14 +147,14 @@ export class SpaceWatch implements AsyncDisposable {
     if (isNew && (await spaceAt(dataDir)).freeBytes >= SORT_BYTES) await onFull();
     if (this.#low.size > 0 || clock.monotonicMs() < this.#reserveAtMs) return;
     this.#reserveAtMs = Number.POSITIVE_INFINITY;
-    await keepReserve(dataDir, clock);
+    await writeReserve(dataDir, clock);
   }
 
   #judge(folder: string, space: Space): void {
     const { log } = this.#options;
     const refuse = refusesBelow(space);
     const warn = warnsBelow(space);
-    if (DATA_FOLDERS.has(folder)) this.#room.set(folder, space.freeBytes - refuse);
+    if (DATA_FOLDERS.has(folder)) this.#spareBytes.set(folder, space.freeBytes - refuse);
     this.#free.set(space.freeBytes, { folder });
     this.#warnLimit.set(warn, { folder });
     this.#limit.set(refuse, { folder });

@@ -38,13 +38,13 @@ export class VoterSpace implements OtherVolumes {
   /** Requests new reports. Call it repeatedly. */
   async look(signal: Cancellation): Promise<void> {
     const { clock, ask } = this.#options;
-    const asked = this.#others().map(async (node) => {
+    const queries = this.#others().map(async (node) => {
       const { details } = await ask(node, signal);
       const atMs = clock.monotonicMs();
       this.#reports.set(node, { lack: details.lacksRoom ?? '', bytes: details.roomBytes, atMs });
     });
     // Nodes that do not answer are ignored.
-    await Promise.allSettled(asked);
+    await Promise.allSettled(queries);
     // Computed here, because `lack` is read for each write.
     this.lack = this.#judge();
   }
@@ -54,8 +54,8 @@ export class VoterSpace implements OtherVolumes {
     const known = this.#known();
     const full = known.filter(([, { lack }]) => lack !== '');
     const [first] = full;
-    const withRoom = 1 + known.length - full.length;
-    if (first === undefined || withRoom > (voters()?.length ?? 0) / 2) return undefined;
+    const withSpace = 1 + known.length - full.length;
+    if (first === undefined || withSpace > (voters()?.length ?? 0) / 2) return undefined;
     const others = full.length === 1 ? '' : ` and ${full.length - 1} more`;
     return `too few voters have room on their disks: of node ${first[0]}${others}, ${first[1].lack}`;
   }
@@ -63,7 +63,7 @@ export class VoterSpace implements OtherVolumes {
   /** The voter with the least space, if it has less than `bytes`. */
   without(bytes: number): { readonly node: number; readonly bytes: number } | undefined {
     return this.#known()
-      .map(([node, room]) => ({ node, bytes: room.bytes ?? Number.POSITIVE_INFINITY }))
+      .map(([node, space]) => ({ node, bytes: space.bytes ?? Number.POSITIVE_INFINITY }))
       .filter((one) => one.bytes < bytes)
       .sort((a, b) => a.bytes - b.bytes)[0];
   }
@@ -76,8 +76,8 @@ export class VoterSpace implements OtherVolumes {
   #known(): readonly (readonly [number, SpaceReport])[] {
     const sinceMs = this.#options.clock.monotonicMs() - KNOWN_MS;
     return this.#others().flatMap((node) => {
-      const room = this.#reports.get(node);
-      return room === undefined || room.atMs < sinceMs ? [] : [[node, room] as const];
+      const space = this.#reports.get(node);
+      return space === undefined || space.atMs < sinceMs ? [] : [[node, space] as const];
     });
   }
 }

@@ -27,7 +27,7 @@ export interface DigestRoundsOptions {
   /** Requests the digests of one voter, which may be this node. @throws if it does not answer. */
   readonly ask: (
     node: number,
-    asked: { readonly format: number; readonly revision: number; readonly scrub: number },
+    request: { readonly format: number; readonly revision: number; readonly scrub: number },
   ) => Promise<Digests>;
   /** Interval of the passes over the whole state; 0 disables them. */
   readonly verifyEveryMs: number;
@@ -48,7 +48,7 @@ export class DigestRounds {
   #settledScrub = 0;
   #readScrub: number | undefined;
   /** The last records that were written, so that they are not repeated in each round. */
-  readonly #said = new Map<string, string>();
+  readonly #lastWritten = new Map<string, string>();
 
   constructor(options: DigestRoundsOptions) {
     this.#options = options;
@@ -68,8 +68,8 @@ export class DigestRounds {
     const voters = this.#options.voters();
     const answers = await Promise.all(
       voters.map(async (node) => {
-        const asked = { format: DIGEST_FORMAT, revision, scrub };
-        const digests = await this.#options.ask(node, asked).catch((error: unknown) => {
+        const request = { format: DIGEST_FORMAT, revision, scrub };
+        const digests = await this.#options.ask(node, request).catch((error: unknown) => {
           log.debug(
             { node, error: String(error) },
             'A voter did not report the digest of its state',
@@ -144,9 +144,9 @@ export class DigestRounds {
     // Each round of a dispute has another revision, so only the nodes in it are compared.
     const key = name === DISPUTE_RECORD ? `${name} ${finding.of}` : name;
     const words = name === DISPUTE_RECORD ? disputants(finding) : JSON.stringify(finding);
-    if (this.#said.get(key) === words) return;
+    if (this.#lastWritten.get(key) === words) return;
     await this.#write(name, finding);
-    this.#said.set(key, words);
+    this.#lastWritten.set(key, words);
   }
 
   async #write(name: string, value: object): Promise<void> {

@@ -66,18 +66,18 @@ export class IntegrityWatch implements AsyncDisposable {
 
   /** Waits a little until `revision` is applied. `scrub` is the revision of the requested pass. */
   async digests(
-    asked: { readonly format: number; readonly revision: number; readonly scrub: number },
+    request: { readonly format: number; readonly revision: number; readonly scrub: number },
     signal: AbortSignal,
   ): Promise<Digests> {
-    if (asked.format !== DIGEST_FORMAT) return { history: '', content: '' };
+    if (request.format !== DIGEST_FORMAT) return { history: '', content: '' };
     const { store } = this.#options;
-    const revision = asked.revision as Revision;
+    const revision = request.revision as Revision;
     await store.whenApplied(revision, withTimeout(signal, APPLIED_WAIT_MS)).catch(() => undefined);
     const history = store.digestAt(revision);
     if (history !== undefined) this.#metrics.comparedIndex.set(revision);
     return {
       history: history === undefined ? '' : hex(history),
-      content: this.#content?.revision === asked.scrub ? this.#content.digest : '',
+      content: this.#content?.revision === request.scrub ? this.#content.digest : '',
     };
   }
 
@@ -96,8 +96,8 @@ export class IntegrityWatch implements AsyncDisposable {
       }
       const verdict = this.#isNew(VERDICT_RECORD);
       if (verdict !== undefined) {
-        const said = parseVerdict(verdict.value);
-        if (said.format === DIGEST_FORMAT) this.#judged(said);
+        const majority = parseVerdict(verdict.value);
+        if (majority.format === DIGEST_FORMAT) this.#judged(majority);
       }
       const dispute = this.#isNew(DISPUTE_RECORD);
       if (dispute !== undefined) this.#disputed(dispute.value);
@@ -150,7 +150,7 @@ export class IntegrityWatch implements AsyncDisposable {
       { revision: dispute.revision, nodes: Object.keys(dispute.digests).join(' ') },
       'The states of voters differ, and no majority shows which is wrong: this node checks its own',
     );
-    this.#alone(async (signal) => {
+    this.#exclusively(async (signal) => {
       await store.verify(signal);
       log.error(
         { revision: dispute.revision },
@@ -171,7 +171,7 @@ export class IntegrityWatch implements AsyncDisposable {
       if (aheadMs > 1) await sleep(clock, aheadMs, signal);
     });
     const pass = ++this.#passes;
-    this.#alone(async () => {
+    this.#exclusively(async () => {
       const { digest, records: found } = await content;
       // A later pass has begun, and only its result counts.
       if (pass !== this.#passes) return;
@@ -183,7 +183,7 @@ export class IntegrityWatch implements AsyncDisposable {
     });
   }
 
-  #alone(pass: (signal: AbortSignal) => Promise<void>): void {
+  #exclusively(pass: (signal: AbortSignal) => Promise<void>): void {
     const { clock, outOfService, log } = this.#options;
     const run = async () => {
       try {

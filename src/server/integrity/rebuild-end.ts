@@ -3,7 +3,7 @@ import type { Logger } from '../../telemetry/index.ts';
 import type { Participation } from '../participation/participation.ts';
 import { rebuildDone } from './rebuild-note.ts';
 
-const ASK_MS = 5_000;
+const QUERY_MS = 5_000;
 const AGAIN_MS = 1_000;
 
 /**
@@ -30,7 +30,7 @@ export class RebuildEnd implements AsyncDisposable {
   async #watch(participation: Pick<Participation, 'freshen'>): Promise<boolean> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
-      using limit = withTimeout(signal, ASK_MS);
+      using limit = withTimeout(signal, QUERY_MS);
       try {
         await participation.freshen({ kind: 'linearizable' }, limit);
         return true;

@@ -59,11 +59,11 @@ export async function wantRebuild(
   clock: Clock,
 ): Promise<boolean> {
   if (!isStateFailure(because)) return false;
-  const former = await readRebuildNote(dataDir);
+  const previous = await readRebuildNote(dataDir);
   const nowMs = clock.wallMs();
-  const lately = (former?.atMs ?? []).filter((atMs) => nowMs - atMs < REBUILDS_WINDOW_MS);
+  const lately = (previous?.atMs ?? []).filter((atMs) => nowMs - atMs < REBUILDS_WINDOW_MS);
   if (lately.length >= REBUILDS_MAX) return false;
-  if (former?.phase === 'done') {
+  if (previous?.phase === 'done') {
     await rm(supersededFolder(dataDir), { recursive: true, force: true });
     await moveIfThere(damagedFolder(dataDir), supersededFolder(dataDir));
   }
@@ -91,8 +91,8 @@ export async function quarantineState(dataDir: string, wanted: RebuildNote): Pro
 
 /** Records that the new state has caught up with the cluster. */
 export async function rebuildDone(dataDir: string): Promise<void> {
-  const former = await readRebuildNote(dataDir);
-  if (former !== undefined) await note(dataDir, { ...former, phase: 'done' });
+  const previous = await readRebuildNote(dataDir);
+  if (previous !== undefined) await note(dataDir, { ...previous, phase: 'done' });
 }
 
 async function note(dataDir: string, content: RebuildNote): Promise<void> {

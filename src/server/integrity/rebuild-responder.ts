@@ -38,7 +38,7 @@ export async function openRebuildResponder(options: {
       auditHead: refuse,
       ruleUses: refuse,
       deliveries: refuse,
-      keepTraces: refuse,
+      storeTraces: refuse,
       showKeys: refuse,
       authority: refuse,
       renewCertificate: refuse,

@@ -48,7 +48,7 @@ export class EpochSweep {
     const barrier = this.#keyring.barrier();
     if (barrier === undefined || !this.#keyring.needsSweep()) return;
     if (clock.monotonicMs() < this.#restsUntilMs) return;
-    const rested = this.#keyring.restedEpochs();
+    const rested = this.#keyring.retiredEpochs();
     const found = await this.#sweeper(barrier).sweep(signal);
     const { census, epoch, isClean, damaged, rewrapped } = found;
     if (isClean) this.#keyring.foundClean(epoch);

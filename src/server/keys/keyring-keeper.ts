@@ -162,7 +162,7 @@ export class KeyringKeeper implements Disposable {
    * keyring.
    * @throws StrongroomError `seal.sealed`, `barrier.wrong-key`
    */
-  takenOver(foreign: SnapshotKeyring): ReadonlyMap<string, Uint8Array> {
+  prepareTakeOver(foreign: SnapshotKeyring): ReadonlyMap<string, Uint8Array> {
     const [own, present] = [this.#root, this.#barrier];
     if (own === undefined || present === undefined) throw sealed();
     using keyring = this.#openSnapshotKeyring(foreign);
@@ -183,7 +183,7 @@ export class KeyringKeeper implements Disposable {
    * A barrier for the content of a snapshot, which the caller disposes. See `takenOver`.
    * @param sealWrapKey the snapshot's key, because this cluster may have another one for the same epoch.
    */
-  openedElsewhere(foreign: SnapshotKeyring, sealWrapKey: SealWrapKey): Barrier {
+  openSnapshotBarrier(foreign: SnapshotKeyring, sealWrapKey: SealWrapKey): Barrier {
     using keyring = this.#openSnapshotKeyring(foreign);
     return createBarrier({ keyring, random: this.#random, sealWrapKey });
   }
@@ -196,7 +196,7 @@ export class KeyringKeeper implements Disposable {
   }
 
   /** Runs `task` while this node makes no other change to the keyring. The node must be the leader. */
-  alone<T>(task: () => Promise<T>): Promise<T> {
+  exclusively<T>(task: () => Promise<T>): Promise<T> {
     return this.#changes.run(KEYRING_RECORD, task);
   }
 
@@ -208,14 +208,14 @@ export class KeyringKeeper implements Disposable {
   /** Whether stored records may be under an old epoch, or an unused epoch may be dropped. */
   needsSweep(): boolean {
     const isOld = this.#epochs.length > 1 && this.#barrier?.epoch !== this.#cleanSince;
-    return isOld || this.restedEpochs().length > 0;
+    return isOld || this.retiredEpochs().length > 0;
   }
 
   /**
    * Epochs that have been out of use for long enough. Read them before a sweep, and drop those under which it found
    * nothing. The epoch before the present one always stays, so that watchers survive a single rotation.
    */
-  restedEpochs(): readonly number[] {
+  retiredEpochs(): readonly number[] {
     const present = this.#barrier?.epoch ?? 0;
     const nowMs = this.#clock.monotonicMs();
     return this.#epochs.filter((epoch) => {
@@ -249,7 +249,7 @@ export class KeyringKeeper implements Disposable {
   async #addWanted(): Promise<void> {
     // Waits one tick, so that requests of the same tick share one change of the keyring.
     await Promise.resolve();
-    await this.alone(async () => {
+    await this.exclusively(async () => {
       const added = this.#wanted;
       this.#wanted = [];
       this.#adding = undefined;
@@ -263,7 +263,7 @@ export class KeyringKeeper implements Disposable {
   }
 
   #change(make: (keyring: Keyring) => Keyring): Promise<number> {
-    return this.alone(() => this.#changeAlone(make));
+    return this.exclusively(() => this.#changeAlone(make));
   }
 
   async #changeAlone(make: (keyring: Keyring) => Keyring): Promise<number> {

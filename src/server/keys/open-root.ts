@@ -59,7 +59,7 @@ export async function openRoot(options: {
  * Seal records that are not in this node's state. The seal's notes about tokens, above all rejected PINs, are written
  * to `notes`.
  */
-export function recordsElsewhere(
+export function externalRecords(
   read: (name: string) => Uint8Array | undefined,
   notes: Map<string, Uint8Array | undefined> = new Map(),
 ): SealRecords {

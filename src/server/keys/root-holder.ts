@@ -2,7 +2,7 @@ import { StrongroomError, SystemRandom, systemClock } from '../../lib/index.ts';
 import { proveRoot } from '../../seal/index.ts';
 import { quietLogger } from '../../telemetry/index.ts';
 import { readNodeConfig } from '../config/index.ts';
-import { openRoot, recordsElsewhere } from './open-root.ts';
+import { openRoot, externalRecords } from './open-root.ts';
 import { type AskPin, slotConfigOf } from './slots.ts';
 
 /** Has the opened root key, from an HSM that can be reached from here or from shares. */
@@ -33,7 +33,7 @@ export async function holdRoot(
   const slots = config?.seal.slots.map((slot) => slotConfigOf(slot, config, by.askPin)) ?? [];
   const opened = await openRoot({
     clusterId,
-    records: recordsElsewhere((name) => values.get(name)),
+    records: externalRecords((name) => values.get(name)),
     slots,
     shares: by.shares,
     clock: systemClock,

@@ -11,7 +11,7 @@ export function rotateRoot(
   keyring: KeyringKeeper,
   { compromise }: { readonly compromise: boolean },
 ): ReturnType<Seal['rotateRoot']> {
-  return keyring.alone(() =>
+  return keyring.exclusively(() =>
     seal.rotateRoot({
       compromise,
       reseal: (key, id) => new Map([[KEYRING_RECORD, keyring.resealed({ key, id })]]),

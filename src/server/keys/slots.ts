@@ -78,12 +78,12 @@ export function pinSourceOf(
 ): PinSource {
   if (pinFile !== undefined) return pinFromFile(pinFile);
   if (pinFd !== undefined) return pinFromDescriptor(pinFd);
-  const prompt = prompts.get(what) ?? pinFromPrompt(() => askFor(what, askPin));
+  const prompt = prompts.get(what) ?? pinFromPrompt(() => promptFor(what, askPin));
   prompts.set(what, prompt);
   return prompt;
 }
 
-function askFor(what: string, askPin: AskPin): Promise<string> {
+function promptFor(what: string, askPin: AskPin): Promise<string> {
   return terminal.run('', async () => {
     const typed = await askPin(`PIN of ${what}: `);
     if (typed !== undefined && typed !== '') return typed;

@@ -13,7 +13,7 @@ export class KindChange extends Error {
 }
 
 /** Saves the new kind, so that a crash does not undo it. @returns the reason with which the node has to end. */
-export async function takePartAs(
+export async function changeKindTo(
   kind: Identity['kind'],
   dataDir: string,
   identity: Identity,
@@ -23,7 +23,7 @@ export async function takePartAs(
 }
 
 /** Whether a node that ended by itself starts again in this process, with another state or as another kind. */
-export async function beginsAgain(
+export async function shouldRestart(
   dataDir: string,
   because: unknown,
   clock: Clock,

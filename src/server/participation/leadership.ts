@@ -8,7 +8,7 @@ import {
 } from '../../lib/index.ts';
 import type { RaftNode, RaftStatus } from '../../raft/index.ts';
 import type { Revision, Store } from '../../store/index.ts';
-import type { LeaderHope } from './participation.ts';
+import type { LeaderFallback } from './participation.ts';
 
 const CONFIRM_MS = 10_000;
 const AGAIN_MS = 100;
@@ -68,7 +68,7 @@ export class Leadership implements Disposable {
    * cut off.
    * @throws StrongroomError `raft.no-leader` when `signal` ends first.
    */
-  async whenKnown(signal: Cancellation, hope: LeaderHope): Promise<number> {
+  async whenKnown(signal: Cancellation, hope: LeaderFallback): Promise<number> {
     const known = () => {
       const { role, leader } = this.#raft.status();
       if (role === 'leader') return this.isReady ? leader : undefined;

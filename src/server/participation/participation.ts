@@ -20,7 +20,7 @@ export interface Position {
 }
 
 /** Whether the caller that needs the leader could ask another node as well, or only this one. */
-export type LeaderHope = 'others' | 'this-node';
+export type LeaderFallback = 'others' | 'this-node';
 
 /**
  * How a node takes part in its cluster: a voter (or learner) through Raft, a read replica through the feed. The layers
@@ -40,7 +40,7 @@ export interface Participation extends AsyncDisposable {
    * `'others'` it does not wait while this node is cut off.
    * @throws StrongroomError `raft.no-leader`
    */
-  whenLeaderKnown(signal: Cancellation, hope: LeaderHope): Promise<number>;
+  whenLeaderKnown(signal: Cancellation, hope: LeaderFallback): Promise<number>;
   /** Another node to try after those in `tried` found no leader; undefined if none is known. */
   anotherWay(tried: ReadonlySet<number>): number | undefined;
   /** @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */

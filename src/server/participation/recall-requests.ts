@@ -15,7 +15,7 @@ const REPEATED_MS = 60_000;
 const REPLACED_FILES = 2;
 
 /** The first entry that is so recent that its request may be sent again. */
-export async function writtenLately(
+export async function firstRecentEntry(
   logFolder: string,
   nowMs: number,
 ): Promise<LogIndex | undefined> {

@@ -6,7 +6,7 @@ import {
   ReplicaFollower,
   SharedRound,
 } from '../../replication/index.ts';
-import { mayCome } from '../cluster/peer-rights.ts';
+import { hasRight } from '../cluster/peer-rights.ts';
 import { feedWorkers } from './feed-workers.ts';
 import type { Participation } from './participation.ts';
 import { openSidecar } from './sidecar.ts';
@@ -46,8 +46,8 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
   });
   keys.onChange(() => follower.recheck());
   // All followers of this replica share one request to its own source.
-  const asking = new SharedRound(() => follower.readIndex(AbortSignal.timeout(READ_INDEX_MS)));
-  const readIndex = (signal: Cancellation) => asking.join(signal);
+  const rounds = new SharedRound(() => follower.readIndex(AbortSignal.timeout(READ_INDEX_MS)));
+  const readIndex = (signal: Cancellation) => rounds.join(signal);
   const gate = new ConsistencyGate({
     store,
     freshness: follower.freshness,
@@ -62,7 +62,7 @@ export async function startReplica(options: ParticipationOptions): Promise<Parti
     metrics,
     requirePeerCertificate: true,
     showKeys: (to, challenge) => keys.of({ as: 'asked', node, to, challenge })(),
-    isMember: (node) => mayCome(options.members.get(node), 'feed'),
+    isMember: (node) => hasRight(options.members.get(node), 'feed'),
   }).register(options.peerServices);
   follower.start();
   // A voter knows the leader and forwards requests to it, unless it is cut off.

@@ -26,9 +26,9 @@ export function sourceOrder(
   };
   const voters = mayFeed.filter(({ kind }) => kind !== 'replica').length;
   // The first replicas of many regions spread over the voters, so that they do not all read from the same one.
-  const turn = ({ node, kind }: SourceCandidate) =>
+  const offset = ({ node, kind }: SourceCandidate) =>
     kind === 'replica' ? node : (node + self.node) % Math.max(1, voters);
   return mayFeed
     .filter((member) => rank(member) < 3)
-    .sort((a, b) => rank(a) - rank(b) || turn(a) - turn(b) || a.node - b.node);
+    .sort((a, b) => rank(a) - rank(b) || offset(a) - offset(b) || a.node - b.node);
 }

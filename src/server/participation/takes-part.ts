@@ -1,7 +1,7 @@
 import { equalBytes } from '../../lib/index.ts';
 import type { ShownBySource } from '../../replication/index.ts';
 import type { Member } from '../cluster/member.ts';
-import { mayCome } from '../cluster/peer-rights.ts';
+import { hasRight } from '../cluster/peer-rights.ts';
 import type { KeyProof } from '../peers/key-proof.ts';
 
 /**
@@ -25,7 +25,7 @@ export function takesPart(
   member: Pick<Member, 'kind'> | undefined,
   role: string | undefined,
 ): boolean {
-  return mayCome(kindOf(member, role), 'raft');
+  return hasRight(kindOf(member, role), 'raft');
 }
 
 /**
@@ -43,5 +43,5 @@ export function mayFeed(
 ): boolean {
   const wanted = own.keys.of({ as: 'asked', node, to: own.node, challenge })();
   const hasKeys = wanted === undefined || equalBytes(wanted, keyProof);
-  return mayCome(kindOf(member, role), 'feed-others', hasKeys);
+  return hasRight(kindOf(member, role), 'feed-others', hasKeys);
 }

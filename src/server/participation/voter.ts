@@ -15,7 +15,7 @@ import { encodeTransaction, type Store, type TransactionResult } from '../../sto
 import type { Logger, Metrics } from '../../telemetry/index.ts';
 import type { Identity } from '../cluster/identity.ts';
 import type { Members } from '../cluster/members.ts';
-import { mayCome } from '../cluster/peer-rights.ts';
+import { hasRight } from '../cluster/peer-rights.ts';
 import type { NodeConfig } from '../config/index.ts';
 import type { KeyProof } from '../peers/key-proof.ts';
 import { becomeSoleVoter } from '../recover/sole-voter.ts';
@@ -23,7 +23,7 @@ import { feedWorkers } from './feed-workers.ts';
 import { hasFounded, noteFounded } from './founded.ts';
 import { Leadership } from './leadership.ts';
 import type { Participation } from './participation.ts';
-import { recallRequests, writtenLately } from './recall-requests.ts';
+import { recallRequests, firstRecentEntry } from './recall-requests.ts';
 import { openSidecar } from './sidecar.ts';
 import { takesPart } from './takes-part.ts';
 import { VoterPosition } from './voter-position.ts';
@@ -69,7 +69,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     metrics,
   });
   transport.register(options.peerServices);
-  const lately = await writtenLately(logFolder, clock.wallMs());
+  const lately = await firstRecentEntry(logFolder, clock.wallMs());
   const founds = identity.founder && !(await hasFounded(config.dataDir, store.revision));
   const disk = await nodeDisk(logFolder);
   const { dataDir } = config;
@@ -102,7 +102,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
   raft.onConfirmed((index, asOfMs) => freshness.confirm(index, asOfMs));
   // For a voter that is cut off, the same limit applies as for a replica.
   const { stalenessMaxMs } = config.replica;
-  const standing = new VoterPosition({
+  const position = new VoterPosition({
     status: () => raft.status(),
     freshness,
     clock,
@@ -124,7 +124,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     metrics,
     requirePeerCertificate: true,
     showKeys: (to, challenge) => options.keys.of({ as: 'asked', node: id, to, challenge })(),
-    isMember: (node) => mayCome(options.members.get(node), 'feed'),
+    isMember: (node) => hasRight(options.members.get(node), 'feed'),
   }).register(options.peerServices);
   return {
     self,
@@ -140,13 +140,13 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
       return result as TransactionResult;
     },
     freshen: (consistency, signal) => gate.ready(consistency, signal),
-    position: () => standing.position(),
+    position: () => position.position(),
     feedWorkers: (port) => feedWorkers(port, feed, log),
     onLeading: (listener) => leadership.onChange(listener),
     stopped: raft.stopped,
     async [Symbol.asyncDispose]() {
       leadership[Symbol.dispose]();
-      standing[Symbol.dispose]();
+      position[Symbol.dispose]();
       await raft.stop();
       transport.close();
       await freshness[Symbol.asyncDispose]();
@@ -155,11 +155,11 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
 }
 
 /** The log has at least this many segments, because only whole segments are removed, and never the newest. */
-const SEGMENTS_KEPT = 4;
+const SEGMENTS_MIN = 4;
 
 /** Returns the Raft tuning. A short log also needs small segments, and a state that is persisted often. */
 function tuningOf(raft: NodeConfig['raft']) {
-  const share = Math.floor(raft.logKeepBytes / SEGMENTS_KEPT);
+  const share = Math.floor(raft.logKeepBytes / SEGMENTS_MIN);
   return {
     ...raft,
     segmentBytesMax: Math.min(DEFAULT_TUNING.segmentBytesMax, share),

@@ -107,7 +107,7 @@ export function openApi(
         backend.duringRestore(() => vault.survival.survives(key, type, nowMs)),
       spendable: () => vault.survival.spendable(),
     },
-    requireRoom: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
+    requireSpace: (snapshotBytes) => foundation.space.requireForRestore(snapshotBytes),
     takeOver: (foreign, shares) => parts.foreignSeals.takeOver(foreign, shares),
     clock,
     log,
@@ -136,12 +136,12 @@ export function openApi(
           throw failureOfFile(error);
         });
       // While half of a state is here, no token can be looked up. The client that began the restore may continue it.
-      if (keeper.mayGoOn(token, options)) {
+      if (keeper.mayContinue(token, options)) {
         log.warn({}, 'A restore that was cut short is run again');
         return restored();
       }
-      const { onWarning: _, ...asked } = options;
-      const ended = await vault.authorise('cluster.restoreSnapshot', caller, asked);
+      const { onWarning: _, ...request } = options;
+      const ended = await vault.authorise('cluster.restoreSnapshot', caller, request);
       try {
         const revision = await restored();
         await ended();

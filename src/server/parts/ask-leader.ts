@@ -6,7 +6,7 @@ import type { Participation } from '../participation/participation.ts';
  * nothing, so the request goes on to the next node that may know the leader.
  * @returns undefined if this node has to answer itself.
  */
-export async function askLeaderOnly<Answer>(
+export async function forwardToLeader<Answer>(
   { anotherWay }: Pick<Participation, 'anotherWay'>,
   { first, self }: { readonly first: number; readonly self: number },
   ask: (node: number) => Promise<Answer>,

@@ -47,7 +47,7 @@ function openDevices(
     },
     forgetStdout: (name) => forgetTarget(parts, name),
   });
-  return closers.keep('audit devices', devices);
+  return closers.own('audit devices', devices);
 }
 
 /** A client configures audit devices at one node, and every node writes to them. */

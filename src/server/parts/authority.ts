@@ -3,14 +3,14 @@ import { asAbortSignal, withTimeout } from '../../lib/index.ts';
 import type { AuthorityFollower } from '../authority-follower.ts';
 import { JoinKey } from '../certificates/index.ts';
 import { Admission } from '../cluster/admission.ts';
-import { CaRotation, standingOf } from '../cluster/ca-rotation.ts';
-import { standingSchema } from '../cluster/peer-request.ts';
+import { CaRotation, caTrustOf } from '../cluster/ca-rotation.ts';
+import { caTrustSchema } from '../cluster/peer-request.ts';
 import { readNamedFile } from '../config/index.ts';
 import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { Exchange } from './exchange.ts';
 
-const ASK_MS = 1_000;
+const QUERY_MS = 1_000;
 const AUTHORITY_LOOK_MS = 1_000;
 
 /** Admits new nodes, with certificates of the cluster's CA. */
@@ -45,10 +45,10 @@ export function openCaRotation(
     firstCaPem: tls.caPem,
     clusterId: identity.clusterId,
     async ask(node, signal) {
-      if (node === identity.node) return standingOf(peers.tls());
-      using limit = withTimeout(signal, ASK_MS);
+      if (node === identity.node) return caTrustOf(peers.tls());
+      using limit = withTimeout(signal, QUERY_MS);
       const answer = await calls.ask(node, { kind: 'authority' }, asAbortSignal(limit));
-      return standingSchema.parse(answer);
+      return caTrustSchema.parse(answer);
     },
     clock,
     random,

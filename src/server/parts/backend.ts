@@ -4,7 +4,7 @@ import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { PeerCalls } from '../peers/peer-exchange.ts';
 import { RESTORING_RECORD } from '../snapshots/retained-records.ts';
-import { askLeaderOnly } from './ask-leader.ts';
+import { forwardToLeader } from './ask-leader.ts';
 
 /**
  * How long to wait for a leader, in election timeouts. Most elections are over by then, and the client of a node that
@@ -62,7 +62,7 @@ export function backendOf(
     async forward(request) {
       using limit = withTimeout(request.signal, patienceMs);
       const first = await participation.whenLeaderKnown(limit, 'others');
-      const answer = await askLeaderOnly(participation, { first, self: identity.node }, (node) =>
+      const answer = await forwardToLeader(participation, { first, self: identity.node }, (node) =>
         calls.forward(node, request),
       );
       if (answer !== undefined) return answer;

@@ -1,7 +1,7 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import type { BackupControls, RunningVault } from '../../vault/index.ts';
-import { askForBackup } from '../backups/ask-for-backup.ts';
+import { requestBackup } from '../backups/ask-for-backup.ts';
 import { BACKUP_RECORD, decodeBackupState } from '../backups/backup-record.ts';
 import { backupStatus } from '../backups/backup-status.ts';
 import type { Closers } from '../closers.ts';
@@ -25,7 +25,7 @@ export function openBackups(
   const { keyring, foreignSeals: seals, seal, vault } = parts;
   const { clusterId } = identity;
   const opened = new OpenedBackups({ clusterId, records, keyring, seals, seal, clock });
-  closers.keep('opened backups', opened);
+  closers.own('opened backups', opened);
   keyring.onBarrier((barrier) => {
     if (barrier === undefined) opened[Symbol.dispose]();
   });
@@ -38,9 +38,9 @@ export function openBackups(
           'cluster.change-refused',
           'No node makes backups: set backups.to in the configuration of each voter',
         );
-      const askedAtMs = clock.wallMs();
-      await askForBackup(records);
-      return { askedAtMs };
+      const requestedAtMs = clock.wallMs();
+      await requestBackup(records);
+      return { askedAtMs: requestedAtMs };
     },
     restoreSecrets: secretsRestorer({ store, barrier: () => keyring.barrier(), opened, vault }),
   };

@@ -14,7 +14,7 @@ export class CertificateHosts {
     'records' | 'members' | 'identity' | 'peers' | 'clock' | 'log'
   >;
   #lackingSinceMs: number | undefined;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #requestedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(foundation: Foundation) {
     this.#foundation = foundation;
@@ -31,8 +31,8 @@ export class CertificateHosts {
     const nowMs = clock.monotonicMs();
     this.#lackingSinceMs ??= nowMs;
     if (nowMs - this.#lackingSinceMs < LEADER_WAIT_MS) return true;
-    if (nowMs - this.#askedAtMs < AGAIN_MS) return false;
-    this.#askedAtMs = nowMs;
+    if (nowMs - this.#requestedAtMs < AGAIN_MS) return false;
+    this.#requestedAtMs = nowMs;
     log.warn(
       { hosts },
       'The certificate lacks hosts of this node: it could not be renewed, or the leader finds that they do not lead here. Correct api.advertise, or allow them: strongroom operator members allow-host',

@@ -6,17 +6,17 @@ import { HeadKeeper } from '../audit-heads/head-keeper.ts';
 import { BackupTurns } from '../backups/backup-turns.ts';
 import { hostsInAltNames } from '../certificates/index.ts';
 import type { Admission } from '../cluster/admission.ts';
-import { standingOf } from '../cluster/ca-rotation.ts';
-import { noteWhereabouts } from '../cluster/members.ts';
+import { caTrustOf } from '../cluster/ca-rotation.ts';
+import { recordAddresses } from '../cluster/members.ts';
 import type { NodeReport, PeerRequest } from '../cluster/peer-request.ts';
-import { mayCome } from '../cluster/peer-rights.ts';
+import { hasRight } from '../cluster/peer-rights.ts';
 import type { ReplicatedSealRecords } from '../cluster/seal-records.ts';
 import type { Foundation } from '../foundation.ts';
 import { answerNodes } from '../peers/answer-nodes.ts';
 import { peerChannelCredentials } from '../peers/peer-credentials.ts';
 import { handlePeer, PeerCalls, type PeerHandlers } from '../peers/peer-exchange.ts';
 import { PeerLinks } from '../peers/peer-links.ts';
-import { watchFormerLeaders } from './former-leaders.ts';
+import { watchPreviousLeaders } from './former-leaders.ts';
 
 const LEADER_MS = 10_000;
 const WRITE_MS = 15_000;
@@ -52,9 +52,9 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
   const calls = new PeerCalls(
     links,
     { ...foundation, node: identity.node },
-    tracing && ((node) => tracing.asks(node)),
+    tracing && ((node) => tracing.forwardsTo(node)),
   );
-  tracing?.tellBy((node, traceIds) =>
+  tracing?.setNotifier((node, traceIds) =>
     calls.ask(node, { kind: 'keep-traces', traceIds: [...traceIds] }),
   );
   const handlers = handlersOf(foundation, parts);
@@ -72,7 +72,7 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
     log: log.child({ part: 'forwarding' }),
   });
   const unwatch = participation.raft?.onStatusChange(
-    watchFormerLeaders(links, (former, signal) => calls.report(former, signal)),
+    watchPreviousLeaders(links, (previous, signal) => calls.report(previous, signal)),
   );
   return {
     calls,
@@ -81,7 +81,7 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
         AbortSignal.timeout(LEADER_MS),
         'this-node',
       );
-      if (leader !== identity.node) return askThrough(calls, leader, request);
+      if (leader !== identity.node) return sendToLeader(calls, leader, request);
       const { subjectAltName = '' } = new X509Certificate(foundation.peers.tls().certificatePem);
       const self = { node: identity.node, address: '', altNames: subjectAltName, hasKeys: true };
       const done = await handlePeer(handlers, self, request);
@@ -95,7 +95,7 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
 }
 
 /** Sends a request to the leader. A read replica tries any voter, which names the leader if it isn't one itself. */
-async function askThrough(calls: PeerCalls, node: number, request: PeerRequest) {
+async function sendToLeader(calls: PeerCalls, node: number, request: PeerRequest) {
   try {
     return await calls.ask(node, request);
   } catch (error) {
@@ -128,25 +128,25 @@ function handlersOf(foundation: Foundation, parts: ExchangeParts): PeerHandlers 
     async deliveries({ deliveries }) {
       const stored = parts.deliveries();
       if (stored === undefined) throw new StrongroomError('node.stopping', 'The node is starting');
-      await stored.keep(deliveries, AbortSignal.timeout(WRITE_MS));
+      await stored.store(deliveries, AbortSignal.timeout(WRITE_MS));
     },
-    keepTraces: ({ traceIds }) => foundation.tracing?.keepParts(traceIds),
+    storeTraces: ({ traceIds }) => foundation.tracing?.storeParts(traceIds),
     showKeys(to, { challenge }) {
       const proof = foundation.keys.of({ as: 'asked', node: identity.node, to, challenge })();
       return { proof: Buffer.from(proof ?? []).toString('base64') };
     },
-    authority: () => standingOf(foundation.peers.tls()),
+    authority: () => caTrustOf(foundation.peers.tls()),
     renewCertificate: ({ node, address: from, altNames }, csr) =>
       parts.admission.renew(node, csr, { from, hosts: hostsInAltNames(altNames) }),
     async advertise({ node, hasKeys }, { apiAddress, peerAddress, metricsAddress, version }) {
-      const mayMoveApi = mayCome(foundation.members.get(node), 'api-address', hasKeys);
+      const mayMoveApi = hasRight(foundation.members.get(node), 'api-address', hasKeys);
       const now = { peerAddress, metricsAddress, version, ...(mayMoveApi ? { apiAddress } : {}) };
       await parts.admission.refuseTakenAddress(node, peerAddress);
-      return noteWhereabouts(records, node, now, AbortSignal.timeout(WRITE_MS));
+      return recordAddresses(records, node, now, AbortSignal.timeout(WRITE_MS));
     },
     hereIAm(node, { peerAddress }) {
       foundation.members.met({ node, peerAddress });
-      return { places: [...foundation.members.places()] };
+      return { places: [...foundation.members.announced()] };
     },
     backups,
     sealRecords: (from, request) => parts.sealRecords.writeFor(from, request),

@@ -12,7 +12,7 @@ const SIGN_OF_LIFE_MS = 300;
  * @param ask resolves with any answer of a node
  * @returns a function to call with each status of this node's Raft
  */
-export function watchFormerLeaders(
+export function watchPreviousLeaders(
   links: Pick<PeerLinks, 'awaits' | 'drop'>,
   ask: (node: NodeId, signal: AbortSignal) => Promise<unknown>,
 ): (status: Pick<RaftStatus, 'leader'>) => void {
@@ -26,8 +26,8 @@ export function watchFormerLeaders(
   };
   return ({ leader }) => {
     if (leader === last) return;
-    const former = last;
+    const previous = last;
     last = leader;
-    if (former !== undefined && links.awaits(former)) void dropIfSilent(former);
+    if (previous !== undefined && links.awaits(previous)) void dropIfSilent(previous);
   };
 }

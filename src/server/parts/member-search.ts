@@ -4,7 +4,7 @@ import { type NodeId, openPeerClient } from '../../raft/index.ts';
 import { quietLogger } from '../../telemetry/index.ts';
 import { decodeMessage, encodeMessage, type messages, methods } from '../../wire/index.ts';
 import type { PeerContact } from '../cluster/members.ts';
-import { placesSchema } from '../cluster/peer-request.ts';
+import { contactsSchema } from '../cluster/peer-request.ts';
 import { Search } from '../cluster/search.ts';
 import type { Foundation } from '../foundation.ts';
 import { peerChannelCredentials } from '../peers/peer-credentials.ts';
@@ -25,7 +25,7 @@ export function openMemberSearch(foundation: Foundation): Search {
     self,
     members,
     isWell: () => participation.position().healthy,
-    tell: (place) => report(foundation, place, self.peerAddress),
+    announce: (contact) => report(foundation, contact, self.peerAddress),
     contacts: config.join?.addresses ?? [],
     locate: (address) => locate(foundation, address),
     clock,
@@ -55,7 +55,7 @@ async function report(
       { kind: 'here-i-am', peerAddress: ownAddress },
       AbortSignal.timeout(ANSWER_MS),
     );
-    return placesSchema.parse(answer).places;
+    return contactsSchema.parse(answer).places;
   } catch (error) {
     // The member is there, but its version does not know this request.
     return hasCode(error, 'request.invalid') ? [] : undefined;

@@ -14,13 +14,13 @@ export function otherNodes(
     async ask(request, withinMs = ANSWER_MS) {
       using limit = withTimeout(request.signal, withinMs);
       const others = members.all().filter(({ node }) => node !== identity.node);
-      const asked = others.map(async ({ node }): Promise<[number, VaultAnswer | undefined]> => {
+      const queries = others.map(async ({ node }): Promise<[number, VaultAnswer | undefined]> => {
         const answer = await calls
           .forwardTo(node, { ...request, signal: limit })
           .catch(() => undefined);
         return [node, answer];
       });
-      return new Map(await Promise.all(asked));
+      return new Map(await Promise.all(queries));
     },
   };
 }

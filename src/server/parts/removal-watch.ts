@@ -1,7 +1,7 @@
 import type { Cancellation } from '../../lib/index.ts';
 import {
-  askWhetherRemoved,
-  askWhetherWrittenOff,
+  confirmRemoval,
+  confirmWriteOff,
   removed,
   retire,
   wasRemoved,
@@ -21,7 +21,7 @@ export async function retireIfRemoved(
 ): Promise<Error | undefined> {
   const { node } = identity;
   const ask = (other: number, limit: Cancellation) => calls.report(other, limit);
-  if (!(await askWhetherRemoved(node, members.all(), ask, signal))) return undefined;
+  if (!(await confirmRemoval(node, members.all(), ask, signal))) return undefined;
   await retire(config.dataDir, node);
   const because = removed(node);
   log.error({ code: because.code }, because.message);
@@ -40,7 +40,7 @@ export async function retireIfWrittenOff(
   };
   const { node } = identity;
   const ask = (other: number, limit: Cancellation) => calls.report(other, limit);
-  if (!(await askWhetherWrittenOff(node, members.all(), ask, isProof, signal))) return undefined;
+  if (!(await confirmWriteOff(node, members.all(), ask, isProof, signal))) return undefined;
   await retire(config.dataDir, node);
   const because = removed(node);
   log.error(

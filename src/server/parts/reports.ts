@@ -76,10 +76,10 @@ export async function collectReports(
 ): Promise<ReadonlyMap<number, NodeReport | undefined>> {
   using limit = withTimeout(signal, REPORT_MS);
   const self = foundation.identity.node;
-  const asked = foundation.members.all().map(async ({ node }) => {
+  const queries = foundation.members.all().map(async ({ node }) => {
     if (node === self) return [node, own()] as const;
     const report = await ask(node, limit).catch(() => undefined);
     return [node, report] as const;
   });
-  return new Map(await Promise.all(asked));
+  return new Map(await Promise.all(queries));
 }

@@ -1,5 +1,5 @@
 import type { Foundation } from '../foundation.ts';
-import { takePartAs } from '../participation/kind-change.ts';
+import { changeKindTo } from '../participation/kind-change.ts';
 import { wantSoleVoter } from '../recover/sole-voter.ts';
 import { Survivors, type SurvivorsOptions } from '../recover/survivors.ts';
 
@@ -17,7 +17,7 @@ export function openSurvivors(
     membership: () => store.applied().membership,
     async becomeSoleVoter(gone) {
       await wantSoleVoter(config.dataDir, gone);
-      const because = await takePartAs('voter', config.dataDir, identity);
+      const because = await changeKindTo('voter', config.dataDir, identity);
       // The caller gets the answer before the API closes.
       clock.after(ANSWERED_MS, () => end(because));
     },

@@ -14,19 +14,19 @@ export function watchVoterSpace(
 ): BackgroundJob {
   const { participation, identity, space, clock } = foundation;
   const { raft } = participation;
-  const room = new VoterSpace({
+  const voterSpace = new VoterSpace({
     self: identity.node,
     voters: () => (raft?.leadingTerm === undefined ? undefined : raft.status().membership.voters),
     ask: (node, signal) => calls.report(node, signal),
     clock,
   });
-  space.others = room;
+  space.others = voterSpace;
   return new BackgroundJob(foundation, {
     name: 'voter-disk-space',
     everyMs: LOOK_MS,
     async run(signal) {
       using limit = withTimeout(signal, ANSWER_MS);
-      await room.look(limit);
+      await voterSpace.look(limit);
     },
   });
 }

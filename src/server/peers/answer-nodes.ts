@@ -7,8 +7,8 @@ import type { Vault } from '../../vault/index.ts';
 import { internal, type messages, methods } from '../../wire/index.ts';
 import type { Members } from '../cluster/members.ts';
 import { decodePeerRequest, encodeJson } from '../cluster/peer-request.ts';
-import { mayCome, requireRight } from '../cluster/peer-rights.ts';
-import { type Calling, trailersOf } from './incoming-call.ts';
+import { hasRight, requireRight } from '../cluster/peer-rights.ts';
+import { type PeerConnection, trailersOf } from './incoming-call.ts';
 import { type KeyProof, newChallenge } from './key-proof.ts';
 import { answerLegacyNode, LEGACY_PATH } from './legacy-protocol.ts';
 import { handlePeer, type PeerCaller, type PeerHandlers } from './peer-exchange.ts';
@@ -53,7 +53,7 @@ export function answerNodes(port: Pick<PeerPort, 'answer'>, parts: AnswerNodesPa
 function accept(
   { self, vault, handlers, members, keys, log }: AnswerNodesParts,
   hello: Greeting,
-  { address, certificate }: Calling,
+  { address, certificate }: PeerConnection,
 ): RequestingNode {
   const facts = {
     getPeer: () => address,
@@ -67,13 +67,13 @@ function accept(
     const wanted = keyProof.length === 0 ? undefined : proof?.();
     return wanted !== undefined && equalBytes(wanted, keyProof);
   };
-  const isMember = (one: NodeId) => mayCome(members.get(one), 'client-request');
+  const isMember = (one: NodeId) => hasRight(members.get(one), 'client-request');
   requireMember(node, isMember);
   return {
     node,
     challenge,
     requireMember: () => requireMember(node, isMember),
-    knowsClients: (call) => mayCome(members.get(node), 'client-facts', hasKeys(call)),
+    knowsClients: (call) => hasRight(members.get(node), 'client-facts', hasKeys(call)),
     vault: { handle: (request) => vault().handle(request) },
     answer: (call) =>
       answerItself({ handlers, members, log }, { ...from, hasKeys: hasKeys(call) }, call),

@@ -9,7 +9,7 @@ import type {
 } from '@grpc/grpc-js';
 import { Http2Connections, StreamingCall, UnfinishedMessages } from '../../api/index.ts';
 import { type Clock, StrongroomError } from '../../lib/index.ts';
-import { type Calling, IncomingCall } from './incoming-call.ts';
+import { type PeerConnection, IncomingCall } from './incoming-call.ts';
 
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const UNFINISHED_BYTES_MAX = 512 * 1024 * 1024;
@@ -18,7 +18,7 @@ const CONNECTION_STREAMS_MAX = 100;
 const KEEP_ALIVE = { everyMs: 5_000, answerMs: 5_000 };
 
 /** Handles a call whose messages are bytes. */
-export type AnswerCall = (call: StreamingCall, from: Calling) => void;
+export type AnswerCall = (call: StreamingCall, from: PeerConnection) => void;
 
 export interface CallPortOptions {
   readonly clock: Clock;
@@ -26,9 +26,9 @@ export interface CallPortOptions {
    * The caller on a connection; undefined if the connection is closed.
    * @param peer the address and port of the connection.
    */
-  readonly callerAt: (peer: string) => Calling | undefined;
+  readonly callerAt: (peer: string) => PeerConnection | undefined;
   /** The trailers that end a refused call; undefined if the caller may call. */
-  readonly refusalOf?: (from: Calling) => OutgoingHttpHeaders | undefined;
+  readonly refusalOf?: (from: PeerConnection) => OutgoingHttpHeaders | undefined;
   /** Called when a caller has sent its first bytes. */
   readonly onGreeting?: (from: Pick<Socket, 'remoteAddress' | 'remotePort'>) => void;
   /** Streams that a connection may have at once. */

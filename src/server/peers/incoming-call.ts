@@ -6,7 +6,7 @@ import type { StreamingCall } from '../../api/index.ts';
 import { refusalStatus } from '../../raft/index.ts';
 
 /** The address and port of a caller, and its certificate, which TLS has verified. */
-export interface Calling {
+export interface PeerConnection {
   readonly address: string;
   readonly certificate: PeerCertificate | undefined;
 }
@@ -15,11 +15,15 @@ export interface Calling {
 export class IncomingCall extends Duplex {
   readonly #call: StreamingCall;
   readonly #method: MethodDefinition<unknown, unknown>;
-  readonly #from: Calling;
+  readonly #from: PeerConnection;
   readonly #messages;
   #trailers: OutgoingHttpHeaders | undefined;
 
-  constructor(call: StreamingCall, method: MethodDefinition<unknown, unknown>, from: Calling) {
+  constructor(
+    call: StreamingCall,
+    method: MethodDefinition<unknown, unknown>,
+    from: PeerConnection,
+  ) {
     super({ objectMode: true });
     this.#call = call;
     this.#method = method;

@@ -8,7 +8,7 @@ const CHALLENGE_BYTES = 16;
 export const newChallenge = (): string => hex(randomBytes(CHALLENGE_BYTES));
 
 /** Binds a proof to the two nodes, to a challenge, and to the side that shows it: the caller or the called node. */
-interface Showing {
+interface ProofContext {
   readonly as: 'asking' | 'asked';
   readonly node: number;
   readonly to: number;
@@ -37,7 +37,7 @@ export class KeyProof implements Disposable {
   }
 
   /** @returns a function that returns the present proof, cached until the key changes; undefined while sealed. */
-  of({ as, node, to, challenge }: Showing): () => Uint8Array | undefined {
+  of({ as, node, to, challenge }: ProofContext): () => Uint8Array | undefined {
     let key: SecretBytes | undefined;
     let proof: Uint8Array | undefined;
     return () => {

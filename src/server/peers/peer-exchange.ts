@@ -12,17 +12,17 @@ import {
 import type { NodeId } from '../../raft/index.ts';
 import type { VaultAnswer, VaultRequest } from '../../vault/index.ts';
 import type { BackupTurns } from '../backups/backup-turns.ts';
-import type { Standing } from '../cluster/ca-rotation.ts';
+import type { CaTrust } from '../cluster/ca-rotation.ts';
 import type { Members } from '../cluster/members.ts';
 import {
   decodeNodeReport,
   encodeJson,
   type NodeReport,
   type PeerRequest,
-  type placesSchema,
+  type contactsSchema,
   shownKeysSchema,
 } from '../cluster/peer-request.ts';
-import { mayCome } from '../cluster/peer-rights.ts';
+import { hasRight } from '../cluster/peer-rights.ts';
 import type { Digests } from '../integrity/integrity-watch.ts';
 import { type KeyProof, newChallenge } from './key-proof.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -50,12 +50,12 @@ export interface PeerHandlers {
   ) => Promise<void>;
   readonly ruleUses: (request: PeerRequest & { kind: 'rule-uses' }) => Promise<void>;
   readonly deliveries: (request: PeerRequest & { kind: 'deliveries' }) => Promise<void>;
-  readonly keepTraces: (request: PeerRequest & { kind: 'keep-traces' }) => void;
+  readonly storeTraces: (request: PeerRequest & { kind: 'keep-traces' }) => void;
   readonly showKeys: (
     from: number,
     request: PeerRequest & { kind: 'show-keys' },
   ) => z.infer<typeof shownKeysSchema>;
-  readonly authority: () => Standing;
+  readonly authority: () => CaTrust;
   readonly renewCertificate: (from: PeerCaller, csr: string) => Promise<string>;
   readonly advertise: (
     from: PeerCaller,
@@ -64,7 +64,7 @@ export interface PeerHandlers {
   readonly hereIAm: (
     from: number,
     request: PeerRequest & { kind: 'here-i-am' },
-  ) => z.infer<typeof placesSchema>;
+  ) => z.infer<typeof contactsSchema>;
   readonly backups: Pick<BackupTurns, 'begin' | 'beat' | 'end'>;
   readonly sealRecords: (
     from: number,
@@ -73,7 +73,7 @@ export interface PeerHandlers {
 }
 
 /** The checks that are needed before a client's token is sent to a node that need not lead. */
-interface Picking {
+interface ForwardTarget {
   readonly node: number;
   readonly keys: Pick<KeyProof, 'of'>;
   readonly members: Pick<Members, 'get'>;
@@ -82,14 +82,18 @@ interface Picking {
 /** Sends requests to other nodes: those of clients for the leader, and the nodes' own. */
 export class PeerCalls {
   readonly #links: Pick<PeerLinks, 'send'>;
-  readonly #own: Picking | undefined;
+  readonly #own: ForwardTarget | undefined;
   readonly #onForward: ((node: number) => void) | undefined;
 
   /**
    * @param own without it, `forwardTo` always fails.
    * @param onForward receives the node to which a client's request goes.
    */
-  constructor(links: Pick<PeerLinks, 'send'>, own?: Picking, onForward?: (node: number) => void) {
+  constructor(
+    links: Pick<PeerLinks, 'send'>,
+    own?: ForwardTarget,
+    onForward?: (node: number) => void,
+  ) {
     this.#links = links;
     this.#own = own;
     this.#onForward = onForward;
@@ -103,16 +107,16 @@ export class PeerCalls {
    */
   async forwardTo(node: number, request: VaultRequest): Promise<VaultAnswer> {
     const challenge = newChallenge();
-    const asked = { kind: 'show-keys', challenge } as const;
+    const input = { kind: 'show-keys', challenge } as const;
     const wanted = this.#own?.keys.of({ as: 'asked', node, to: this.#own.node, challenge })();
-    const bytes = await this.#ask(node, asked, request.signal).catch((error: unknown) => {
+    const bytes = await this.#ask(node, input, request.signal).catch((error: unknown) => {
       // The node runs an earlier release, which does not know this request.
       if (hasCode(error, 'request.invalid')) throw cannotShow(node);
       throw error;
     });
     const { proof } = shownKeysSchema.parse(JSON.parse(utf8Text(bytes)));
     const hasKeys = wanted !== undefined && equalBytes(wanted, Buffer.from(proof, 'base64'));
-    if (!mayCome(this.#own?.members.get(node), 'client-token', hasKeys)) throw cannotShow(node);
+    if (!hasRight(this.#own?.members.get(node), 'client-token', hasKeys)) throw cannotShow(node);
     return this.forward(node, request);
   }
 
@@ -160,10 +164,10 @@ function cannotShow(node: number): StrongroomError {
 /** Handles a request of another node. @returns the answer, to be encoded as JSON. */
 export async function handlePeer(
   handlers: PeerHandlers,
-  asking: PeerCaller,
+  caller: PeerCaller,
   request: PeerRequest,
 ): Promise<unknown> {
-  const from = asking.node;
+  const from = caller.node;
   switch (request.kind) {
     case 'alive':
       return {};
@@ -183,16 +187,16 @@ export async function handlePeer(
       await handlers.deliveries(request);
       return {};
     case 'keep-traces':
-      handlers.keepTraces(request);
+      handlers.storeTraces(request);
       return {};
     case 'show-keys':
       return handlers.showKeys(from, request);
     case 'authority':
       return handlers.authority();
     case 'renew-certificate':
-      return { certificate: await handlers.renewCertificate(asking, request.csr) };
+      return { certificate: await handlers.renewCertificate(caller, request.csr) };
     case 'advertise':
-      await handlers.advertise(asking, request);
+      await handlers.advertise(caller, request);
       return {};
     case 'here-i-am':
       return handlers.hereIAm(from, request);

@@ -29,7 +29,7 @@ export interface PeerLinksOptions {
 
 const CONNECT_TIMEOUT_MS = 3000;
 /** Timeout of the background attempt to connect, for machines on which handshakes take longer than callers wait. */
-const PATIENT_TIMEOUT_MS = 60_000;
+const BACKGROUND_TIMEOUT_MS = 60_000;
 const BACKOFF = { minMs: 50, maxMs: 2_000 };
 /** Number of failed connections before a warning. A node that only restarts is back sooner. */
 const FAILURES_USUAL = 10;
@@ -37,7 +37,7 @@ const FAILURES_USUAL = 10;
 interface Peer {
   link: PeerLink | undefined;
   /** A second attempt to connect, without calls. It replaces `link` once the node has accepted it. */
-  patient: PeerLink | undefined;
+  backgroundLink: PeerLink | undefined;
   linkedAtMs: number;
   failures: number;
   retryAtMs: number;
@@ -80,9 +80,9 @@ export class PeerLinks implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
-    for (const { link, patient } of this.#peers.values()) {
+    for (const { link, backgroundLink } of this.#peers.values()) {
       link?.close();
-      patient?.close();
+      backgroundLink?.close();
     }
     this.#peers.clear();
   }
@@ -92,7 +92,7 @@ export class PeerLinks implements AsyncDisposable {
     if (known !== undefined) return known;
     const peer: Peer = {
       link: undefined,
-      patient: undefined,
+      backgroundLink: undefined,
       linkedAtMs: 0,
       failures: 0,
       retryAtMs: Number.NEGATIVE_INFINITY,
@@ -107,10 +107,10 @@ export class PeerLinks implements AsyncDisposable {
     const peer = this.#peer(node);
     const { clock, knocks } = this.#options;
     const credentials = this.#options.credentials(node);
-    if (peer.patient?.accepted === true && peer.link?.accepted !== true) {
+    if (peer.backgroundLink?.accepted === true && peer.link?.accepted !== true) {
       peer.link?.close();
-      peer.link = peer.patient;
-      peer.patient = undefined;
+      peer.link = peer.backgroundLink;
+      peer.backgroundLink = undefined;
       peer.failures = 0;
       peer.lastError = undefined;
     }
@@ -137,7 +137,7 @@ export class PeerLinks implements AsyncDisposable {
       if (link.accepted || peer.link !== link) return;
       knocks?.silent(address, peer.onBack);
       link.close();
-      this.#beginPatiently(peer, node, address);
+      this.#connectInBackground(peer, node, address);
     });
     return link;
   }
@@ -150,12 +150,12 @@ export class PeerLinks implements AsyncDisposable {
     return link;
   }
 
-  #beginPatiently(peer: Peer, node: NodeId, address: string): void {
-    if (peer.patient !== undefined || this.#stop.signal.aborted) return;
+  #connectInBackground(peer: Peer, node: NodeId, address: string): void {
+    if (peer.backgroundLink !== undefined || this.#stop.signal.aborted) return;
     const patient = this.#begin(peer, node, address);
-    peer.patient = patient;
-    this.#options.clock.after(PATIENT_TIMEOUT_MS, () => {
-      if (peer.patient === patient) patient.close();
+    peer.backgroundLink = patient;
+    this.#options.clock.after(BACKGROUND_TIMEOUT_MS, () => {
+      if (peer.backgroundLink === patient) patient.close();
     });
   }
 
@@ -168,7 +168,7 @@ export class PeerLinks implements AsyncDisposable {
   }
 
   #closed(peer: Peer, link: PeerLink, error: StrongroomError): void {
-    if (peer.patient === link) peer.patient = undefined;
+    if (peer.backgroundLink === link) peer.backgroundLink = undefined;
     if (peer.link !== link) return;
     peer.link = undefined;
     peer.failures = link.accepted ? 0 : peer.failures + 1;

@@ -5,7 +5,7 @@ import type { ConnectionGate } from '../../api/index.ts';
 import { type Clock, TcpPort } from '../../lib/index.ts';
 import type { NodeTls } from '../certificates/index.ts';
 import { type AnswerCall, CallPort } from './call-port.ts';
-import type { Calling } from './incoming-call.ts';
+import type { PeerConnection } from './incoming-call.ts';
 import { peerContext } from './peer-credentials.ts';
 import type { PeerGate } from './peer-gate.ts';
 
@@ -27,7 +27,7 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
   readonly #calls: CallPort;
   readonly #tls;
   /** The connected callers, by address and port. */
-  readonly #callers = new Map<string, Calling>();
+  readonly #callers = new Map<string, PeerConnection>();
   #gate: ConnectionGate | undefined;
   #tcp: TcpPort | undefined;
 

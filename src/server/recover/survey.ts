@@ -36,12 +36,12 @@ export function survey(
   reports: ReadonlyMap<number, NodeReport | undefined>,
 ): Survey {
   const known = new Map(members.map((member) => [member.node, member]));
-  const lookAt = (node: number) => surveyed(node, known.get(node), reports.get(node));
-  const voters = membership.voters.map(lookAt);
+  const inspect = (node: number) => surveyed(node, known.get(node), reports.get(node));
+  const voters = membership.voters.map(inspect);
   const left = voters.filter(({ answers }) => answers);
   const others = members
     .filter(({ node }) => !membership.voters.some((voter) => voter === node))
-    .map(({ node }) => lookAt(node))
+    .map(({ node }) => inspect(node))
     .filter(({ answers }) => answers);
   const leader = [...reports.values()].find((report) => report?.role === 'leader')?.node ?? 0;
   const refusal =

@@ -88,10 +88,10 @@ export class OpenedBackups implements Disposable {
       clusterId === own &&
       present !== undefined &&
       decodeLayout(present.value).rootId === decodeLayout(layout).rootId;
-    if (isOfPresentRoot) return keyring.openedElsewhere({ clusterId, blob }, sealWrapKey);
+    if (isOfPresentRoot) return keyring.openSnapshotBarrier({ clusterId, blob }, sealWrapKey);
     const root = await seals.rootOf(clusterId, (name) => values.get(name), shares);
     using _key = root.key;
-    return keyring.openedElsewhere({ root, clusterId, blob }, sealWrapKey);
+    return keyring.openSnapshotBarrier({ root, clusterId, blob }, sealWrapKey);
   }
 
   #closeLater(name: string): Timer {

@@ -17,7 +17,7 @@ import {
   type Vault,
 } from '../../vault/index.ts';
 import type { OpenedBackups } from './opened-backups.ts';
-import { type SecretMount, SecretPlaces, wantedSegments } from './secret-places.ts';
+import { type SecretMount, SecretLocator, wantedSegments } from './secret-places.ts';
 
 type RestoreSecrets = BackupControls['restoreSecrets'];
 type RestoreContext = Parameters<RestoreSecrets>[0];
@@ -36,7 +36,7 @@ export interface RestoringParts {
 interface Candidate {
   readonly path: readonly string[];
   readonly version: number;
-  readonly kept: StoredVersion | undefined;
+  readonly stored: StoredVersion | undefined;
   readonly present: SecretRecord | undefined;
   readonly state: 'there' | 'deleted' | 'missing' | 'destroyed' | 'gone';
 }
@@ -52,7 +52,7 @@ export function secretsRestorer(parts: RestoringParts): RestoreSecrets {
     if (request.step === 'ask') return { next: '' };
     const barrier = await parts.opened.barrierOf(request);
     const found = new Map(request.records.map(({ key, value }) => [latin1Text(key), value]));
-    const backup = new SecretPlaces(barrier, (key) => found.get(latin1Text(key)));
+    const backup = new SecretLocator(barrier, (key) => found.get(latin1Text(key)));
     const namespaceKey = backup.namespaceKey(request.namespace);
     if (request.step === '' && namespaceKey !== undefined) {
       return { next: 'namespace', wanted: [only(namespaceKey)] };
@@ -72,25 +72,25 @@ export function secretsRestorer(parts: RestoringParts): RestoreSecrets {
     if (own === undefined) {
       throw new StrongroomError('seal.sealed', 'Cannot restore secrets: this node is sealed');
     }
-    const present = new SecretPlaces(own, (key) => view.get(key)?.value);
-    const states = { backup, present, mount, isAnew: isAnew(present, backup, request, mount) };
+    const present = new SecretLocator(own, (key) => view.get(key)?.value);
+    const states = { backup, present, mount, isAnew: isRecreated(present, backup, request, mount) };
     return request.step === 'history'
-      ? lookAt(states, request)
+      ? inspect(states, request)
       : await take(states, { context, request, vault: parts.vault() });
   };
 }
 
 interface States {
-  readonly backup: SecretPlaces;
-  readonly present: SecretPlaces;
+  readonly backup: SecretLocator;
+  readonly present: SecretLocator;
   readonly mount: SecretMount;
   /** Whether the namespace or mount was deleted since the snapshot, and a new one has the same name. */
   readonly isAnew: boolean;
 }
 
-function isAnew(
-  present: SecretPlaces,
-  backup: SecretPlaces,
+function isRecreated(
+  present: SecretLocator,
+  backup: SecretLocator,
   request: RestoreRequest,
   then: SecretMount,
 ): boolean {
@@ -109,7 +109,7 @@ function isAnew(
 }
 
 /** Finds the records with the data of the secrets whose histories were sent. */
-function lookAt(states: States, request: RestoreRequest): Answer {
+function inspect(states: States, request: RestoreRequest): Answer {
   const secrets: RestoredSecret[] = [];
   const wanted: { start: Uint8Array; end: Uint8Array }[] = [];
   for (const one of candidates(states, request)) {
@@ -117,18 +117,18 @@ function lookAt(states: States, request: RestoreRequest): Answer {
     const { backup, mount } = states;
     const nothing = { start: new Uint8Array(), end: new Uint8Array() };
     wanted.push(
-      one.kept === undefined
+      one.stored === undefined
         ? nothing
-        : only(backup.barrier.sealPlaceOnce(backup.dataPlace(mount, one.path, one.kept.place))),
+        : only(backup.barrier.sealPlaceOnce(backup.dataPlace(mount, one.path, one.stored.place))),
     );
   }
   return { next: 'data', secrets, wanted };
 }
 
-async function take(states: States, asked: RestoreCall): Promise<Answer> {
+async function take(states: States, request: RestoreCall): Promise<Answer> {
   const secrets: RestoredSecret[] = [];
-  for (const one of candidates(states, asked.request))
-    secrets.push(await takeOne(states, one, asked));
+  for (const one of candidates(states, request.request))
+    secrets.push(await takeOne(states, one, request));
   return { next: '', secrets };
 }
 
@@ -141,11 +141,11 @@ interface RestoreCall {
 async function takeOne(
   states: States,
   one: Candidate,
-  asked: RestoreCall,
+  input: RestoreCall,
 ): Promise<RestoredSecret> {
   const { backup, present, mount } = states;
-  const { request, context } = asked;
-  const data = one.kept && backup.data(backup.dataPlace(mount, one.path, one.kept.place));
+  const { request, context } = input;
+  const data = one.stored && backup.data(backup.dataPlace(mount, one.path, one.stored.place));
   if (data === undefined) return { ...resultOf(one), state: 'gone' };
   context.signal.throwIfAborted();
   try {
@@ -156,9 +156,9 @@ async function takeOne(
       const what = state === 'destroyed' ? 'it was' : 'its namespace or mount was';
       return { ...answer, reason: `${what} destroyed since; add --revive-destroyed` };
     }
-    const shown = request.show ? await shownTo(asked, one, data) : {};
+    const shown = request.show ? await shownTo(input, one, data) : {};
     if (!request.write || state === 'same') return { ...answer, ...shown };
-    const { payload } = await ask(asked, 'kv.put', {
+    const { payload } = await ask(input, 'kv.put', {
       ...placeOf(request, one),
       data,
       cas: one.present?.currentVersion ?? 0,
@@ -176,12 +176,12 @@ async function takeOne(
 
 /** Returns the data only if the caller may read the present secret. */
 async function shownTo(
-  asked: RestoreCall,
+  request: RestoreCall,
   one: Candidate,
   data: Uint8Array,
 ): Promise<Partial<RestoredSecret>> {
   try {
-    await ask(asked, 'kv.get', placeOf(asked.request, one));
+    await ask(request, 'kv.get', placeOf(request.request, one));
   } catch (error) {
     if (!hasCode(error, 'kv.not-found', 'kv.version-not-found')) throw error;
   }
@@ -225,13 +225,13 @@ function* candidates(states: States, request: RestoreRequest): Generator<Candida
 function candidate(states: States, request: RestoreRequest, path: readonly string[]): Candidate {
   const history = states.backup.history(states.mount, path);
   const version = request.version === 0 ? (history?.currentVersion ?? 0) : request.version;
-  const kept = history === undefined ? undefined : versionOf(history, version);
+  const stored = history === undefined ? undefined : versionOf(history, version);
   const now = presentMount(states.present, request);
   const present = now === undefined ? undefined : states.present.history(now, path);
-  if (kept === undefined || isDeleted(kept, request.takenAtMs)) {
-    return { path, version, kept: undefined, present, state: 'gone' };
+  if (stored === undefined || isDeleted(stored, request.takenAtMs)) {
+    return { path, version, stored: undefined, present, state: 'gone' };
   }
-  return { path, version, kept, present, state: stateOf(present, kept) };
+  return { path, version, stored, present, state: stateOf(present, stored) };
 }
 
 function stateOf(present: SecretRecord | undefined, then: StoredVersion): Candidate['state'] {
@@ -243,7 +243,7 @@ function stateOf(present: SecretRecord | undefined, then: StoredVersion): Candid
 }
 
 function compared(
-  present: SecretPlaces,
+  present: SecretLocator,
   request: RestoreRequest,
   one: Candidate,
   data: Uint8Array,
@@ -257,16 +257,16 @@ function compared(
   return isSame ? 'same' : 'changed';
 }
 
-function presentMount(present: SecretPlaces, request: RestoreRequest): SecretMount | undefined {
+function presentMount(present: SecretLocator, request: RestoreRequest): SecretMount | undefined {
   const namespace = present.namespace(request.namespace);
   return namespace === undefined ? undefined : present.mount(namespace, request.mount);
 }
 
-function resultOf({ path, version, kept, state }: Candidate): RestoredSecret {
-  return { path: path.join('/'), version, createdAtMs: kept?.createdAtMs ?? 0, state };
+function resultOf({ path, version, stored, state }: Candidate): RestoredSecret {
+  return { path: path.join('/'), version, createdAtMs: stored?.createdAtMs ?? 0, state };
 }
 
-function rangeOf(backup: SecretPlaces, mount: SecretMount, path: string) {
+function rangeOf(backup: SecretLocator, mount: SecretMount, path: string) {
   const { segments, isFolder } = wantedSegments(path);
   const place = { ...mount, kind: kvKinds.metadata, path: segments };
   return isFolder ? backup.barrier.rangeBelow(place) : only(backup.barrier.sealPlace(place));

@@ -27,7 +27,7 @@ export interface SecretMount {
 }
 
 /** Finds the secrets of a state. */
-export class SecretPlaces {
+export class SecretLocator {
   readonly barrier: Barrier;
   readonly #read: ReadSealed;
 
@@ -38,14 +38,14 @@ export class SecretPlaces {
 
   /** The key of a namespace's record; undefined for the root, which has none. */
   namespaceKey(path: string): Uint8Array | undefined {
-    const place = namespacePlace(path);
-    return place === undefined ? undefined : this.barrier.sealPlace(place);
+    const location = namespacePlace(path);
+    return location === undefined ? undefined : this.barrier.sealPlace(location);
   }
 
   namespace(path: string): Uuid | undefined {
-    const place = namespacePlace(path);
-    if (place === undefined) return ROOT_NAMESPACE;
-    const record = this.#open<Named>(place);
+    const location = namespacePlace(path);
+    if (location === undefined) return ROOT_NAMESPACE;
+    const record = this.#open<Named>(location);
     return record === undefined || record.deleting === true ? undefined : fromHex(record.uuid);
   }
 
@@ -64,8 +64,8 @@ export class SecretPlaces {
     return stored === undefined ? undefined : this.barrier.readValue(place, stored, decodeSecret);
   }
 
-  dataPlace(at: SecretMount, path: readonly string[], place: number): Place {
-    return { ...at, kind: kvKinds.data, path: [...path, `v${place}`] };
+  dataPlace(at: SecretMount, path: readonly string[], position: number): Place {
+    return { ...at, kind: kvKinds.data, path: [...path, `v${position}`] };
   }
 
   data(place: Place): Uint8Array | undefined {

@@ -22,7 +22,9 @@ export type RequestedSecrets = Pick<
   | 'reviveDestroyed'
 >;
 
-type Ask = (request: RestoreSecretsRequest) => Promise<ResponseOf<'cluster.restoreSecrets'>>;
+type SendRequest = (
+  request: RestoreSecretsRequest,
+) => Promise<ResponseOf<'cluster.restoreSecrets'>>;
 
 interface Picked {
   readonly history: FoundRecord;
@@ -37,17 +39,17 @@ interface Picked {
  */
 export async function* takeSecretsBack(
   snapshot: SearchedSnapshot,
-  asked: RequestedSecrets,
-  ask: Ask,
+  request: RequestedSecrets,
+  ask: SendRequest,
 ): AsyncGenerator<readonly messages.ClusterRestoredSecret[]> {
   const { clusterId, takenAtMs, seal } = snapshot;
   /** The records of the namespace and the mount, which each request needs. */
-  const places: FoundRecord[] = [];
+  const parents: FoundRecord[] = [];
   const step = (name: string, records: readonly FoundRecord[] = []) =>
-    ask({ ...asked, clusterId, takenAtMs, seal, step: name, records: [...places, ...records] });
+    ask({ ...request, clusterId, takenAtMs, seal, step: name, records: [...parents, ...records] });
   let answer = await step('');
   while (answer.next === 'namespace' || answer.next === 'mount') {
-    places.push(...(await allOf(snapshot, answer.wanted[0])));
+    parents.push(...(await allOf(snapshot, answer.wanted[0])));
     answer = await step(answer.next);
   }
   const picked: Picked[] = [];

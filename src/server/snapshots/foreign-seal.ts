@@ -5,7 +5,7 @@ import { restoredSealWrap, SEAL_WRAP_RECORD, type Seal } from '../../seal/index.
 import { KEYRING_RECORD } from '../../vault/index.ts';
 import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper, Root } from '../keys/keyring-keeper.ts';
-import { openRoot, recordsElsewhere } from '../keys/open-root.ts';
+import { openRoot, externalRecords } from '../keys/open-root.ts';
 import { slotConfigOf } from '../keys/slots.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
 
@@ -53,11 +53,11 @@ export class ForeignSeals {
     if (blob === undefined) throw closed(clusterId, 'it has no keyring');
     const sealWrap = await this.#sealWrapOf(read);
     if (foreign.isOfPresentRoot) {
-      return new Map([...this.#keyring.takenOver({ clusterId, blob }), ...sealWrap]);
+      return new Map([...this.#keyring.prepareTakeOver({ clusterId, blob }), ...sealWrap]);
     }
     const root = await this.rootOf(clusterId, read, shares);
     using _key = root.key;
-    return new Map([...this.#keyring.takenOver({ root, clusterId, blob }), ...sealWrap]);
+    return new Map([...this.#keyring.prepareTakeOver({ root, clusterId, blob }), ...sealWrap]);
   }
 
   /** Takes over the snapshot's seal-wrap key, which is not under the root key. This node's HSMs then try to open it. */
@@ -95,7 +95,7 @@ export class ForeignSeals {
       clusterId,
       nodeId: identity.node,
       slots: config.seal.slots.map((slot) => slotConfigOf(slot, config, askPin)),
-      records: recordsElsewhere(read, notes),
+      records: externalRecords(read, notes),
       shares,
       clock,
       random,

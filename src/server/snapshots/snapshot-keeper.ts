@@ -67,7 +67,7 @@ export interface SnapshotKeeperOptions {
   ) => Promise<ReadonlyMap<string, Uint8Array>>;
   readonly survival: Pick<Survival, 'keyOf' | 'survives' | 'spendable' | 'endedSince'>;
   /** @throws StrongroomError `store.disk-full` if the voters have no space for a snapshot of this size. */
-  readonly requireRoom?: (snapshotBytes: number) => void;
+  readonly requireSpace?: (snapshotBytes: number) => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -105,7 +105,7 @@ export class SnapshotKeeper {
   }
 
   /** Whether this token began a restore that was interrupted. It may finish that one, with no more rights. */
-  mayGoOn(token: string | undefined, options: RestoreOptions): boolean {
+  mayContinue(token: string | undefined, options: RestoreOptions): boolean {
     using view = this.#options.store.view();
     const marker = view.get(systemKey(RESTORING_RECORD));
     if (marker === undefined || token === undefined) return false;
@@ -138,7 +138,7 @@ export class SnapshotKeeper {
     const folder = join(this.#options.folder, 'restore');
     try {
       await rm(folder, { recursive: true, force: true });
-      const chunks = Readable.from(bounded(unarchived(bytes), this.#options.requireRoom), {
+      const chunks = Readable.from(bounded(unarchived(bytes), this.#options.requireSpace), {
         signal: asAbortSignal(signal),
       });
       const { staged: store, clusterId, takenAtMs } = await this.#stage(chunks, folder, options);
@@ -415,13 +415,13 @@ function markerOf(token: string, kind: 'any' | 'plain'): Uint8Array {
 
 async function* bounded(
   chunks: AsyncIterable<Uint8Array>,
-  requireRoom: SnapshotKeeperOptions['requireRoom'],
+  requireSpace: SnapshotKeeperOptions['requireSpace'],
 ): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
     // Space is checked while the file arrives, because its size is not known before, and it must not fill the disk.
-    requireRoom?.(bytes);
+    requireSpace?.(bytes);
     if (bytes > SNAPSHOT_BYTES_MAX) {
       throw new StrongroomError('request.too-large', 'Cannot restore a snapshot of over 1 TiB');
     }

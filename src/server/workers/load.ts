@@ -22,7 +22,7 @@ export class Load {
   }
 
   /** Whether another worker should be started. Call it once a second. */
-  needsHelp(): boolean {
+  needsWorker(): boolean {
     const loop = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(loop, this.#loop);
     this.#loop = loop;

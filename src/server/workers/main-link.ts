@@ -44,8 +44,8 @@ export class MainLink {
   async forward(request: VaultRequest): Promise<VaultAnswer> {
     const { behalf, ...call } = callOnBehalf(request);
     const { isCounted = false, signal } = request;
-    const asked = { ...call, behalf: { ...behalf, isCounted } };
-    const bytes = await this.#session.call(asked, undefined, signal);
+    const input = { ...call, behalf: { ...behalf, isCounted } };
+    const bytes = await this.#session.call(input, undefined, signal);
     return decodeAnswer(request.operation, bytes);
   }
 

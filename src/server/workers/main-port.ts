@@ -131,7 +131,7 @@ async function answerWorker(
     case 'worker.refused':
       return utf8Bytes(JSON.stringify(await recordRefusal(vault, JSON.parse(text) as Refusal)));
     case 'worker.deliveries':
-      deliveries.giveBack(JSON.parse(text) as Parameters<Deliveries['giveBack']>[0]);
+      deliveries.requeue(JSON.parse(text) as Parameters<Deliveries['requeue']>[0]);
       return NOTHING;
     case 'worker.traffic':
       vault.traffic.join(JSON.parse(text) as Parameters<RunningVault['traffic']['join']>[0]);

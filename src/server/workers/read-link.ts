@@ -23,23 +23,23 @@ export class ReadLink implements AuditSink {
   readonly kind = 'worker';
   readonly target = '';
   readonly #socket: Socket;
-  readonly #asked = new Map<number, Deferred<Buffer>>();
+  readonly #pending = new Map<number, Deferred<Buffer>>();
   #latestId = 0;
   #lines: string[] = [];
-  #turn: Deferred<void> | undefined;
+  #nextBatch: Deferred<void> | undefined;
   #isWriting = false;
 
   constructor(path: string, onLost: () => void) {
     this.#socket = createConnection(path);
     this.#socket.on('error', () => {});
     this.#socket.once('close', () => {
-      for (const answer of this.#asked.values()) answer.reject(stopping());
-      this.#asked.clear();
+      for (const answer of this.#pending.values()) answer.reject(stopping());
+      this.#pending.clear();
       onLost();
     });
     readFrames(this.#socket, ({ kind, id, body }) => {
-      const answer = this.#asked.get(id);
-      this.#asked.delete(id);
+      const answer = this.#pending.get(id);
+      this.#pending.delete(id);
       if (kind === kinds.done) answer?.resolve(body);
       else answer?.reject(reportedError(JSON.parse(body.toString()) as ReportedFailure));
     });
@@ -56,11 +56,11 @@ export class ReadLink implements AuditSink {
    */
   append({ type, members }: AuditRecord): Promise<void> {
     this.#lines.push(`${type} ${members.join('')}`);
-    if (this.#turn === undefined) {
-      this.#turn = deferred();
+    if (this.#nextBatch === undefined) {
+      this.#nextBatch = deferred();
       if (!this.#isWriting) setImmediate(() => this.#sendRecords());
     }
-    return this.#turn.promise;
+    return this.#nextBatch.promise;
   }
 
   head(): never {
@@ -70,23 +70,23 @@ export class ReadLink implements AuditSink {
   async close(): Promise<void> {}
 
   #sendRecords(): void {
-    const [lines, turn] = [this.#lines, this.#turn];
+    const [lines, batch] = [this.#lines, this.#nextBatch];
     this.#lines = [];
-    this.#turn = undefined;
+    this.#nextBatch = undefined;
     this.#isWriting = true;
     const goOn = () => {
       this.#isWriting = false;
-      if (this.#turn !== undefined) this.#sendRecords();
+      if (this.#nextBatch !== undefined) this.#sendRecords();
     };
     // A record is JSON on one line, so a line break separates two of them.
     this.#ask(kinds.audit, lines.join('\n')).then(
       () => {
         goOn();
-        turn?.resolve();
+        batch?.resolve();
       },
       (error: unknown) => {
         goOn();
-        turn?.reject(error);
+        batch?.reject(error);
       },
     );
   }
@@ -95,7 +95,7 @@ export class ReadLink implements AuditSink {
     if (this.#socket.destroyed) return Promise.reject(stopping());
     this.#latestId = this.#latestId === ID_MAX ? 1 : this.#latestId + 1;
     const answer = deferred<Buffer>();
-    this.#asked.set(this.#latestId, answer);
+    this.#pending.set(this.#latestId, answer);
     writeFrame(this.#socket, kind, this.#latestId, body);
     return answer.promise;
   }

@@ -20,7 +20,7 @@ export class WorkerProcess {
   readonly #onGreeted: (from: Address) => void;
   #isReady = false;
   #metrics: readonly object[] = [];
-  #metricsAsked: Deferred<void> | undefined;
+  #pendingMetrics: Deferred<void> | undefined;
   /** Number of consecutive checks in which the worker has sent nothing. */
   #silentRounds = 0;
   /** Resolves with the exit status. */
@@ -50,7 +50,7 @@ export class WorkerProcess {
       this.#child.once('exit', (status) => {
         this.#isReady = false;
         for (const client of this.#clients.values()) client.destroy();
-        this.#metricsAsked?.resolve();
+        this.#pendingMetrics?.resolve();
         resolve(status);
       });
     });
@@ -84,17 +84,17 @@ export class WorkerProcess {
 
   /** Returns the worker's metrics, or the last known ones if it doesn't answer, because counters must not decrease. */
   async metrics(): Promise<readonly object[]> {
-    if (this.#isReady && this.#metricsAsked === undefined) {
-      const asked = deferred<void>();
-      this.#metricsAsked = asked;
-      const late = systemClock.after(METRICS_MS_MAX, asked.resolve);
-      void asked.promise.then(() => {
+    if (this.#isReady && this.#pendingMetrics === undefined) {
+      const pending = deferred<void>();
+      this.#pendingMetrics = pending;
+      const late = systemClock.after(METRICS_MS_MAX, pending.resolve);
+      void pending.promise.then(() => {
         late.cancel();
-        this.#metricsAsked = undefined;
+        this.#pendingMetrics = undefined;
       });
       this.send({ kind: 'metrics' });
     }
-    await this.#metricsAsked?.promise;
+    await this.#pendingMetrics?.promise;
     return this.#metrics;
   }
 
@@ -115,7 +115,7 @@ export class WorkerProcess {
     if (message.kind === 'alive') return;
     if (message.kind === 'metrics') {
       this.#metrics = message.metrics;
-      this.#metricsAsked?.resolve();
+      this.#pendingMetrics?.resolve();
       return;
     }
     if (message.kind === 'greeted') return this.#onGreeted(message.from);

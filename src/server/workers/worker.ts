@@ -47,7 +47,7 @@ const PROBE_MS = 250;
 export interface WorkerParts {
   readonly log: Logger;
   readonly metrics: PromMetrics;
-  readonly tell: (message: FromWorker) => void;
+  readonly sendToMain: (message: FromWorker) => void;
   /** Ends this process, because it cannot go on. */
   readonly end: (because: unknown) => void;
 }
@@ -145,13 +145,13 @@ export class Worker {
     const deliveries = new Deliveries(handedOut, backend, clock);
     const auditKey = new AuditKey();
     keyring.onBarrier((barrier) => auditKey.use(barrier));
-    const elsewhere = {} as never;
+    const mainOnly = {} as never;
     const own = createVault({
       backend: { ...backend, deliveries },
       // These operations run in the main process.
-      seal: elsewhere,
-      cluster: elsewhere,
-      recovery: elsewhere,
+      seal: mainOnly,
+      cluster: mainOnly,
+      recovery: mainOnly,
       audit: {
         hashOf: (value: string | Uint8Array, isName?: boolean) => auditKey.hashOf(value, isName),
       } as never,
@@ -193,7 +193,7 @@ export class Worker {
       identity: first.identity,
       ...apiSettings(config, start.clientCa, log, start.processes),
       onGreeting: ({ remoteAddress, remotePort }) =>
-        parts.tell({ kind: 'greeted', from: { remoteAddress, remotePort } }),
+        parts.sendToMain({ kind: 'greeted', from: { remoteAddress, remotePort } }),
       clock,
       random,
       log: log.child({ part: 'api' }),
@@ -204,7 +204,7 @@ export class Worker {
     new BackgroundJob(jobs, {
       name: 'worker-alive',
       everyMs: ALIVE_MS,
-      run: () => parts.tell({ kind: 'alive' }),
+      run: () => parts.sendToMain({ kind: 'alive' }),
     });
     await freshness.renew(new AbortController().signal).catch(() => undefined);
     return new Worker(parts, { api, identity: first.identity, keyring, shown, healthListeners });
@@ -231,7 +231,7 @@ export class Worker {
         break;
       case 'metrics':
         void this.#parts.metrics.json().then((metrics) => {
-          this.#parts.tell({ kind: 'metrics', metrics });
+          this.#parts.sendToMain({ kind: 'metrics', metrics });
         });
         break;
       case 'stop':
@@ -252,14 +252,14 @@ export class Worker {
     { id, isPlain }: ToWorker & { readonly kind: 'connection' },
     socket: Socket | undefined,
   ): void {
-    const { tell } = this.#parts;
+    const { sendToMain } = this.#parts;
     // The connection was closed while it was passed to this worker.
-    if (socket === undefined) return tell({ kind: 'closed', id });
+    if (socket === undefined) return sendToMain({ kind: 'closed', id });
     this.#sockets.set(id, socket);
     socket.on('error', () => {});
     socket.once('close', () => {
       this.#sockets.delete(id);
-      tell({ kind: 'closed', id });
+      sendToMain({ kind: 'closed', id });
     });
     this.#api.take(socket, isPlain);
   }

@@ -129,7 +129,7 @@ export class Workers implements AsyncDisposable {
     }
     if (this.#root === undefined) return;
     const isMore = this.#processes.size + 1 < Load.processesMax;
-    if (this.#mayGrow && this.#load.needsHelp() && isMore) {
+    if (this.#mayGrow && this.#load.needsWorker() && isMore) {
       this.#wanted = this.#processes.size + 1;
       log.info({ processes: this.#wanted + 1 }, 'Starts another process, because this one is busy');
     }

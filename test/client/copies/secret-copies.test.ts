@@ -181,7 +181,7 @@ describe('copies that are passed on', () => {
       for (const consumer of ['billing', 'shop', 'billing'])
         await secrets.get('app/db', { consumer });
     }
-    await vault.deliveries.keep(vault.deliveries.take(10), new AbortController().signal);
+    await vault.deliveries.store(vault.deliveries.take(10), new AbortController().signal);
     const { holdings } = (await owner.call('drift.get', { path: 'secret/app/db' })) as {
       readonly holdings: readonly { readonly consumer: string; readonly version: number }[];
     };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { placesOfRule } from '../../../src/console/access/rule-places.ts';
+import { targetsOfRule } from '../../../src/console/access/rule-places.ts';
 
 const mounts = [
   { path: 'secret', type: 'kv' },
@@ -23,7 +23,7 @@ it.each([
   ['secret', []],
   ['sys/*', []],
 ])('a rule for %s covers %j', (rule, expected) => {
-  const places = placesOfRule(rule, mounts);
+  const places = targetsOfRule(rule, mounts);
   expect(places.map(({ path, isValue }) => (isValue ? path : `names in ${path}`))).toEqual(
     expected,
   );

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { deedOf } from '../../../src/console/secret/deeds.ts';
+import { actionOf } from '../../../src/console/secret/deeds.ts';
 
 const reference = readFileSync(new URL('../../../docs/api-reference.md', import.meta.url), 'utf8');
 
 it('the audit log shows every operation in words', () => {
   const operations = reference.match(/(?<=^### )\w+\.\w+$/gm) ?? [];
   expect(operations.length).toBeGreaterThan(500);
-  expect(operations.map(deedOf).filter((text) => !/^[A-Z][a-z0-9 ,:]+$/.test(text))).toEqual([]);
+  expect(operations.map(actionOf).filter((text) => !/^[A-Z][a-z0-9 ,:]+$/.test(text))).toEqual([]);
 });
 
 it.each([
@@ -18,5 +18,5 @@ it.each([
   ['token.revoke', 'Token revoked'],
   ['cluster.stepDown', 'Cluster: step down'],
 ])('%s is shown as "%s"', (operation, text) => {
-  expect(deedOf(operation)).toBe(text);
+  expect(actionOf(operation)).toBe(text);
 });

@@ -26,7 +26,7 @@ it('a copy lives from when the vault last said that it has not changed, however 
   const clock = new SteppedClock();
   const path = join(temporaryFolder(), 'kept');
   const first = await cacheIn(path, clock);
-  first.keep('read', 'db', { password: 1 }, { lifeMs: HOUR, mount: 'secret' });
+  first.store('read', 'db', { password: 1 }, { lifeMs: HOUR, mount: 'secret' });
   const followed = { confirmedAtMs: clock.nowMs };
   first.hears('secret', followed);
   clock.advance(10 * HOUR);
@@ -49,7 +49,7 @@ it('what a disk has not taken is written when it does', async () => {
   const first = await cacheIn(path, clock);
   rmSync(path, { recursive: true });
   writeFileSync(path, 'no folder');
-  first.keep('read', 'db', 'late', { lifeMs: HOUR });
+  first.store('read', 'db', 'late', { lifeMs: HOUR });
   rmSync(path);
   clock.advance(60_000);
   first[Symbol.dispose]();
@@ -59,7 +59,7 @@ it('what a disk has not taken is written when it does', async () => {
 it('another agent finds nothing of it, and leaves it there', async () => {
   const clock = new SteppedClock();
   const path = join(temporaryFolder(), 'kept');
-  (await cacheIn(path, clock)).keep('answer', 'a', 'mine', { lifeMs: HOUR });
+  (await cacheIn(path, clock)).store('answer', 'a', 'mine', { lifeMs: HOUR });
   writeFileSync(join(path, `${readdirSync(path)[0]}.12`), 'cut off');
   const other = await cacheIn(path, clock, 'other');
   expect(other.takeAll('answer')).toEqual([]);

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { lastWords, maskOutput } from '../../../src/delivery/run/index.ts';
+import { drainOutput, maskOutput } from '../../../src/delivery/run/index.ts';
 
 it('tells the last words of a program, though something that it has left behind could still speak', async () => {
   const program = { stdout: new PassThrough(), stderr: new PassThrough() } as never;
@@ -9,7 +9,7 @@ it('tells the last words of a program, though something that it has left behind 
   const masked = maskOutput(program, ['correct-horse'], { out, err });
   const { stdout } = program as { readonly stdout: PassThrough };
   stdout.write('it has correct-horse\n');
-  await lastWords(masked, program);
+  await drainOutput(masked, program);
   out.end();
   expect(await text(out)).toBe('it has ***\n');
 });

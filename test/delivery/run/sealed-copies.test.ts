@@ -21,20 +21,20 @@ function copies(maxMs = 8 * HOUR, folder = temporaryFolder(), by: Uint8Array = k
 describe('copies for when the vault is away', () => {
   it('are given back for as long as both the secret and the user allow', () => {
     const stored = copies().copies;
-    expect(stored.keep(known, 1_000)).toEqual([]);
+    expect(stored.store(known, 1_000)).toEqual([]);
     const old = stored.use(1_000 + HOUR);
     expect(old).toEqual({ secrets: known, ageMs: HOUR, leftMs: 3 * HOUR });
     expect(stored.use(1_001 + 4 * HOUR)).toBeUndefined();
     // The clock was set back.
     expect(stored.use(0)).toBeUndefined();
     const short = copies(HOUR).copies;
-    short.keep(known, 0);
+    short.store(known, 0);
     expect(short.use(HOUR + 1)).toBeUndefined();
   });
 
   it('are unreadable without their key, and nothing once they were changed', () => {
     const { folder, copies: stored } = copies();
-    stored.keep(known, 0);
+    stored.store(known, 0);
     const [name = ''] = readdirSync(folder);
     const file = join(folder, name);
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -53,8 +53,8 @@ describe('copies for when the vault is away', () => {
 
   it('are not there where one secret may have none, and go where it no longer may', () => {
     const { folder, copies: stored } = copies();
-    stored.keep(known, 0);
-    expect(stored.keep(new Map([...known, ['secret/x', secret(0)]]), 0)).toEqual(['secret/x']);
+    stored.store(known, 0);
+    expect(stored.store(new Map([...known, ['secret/x', secret(0)]]), 0)).toEqual(['secret/x']);
     expect(readdirSync(folder)).toEqual([]);
   });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { mountIn, mountQuestion, questionOf } from '../../../src/delivery/templates/index.ts';
+import { mountIn, mountRequest, requestOf } from '../../../src/delivery/templates/index.ts';
 
 const kv = mountIn({ data: { path: 'team/kv/', type: 'kv', options: { version: '2' } } });
 const plain = mountIn({ data: { path: 'db/', type: 'database', options: null } });
@@ -12,11 +12,11 @@ describe('how a server is asked for what a template needs', () => {
     ['team/kv', 'team/kv/data'],
     ['team/kv/a%20b?version=2', 'team/kv/data/a b'],
   ])('%s of KV 2 is read at %s', (path, asked) => {
-    expect(questionOf({ kind: 'secret', path }, kv)).toMatchObject({ method: 'GET', path: asked });
+    expect(requestOf({ kind: 'secret', path }, kv)).toMatchObject({ method: 'GET', path: asked });
   });
 
   test('a version is a part of the query', () => {
-    const question = questionOf({ kind: 'secret', path: 'team/kv/app?version=2' }, kv);
+    const question = requestOf({ kind: 'secret', path: 'team/kv/app?version=2' }, kv);
     expect(question.query).toEqual({ version: '2' });
   });
 
@@ -25,28 +25,28 @@ describe('how a server is asked for what a template needs', () => {
     ['team/kv/folder', 'team/kv/metadata/folder'],
     ['team/kv/metadata/folder', 'team/kv/metadata/folder'],
   ])('%s of KV 2 is listed at %s', (path, asked) => {
-    expect(questionOf({ kind: 'list', path }, kv)).toEqual({ method: 'LIST', path: asked });
+    expect(requestOf({ kind: 'list', path }, kv)).toEqual({ method: 'LIST', path: asked });
   });
 
   test('what is written to KV 2 stands in its data, and elsewhere as it is', () => {
     const written = { a: '1' };
-    expect(questionOf({ kind: 'secret', path: 'team/kv/app', written }, kv)).toEqual({
+    expect(requestOf({ kind: 'secret', path: 'team/kv/app', written }, kv)).toEqual({
       method: 'PUT',
       path: 'team/kv/data/app',
       body: { data: written },
     });
-    expect(questionOf({ kind: 'certificate', path: 'pki/issue/a', written }, plain)).toEqual({
+    expect(requestOf({ kind: 'certificate', path: 'pki/issue/a', written }, plain)).toEqual({
       method: 'PUT',
       path: 'pki/issue/a',
       body: written,
     });
-    expect(questionOf({ kind: 'secret', path: 'db/creds/a' }, plain).path).toBe('db/creds/a');
+    expect(requestOf({ kind: 'secret', path: 'db/creds/a' }, plain).path).toBe('db/creds/a');
   });
 
   test('a mount that nobody may ask for counts as any other', () => {
     const mount = mountIn({ errors: ['permission denied'] });
-    expect(questionOf({ kind: 'secret', path: 'kv/app' }, mount).path).toBe('kv/app');
-    expect(mountQuestion({ kind: 'secret', path: 'kv/app?version=1' }).path).toBe(
+    expect(requestOf({ kind: 'secret', path: 'kv/app' }, mount).path).toBe('kv/app');
+    expect(mountRequest({ kind: 'secret', path: 'kv/app?version=1' }).path).toBe(
       'sys/internal/ui/mounts/kv/app',
     );
   });

@@ -490,7 +490,7 @@ describe('a new value that some consumers try first', () => {
     const next = String(asked[0]?.data['password']);
     expect([await readBy('shop-17'), await readBy('shop-2')]).toEqual([next, 'first']);
     // Consumers that didn't have to get it yet don't count as late.
-    await v.deliveries.keep(v.deliveries.take(9), new AbortController().signal);
+    await v.deliveries.store(v.deliveries.take(9), new AbortController().signal);
     const { holdings } = await v.call('drift.get', { path: 'secret/team/db' });
     expect(holdings).toMatchObject([{ lagging: false }, { lagging: false }]);
     expect(await state()).toMatchObject({ phase: 'trying' });

@@ -45,7 +45,7 @@ it('the inventory names the users of a secret, which is not unread, and of which
   await v.call('broker.use', request, await tokenOf('helper', 'agent'));
   await v.codeOf('broker.use', request, await tokenOf('refused', 'default'));
   await v.call('kv.get', { mount: 'secret', path: 'github' }, { consumer: 'broker' });
-  await v.deliveries.keep(v.deliveries.take(100), signal);
+  await v.deliveries.store(v.deliveries.take(100), signal);
   expect(await v.call('drift.get', { path: 'secret/github' })).toMatchObject({
     holdings: [{ consumer: 'broker' }],
   });

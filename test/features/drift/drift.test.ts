@@ -16,7 +16,7 @@ const read = (consumer?: string, path = 'app/db', options: Partial<VaultRequest>
 
 /** Stores the deliveries, which a node does every half second. */
 async function tell() {
-  await v.deliveries.keep(v.deliveries.take(1000), new AbortController().signal);
+  await v.deliveries.store(v.deliveries.take(1000), new AbortController().signal);
 }
 
 interface Shown {
@@ -79,12 +79,12 @@ describe('the drift of a secret', () => {
   it('costs no write when a program reads again what it has', async () => {
     await read('billing');
     const shown = v.deliveries.take(10);
-    await v.deliveries.keep(shown, new AbortController().signal);
+    await v.deliveries.store(shown, new AbortController().signal);
     const before = v.proposals.length;
     for (let times = 0; times < 5; times++) await read('billing');
     expect(v.deliveries.take(10)).toEqual([]);
     // Another node reports the same deliveries.
-    await v.deliveries.keep(shown, new AbortController().signal);
+    await v.deliveries.store(shown, new AbortController().signal);
     expect(v.proposals.length).toBe(before);
   });
 
@@ -95,7 +95,7 @@ describe('the drift of a secret', () => {
     v.clock.advance(1000);
     await read('billing');
     await tell();
-    v.deliveries.giveBack(late);
+    v.deliveries.requeue(late);
     expect((await drift()).holdings).toEqual([expect.objectContaining({ version: 2 })]);
   });
 

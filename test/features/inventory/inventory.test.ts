@@ -55,7 +55,7 @@ const own = (path: string, owner: string, more: Payload = {}) =>
 
 async function read(path: string, options: Partial<VaultRequest> = {}) {
   await v.call('kv.get', { mount: 'secret', path }, { consumer: 'billing', ...options });
-  await v.deliveries.keep(v.deliveries.take(100), signal);
+  await v.deliveries.store(v.deliveries.take(100), signal);
 }
 
 async function listed(asked: Payload = {}, options: Partial<VaultRequest> = {}) {
@@ -251,16 +251,16 @@ it('warns of what lives long, ends soon and is renewed by nobody, and once for e
   ]);
   expect(JSON.stringify(endings)).not.toContain(made['secretId']);
   const { inventory } = v.other.features;
-  expect(await inventory.untold('ops', endings)).toHaveLength(1);
-  await inventory.noteTold('ops', endings, endings, signal);
-  expect(await v.inventory.untold('ops', endings)).toEqual([]);
+  expect(await inventory.unsent('ops', endings)).toHaveLength(1);
+  await inventory.noteSent('ops', endings, endings, signal);
+  expect(await v.inventory.unsent('ops', endings)).toEqual([]);
   const shown = await v.callOther('inventory.listEnding');
   expect(shown['endings']).toMatchObject([{ kind: 'secret-id' }]);
   const token = await v.tokenWith('path "secret/*" { capabilities = ["read", "list"] }');
   expect((await v.call('inventory.listEnding', {}, { token }))['endings'] ?? []).toEqual([]);
   v.clock.advance(10.5 * DAY_MS);
   const last = await lookAhead();
-  expect(await inventory.untold('ops', last.endings)).toMatchObject([{ within: '2d' }]);
+  expect(await inventory.unsent('ops', last.endings)).toMatchObject([{ within: '2d' }]);
 });
 
 it('tells nobody again what an earlier release has told him, and keeps a short mark of each', async () => {
@@ -287,12 +287,12 @@ it('tells nobody again what an earlier release has told him, and keeps a short m
   };
   await write((tx) => tx.put(area, ['told', 'ops'], encodeRecord([id])));
   const { inventory } = own;
-  const untold = await inventory.untold('ops', endings);
+  const untold = await inventory.unsent('ops', endings);
   expect(untold.map(({ path }) => path)).toEqual(['secret/b']);
-  await inventory.noteTold('ops', untold, endings, signal);
-  expect(await inventory.untold('ops', endings)).toEqual([]);
+  await inventory.noteSent('ops', untold, endings, signal);
+  expect(await inventory.unsent('ops', endings)).toEqual([]);
   own.clock.advance(20 * DAY_MS);
-  await inventory.noteTold('ops', [], [], signal);
+  await inventory.noteSent('ops', [], [], signal);
   using view = openStorageView({ view: own.store.view(), barrier });
   expect(view.get(area, ['told', 'ops'])).toBeUndefined();
   expect(view.get(area, ['told-of', 'ops'])?.length).toBeLessThan(24);

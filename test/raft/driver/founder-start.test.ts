@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { DigestMachine, type DiskFates, SimulatedDisk } from '../../../chaos/simulation/index.ts';
+import {
+  DigestMachine,
+  type DiskOutcomes,
+  SimulatedDisk,
+} from '../../../chaos/simulation/index.ts';
 import type { Disk } from '../../../src/raft/driver/disk.ts';
 import { openState } from '../../../src/raft/driver/open-state.ts';
 import { DEFAULT_TUNING, type LogIndex, type NodeId, type Term } from '../../../src/raft/index.ts';
@@ -23,7 +27,7 @@ function open(disk: Disk, sidecarDisk: Disk, bootstrap?: typeof founders) {
 }
 
 /** The `count`th write and all later ones fail. */
-function failingFrom(count: number): DiskFates {
+function failingFrom(count: number): DiskOutcomes {
   let writes = 0;
   return {
     next: (operation) => {

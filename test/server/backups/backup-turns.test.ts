@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/index.ts';
-import { askForBackup } from '../../../src/server/backups/ask-for-backup.ts';
+import { requestBackup } from '../../../src/server/backups/ask-for-backup.ts';
 import {
   BACKUP_RECORD,
   type BackupOutcome,
@@ -83,14 +83,14 @@ it('one that somebody asked for is due at once, and after the one that is being 
   const { leader, outcome, records } = made;
   const turns = leader(1);
   const first = await turns.begin(2, EVERY_MS);
-  await askForBackup(records);
+  await requestBackup(records);
   expect(await turns.begin(3, EVERY_MS)).toBe(0);
   await turns.end(2, first, outcome('proved'));
   const second = await turns.begin(3, EVERY_MS);
   expect(second).toBe(2);
   await turns.end(3, second, outcome('proved'));
   expect(await turns.begin(3, EVERY_MS)).toBe(0);
-  await askForBackup(records);
+  await requestBackup(records);
   expect(await turns.begin(3, EVERY_MS)).toBe(3);
 });
 

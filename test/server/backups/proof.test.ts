@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { CancelSource } from '../../../src/lib/index.ts';
-import { proveApart } from '../../../src/server/backups/proof-process.ts';
+import { proveInProcess } from '../../../src/server/backups/proof-process.ts';
 import { prove } from '../../../src/server/backups/prove.ts';
 import { backedUpState } from './fixture.ts';
 
@@ -14,7 +14,7 @@ it('a process of its own restores a backup, opens every secret of it, and leaves
   const order = await state.take();
   // Later records don't belong to the backup.
   state.put(Uint8Array.of(0x20), Uint8Array.of(1));
-  expect(await proveApart(order, signal)).toEqual({ kind: 'proved', opened: RECORDS });
+  expect(await proveInProcess(order, signal)).toEqual({ kind: 'proved', opened: RECORDS });
   expect(existsSync(order.folder)).toBe(false);
 });
 
@@ -50,11 +50,13 @@ it('says that it could not try where there is no room, no copy, or nobody who wa
   await using state = await backedUpState(3);
   const order = await state.take();
   const expected = { ...order.expected, bytes: 2 ** 50 };
-  const tooLarge = await proveApart({ ...order, expected }, signal);
+  const tooLarge = await proveInProcess({ ...order, expected }, signal);
   expect(tooLarge).toMatchObject({ kind: 'failed', reason: /no room to try a restore/ });
-  expect(await proveApart({ ...order, name: 'gone' }, signal)).toMatchObject({ kind: 'failed' });
+  expect(await proveInProcess({ ...order, name: 'gone' }, signal)).toMatchObject({
+    kind: 'failed',
+  });
   const stopped = new CancelSource();
   stopped.abort(new Error('stopped'));
-  expect(await proveApart(order, stopped)).toMatchObject({ kind: 'failed' });
+  expect(await proveInProcess(order, stopped)).toMatchObject({ kind: 'failed' });
   expect(readdirSync(state.folder).sort()).toEqual(['depot', 'state']);
 });

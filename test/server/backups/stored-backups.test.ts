@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { backupName, parseBackupName } from '../../../src/server/backups/backup-name.ts';
-import { outlived, type StoredBackup } from '../../../src/server/backups/stored-backups.ts';
+import { expiredBackups, type StoredBackup } from '../../../src/server/backups/stored-backups.ts';
 
 const DAY_MS = 86_400_000;
 const keep = { allDays: 1, dailyDays: 31, monthlyDays: 366 };
@@ -22,7 +22,7 @@ it('keeps all of a day, the last of each day for a month, and the last of each m
   // As in practice: one every six hours, and the old ones are deleted each time.
   for (let ms = startMs; ms < endMs; ms += DAY_MS / 4) {
     stored = [...stored, backup(new Date(ms).toISOString())];
-    const gone = outlived(stored, keep, ms);
+    const gone = expiredBackups(stored, keep, ms);
     stored = stored.filter((one) => !gone.includes(one));
   }
   const found = daysOf(stored);
@@ -44,13 +44,13 @@ it('never gives up the last proved one, however old, and none that could not be 
     backup('2030-01-08T04:00:00Z', 'damaged'),
     backup('2030-01-08T05:00:00Z', 'damaged'),
   ];
-  expect(daysOf(outlived(backups, keep, nowMs))).toEqual([
+  expect(daysOf(expiredBackups(backups, keep, nowMs))).toEqual([
     '2020-01-01T00',
     '2030-01-08T01',
     '2030-01-08T03',
   ]);
   const better = [...backups, backup('2030-01-08T06:00:00Z')];
-  expect(daysOf(better.filter((one) => !outlived(better, keep, nowMs).includes(one)))).toEqual([
-    '2030-01-08T06',
-  ]);
+  expect(
+    daysOf(better.filter((one) => !expiredBackups(better, keep, nowMs).includes(one))),
+  ).toEqual(['2030-01-08T06']);
 });

@@ -62,7 +62,7 @@ describe('the door of the cluster', () => {
       random,
       log: quietLogger,
     });
-    await admission.keepCaKey(ca.privateKeyPem);
+    await admission.storeCaKey(ca.privateKeyPem);
   });
   afterEach(async () => {
     members[Symbol.dispose]();

@@ -4,7 +4,7 @@ import {
   decodeMember,
   encodeMember,
   memberRecord,
-  noteWhereabouts,
+  recordAddresses,
 } from '../../../src/server/cluster/members.ts';
 import type { SystemRecord, SystemRecords } from '../../../src/server/cluster/system-records.ts';
 import type { Revision } from '../../../src/store/index.ts';
@@ -53,7 +53,7 @@ class Records implements Pick<SystemRecords, 'get' | 'write'> {
 it('a member that has moved is noted where it is', async () => {
   const records = new Records();
   records.put(memberRecord(3), encodeMember(member));
-  await noteWhereabouts(records, 3, moved, signal);
+  await recordAddresses(records, 3, moved, signal);
   const noted = records.get(memberRecord(3));
   expect(noted && decodeMember(noted.value)).toEqual({ ...member, ...moved });
 });
@@ -65,7 +65,7 @@ it.each([
   const records = new Records();
   records.put(memberRecord(3), encodeMember(member));
   records.meanwhile = change;
-  const shown = noteWhereabouts(records, 3, moved, signal);
+  const shown = recordAddresses(records, 3, moved, signal);
   await expect(shown).rejects.toMatchObject({ code: 'store.conflict' });
   const left = records.get(memberRecord(3));
   expect(left && decodeMember(left.value)).toEqual(change === 'removed' ? undefined : change);

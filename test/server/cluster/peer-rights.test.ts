@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Member } from '../../../src/server/cluster/member.ts';
-import { mayCome, type PeerAccess, peerRights } from '../../../src/server/cluster/peer-rights.ts';
+import { hasRight, type PeerAccess, peerRights } from '../../../src/server/cluster/peer-rights.ts';
 
 const inRaft = ['raft', 'feed-others', 'digests'];
 
@@ -34,15 +34,15 @@ const kinds = Object.keys(byDisk) as Member['kind'][];
 const all = Object.keys(peerRights) as PeerAccess[];
 
 test.each(kinds)('the disk of a %s is enough for what it needs while it is sealed', (kind) => {
-  const allowed = all.filter((access) => mayCome({ kind }, access));
+  const allowed = all.filter((access) => hasRight({ kind }, access));
   expect(allowed.sort()).toEqual([...byDisk[kind]].sort());
 });
 
 test.each(kinds)('a %s that is unsealed does the work of its role', (kind) => {
-  const refused = all.filter((access) => !mayCome({ kind }, access, true));
+  const refused = all.filter((access) => !hasRight({ kind }, access, true));
   expect(refused).toEqual(kind === 'replica' ? ['raft', 'digests'] : []);
 });
 
 test('a node that is no member may nothing, whatever it shows', () => {
-  expect(all.filter((access) => mayCome(undefined, access, true))).toEqual([]);
+  expect(all.filter((access) => hasRight(undefined, access, true))).toEqual([]);
 });

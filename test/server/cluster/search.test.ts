@@ -27,7 +27,7 @@ function searchFor(
     members,
     isWell: () => false,
     // Only the member itself has the expected certificate.
-    tell: async ({ node, peerAddress }) =>
+    announce: async ({ node, peerAddress }) =>
       real.some((place) => place.node === node && place.peerAddress === peerAddress)
         ? real
         : undefined,
@@ -68,7 +68,7 @@ test('a member that was off when this one moved is told where it is once it is b
     self: at(1, 'n1:2'),
     isWell: () => true,
     clock,
-    async tell({ node }) {
+    async announce({ node }) {
       const isThere = real.some((place) => place.node === node);
       if (isThere) shown.push(node);
       return isThere ? [] : undefined;

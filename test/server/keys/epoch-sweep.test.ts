@@ -90,7 +90,7 @@ it('the CA signs after any number of rotations, though their epochs are gone', a
     random,
     log,
   });
-  await admission.keepCaKey(ca.privateKeyPem);
+  await admission.storeCaKey(ca.privateKeyPem);
   for (let rotation = 0; rotation < 3; rotation++) {
     await keyring.rotate();
     await sweepAll();

@@ -61,12 +61,12 @@ it('what is stored is swept after a rotation until nothing old is found, and epo
   }
   const has = () => [1, 2, 3, 4].filter((epoch) => keeper.barrier()?.hasEpoch(epoch));
   // Old epochs stay for a while, because a repeated request may need recently sealed data.
-  expect(keeper.restedEpochs()).toEqual([]);
+  expect(keeper.retiredEpochs()).toEqual([]);
   clock.nowMs = HOUR_MS - 1;
   expect(keeper.needsSweep()).toBe(false);
   clock.nowMs = HOUR_MS;
   expect(keeper.needsSweep()).toBe(true);
-  await keeper.dropEpochs(keeper.restedEpochs());
+  await keeper.dropEpochs(keeper.retiredEpochs());
   expect(has()).toEqual([3, 4]);
   expect(keeper.needsSweep()).toBe(false);
   // After a restore, nothing has been checked yet.

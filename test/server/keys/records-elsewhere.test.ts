@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { utf8Bytes, utf8Text } from '../../../src/lib/index.ts';
-import { recordsElsewhere } from '../../../src/server/keys/open-root.ts';
+import { externalRecords } from '../../../src/server/keys/open-root.ts';
 
 const record = (state: object) => utf8Bytes(JSON.stringify(state));
 
@@ -10,7 +10,7 @@ test('a login that was under way when a snapshot was taken is not waited for, an
     ['seal/pin/b', record({ claim: '2/1/ab', rejected: [] })],
     ['seal/slots/a', utf8Bytes('an envelope')],
   ]);
-  const records = recordsElsewhere((name) => stored.get(name));
+  const records = externalRecords((name) => stored.get(name));
   expect(JSON.parse(utf8Text(records.read('seal/pin/a') ?? new Uint8Array()))).toEqual({
     rejected: ['0f'],
   });

@@ -12,7 +12,7 @@ import {
 } from '../../../src/raft/index.ts';
 import {
   recallRequests,
-  writtenLately,
+  firstRecentEntry,
 } from '../../../src/server/participation/recall-requests.ts';
 import { encodeTransaction, openStore } from '../../../src/store/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/telemetry/index.ts';
@@ -61,9 +61,9 @@ it('a voter that is started again knows from its log what its last process was s
   await first.store[Symbol.asyncDispose]();
 
   const log = join(folder, 'log');
-  const from = await writtenLately(log, Date.now());
+  const from = await firstRecentEntry(log, Date.now());
   expect(from).toBe(1);
-  expect(await writtenLately(log, Date.now() + 61_000)).toBeUndefined();
+  expect(await firstRecentEntry(log, Date.now() + 61_000)).toBeUndefined();
   const { store, raft } = await startVoter(folder);
   expect(store.mayHaveForgotten(id(1), 0)).toBe(false);
   // It has read the newest segments first. The others are read as soon as somebody waits for them.
@@ -90,6 +90,6 @@ it('what another leader may have replaced in the last minute is looked through, 
   const anHourAgo = Date.now() / 1000 - 3600;
   for (const name of names.slice(0, 5)) utimesSync(join(log, name), anHourAgo, anHourAgo);
   expect(names.length).toBeGreaterThan(6);
-  expect(await writtenLately(log, Date.now())).toBe(await begins(names[3]));
+  expect(await firstRecentEntry(log, Date.now())).toBe(await begins(names[3]));
   expect(await begins(names[3])).toBeGreaterThan((await begins(names[2])) ?? 0);
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { StrongroomError } from '../../../src/lib/index.ts';
-import { askLeaderOnly } from '../../../src/server/parts/ask-leader.ts';
+import { forwardToLeader } from '../../../src/server/parts/ask-leader.ts';
 
 const refusal = () => new StrongroomError('raft.no-leader', 'It is cut off');
 
@@ -11,7 +11,7 @@ const replica = {
 
 it('a voter that is cut off is passed over for the next one', async () => {
   const asked: number[] = [];
-  const answer = await askLeaderOnly(replica, { first: 2, self: 9 }, async (node) => {
+  const answer = await forwardToLeader(replica, { first: 2, self: 9 }, async (node) => {
     asked.push(node);
     if (node !== 3) throw refusal();
     return 'written';
@@ -22,7 +22,7 @@ it('a voter that is cut off is passed over for the next one', async () => {
 
 it('each is asked once, and what the last one said is what counts', async () => {
   let asked = 0;
-  const answer = askLeaderOnly(replica, { first: 1, self: 9 }, async () => {
+  const answer = forwardToLeader(replica, { first: 1, self: 9 }, async () => {
     asked += 1;
     throw refusal();
   });
@@ -32,7 +32,7 @@ it('each is asked once, and what the last one said is what counts', async () => 
 
 it('what may have been done is left to the caller, who has the request id', async () => {
   let asked = 0;
-  const answer = askLeaderOnly(replica, { first: 1, self: 9 }, async () => {
+  const answer = forwardToLeader(replica, { first: 1, self: 9 }, async () => {
     asked += 1;
     throw new StrongroomError('replication.outcome-unknown', 'The connection was lost');
   });
@@ -42,7 +42,7 @@ it('what may have been done is left to the caller, who has the request id', asyn
 
 it('a node that became the leader meanwhile answers by itself', async () => {
   const voter = { anotherWay: () => 9 };
-  const answer = await askLeaderOnly(voter, { first: 1, self: 9 }, async () => {
+  const answer = await forwardToLeader(voter, { first: 1, self: 9 }, async () => {
     throw refusal();
   });
   expect(answer).toBeUndefined();

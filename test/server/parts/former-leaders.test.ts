@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { TcpProxy } from '../../../chaos/index.ts';
 import { deferred } from '../../../src/lib/index.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
-import { watchFormerLeaders } from '../../../src/server/parts/former-leaders.ts';
+import { watchPreviousLeaders } from '../../../src/server/parts/former-leaders.ts';
 import { answering, answeringNode, ask, linksTo } from '../peers/nodes.ts';
 
 const node = (id: number) => id as NodeId;
@@ -23,7 +23,7 @@ async function formerLeader() {
   const write = ask(links, 'write').catch((error: unknown) => error);
   await arrived.promise;
   const answered = deferred<void>();
-  const watch = watchFormerLeaders(links, async (_, signal) => {
+  const watch = watchPreviousLeaders(links, async (_, signal) => {
     const report = await ask(links, 'report', signal);
     answered.resolve();
     return report;

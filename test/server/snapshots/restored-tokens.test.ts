@@ -67,7 +67,7 @@ beforeEach(async () => {
       endedSince: (ms) => vault.survival.endedSince(ms),
       spendable: async () => [...emptyRanges, ...(await vault.survival.spendable())],
     },
-    requireRoom(bytes) {
+    requireSpace(bytes) {
       if (bytes > roomBytes) throw new StrongroomError('store.disk-full', 'No room');
     },
     clock,
@@ -331,8 +331,10 @@ describe('a snapshot that is restored', () => {
       writesLeft = 1;
       await expect(restore(file, begun)).rejects.toMatchObject({ code: 'raft.not-leader' });
       const kinds = [{}, { reviveTokens: true }, { foreign: true }];
-      expect(kinds.map((kind) => keeper.mayGoOn(token, { ...AS_IT_WAS, ...kind }))).toEqual(may);
-      expect(keeper.mayGoOn('another', AS_IT_WAS)).toBe(false);
+      expect(kinds.map((kind) => keeper.mayContinue(token, { ...AS_IT_WAS, ...kind }))).toEqual(
+        may,
+      );
+      expect(keeper.mayContinue('another', AS_IT_WAS)).toBe(false);
     },
   );
 });

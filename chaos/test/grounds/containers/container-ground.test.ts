@@ -7,7 +7,7 @@ import { requirement } from '../../../../test/harness/requirements.ts';
 import { capabilities } from '../../../grounds/capabilities.ts';
 import {
   containerCapabilities,
-  containerGround,
+  containerEnvironment,
 } from '../../../grounds/containers/container-ground.ts';
 import { answeringSocket, openEngine } from '../../../grounds/containers/engine.ts';
 import { hasImage } from '../../../grounds/containers/image.ts';
@@ -38,7 +38,7 @@ test('a power cut in containers is refused by name', () => {
 
 test('a cluster whose faults need an HSM that it does not have is refused before an engine is asked', async () => {
   const shape: ClusterShape = { nodes: [], seal: 'dev', betweenRegions: undefined };
-  expect(await containerGround.unavailable(shape, new Set(['hsm.link']))).toContain(
+  expect(await containerEnvironment.unavailable(shape, new Set(['hsm.link']))).toContain(
     'need "seal: pkcs11"',
   );
 });
@@ -46,7 +46,7 @@ test('a cluster whose faults need an HSM that it does not have is refused before
 /** Runs only if an engine and the image already exist. `npm run chaos -- containers` creates both. */
 async function whyNot(): Promise<string | undefined> {
   const shape: ClusterShape = { nodes: [], seal: 'dev', betweenRegions: undefined };
-  const why = await containerGround.unavailable(shape, new Set());
+  const why = await containerEnvironment.unavailable(shape, new Set());
   if (why !== undefined) return why;
   if ((await answeringSocket()) === undefined) return 'no container engine is running';
   await using engine = await openEngine(() => undefined);
@@ -77,7 +77,7 @@ describe.runIf(requirement('a cluster in containers', why === undefined, String(
         startedAt: 'now',
       });
       try {
-        const cluster = await containerGround.start(shape, {
+        const cluster = await containerEnvironment.start(shape, {
           healPlan,
           seed: 1,
           needs: new Set(['network.cut']),
@@ -90,22 +90,22 @@ describe.runIf(requirement('a cluster in containers', why === undefined, String(
           const data = new TextEncoder().encode('{"a":"b"}');
           await client.call('kv.put', { ...far, data });
           // The request goes to the replica, which asks the leader, so the delay applies in both directions.
-          const askThere = async (timeoutMs: number) => {
+          const readThere = async (timeoutMs: number) => {
             const startMs = performance.now();
             const options = { consistency: { kind: 'linearizable' as const }, timeoutMs };
             await client.call('kv.get', far, { ...options, ...(address && { address }) });
             return performance.now() - startMs;
           };
-          expect(await askThere(10_000)).toBeGreaterThan(155);
+          expect(await readThere(10_000)).toBeGreaterThan(155);
           const cut = { shape: { blocked: 'drop' } } as const;
-          await cluster.controls.network?.lay('cut', [
+          await cluster.controls.network?.addLayer('cut', [
             { from: 'voter-1', to: 'west-1', ...cut },
             { from: 'west-1', to: 'voter-1', ...cut },
           ]);
-          await expect(askThere(1_500)).rejects.toThrow('in time');
+          await expect(readThere(1_500)).rejects.toThrow('in time');
           await cluster.heal();
           await eventually(
-            () => askThere(2_000).then(() => true),
+            () => readThere(2_000).then(() => true),
             'the replica reaches the leader',
           );
         } finally {

@@ -18,11 +18,11 @@ test('Ctrl-C leaves the runner the time to heal, whatever libraries do with it',
   const child = spawn(process.execPath, ['--input-type=module', '-e', runner], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
-  let said = '';
+  let output = '';
   child.stdout.on('data', (chunk: Buffer) => {
-    said += chunk.toString('utf8');
-    if (said === 'up\n') child.kill('SIGINT');
+    output += chunk.toString('utf8');
+    if (output === 'up\n') child.kill('SIGINT');
   });
   const [code] = (await once(child, 'exit')) as [number | null];
-  expect({ code, said }).toEqual({ code: 0, said: 'up\nhealed\n' });
+  expect({ code, said: output }).toEqual({ code: 0, said: 'up\nhealed\n' });
 });

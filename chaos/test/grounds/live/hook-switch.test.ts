@@ -31,28 +31,28 @@ function newSwitch() {
 test('a command is given its words as they are, read by no shell, and no token', async () => {
   const { one, calls } = newSwitch();
   vi.stubEnv('STRONGROOM_TOKEN', 'hvs.x');
-  await one.lay('a', 'l', { node: '$(id); rm -rf "x"', delay: '5' });
+  await one.addLayer('a', 'l', { node: '$(id); rm -rf "x"', delay: '5' });
   expect(calls()).toEqual(['on|$(id); rm -rf "x"|by 5']);
 });
 
 test('the last of several faults to go heals; until then the newest that is left counts', async () => {
   const { one, plan, calls } = newSwitch();
-  await one.lay('a', 'first', { node: 'a', delay: '1' });
-  await one.lay('a', 'second', { node: 'a', delay: '2' });
-  await one.lift('a', 'second');
+  await one.addLayer('a', 'first', { node: 'a', delay: '1' });
+  await one.addLayer('a', 'second', { node: 'a', delay: '2' });
+  await one.removeLayer('a', 'second');
   expect(calls()).toEqual(['on|a|by 1', 'on|a|by 2', 'on|a|by 1']);
   expect(plan.steps).toHaveLength(1);
-  await one.liftAll('first');
-  await one.liftAll('first');
+  await one.removeLayers('first');
+  await one.removeLayers('first');
   expect(calls().slice(3)).toEqual(['off|a']);
   expect(plan.steps).toEqual([]);
 });
 
 test('a heal that fails says why and stays in the plan, and the next one is tried', async () => {
   const { one, plan } = newSwitch();
-  await one.lay('a', 'l', { node: 'a', delay: '1' });
+  await one.addLayer('a', 'l', { node: 'a', delay: '1' });
   writeFileSync(join(folder, 'broken'), '');
-  await expect(one.lift('a', 'l')).rejects.toThrow(/exit status 7\): no route/);
+  await expect(one.removeLayer('a', 'l')).rejects.toThrow(/exit status 7\): no route/);
   expect(plan.steps).toMatchObject([{ kind: 'hook', what: 'heal hsm.link of a' }]);
   rmSync(join(folder, 'broken'));
   await one.heal();

@@ -126,8 +126,8 @@ describe('a game day on a running cluster', () => {
     expect(record.target).toEqual({ name: 'trial', cluster: cluster.clusterId });
     const [fault] = record.faults;
     expect(fault).toMatchObject({ fault: 'kill', nodes: [expect.stringMatching(/^voter-/)] });
-    const anew = [...processes()].filter(([name, pid]) => before.get(name) !== pid);
-    expect(anew.map(([name]) => name)).toEqual(fault?.nodes);
+    const restarted = [...processes()].filter(([name, pid]) => before.get(name) !== pid);
+    expect(restarted.map(([name]) => name)).toEqual(fault?.nodes);
     expect(record.checks.map((check) => check.kind)).toEqual(['ok', 'ok', 'ok']);
     await becomesAsBefore();
   });

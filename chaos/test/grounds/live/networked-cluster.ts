@@ -41,7 +41,7 @@ class Networks implements Site {
   }
 
   async prepare(nodes: readonly { readonly name: string }[]): Promise<void> {
-    for (const { name } of nodes) await this.#lay(name);
+    for (const { name } of nodes) await this.#addLayer(name);
   }
 
   addressesOf(name: string) {
@@ -53,7 +53,7 @@ class Networks implements Site {
     return (program) => launchBy(['nsenter', `--net=/proc/${this.#pidOf(name)}/ns/net`], program);
   }
 
-  async #lay(name: string): Promise<void> {
+  async #addLayer(name: string): Promise<void> {
     // The holder exits when its standard input closes, which happens when this process exits. Its network is then
     // deleted.
     const holder = spawn('unshare', ['--net', 'cat'], { stdio: ['pipe', 'ignore', 'inherit'] });

@@ -61,10 +61,10 @@ test.each([
     'allow: []\nhooks:\n  process.hug: { inject: [a], heal: [a] }',
     '12:3: unknown field "process.hug": choose process.kill',
   ],
-])('%s is refused with its place', async (_what, rest, said) => {
+])('%s is refused with its place', async (_what, rest, expected) => {
   await expect(targetOf(folder, staging(rest))).rejects.toMatchObject({
     code: 'config.invalid',
-    message: expect.stringContaining(`staging.yaml:${said}`) as string,
+    message: expect.stringContaining(`staging.yaml:${expected}`) as string,
   });
 });
 

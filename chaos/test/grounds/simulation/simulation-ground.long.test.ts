@@ -6,7 +6,10 @@ import {
   SimulatedVault,
   type SimulatedVaultParts,
 } from '../../../grounds/simulation/simulated-vault.ts';
-import { simulationGround, simulationOf } from '../../../grounds/simulation/simulation-ground.ts';
+import {
+  simulationEnvironment,
+  simulationOf,
+} from '../../../grounds/simulation/simulation-ground.ts';
 import type { RunRecord } from '../../../runner/record.ts';
 import { runScenario } from '../../../runner/run-scenario.ts';
 import { parseScenario } from '../../../scenario/parse-scenario.ts';
@@ -54,9 +57,13 @@ interface Run {
   readonly history: string;
 }
 
-async function run(scenario: Scenario, seed: number, ground = simulationGround): Promise<Run> {
+async function run(
+  scenario: Scenario,
+  seed: number,
+  environment = simulationEnvironment,
+): Promise<Run> {
   const folder = temporaryFolder();
-  const record = await runScenario(scenario, ground, {
+  const record = await runScenario(scenario, environment, {
     seed,
     folder,
     signal: new AbortController().signal,
@@ -120,13 +127,15 @@ test('a power cut takes what was not synced, a kill does not: the simulation tel
       super.powerCut();
     }
   }
-  const ground = simulationOf({ Node });
+  const environment = simulationOf({ Node });
   const powerCuts = '  - { every: 2s, from: 500ms, for: 300ms, fault: power-cut, on: voters }';
-  expect((await run(scenarioOf(powerCuts), 2, ground)).record.verdict).toEqual({ kind: 'passed' });
+  expect((await run(scenarioOf(powerCuts), 2, environment)).record.verdict).toEqual({
+    kind: 'passed',
+  });
   expect(cuts).toBeGreaterThanOrEqual(3 * 3);
   cuts = 0;
   const kills = scenarioOf(powerCuts.replace('power-cut', 'kill'));
-  expect((await run(kills, 2, ground)).record.verdict).toEqual({ kind: 'passed' });
+  expect((await run(kills, 2, environment)).record.verdict).toEqual({ kind: 'passed' });
   expect(cuts).toBe(0);
 }, 300_000);
 
@@ -139,13 +148,13 @@ test('a node that answers reads without asking a quorum is found, and the run ma
 `,
     0.95,
   );
-  const ground = simulationOf({ Vault: StaleVault });
-  const { record } = await run(isolated, 11, ground);
+  const environment = simulationOf({ Vault: StaleVault });
+  const { record } = await run(isolated, 11, environment);
   expect(record.checks[0]).toMatchObject({ name: 'linearizable', kind: 'violation' });
   const shrunk = await shrinkFailure(isolated, record, {
     seed: 11,
     words: vocabulary,
-    run: async (smaller) => (await run(smaller, 11, ground)).record,
+    run: async (smaller) => (await run(smaller, 11, environment)).record,
     say: () => {},
   });
   expect(shrunk?.faults).toBeLessThan(shrunk?.faultsBefore ?? 0);

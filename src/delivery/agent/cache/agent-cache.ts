@@ -65,7 +65,7 @@ export class AgentCache implements Disposable {
   readonly #options: AgentCacheOptions;
   readonly #key: Buffer;
   readonly #owner: string;
-  readonly #former = new Map<string, StoredRecord>();
+  readonly #previous = new Map<string, StoredRecord>();
   /** Time up to which each mount has reported all changes. */
   readonly #heard = new Map<string, { readonly confirmedAtMs: number }>();
   /** Whether the cache was handed over, after which nothing more is stored. */
@@ -104,25 +104,25 @@ export class AgentCache implements Disposable {
 
   /** Returns an item of the previous agent, but only once. */
   take(kind: CachedKind, name: string): CachedItem | undefined {
-    const record = this.#former.get(placeOf(kind, name));
-    this.#former.delete(placeOf(kind, name));
+    const record = this.#previous.get(keyOfItem(kind, name));
+    this.#previous.delete(keyOfItem(kind, name));
     return record && { name, value: record.value, leftMs: this.#leftMs(record) };
   }
 
   takeAll(kind: CachedKind): readonly CachedItem[] {
-    const found = [...this.#former.values()].filter((one) => one.kind === kind);
+    const found = [...this.#previous.values()].filter((one) => one.kind === kind);
     return found.flatMap(({ name }) => this.take(kind, name) ?? []);
   }
 
-  keep(kind: CachedKind, name: string, value: unknown, { lifeMs, mount }: CachedLife): void {
-    this.#former.delete(placeOf(kind, name));
+  store(kind: CachedKind, name: string, value: unknown, { lifeMs, mount }: CachedLife): void {
+    this.#previous.delete(keyOfItem(kind, name));
     if (lifeMs > 0) this.#write({ ...this.#now, kind, name, value, lifeMs, mount });
     else this.drop(kind, name);
   }
 
   drop(kind: StoredRecord['kind'], name: string): void {
-    this.#former.delete(placeOf(kind, name));
-    this.#unwritten.delete(placeOf(kind, name));
+    this.#previous.delete(keyOfItem(kind, name));
+    this.#unwritten.delete(keyOfItem(kind, name));
     this.#remove(this.#fileOf(kind, name));
   }
 
@@ -147,21 +147,21 @@ export class AgentCache implements Disposable {
     if (unreadable.length > 0)
       log.warn({ files: unreadable.length }, 'A part of the cache cannot be opened');
     for (const file of unreadable) this.#remove(join(config.path, file));
-    const heard = this.#former.get(placeOf('heard', ''));
+    const heard = this.#previous.get(keyOfItem('heard', ''));
     const heardAtMs = (heard?.value ?? {}) as Readonly<Record<string, number>>;
-    for (const [place, { mount, ...record }] of this.#former) {
+    for (const [key, { mount, ...record }] of this.#previous) {
       const atMs = Math.max(record.atMs, heardAtMs[mount ?? ''] ?? 0);
       // The mount is dropped, because its changes are only reported after the next read.
       const now = { ...record, atMs };
-      this.#former.set(place, now);
+      this.#previous.set(key, now);
       if (this.#leftMs(now) <= 0) this.drop(record.kind, record.name);
       else if (!config.keepsAfterImport) this.#remove(this.#fileOf(record.kind, record.name));
       else if (mount !== undefined) this.#write(now);
     }
     if (heard !== undefined) this.drop('heard', '');
-    if (this.#former.size === 0) return;
+    if (this.#previous.size === 0) return;
     this.#isHandedOver = !config.keepsAfterImport;
-    log.info({ things: this.#former.size }, 'Took over what the agent before had');
+    log.info({ things: this.#previous.size }, 'Took over what the agent before had');
   }
 
   /** @returns whether the file could be opened. Valid items of other agents stay in the folder. */
@@ -171,7 +171,8 @@ export class AgentCache implements Disposable {
     const record = parseExactly(text.toString()) as StoredRecord;
     const isWhere = this.#fileOf(record.kind, record.name, record.owner) === path;
     if (!isWhere) return false;
-    if (record.owner === this.#owner) this.#former.set(placeOf(record.kind, record.name), record);
+    if (record.owner === this.#owner)
+      this.#previous.set(keyOfItem(record.kind, record.name), record);
     else if (this.#leftMs(record) <= 0) this.#remove(path);
     return true;
   }
@@ -206,11 +207,11 @@ export class AgentCache implements Disposable {
     const path = this.#fileOf(record.kind, record.name);
     try {
       writeSealed(path, FORMAT, this.#key, Buffer.from(stringifyExactly(record)));
-      this.#unwritten.delete(placeOf(record.kind, record.name));
+      this.#unwritten.delete(keyOfItem(record.kind, record.name));
     } catch (error) {
       if (this.#unwritten.size === 0)
         log.error({ error: (error as Error).message }, 'Cannot write to the cache on the disk');
-      this.#unwritten.set(placeOf(record.kind, record.name), record);
+      this.#unwritten.set(keyOfItem(record.kind, record.name), record);
       // The file is removed, because the next agent would otherwise use the older version.
       this.#remove(path);
     }
@@ -228,12 +229,12 @@ export class AgentCache implements Disposable {
 
   /** Returns the file of an item, under a name that does not reveal its content. */
   #fileOf(kind: StoredRecord['kind'], name: string, owner = this.#owner): string {
-    const shown = `${owner}\n${placeOf(kind, name)}`;
+    const shown = `${owner}\n${keyOfItem(kind, name)}`;
     const mac = createHmac('sha256', this.#key).update(shown).digest('hex');
     return join(this.#options.config.path, `${mac.slice(0, 32)}.sealed`);
   }
 }
 
-function placeOf(kind: StoredRecord['kind'], name: string): string {
+function keyOfItem(kind: StoredRecord['kind'], name: string): string {
   return `${kind}\n${name}`;
 }

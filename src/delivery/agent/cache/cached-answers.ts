@@ -13,7 +13,7 @@ export interface IssuedAnswer {
   /** The lease, if the secret was created for this request. */
   readonly lease: Lease | undefined;
   /** Where changes of the secret are reported, if it has no lease. */
-  readonly place: Answer['followed'];
+  readonly followed: Answer['followed'];
 }
 
 interface StoredAnswer extends Omit<IssuedAnswer, 'answer'> {
@@ -33,20 +33,20 @@ export class CachedAnswers {
   /** The responses of the previous agent. Each is returned once. */
   takeAll(): readonly (readonly [key: string, given: IssuedAnswer, leftMs: number])[] {
     return this.#cache.takeAll('answer').map(({ name, value, leftMs }) => {
-      const { status, headers, base64, ...given } = value as StoredAnswer;
+      const { status, headers, base64, ...rest } = value as StoredAnswer;
       const bytes = Buffer.from(base64, 'base64');
       const answer = { status, headers, bytes, body: parseExactly(bytes.toString()) };
-      return [name, { ...given, lease: given.lease, place: given.place, answer }, leftMs] as const;
+      return [name, { ...rest, lease: rest.lease, place: rest.followed, answer }, leftMs] as const;
     });
   }
 
   /** Stores a response. One without a lease is only stored if the secret's owner allows copies on a disk. */
-  keep(key: string, { answer, ...given }: IssuedAnswer): void {
+  store(key: string, { answer, ...rest }: IssuedAnswer): void {
     const { status, headers, bytes, body } = answer;
-    const value: StoredAnswer = { ...given, status, headers, base64: bytes.toString('base64') };
-    const { lease, place } = given;
+    const value: StoredAnswer = { ...rest, status, headers, base64: bytes.toString('base64') };
+    const { lease, followed } = rest;
     const lifeMs = lease?.ttlMs ?? offlineTtlIn(body) ?? 0;
-    this.#cache.keep('answer', key, value, { lifeMs, mount: place?.mount });
+    this.#cache.store('answer', key, value, { lifeMs, mount: followed?.mount });
   }
 
   drop(key: string): void {

@@ -14,13 +14,13 @@ interface CachedLogin {
 export function cachedLogin(cache: AgentCache, clock: Clock): LoginMemory {
   const stored = cache.take('login', '')?.value as CachedLogin | undefined;
   return {
-    former: stored && { ...stored.login, ttlMs: leftMs(stored, clock) },
-    keep(login) {
+    previous: stored && { ...stored.login, ttlMs: leftMs(stored, clock) },
+    store(login) {
       // A wrapped token belongs to another program.
       if (login.token === '') return;
       const endsAtMs = login.ttlMs === undefined ? undefined : clock.wallMs() + login.ttlMs;
       const value: CachedLogin = { login, endsAtMs };
-      cache.keep('login', '', value, { lifeMs: YEAR_MS });
+      cache.store('login', '', value, { lifeMs: YEAR_MS });
     },
     forget: () => cache.drop('login', ''),
   };

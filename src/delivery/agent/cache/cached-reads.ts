@@ -22,8 +22,8 @@ export class CachedReads {
     return goodForMs === undefined ? answer : { ...answer, goodForMs: stored.leftMs };
   }
 
-  keep(need: Need, answer: Answer): void {
-    this.#cache.keep('read', keyOfNeed(need), answer, lifeOf(need, answer));
+  store(need: Need, answer: Answer): void {
+    this.#cache.store('read', keyOfNeed(need), answer, lifeOf(need, answer));
   }
 
   drop(need: Need): void {

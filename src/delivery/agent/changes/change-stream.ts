@@ -22,7 +22,7 @@ const PASSING: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 export class ChangeStream {
   readonly #options: VaultHttpOptions;
   isClosed = false;
-  #turn = 0;
+  #attempt = 0;
 
   constructor(options: VaultHttpOptions) {
     this.#options = options;
@@ -37,7 +37,7 @@ export class ChangeStream {
     if (isOver()) return;
     const { addresses, consumer } = this.#options;
     // After a failure, the next address is used.
-    const address = addresses[this.#turn++ % addresses.length] ?? '';
+    const address = addresses[this.#attempt++ % addresses.length] ?? '';
     const session = this.#connect(address);
     // The stream fails with the same error, so it is handled there.
     session.on('error', () => {});

@@ -26,25 +26,29 @@ export class ConfigBlock {
   readonly place: string;
   readonly #items: readonly Item[];
   readonly #faults: ConfigFault[];
-  readonly #asked = new Set<string>();
+  readonly #readNames = new Set<string>();
 
-  constructor(name: string, place: string, items: readonly Item[], faults: ConfigFault[]) {
+  constructor(name: string, location: string, items: readonly Item[], faults: ConfigFault[]) {
     this.name = name;
-    this.place = place;
+    this.place = location;
     this.#items = items;
     this.#faults = faults;
   }
 
   /** @param file path as the user wrote it. */
   static of(block: HclBlock, file: string, faults: ConfigFault[]): ConfigBlock {
-    return new ConfigBlock('', file, placed(block, file), faults);
+    return new ConfigBlock('', file, withLocation(block, file), faults);
   }
 
   /** Merges several files. If two have the same setting, the later one is used. */
-  static joined(blocks: readonly ConfigBlock[], place: string, faults: ConfigFault[]): ConfigBlock {
+  static joined(
+    blocks: readonly ConfigBlock[],
+    location: string,
+    faults: ConfigFault[],
+  ): ConfigBlock {
     return new ConfigBlock(
       '',
-      place,
+      location,
       blocks.flatMap((block) => block.#items),
       faults,
     );
@@ -130,7 +134,7 @@ export class ConfigBlock {
 
   /** All blocks `NAME { ... }`. */
   blocks(name: string): readonly ConfigBlock[] {
-    this.#asked.add(name);
+    this.#readNames.add(name);
     return this.#items
       .filter(({ key }) => key === name)
       .flatMap((item) => {
@@ -175,7 +179,7 @@ export class ConfigBlock {
 
   /** Marks all settings as known, because the block can't be evaluated. */
   passOver(): void {
-    for (const { key } of this.#items) this.#asked.add(key);
+    for (const { key } of this.#items) this.#readNames.add(key);
   }
 
   names(): readonly string[] {
@@ -203,9 +207,9 @@ export class ConfigBlock {
    * @param isHarmless for blocks in which other programs ignore unknown settings.
    */
   finish(isHarmless: boolean): void {
-    const known = [...this.#asked];
-    const strangers = new Set(this.names().filter((name) => !this.#asked.has(name)));
-    for (const name of strangers) {
+    const known = [...this.#readNames];
+    const unknown = new Set(this.names().filter((name) => !this.#readNames.has(name)));
+    for (const name of unknown) {
       const near = nearestWord(name, known);
       const remedy = near === undefined ? 'remove it' : `did you mean ${near}?`;
       this.#faults.push({
@@ -226,7 +230,7 @@ export class ConfigBlock {
   }
 
   #last(name: string): Item | undefined {
-    this.#asked.add(name);
+    this.#readNames.add(name);
     return this.#items.findLast(({ key }) => key === name);
   }
 
@@ -241,11 +245,11 @@ export class ConfigBlock {
 
   #inner(name: string, block: HclBlock, { place }: Item): ConfigBlock {
     const file = place.replace(/:\d+$/, '');
-    return new ConfigBlock(name, place, placed(block, file), this.#faults);
+    return new ConfigBlock(name, place, withLocation(block, file), this.#faults);
   }
 }
 
-function placed({ items }: HclBlock, file: string): readonly Item[] {
+function withLocation({ items }: HclBlock, file: string): readonly Item[] {
   return items.map(({ key, value, line }) => ({ key, value, place: `${file}:${line}` }));
 }
 

@@ -32,18 +32,18 @@ export function connectionOf(
   env: Environment,
 ): VaultHttpOptions & { readonly retriesMax: number } {
   const vault = top.block('vault');
-  const given = (flag: string | undefined, variable: string, setting: string) => {
+  const override = (flag: string | undefined, variable: string, setting: string) => {
     // The file's value is read even if it is overridden, because otherwise it would be reported as unknown.
     const inFile = vault?.text(setting);
     return flag ?? (env[`BAO_${variable}`] || env[`VAULT_${variable}`] || inFile);
   };
   const pem = (path: string | undefined, setting: string) =>
     path === undefined ? undefined : textAt(path, (why) => (vault ?? top).fault(why, setting));
-  const addresses = addressesOf(given(flags.address, 'ADDR', 'address'), env, top, vault);
+  const addresses = addressesOf(override(flags.address, 'ADDR', 'address'), env, top, vault);
   const caFile =
-    given(flags.caCert, 'CACERT', 'ca_cert') ?? (env['STRONGROOM_CACERT'] || undefined);
-  const caFolder = given(flags.caPath, 'CAPATH', 'ca_path');
-  const skips = given(undefined, 'SKIP_VERIFY', 'tls_skip_verify');
+    override(flags.caCert, 'CACERT', 'ca_cert') ?? (env['STRONGROOM_CACERT'] || undefined);
+  const caFolder = override(flags.caPath, 'CAPATH', 'ca_path');
+  const skips = override(undefined, 'SKIP_VERIFY', 'tls_skip_verify');
   const consumer = env['STRONGROOM_CONSUMER'] || top.text('consumer');
   const fault = consumer === undefined ? undefined : faultOfConsumer(consumer);
   if (fault !== undefined) top.fault(`the name of the consumer ${fault}`, 'consumer');
@@ -53,9 +53,9 @@ export function connectionOf(
   const read = {
     addresses,
     ca: ca ?? (caFolder === undefined ? undefined : pemsIn(caFolder, vault ?? top)),
-    certificate: pem(given(flags.clientCert, 'CLIENT_CERT', 'client_cert'), 'client_cert'),
-    privateKey: pem(given(flags.clientKey, 'CLIENT_KEY', 'client_key'), 'client_key'),
-    serverName: given(flags.tlsServerName, 'TLS_SERVER_NAME', 'tls_server_name'),
+    certificate: pem(override(flags.clientCert, 'CLIENT_CERT', 'client_cert'), 'client_cert'),
+    privateKey: pem(override(flags.clientKey, 'CLIENT_KEY', 'client_key'), 'client_key'),
+    serverName: override(flags.tlsServerName, 'TLS_SERVER_NAME', 'tls_server_name'),
     skipsVerification: flags.tlsSkipVerify ?? /^(?:1|t|true)$/i.test(skips ?? ''),
     namespace:
       flags.namespace ??

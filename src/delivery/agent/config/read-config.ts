@@ -97,8 +97,11 @@ function checkWhole(config: AgentConfig, top: ConfigBlock): void {
     top.fault('auto_auth logs in for nobody: write a sink, a template, or api_proxy', 'auto_auth');
   if (proxy !== undefined && !listeners.some(({ isMetricsOnly }) => !isMetricsOnly) && usesOwn) {
     // Older configurations have the setting in `cache`.
-    const asked = top.has('api_proxy') ? 'api_proxy' : 'cache';
-    top.fault(`use_auto_auth_token of ${asked} needs a listener, where programs ask`, asked);
+    const blockName = top.has('api_proxy') ? 'api_proxy' : 'cache';
+    top.fault(
+      `use_auto_auth_token of ${blockName} needs a listener, where programs ask`,
+      blockName,
+    );
   }
   if (login === undefined && persist !== undefined)
     top.note('persist of cache has no effect: without auto_auth there is nothing to keep', 'cache');
@@ -112,8 +115,8 @@ function checkWhole(config: AgentConfig, top: ConfigBlock): void {
     top.fault('there is nothing to do: write auto_auth, or a listener');
 }
 
-function filesAt(asked: string, faults: ConfigFault[]): readonly string[] {
-  const path = homePath(asked);
+function filesAt(blockName: string, faults: ConfigFault[]): readonly string[] {
+  const path = homePath(blockName);
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path];
   // Temporary files of editors begin with "." or "#".
   const names = readdirSync(path).filter((name) => /^[^.#].*\.(?:hcl|json)$/.test(name));
@@ -123,15 +126,15 @@ function filesAt(asked: string, faults: ConfigFault[]): readonly string[] {
 }
 
 function logOf(top: ConfigBlock, flags: AgentFlags, env: Environment): LogConfig {
-  const given = (flag: string | undefined, variable: string, setting: string) => {
+  const override = (flag: string | undefined, variable: string, setting: string) => {
     const inFile = top.text(setting);
     return flag ?? (env[`BAO_${variable}`] || env[`VAULT_${variable}`] || inFile);
   };
-  const level = (given(flags.logLevel, 'LOG_LEVEL', 'log_level') ?? 'info').toLowerCase();
+  const level = (override(flags.logLevel, 'LOG_LEVEL', 'log_level') ?? 'info').toLowerCase();
   if (!Object.hasOwn(LEVELS, level))
     top.fault(`there is no log level ${level}: write debug, info, warn or error`, 'log_level');
-  const format = given(flags.logFormat, 'LOG_FORMAT', 'log_format') ?? 'standard';
-  const file = given(flags.logFile, 'LOG_FILE', 'log_file');
+  const format = override(flags.logFormat, 'LOG_FORMAT', 'log_format') ?? 'standard';
+  const file = override(flags.logFile, 'LOG_FILE', 'log_file');
   const rotated = 'have logrotate keep the file short, and send SIGHUP then';
   top.idle({
     log_rotate_bytes: rotated,

@@ -29,7 +29,7 @@ export interface AnswerCacheOptions {
   /** The namespace whose changes are reported. */
   readonly namespace: string | undefined;
   /** Stores responses for the next agent. */
-  readonly kept: CachedAnswers | undefined;
+  readonly diskCache: CachedAnswers | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -78,13 +78,13 @@ export class AnswerCache {
   readonly #entries = new Map<string, Entry>();
   /** When the vault last confirmed each lease. */
   readonly #confirmedAtMs = new Map<string, number>();
-  readonly #asking = new Map<string, Promise<VaultAnswer>>();
+  readonly #pending = new Map<string, Promise<VaultAnswer>>();
 
   constructor(options: AnswerCacheOptions) {
     this.#options = options;
     this.#mounts = new MountLookup(options.http);
-    for (const [key, given, leftMs] of options.kept?.takeAll() ?? [])
-      this.#takeOver(key, given, leftMs);
+    for (const [key, issued, leftMs] of options.diskCache?.takeAll() ?? [])
+      this.#takeOver(key, issued, leftMs);
   }
 
   /** @throws StrongroomError if the vault is unavailable and there is no usable copy. */
@@ -103,15 +103,15 @@ export class AnswerCache {
     if (entry !== undefined && this.#isCurrent(entry)) return this.#shared(entry, request);
     try {
       const limit = entry === undefined ? undefined : AbortSignal.timeout(FALLBACK_AFTER_MS);
-      const answer = await this.#askOnce(key, async () => {
+      const answer = await this.#requestOnce(key, async () => {
         const shown = await ask(limit);
-        if (!isAwayStatus(shown.status)) await this.#keep(key, request, token, shown);
+        if (!isUnavailableStatus(shown.status)) await this.#store(key, request, token, shown);
         return shown;
       });
-      const isAnswered = entry === undefined || !isAwayStatus(answer.status);
+      const isAnswered = entry === undefined || !isUnavailableStatus(answer.status);
       return isAnswered ? uncached(answer) : this.#whileAway(entry, request, answer);
     } catch (error) {
-      if (entry === undefined || !isAway(error)) throw error;
+      if (entry === undefined || !isUnavailable(error)) throw error;
       return this.#whileAway(entry, request, error);
     }
   }
@@ -153,15 +153,15 @@ export class AnswerCache {
     return uncached(failure as VaultAnswer);
   }
 
-  async #askOnce(key: string, ask: () => Promise<VaultAnswer>): Promise<VaultAnswer> {
-    const others = this.#asking.get(key);
+  async #requestOnce(key: string, ask: () => Promise<VaultAnswer>): Promise<VaultAnswer> {
+    const others = this.#pending.get(key);
     if (others !== undefined) return await others;
-    const asking = ask();
-    this.#asking.set(key, asking);
+    const pending = ask();
+    this.#pending.set(key, pending);
     try {
-      return await asking;
+      return await pending;
     } finally {
-      this.#asking.delete(key);
+      this.#pending.delete(key);
     }
   }
 
@@ -177,7 +177,7 @@ export class AnswerCache {
     return answer;
   }
 
-  async #keep(
+  async #store(
     key: string,
     request: ProxiedRequest,
     token: string,
@@ -194,43 +194,43 @@ export class AnswerCache {
     if (answer.status !== 200 || this.#entries.size >= SIZE_MAX) return;
     const lease = leaseIn(answer.body, token);
     const isFollowed = lease === undefined && request.query['list'] === undefined;
-    const place = isFollowed ? await this.#placeOf(request, token, answer) : undefined;
-    const given = { answer, token, path: request.path, lease, place };
-    const entry = this.#entryOf(key, given, lease?.ttlMs ?? offlineMsOf(answer.body));
+    const followed = isFollowed ? await this.#placeOf(request, token, answer) : undefined;
+    const issued = { answer, token, path: request.path, lease, place: followed };
+    const entry = this.#entryOf(key, issued, lease?.ttlMs ?? offlineMsOf(answer.body));
     if (entry !== undefined) this.#put(key, entry);
   }
 
   /** @param leftMs remaining lifetime of the lease, or of a copy while the vault is unavailable. */
-  #entryOf(key: string, given: IssuedAnswer, leftMs: number): Entry | undefined {
-    const { changes, clock, kept } = this.#options;
-    const { lease, place, path, answer } = given;
+  #entryOf(key: string, issued: IssuedAnswer, leftMs: number): Entry | undefined {
+    const { changes, clock, diskCache } = this.#options;
+    const { lease, followed: place, path, answer } = issued;
     const nowMs = clock.wallMs();
     if (lease !== undefined) {
       const over = new AbortController();
-      void this.#renew(key, { ...given, lease }, leftMs, over.signal);
+      void this.#renew(key, { ...issued, lease }, leftMs, over.signal);
       const close = () => over.abort();
-      return { ...given, atMs: nowMs, followed: undefined, secret: '', offlineMs: leftMs, close };
+      return { ...issued, atMs: nowMs, followed: undefined, secret: '', offlineMs: leftMs, close };
     }
     const followed = place && changes?.follow(place, () => this.#forget(key));
     if (place === undefined || followed === undefined) return undefined;
-    kept?.hears(place.mount, followed);
+    diskCache?.hears(place.mount, followed);
     const offlineMs = offlineMsOf(answer.body);
     const close = () => followed[Symbol.dispose]();
     const atMs = nowMs + leftMs - offlineMs;
-    return { ...given, atMs, followed, secret: bare(path), offlineMs, close };
+    return { ...issued, atMs, followed, secret: bare(path), offlineMs, close };
   }
 
   #put(key: string, entry: Entry): void {
     this.#entries.set(key, entry);
-    const { answer, token, path, lease, place } = entry;
-    this.#options.kept?.keep(key, { answer, token, path, lease, place });
+    const { answer, token, path, lease, followed } = entry;
+    this.#options.diskCache?.store(key, { answer, token, path, lease, followed });
   }
 
   /** Restores a response that the previous agent has stored. */
-  #takeOver(key: string, given: IssuedAnswer, leftMs: number): void {
-    const entry = this.#entryOf(key, given, leftMs);
+  #takeOver(key: string, issued: IssuedAnswer, leftMs: number): void {
+    const entry = this.#entryOf(key, issued, leftMs);
     if (entry === undefined) return;
-    const { lease } = given;
+    const { lease } = issued;
     const checked = lease?.isRenewable === true ? this.#check(key, lease) : undefined;
     this.#entries.set(key, { ...entry, checked });
   }
@@ -244,9 +244,9 @@ export class AnswerCache {
     if (clock.wallMs() - (this.#confirmedAtMs.get(key) ?? entry.atMs) < LEASE_MS) return;
     // Set before the check, so parallel requests don't repeat it.
     this.#confirmedAtMs.set(key, clock.wallMs());
-    const patience = { timeoutMs: FALLBACK_AFTER_MS, retriesMax: 0 };
-    const isAlive = await isLeaseAlive(http, lease, patience).catch((error: unknown) => {
-      if (!isAway(error)) throw error;
+    const limits = { timeoutMs: FALLBACK_AFTER_MS, retriesMax: 0 };
+    const isAlive = await isLeaseAlive(http, lease, limits).catch((error: unknown) => {
+      if (!isUnavailable(error)) throw error;
       return true;
     });
     if (!isAlive && this.#entries.get(key)?.lease?.id === lease.id) this.#forget(key);
@@ -284,15 +284,15 @@ export class AnswerCache {
 
   async #renew(
     key: string,
-    given: IssuedAnswer & { readonly lease: Lease },
+    issued: IssuedAnswer & { readonly lease: Lease },
     leftMs: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const { http, clock, random, log, kept } = this.#options;
-    const { lease } = given;
+    const { http, clock, random, log, diskCache } = this.#options;
+    const { lease } = issued;
     const renew = async () => {
       const life = await renewLease(http, lease);
-      kept?.keep(key, { ...given, lease: { ...lease, ...life } });
+      diskCache?.store(key, { ...issued, lease: { ...lease, ...life } });
       return life;
     };
     try {
@@ -301,7 +301,7 @@ export class AnswerCache {
         {
           renew: () =>
             renew().catch((error: unknown) => {
-              if (!isAway(error)) throw error;
+              if (!isUnavailable(error)) throw error;
               return undefined;
             }),
           wait: (untilMs) => sleepUntil(clock, untilMs, signal),
@@ -320,7 +320,7 @@ export class AnswerCache {
     const entry = this.#entries.get(key);
     this.#entries.delete(key);
     this.#confirmedAtMs.delete(key);
-    this.#options.kept?.drop(key);
+    this.#options.diskCache?.drop(key);
     entry?.close();
   }
 }
@@ -366,12 +366,12 @@ function uncached(answer: VaultAnswer): CachedAnswer {
   return { answer, ageMs: undefined };
 }
 
-function isAway(error: unknown): boolean {
+function isUnavailable(error: unknown): boolean {
   if (error instanceof StrongroomError)
     return hasCode(error, 'client.unreachable', 'request.deadline-exceeded');
   return error instanceof Error && error.name === 'TimeoutError';
 }
 
-function isAwayStatus(status: number): boolean {
+function isUnavailableStatus(status: number): boolean {
   return status === 502 || status === 503 || status === 504;
 }

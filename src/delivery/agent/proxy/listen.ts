@@ -30,7 +30,7 @@ export async function listen(
   };
   const tls = config.kind === 'tcp' ? config.tls : undefined;
   const server = tls === undefined ? createServer(take) : createSecureServer(pemsOf(tls), take);
-  if (config.kind === 'unix') await removeLeft(config.path);
+  if (config.kind === 'unix') await removeStaleSocket(config.path);
   await bind(server, config);
   if (config.kind === 'unix') {
     chmodSync(config.path, config.mode ?? SOCKET_MODE);
@@ -87,7 +87,7 @@ function bind(server: Server, config: ListenerConfig): Promise<void> {
 }
 
 /** Removes the socket of an agent that was killed. If it answers, it belongs to another agent and stays. */
-async function removeLeft(path: string): Promise<void> {
+async function removeStaleSocket(path: string): Promise<void> {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() !== true) return;
   const isUsed = await new Promise<boolean>((resolve) => {
     const socket = connect(path, () => {

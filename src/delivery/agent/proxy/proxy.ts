@@ -103,7 +103,7 @@ export class Proxy {
         ? { answer: await ask(), ageMs: undefined }
         : await cache.answer(request, token, ask);
     if (found.ageMs !== undefined) this.#counts.shared++;
-    if (isOwn && found.answer.status === 403) void session?.doubt(own);
+    if (isOwn && found.answer.status === 403) void session?.recheck(own);
     const shown =
       session === undefined ? found.answer : withoutOwnToken(found.answer, request, token, own);
     this.#send(response, shown, found.ageMs, cache !== undefined);
@@ -144,17 +144,17 @@ export class Proxy {
    * Clears the cache by `{"type": "all" | "request_path" | "token", "value": ...}`. Any other type clears everything.
    */
   #clear(text: string): void {
-    let asked: { readonly type?: unknown; readonly value?: unknown };
+    let request: { readonly type?: unknown; readonly value?: unknown };
     try {
-      asked = JSON.parse(text) as typeof asked;
+      request = JSON.parse(text) as typeof request;
     } catch {
       throw new StrongroomError('request.invalid', 'Send {"type": "all"}');
     }
-    const value = typeof asked.value === 'string' ? asked.value : '';
+    const value = typeof request.value === 'string' ? request.value : '';
     const start = value.replace(/^\/?(?:v1\/)?/, '');
     const { cache } = this.#options;
-    if (asked.type === 'request_path') cache?.clear(({ path }) => path.startsWith(start));
-    else if (asked.type === 'token') cache?.clear(({ token }) => isSameToken(token, value));
+    if (request.type === 'request_path') cache?.clear(({ path }) => path.startsWith(start));
+    else if (request.type === 'token') cache?.clear(({ token }) => isSameToken(token, value));
     else cache?.clear();
   }
 

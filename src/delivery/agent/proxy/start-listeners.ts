@@ -15,7 +15,7 @@ export interface ListenersOptions {
   readonly http: VaultHttp;
   readonly session: LoginSession | undefined;
   readonly changes: FollowedChanges | undefined;
-  readonly kept: AgentCache | undefined;
+  readonly diskCache: AgentCache | undefined;
   readonly quit: () => void;
   readonly clock: Clock;
   readonly random: Random;
@@ -29,17 +29,17 @@ export async function startListeners(
 ): Promise<AsyncDisposable> {
   const config = proxy ?? { ownToken: 'never', hasCache: false };
   const { http, session, clock } = options;
-  const kept = options.kept && new CachedAnswers(options.kept);
+  const diskCache = options.diskCache && new CachedAnswers(options.diskCache);
   const reports =
     session === undefined || !config.hasCache
       ? undefined
       : deliveryReports(http, () => session.current?.token, clock);
   const cache = config.hasCache
-    ? new AnswerCache({ ...options, kept, reports, namespace })
+    ? new AnswerCache({ ...options, diskCache, reports, namespace })
     : undefined;
   // Cached responses for the previous token are now unreachable, but its leases are still in use.
-  session?.onLogin((_, former) => {
-    cache?.clear(({ token, lease }) => lease === undefined && isSameToken(token, former?.token));
+  session?.onLogin((_, previous) => {
+    cache?.clear(({ token, lease }) => lease === undefined && isSameToken(token, previous?.token));
   });
   const vaultAddress = addresses.find((one) => /^https?:/i.test(one));
   const answers = new Proxy({ ...options, vaultAddress, config, cache });

@@ -3,7 +3,7 @@ import type { Answer } from './found.ts';
 
 interface Known {
   readonly answer: Answer;
-  readonly askedAtMs: number;
+  readonly requestedAtMs: number;
 }
 
 const ANSWERS_MAX = 1_000;
@@ -15,10 +15,10 @@ const FRESH_MS = 5_000;
  * so a change costs one read, however many pods of a service account use the secret. Logins and certificates are never
  * shared.
  */
-export class CommonAnswers {
+export class SharedAnswers {
   readonly #clock: Clock;
   readonly #known = new RecentCache<string, Known>({ sizeMax: ANSWERS_MAX });
-  readonly #asked = new Map<string, Promise<Answer>>();
+  readonly #pending = new Map<string, Promise<Answer>>();
   /** Requests whose answers can't be shared. */
   readonly #own = new RecentCache<string, true>({ sizeMax: ANSWERS_MAX });
 
@@ -36,28 +36,32 @@ export class CommonAnswers {
       if (this.#own.get(key) === true) return await ask();
       const known = this.#known.get(key);
       if (known !== undefined && isGood(known, since, fromMs)) return known.answer;
-      const asked = this.#asked.get(key);
-      if (asked === undefined) return await this.#ask(key, ask);
-      await asked;
+      const pending = this.#pending.get(key);
+      if (pending === undefined) return await this.#ask(key, ask);
+      await pending;
     }
   }
 
   async #ask(key: string, ask: () => Promise<Answer>): Promise<Answer> {
-    const askedAtMs = this.#clock.monotonicMs();
-    const asked = ask();
-    this.#asked.set(key, asked);
+    const requestedAtMs = this.#clock.monotonicMs();
+    const pending = ask();
+    this.#pending.set(key, pending);
     try {
-      const answer = await asked;
-      if ((answer.followed?.revision ?? 0) > 0) this.#known.set(key, { answer, askedAtMs });
+      const answer = await pending;
+      if ((answer.followed?.revision ?? 0) > 0) this.#known.set(key, { answer, requestedAtMs });
       else this.#own.set(key, true);
       return answer;
     } finally {
-      this.#asked.delete(key);
+      this.#pending.delete(key);
     }
   }
 }
 
-function isGood({ answer, askedAtMs }: Known, since: number | undefined, fromMs: number): boolean {
-  if (since === undefined) return fromMs - askedAtMs < FRESH_MS;
-  return since > 0 ? (answer.followed?.revision ?? 0) >= since : askedAtMs >= fromMs;
+function isGood(
+  { answer, requestedAtMs }: Known,
+  since: number | undefined,
+  fromMs: number,
+): boolean {
+  if (since === undefined) return fromMs - requestedAtMs < FRESH_MS;
+  return since > 0 ? (answer.followed?.revision ?? 0) >= since : requestedAtMs >= fromMs;
 }

@@ -1,5 +1,5 @@
 import { requireAnswer, type VaultHttp } from '../../../vault-http/index.ts';
-import { type MountOfPath, mountIn, mountQuestion, type Need } from '../../templates/index.ts';
+import { type MountOfPath, mountIn, mountRequest, type Need } from '../../templates/index.ts';
 
 export interface Mount extends MountOfPath {
   /** Whether this is a KV mount of either version, whose secrets can be watched. */
@@ -21,16 +21,16 @@ export class MountLookup {
   async of(need: Need, token: string): Promise<Mount> {
     const { path } = need;
     const [first = ''] = path.split('/', 1);
-    for (const [known, asked] of this.#mounts) {
+    for (const [known, pending] of this.#mounts) {
       // Waits for a lookup that is already running.
       if (known.split('/', 1)[0] !== first) continue;
-      const mount = await asked;
+      const mount = await pending;
       if (mount.path !== '' && `${path}/`.startsWith(mount.path)) return mount;
     }
-    const asked = this.#ask(need, token);
-    this.#mounts.set(path, asked);
+    const response = this.#ask(need, token);
+    this.#mounts.set(path, response);
     try {
-      const mount = await asked;
+      const mount = await response;
       // An unknown mount is not cached, because the token may get access to it later.
       if (mount.path === '') this.#mounts.delete(path);
       return mount;
@@ -41,7 +41,7 @@ export class MountLookup {
   }
 
   async #ask(need: Need, token: string): Promise<Mount> {
-    const answer = await this.#http.ask({ ...mountQuestion(need), token });
+    const answer = await this.#http.ask({ ...mountRequest(need), token });
     // Older servers lack this path, and some policies forbid it. The path is then used as it is written.
     if (answer.status >= 400 && answer.status < 500 && answer.status !== 429) return UNKNOWN;
     const { body } = requireAnswer(answer, `Cannot find out where ${need.path} is mounted`);

@@ -78,7 +78,7 @@ export class ReadGate {
       this.#failures = 0;
       return { answer };
     } catch (error) {
-      if (!isAway(error)) {
+      if (!isUnavailable(error)) {
         this.#failures = 0;
         throw error;
       }
@@ -93,7 +93,7 @@ export class ReadGate {
 }
 
 /** Whether no server can be reached, or none that can answer. */
-function isAway(error: unknown): error is StrongroomError {
+function isUnavailable(error: unknown): error is StrongroomError {
   if (!(error instanceof StrongroomError)) return false;
   const status = Number(error.details['status'] ?? 0);
   return hasCode(error, 'client.unreachable') || status === 502 || status === 503 || status === 429;

@@ -22,12 +22,12 @@ export interface ReadingPorts {
    */
   read(since: number | undefined): Promise<Answer>;
   /** The answer of the previous agent. It is used if the server does not answer soon. */
-  readonly former?: Answer | undefined;
+  readonly previous?: Answer | undefined;
   /** @returns the new lifetime. @throws StrongroomError */
   renew(lease: Lease): Promise<Life>;
   /** Calls `changed` after each change, with its revision or 0. Returns undefined if the server reports no changes. */
   follow(
-    place: NonNullable<Answer['followed']>,
+    followed: NonNullable<Answer['followed']>,
     changed: (revision: number) => void,
   ): FollowedSecret | undefined;
   /** How often to read something whose changes are not reported. */
@@ -54,7 +54,7 @@ export class Reading {
   #following: Disposable | undefined;
   /** Cancels the current pause between two reads. */
   #pause: LinkedCancel | undefined;
-  #isAsked = false;
+  #isRequested = false;
   /** Revision of the last reported change. */
   #since: number | undefined;
   /** Callers that wait for the next attempt. */
@@ -97,8 +97,8 @@ export class Reading {
   }
 
   /** Reads the secret now instead of when it is due. Resolves after the attempt, even if that has failed. */
-  askAgain(revision = 0): Promise<void> {
-    this.#isAsked = true;
+  readAgain(revision = 0): Promise<void> {
+    this.#isRequested = true;
     this.#since = revision;
     this.#pause?.abort('asked again');
     return new Promise((resolve) => this.#waiting.push(resolve));
@@ -113,18 +113,18 @@ export class Reading {
 
   /** Reads the secret and keeps it current until `close` is called. */
   async run(): Promise<void> {
-    const { clock, random, former } = this.#ports;
-    const fallback = former && clock.after(FALLBACK_AFTER_MS, () => this.#take(former));
+    const { clock, random, previous } = this.#ports;
+    const fallback = previous && clock.after(FALLBACK_AFTER_MS, () => this.#take(previous));
     while (!this.#signal.aborted) {
-      this.#isAsked = false;
+      this.#isRequested = false;
       try {
         const answer = await this.#ports.read(this.#since).finally(() => fallback?.cancel());
         if (this.#signal.aborted) return;
         // Later reads look for changes, so they must not get a shared answer from before.
-        if (!this.#isAsked) this.#since = 0;
+        if (!this.#isRequested) this.#since = 0;
         this.#take(answer);
         this.#done();
-        await this.#keep(answer);
+        await this.#waitUntilDue(answer);
       } catch (error) {
         if (this.#signal.aborted) return;
         if (!(error instanceof StrongroomError)) throw error;
@@ -148,13 +148,13 @@ export class Reading {
     if (isNew) this.#notify();
   }
 
-  #follow(place: Answer['followed']): void {
-    if (place !== undefined)
-      this.#following ??= this.#ports.follow(place, (revision) => void this.askAgain(revision));
+  #follow(followed: Answer['followed']): void {
+    if (followed !== undefined)
+      this.#following ??= this.#ports.follow(followed, (revision) => void this.readAgain(revision));
   }
 
   /** Resolves when the secret has to be read again. */
-  async #keep({ lease, goodForMs }: Answer): Promise<void> {
+  async #waitUntilDue({ lease, goodForMs }: Answer): Promise<void> {
     const { clock, everyMs, random } = this.#ports;
     if (lease !== undefined) return await this.#renew(lease);
     if (this.#following !== undefined) return await this.#wait(undefined);
@@ -171,7 +171,7 @@ export class Reading {
       await keepRenewed(lease, {
         renew: () => this.#ports.renew(lease),
         wait: (untilMs) => this.#wait(untilMs),
-        isOver: () => this.#signal.aborted || this.#isAsked,
+        isOver: () => this.#signal.aborted || this.#isRequested,
         clock,
         random,
       });
@@ -185,7 +185,7 @@ export class Reading {
   async #wait(untilMs = Number.POSITIVE_INFINITY): Promise<void> {
     using pause = new LinkedCancel(this.#signal);
     this.#pause = pause;
-    if (!this.#isAsked) await sleepUntil(this.#ports.clock, untilMs, pause);
+    if (!this.#isRequested) await sleepUntil(this.#ports.clock, untilMs, pause);
   }
 
   #done(): void {
@@ -209,8 +209,8 @@ function textOf(found: Found): string {
   if (typeof found === 'string') return found;
   const known = texts.get(found);
   if (known !== undefined) return known;
-  const { request_id: _, ...said } = found as { readonly request_id?: unknown };
-  const text = JSON.stringify(said);
+  const { request_id: _, ...message } = found as { readonly request_id?: unknown };
+  const text = JSON.stringify(message);
   texts.set(found, text);
   return text;
 }

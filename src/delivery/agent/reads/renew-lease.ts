@@ -11,13 +11,13 @@ import type { Lease } from './found.ts';
 export async function isLeaseAlive(
   http: VaultHttp,
   { id, token }: Lease,
-  patience: Pick<VaultQuestion, 'timeoutMs' | 'retriesMax'>,
+  limits: Pick<VaultQuestion, 'timeoutMs' | 'retriesMax'>,
 ): Promise<boolean> {
   const body = { lease_id: id };
-  const lookup = { ...patience, method: 'PUT', path: 'sys/leases/lookup', body, token } as const;
+  const lookup = { ...limits, method: 'PUT', path: 'sys/leases/lookup', body, token } as const;
   const { status } = await http.ask(lookup);
   if (status !== 403) return status !== 400 && status !== 404;
-  const self = { ...patience, method: 'GET', path: 'auth/token/lookup-self', token } as const;
+  const self = { ...limits, method: 'GET', path: 'auth/token/lookup-self', token } as const;
   return (await http.ask(self)).status !== 403;
 }
 
@@ -25,10 +25,10 @@ export async function isLeaseAlive(
 export async function renewLease(
   http: VaultHttp,
   { id, ttlMs, token }: Lease,
-  patience: Pick<VaultQuestion, 'timeoutMs' | 'retriesMax'> = {},
+  limits: Pick<VaultQuestion, 'timeoutMs' | 'retriesMax'> = {},
 ): Promise<Life> {
   const answer = await http.ask({
-    ...patience,
+    ...limits,
     method: 'PUT',
     path: 'sys/leases/renew',
     body: { lease_id: id, increment: Math.round(ttlMs / 1_000) },

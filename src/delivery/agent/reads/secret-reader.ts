@@ -6,7 +6,7 @@ import {
   type VaultHttp,
   type VaultQuestion,
 } from '../../../vault-http/index.ts';
-import { type Need, questionOf } from '../../templates/index.ts';
+import { type Need, requestOf } from '../../templates/index.ts';
 import { certificateIn } from './certificate.ts';
 import { AbsentSecret, type Answer, type Lease } from './found.ts';
 import { type Mount, MountLookup } from './mount-lookup.ts';
@@ -48,18 +48,18 @@ export class SecretReader {
   ): Promise<Answer> {
     if (need.kind === 'file') return await fileAt(need.path);
     if (need.kind === 'certificate') {
-      const former = certificateIn(texts, Date.now());
-      if (former !== undefined && former.goodForMs > 0)
-        return { found: former.pem, goodForMs: former.goodForMs };
+      const previous = certificateIn(texts, Date.now());
+      if (previous !== undefined && previous.goodForMs > 0)
+        return { found: previous.pem, goodForMs: previous.goodForMs };
     }
     const mount = await this.#mounts.of(need, token);
-    const question = questionOf(need, mount);
-    const answer = await this.#http.ask({ ...question, token, signal });
+    const request = requestOf(need, mount);
+    const answer = await this.#http.ask({ ...request, token, signal });
     // Servers report an empty folder as missing.
     if (need.kind === 'list' && answer.status === 404) return { found: {} };
-    const followed = mount.isKv ? followedBy(question, mount, answer) : undefined;
-    const secret = secretIn(answer, `Cannot ${verbOf(question)} ${question.path}`, followed);
-    if (need.kind === 'certificate') return certificateOf(secret, question.path);
+    const followed = mount.isKv ? followedBy(request, mount, answer) : undefined;
+    const secret = secretIn(answer, `Cannot ${verbOf(request)} ${request.path}`, followed);
+    if (need.kind === 'certificate') return certificateOf(secret, request.path);
     const lease = leaseOf(secret, token);
     if (lease !== undefined) return { found: secret, lease };
     if (!mount.isKv) return { found: secret, goodForMs: goodForMs(secret) };

@@ -5,7 +5,7 @@ import { isRefusal, type VaultHttp } from '../../../vault-http/index.ts';
 import { isSameToken, type LoginSession } from '../../login/index.ts';
 import { keyOfNeed, type Need } from '../../templates/index.ts';
 import type { CachedReads } from '../cache/cached-reads.ts';
-import type { CommonAnswers } from './common-answers.ts';
+import type { SharedAnswers } from './common-answers.ts';
 import type { Answer, Found } from './found.ts';
 import type { ReadGate } from './read-gate.ts';
 import { Reading, type ReadingPorts } from './reading.ts';
@@ -19,9 +19,9 @@ export interface SharedReadsOptions {
   readonly everyMs: number;
   readonly follow: ReadingPorts['follow'];
   /** Answers that are shared with other readers of the same session. */
-  readonly common?: CommonAnswers;
+  readonly common?: SharedAnswers;
   /** Stores answers for the next agent. */
-  readonly kept?: CachedReads | undefined;
+  readonly diskCache?: CachedReads | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -41,8 +41,8 @@ export class SharedReads {
   constructor(options: SharedReadsOptions) {
     this.#options = options;
     this.#reader = new SecretReader(options.http);
-    options.session.onLogin((_, former) => {
-      if (former !== undefined) void this.#moveLeases();
+    options.session.onLogin((_, previous) => {
+      if (previous !== undefined) void this.#moveLeases();
     }, options.signal);
   }
 
@@ -79,20 +79,20 @@ export class SharedReads {
     if (reading === undefined || reading.isUsed) return;
     this.#readings.delete(key);
     this.#destinations.delete(key);
-    this.#options.kept?.drop(need);
+    this.#options.diskCache?.drop(need);
     reading.close();
   }
 
   #begin(key: string, need: Need): Reading {
-    const { everyMs, clock, random, log, signal, gate, common, kept } = this.#options;
-    const former = kept?.take(need);
-    let isLeft = former !== undefined;
+    const { everyMs, clock, random, log, signal, gate, common, diskCache } = this.#options;
+    const previous = diskCache?.take(need);
+    let isLeft = previous !== undefined;
     const ask = () =>
       gate.run(async () => {
-        const left = isLeft ? await this.#takeOver(former) : undefined;
+        const left = isLeft ? await this.#takeOver(previous) : undefined;
         isLeft = false;
         const answer = left ?? (await this.#read(key, need));
-        kept?.keep(need, answer);
+        diskCache?.store(need, answer);
         return answer;
       }, signal);
     const reading: Reading = new Reading(
@@ -103,11 +103,11 @@ export class SharedReads {
           const isCommon = need.kind === 'secret' && need.written === undefined;
           return isCommon && common !== undefined ? common.read(key, since, ask) : ask();
         },
-        former,
+        previous,
         renew: async (lease) => {
           const life = await gate.run(() => renewLease(this.#options.http, lease), signal);
           const { found } = reading;
-          if (found !== undefined) kept?.keep(need, { found, lease: { ...lease, ...life } });
+          if (found !== undefined) diskCache?.store(need, { found, lease: { ...lease, ...life } });
           return life;
         },
         follow: this.#follow,
@@ -123,9 +123,9 @@ export class SharedReads {
     return reading;
   }
 
-  readonly #follow: ReadingPorts['follow'] = (place, changed) => {
-    const followed = this.#options.follow(place, changed);
-    if (followed !== undefined) this.#options.kept?.hears(place.mount, followed);
+  readonly #follow: ReadingPorts['follow'] = (target, changed) => {
+    const followed = this.#options.follow(target, changed);
+    if (followed !== undefined) this.#options.diskCache?.hears(target.mount, followed);
     return followed;
   };
 
@@ -133,16 +133,16 @@ export class SharedReads {
    * Reuses a lease or certificate of the previous agent if it is still valid. Otherwise each start would create another
    * login or certificate.
    */
-  async #takeOver(former: Answer | undefined): Promise<Answer | undefined> {
+  async #takeOver(previous: Answer | undefined): Promise<Answer | undefined> {
     const { http, session } = this.#options;
-    if (former === undefined || former.followed !== undefined) return undefined;
-    const { lease } = former;
-    if (lease === undefined) return former;
+    if (previous === undefined || previous.followed !== undefined) return undefined;
+    const { lease } = previous;
+    if (lease === undefined) return previous;
     // The lease has ended with its token.
     if (!isSameToken(lease.token, session.current?.token)) return undefined;
-    if (!lease.isRenewable) return former;
+    if (!lease.isRenewable) return previous;
     try {
-      return { ...former, lease: { ...lease, ...(await renewLease(http, lease)) } };
+      return { ...previous, lease: { ...lease, ...(await renewLease(http, lease)) } };
     } catch (error) {
       const isEnded = error instanceof StrongroomError && error.details['status'] === 500;
       if (isEnded || isRefusal(error)) return undefined;
@@ -151,7 +151,7 @@ export class SharedReads {
   }
 
   async #read(key: string, need: Need): Promise<Answer> {
-    const { session, signal, kept } = this.#options;
+    const { session, signal, diskCache } = this.#options;
     const token = session.current?.token ?? '';
     const texts = await Promise.all(
       [...(this.#destinations.get(key) ?? [])].map((path) =>
@@ -161,9 +161,9 @@ export class SharedReads {
     try {
       return await this.#reader.read(need, token, signal, texts);
     } catch (error) {
-      if (isRefusal(error)) kept?.drop(need);
+      if (isRefusal(error)) diskCache?.drop(need);
       if (error instanceof StrongroomError && error.details['status'] === 403)
-        await session.doubt(token);
+        await session.recheck(token);
       throw error;
     }
   }
@@ -177,7 +177,7 @@ export class SharedReads {
       const { lease } = reading;
       if (lease === undefined || isSameToken(lease.token, token)) continue;
       log.info({ secret: reading.name }, 'Replacing it, as it ends with the former token');
-      await reading.askAgain();
+      await reading.readAgain();
     }
   }
 }

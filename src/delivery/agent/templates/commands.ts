@@ -54,9 +54,9 @@ export class Commands {
     const { log, clock } = this.#options;
     const [first = '', ...args] = command;
     const isLine = command.length === 1 && /\s/.test(first.trim());
-    const [program, given] = isLine ? ['sh', ['-c', first]] : [first, args];
+    const [program, argv] = isLine ? ['sh', ['-c', first]] : [first, args];
     return new Promise((resolve) => {
-      const child = spawn(program, given, {
+      const child = spawn(program, argv, {
         env: { ...this.#options.env, ...env },
         detached: true,
         stdio: ['ignore', 'inherit', 'inherit'],

@@ -24,7 +24,7 @@ export function compileTemplate(
 }
 
 /** Checks a template without secrets. Returns its fault, or the files that it is certain to read. */
-export function lookAtTemplate(
+export function checkTemplate(
   { text, ...options }: TemplateText,
   env: Readonly<Record<string, string | undefined>>,
 ): { readonly fault: string } | { readonly files: readonly string[] } {

@@ -39,7 +39,7 @@ function fileRendering(
   const { destination: path, mode, uid, gid, makesFolders, keepsFormer } = config;
   let isFirst = true;
   /** The content that the template last wrote to additional files. */
-  let former = '';
+  let previous = '';
   const write = async (bytes: Buffer): Promise<boolean> => {
     const file: FileToWrite = { path, content: bytes, mode, uid, gid, makesFolders, keepsFormer };
     if (set !== undefined) return await set.put(file);
@@ -59,9 +59,9 @@ function fileRendering(
     async take({ bytes, files }) {
       const isChanged = await write(bytes);
       const others = files.map((file) => file.bytes.toString('latin1')).join('\0');
-      if (others !== former) for (const file of files) await writeBeside(file);
-      if (!isChanged && others === former) return;
-      former = others;
+      if (others !== previous) for (const file of files) await writeBeside(file);
+      if (!isChanged && others === previous) return;
+      previous = others;
       log.info({ file: path }, 'Wrote the file');
       if (config.command !== undefined) commands.run(config.command);
       if (config.signal !== undefined) commands.signal(config.signal);

@@ -54,7 +54,7 @@ export class FirstRender {
     if (this.#signal.aborted) return this.#look?.cancel();
     for (const rendering of this.#renderings) {
       const { failure } = rendering;
-      if (failure !== undefined && (failure.times > timesMax || isGivenUp(failure.error)))
+      if (failure !== undefined && (failure.times > timesMax || isFinalFailure(failure.error)))
         return this.#reject(
           new StrongroomError(
             failure.error.code,
@@ -67,6 +67,6 @@ export class FirstRender {
 }
 
 /** Whether the agent should give up on a template. An unreachable server only counts after many retries. */
-function isGivenUp(error: StrongroomError): boolean {
+function isFinalFailure(error: StrongroomError): boolean {
   return hasCode(error, 'client.unreachable');
 }

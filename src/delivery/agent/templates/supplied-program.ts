@@ -48,9 +48,9 @@ export class SuppliedProgram {
   }
 
   /** @param wasTold whether the program has already received the signal that ends it. */
-  async stop(wasTold: boolean): Promise<Ending | undefined> {
+  async stop(wasSignalled: boolean): Promise<Ending | undefined> {
     if (this.#program === undefined) return undefined;
-    const ending = await (wasTold ? this.#program.ended : this.#program.stop());
+    const ending = await (wasSignalled ? this.#program.ended : this.#program.stop());
     this.#signals?.[Symbol.dispose]();
     return ending;
   }

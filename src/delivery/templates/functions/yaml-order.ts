@@ -4,7 +4,7 @@ import { compareTexts, type Key } from '../../../go-template/index.ts';
 export function compareNaturally(a: Key, b: Key): number {
   if (typeof a !== 'string' || typeof b !== 'string') return compareKinds(a, b);
   const [left, right] = [Array.from(a), Array.from(b)];
-  const at = left.findIndex((letter, place) => letter !== right[place]);
+  const at = left.findIndex((letter, index) => letter !== right[index]);
   const [x, y] = [left[at], right[at]];
   if (at < 0 || x === undefined || y === undefined) return left.length - right.length;
   const [isLetter, isOtherLetter] = [/\p{L}/u.test(x), /\p{L}/u.test(y)];

@@ -17,7 +17,7 @@ export function faultOfAws({ accessKeyId, secretAccessKey, region }: Connection)
 }
 
 /** @returns undefined if AWS refuses the request with one of the `absent` codes. @throws StoreFailure */
-export type AskStore = (
+export type StoreClient = (
   action: string,
   fields: Readonly<Record<string, unknown>>,
   absent?: readonly string[],
@@ -26,18 +26,18 @@ export type AskStore = (
 /** AWS error codes that concern a single value or name. */
 const OF_COPY = /^(?:Validation|Invalid|LimitExceeded|Parameter|Hierarchy|Malformed|Encryption)/;
 
-export function askStoreOf(
+export function awsStoreClient(
   service: 'secretsmanager' | 'ssm',
   { endpoint: url, region, accessKeyId, secretAccessKey }: Connection,
   { reach, signal, clock }: StoreParts,
-): AskStore {
+): StoreClient {
   const endpoint = url === '' ? endpointOf(service, region) : { url: `${url}/`, region };
   const credentials = { accessKey: accessKeyId, secretKey: secretAccessKey };
   return async (action, fields, absent = []) => {
     if (endpoint === undefined) throw new StoreFailure('refused', 'The region is unknown');
-    const asking: AskingAws = { credentials, endpoint, reach, signal, clock, retries: 0 };
+    const callOptions: AskingAws = { credentials, endpoint, reach, signal, clock, retries: 0 };
     try {
-      return await askJsonService(service, action, fields, asking);
+      return await askJsonService(service, action, fields, callOptions);
     } catch (error) {
       if (!(error instanceof AwsError)) throw error;
       const { code, status, isRefusal, message } = error;

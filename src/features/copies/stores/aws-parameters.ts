@@ -1,5 +1,5 @@
 import type { StoreKind } from '../copy-store.ts';
-import { askStoreOf, awsFields, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
+import { awsStoreClient, awsFields, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
 
 const ABSENT = ['ParameterNotFound', 'InvalidResourceId'];
 
@@ -18,7 +18,7 @@ export const awsParameters: StoreKind = {
     return name.includes('/') && !name.startsWith('/') ? `/${name}` : name;
   },
   open(connection, parts) {
-    const ask = askStoreOf('ssm', connection, parts);
+    const ask = awsStoreClient('ssm', connection, parts);
     const { digest } = parts;
     const tagged = (name: string) => ({ ResourceType: 'Parameter', ResourceId: name });
     return {

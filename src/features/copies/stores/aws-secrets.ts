@@ -1,6 +1,6 @@
 import type { Connection, CopyStore, StoreKind, StoreParts, WantedCopy } from '../copy-store.ts';
 import { StoreFailure } from '../store-requests.ts';
-import { askStoreOf, awsFields, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
+import { awsStoreClient, awsFields, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
 
 const ABSENT = ['ResourceNotFoundException'];
 const CURRENT = 'AWSCURRENT';
@@ -20,7 +20,7 @@ export const awsSecrets: StoreKind = {
 };
 
 function openSecrets(connection: Connection, parts: StoreParts): CopyStore {
-  const ask = askStoreOf('secretsmanager', connection, parts);
+  const ask = awsStoreClient('secretsmanager', connection, parts);
   // AWS ignores a request that it already had, so a retry after a crash adds no second version.
   const versionId = ({ name, version, value }: WantedCopy) =>
     parts.digest(JSON.stringify([name, version, value]));

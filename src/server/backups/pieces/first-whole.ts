@@ -10,7 +10,7 @@ const noteSchema = z.object({ pack: z.string().optional() });
  * The first of these backups that is complete. A proved backup may need a pack that was removed later, or one that the
  * proof of a later backup found damaged.
  */
-export async function firstWhole(
+export async function firstComplete(
   depot: Depot,
   files: readonly DepotFile[],
   names: readonly string[],

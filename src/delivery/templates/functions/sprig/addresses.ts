@@ -29,7 +29,7 @@ export const sprigAddresses: Functions = {
     };
     const [scheme, host, path, opaque] = ['scheme', 'host', 'path', 'opaque'].map(part);
     const user = part('userinfo');
-    const place =
+    const address =
       opaque !== ''
         ? opaque
         : `${host !== '' || user !== '' ? `//${user === '' ? '' : `${user}@`}${host}` : ''}${
@@ -37,7 +37,7 @@ export const sprigAddresses: Functions = {
           }${encodeURI(path ?? '')}`;
     return [
       scheme === '' ? '' : `${scheme}:`,
-      place,
+      address,
       part('query') === '' ? '' : `?${part('query')}`,
       part('fragment') === '' ? '' : `#${encodeURI(part('fragment'))}`,
     ].join('');

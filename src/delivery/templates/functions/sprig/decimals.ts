@@ -5,7 +5,7 @@ interface Decimal {
 }
 
 /** Decimal places of a quotient. */
-const PLACES = 16;
+const DECIMALS = 16;
 
 /** Calculates with decimal numbers, so that 0.1 plus 0.2 is 0.3. */
 export function exactly(
@@ -19,15 +19,16 @@ export function exactly(
       digits: first.digits * second.digits,
       places: first.places + second.places,
     });
-  const places = Math.max(first.places, second.places);
-  const [x, y] = [first, second].map((one) => one.digits * 10n ** BigInt(places - one.places));
+  const decimals = Math.max(first.places, second.places);
+  const [x, y] = [first, second].map((one) => one.digits * 10n ** BigInt(decimals - one.places));
   if (x === undefined || y === undefined) return 0;
-  if (sum !== 'divide') return numberOf({ digits: sum === 'add' ? x + y : x - y, places });
+  if (sum !== 'divide')
+    return numberOf({ digits: sum === 'add' ? x + y : x - y, places: decimals });
   if (y === 0n) throw new RangeError('nothing can be divided by 0');
-  const shifted = x * 10n ** BigInt(PLACES + 1);
+  const shifted = x * 10n ** BigInt(DECIMALS + 1);
   const rough = shifted / y;
   const half = rough < 0n ? -5n : 5n;
-  return numberOf({ digits: (rough + half) / 10n, places: PLACES });
+  return numberOf({ digits: (rough + half) / 10n, places: DECIMALS });
 }
 
 function decimalOf(value: number): Decimal {

@@ -50,8 +50,8 @@ export const sprigNumbers: Functions = {
   minf: goFunction(['value', 'value...'], (...values) => Math.min(...values.map(toFloat))),
   floor: float(Math.floor),
   ceil: float(Math.ceil),
-  round: goFunction(['value', 'count', 'float?'], (value, places, limit = 0.5) => {
-    const power = 10 ** places;
+  round: goFunction(['value', 'count', 'float?'], (value, decimals, limit = 0.5) => {
+    const power = 10 ** decimals;
     const shifted = power * toFloat(value);
     return (shifted % 1 >= limit ? Math.ceil(shifted) : Math.floor(shifted)) / power;
   }),

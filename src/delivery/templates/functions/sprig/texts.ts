@@ -18,7 +18,7 @@ import { abbreviated, camel, separated, swapped, wrapped } from './words.ts';
 /** The Base32 alphabet (RFC 4648 6). */
 const BASE_32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 const change = (run: (text: string) => string) => goFunction(['text'], run);
-const withText = (run: (given: string, text: string) => Value) => goFunction(['text', 'text'], run);
+const withText = (run: (input: string, text: string) => Value) => goFunction(['text', 'text'], run);
 const cut = (letters: string, text: string) => {
   const known = new Set(letters);
   return trimmed(text, (letter) => known.has(letter));
