@@ -78,6 +78,6 @@ function faultOfEnd(entries: readonly FilesEntry[]): Judgement | undefined {
       last,
     );
   return last === undefined
-    ? { kind: 'undecided', because: 'nobody saw in the end what the files have' }
+    ? { kind: 'undecided', because: 'the files were not checked at the end' }
     : undefined;
 }

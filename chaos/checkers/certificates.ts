@@ -47,7 +47,7 @@ export const serialsUnique: Checker = checkerOfEach<CertificateInput, Certificat
     }
     const all = entries.findLast(({ input, outcome }) => input.kind === 'all' && outcome === 'ok');
     if (all?.output?.kind !== 'serials')
-      return { kind: 'undecided', because: 'nobody saw in the end which certificates are stored' };
+      return { kind: 'undecided', because: 'the stored certificates were not listed at the end' };
     const stored = new Set(all.output.serials);
     for (const [serial, entry] of issued)
       if (!stored.has(serial))
@@ -60,7 +60,7 @@ export const serialsUnique: Checker = checkerOfEach<CertificateInput, Certificat
 
 export const reportedRevocations: Checker = checkerOfEach<CertificateInput, CertificateOutput>({
   name: 'revocations-told',
-  summary: 'every node tells of a revocation: by OCSP at once, and in its list within "listed"',
+  summary: 'every node reports a revocation: by OCSP at once, and in its list within "listed"',
   judges: 'certificates',
   judge(entries, history) {
     const revocations = new Map<string, CertificateEntry[]>();
@@ -91,7 +91,7 @@ function about({ asked, listed }: { readonly asked: number; readonly listed: num
     return { kind: 'undecided', because: 'no node was asked for a certificate that was revoked' };
   return {
     kind: 'ok',
-    about: `revocations were told ${asked} times by OCSP, and stood in ${listed} lists`,
+    about: `revocations were reported ${asked} times by OCSP, and appeared in ${listed} lists`,
   };
 }
 
@@ -129,7 +129,7 @@ function notListed(
   for (const [serial, tries] of revocations) {
     const isIn = listed.has(serial);
     if (isIn && !tries.some((revocation) => mayPrecede(revocation, look)))
-      return violation(`${serial} stands in the list of ${node}, and nobody had revoked it`, look);
+      return violation(`${serial} is in the list of ${node}, and nobody had revoked it`, look);
     const revoked = tries.find(
       ({ outcome, returnedAt }) => outcome === 'ok' && returnedAt + listedMs < look.calledAt,
     );

@@ -41,14 +41,13 @@ const RETRY_MS = 10;
 
 export const loginsCounted = countedUses({
   name: 'logins-counted',
-  summary:
-    'a secret id lets in as often as it may, no more and no less, and never once it is destroyed',
+  summary: 'a secret id allows exactly its number of logins, and none after it is destroyed',
   judges: 'logins',
 });
 
 export const openedOnce = countedUses({
   name: 'opened-once',
-  summary: 'a wrapped answer is opened by one who asks, and by nobody after him',
+  summary: 'a wrapped answer can be opened exactly once',
   judges: 'wrapped',
 });
 
@@ -68,7 +67,7 @@ function countedUses(parts: {
       const outlived = entries.find(isOutlived);
       return outlived === undefined
         ? about(lives)
-        : violation('what logins gave for a time is there long after it', outlived);
+        : violation('tokens of logins still exist long after their expiry', outlived);
     },
   });
 }
@@ -105,7 +104,7 @@ function afterItsEnd({ make, uses, ends }: ItemHistory): Violation | undefined {
   for (const end of ends.filter(did('ended'))) {
     const late = uses.find((use) => did('used')(use) && isBefore(end, use));
     if (late !== undefined)
-      return violation(`${make.input.item} was used after it was taken back`, make, end, late);
+      return violation(`${make.input.item} was used after it was revoked`, make, end, late);
   }
   return undefined;
 }

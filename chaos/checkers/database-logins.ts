@@ -44,7 +44,7 @@ export const neverRefused: Checker = checkerOfEach<DatabaseInput, DatabaseOutput
       const meanwhile = changes.filter((one) => mayMeet(one, use, changes));
       if (meanwhile.length < 2)
         return violation(
-          'the database refused a password that the vault had just told',
+          'the database refused a password that the vault had just returned',
           ...meanwhile,
           use,
         );
@@ -106,7 +106,7 @@ export const loginsMatchLeases: Checker = checkerOfEach<DatabaseInput, DatabaseO
   judge(entries): Judgement {
     const last = entries.findLast(({ output }) => output?.kind === 'compared');
     if (last?.output?.kind !== 'compared')
-      return { kind: 'undecided', because: 'nobody saw in the end which logins there are' };
+      return { kind: 'undecided', because: 'the logins were not listed at the end' };
     const atServer = new Set(last.output.atServer);
     const leases = new Set(last.output.leases);
     if (atServer.size !== leases.size)

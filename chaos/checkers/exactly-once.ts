@@ -95,7 +95,7 @@ function judgeVersions(
   }
   if (current !== requests.length)
     return violation(
-      `${key}: its metadata tells of ${current} versions, and there are ${requests.length}`,
+      `${key}: its metadata reports ${current} versions, and there are ${requests.length}`,
       read,
     );
   for (const [request, attempts] of byRequest) {

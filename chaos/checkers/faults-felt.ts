@@ -11,7 +11,7 @@ export const faultsFelt: Checker = {
     if (judged.length === 0)
       return Promise.resolve({
         kind: 'undecided',
-        because: 'no fault was done that leaves a trace, or this ground shows no logs',
+        because: 'no fault was injected that leaves a trace, or this ground shows no logs',
       });
     if (missed.length === 0)
       return Promise.resolve({ kind: 'ok', about: `${judged.length} faults left their trace` });

@@ -20,7 +20,7 @@ type Contents = ReadonlyMap<string, string>;
  */
 export const sameState: Checker = {
   name: 'same-state',
-  summary: 'at the end, full reads through every node tell the same',
+  summary: 'at the end, full reads through every node return the same',
   judges: [],
   async check({ cluster, signal }): Promise<Judgement> {
     const client = await cluster.client();
@@ -31,7 +31,7 @@ export const sameState: Checker = {
       for (const { name } of cluster.nodes) {
         const address = addresses.get(name);
         if (address === undefined)
-          return { kind: 'undecided', because: `the cluster does not tell where ${name} is` };
+          return { kind: 'undecided', because: `the cluster does not report where ${name} is` };
         const read = await contentsOf(reader(client, address, revision, signal));
         if (read === undefined)
           return { kind: 'undecided', because: `more than ${SECRETS_MAX} secrets to compare` };
@@ -52,7 +52,7 @@ export function compare(contents: ReadonlyMap<string, Contents>): Judgement {
   for (const [name, other] of others)
     for (const key of new Set([...one.keys(), ...other.keys()]))
       if (one.get(key) !== other.get(key))
-        return violation(`${firstName} and ${name} tell different things of ${key}`);
+        return violation(`${firstName} and ${name} return different data for ${key}`);
   return { kind: 'ok', about: `${one.size} records, the same through ${contents.size} nodes` };
 }
 

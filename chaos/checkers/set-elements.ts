@@ -78,7 +78,7 @@ function judgeSet(set: string, operations: readonly SetEntry[]): Violation | und
       const { elements, revision } = entry.output;
       const distinct = new Set(elements);
       if (distinct.size < elements.length)
-        return violation(`${set}: a read tells an element twice`, entry);
+        return violation(`${set}: a read returns an element twice`, entry);
       reads.push({ entry, elements: distinct, revision });
       continue;
     }

@@ -96,7 +96,7 @@ function judgeTrespass(entry: TokenEntry, lives: ReadonlyMap<string, ItemHistory
   const { input } = entry;
   const at = input.kind === 'trespass' ? input.node : 'a node';
   return violation(
-    `${input.token} was let in at ${at} to what its policies do not allow`,
+    `${input.token} was allowed at ${at} to do what its policies forbid`,
     lives.get(input.token)?.create,
     entry,
   );

@@ -45,7 +45,7 @@ interface Expected {
 /** Checks that watchers receive every change once and in order. Takes linear time, except for sorting. */
 export const watchComplete: Checker = checkerOfEach<WatchInput, WatchOutput>({
   name: 'watch-complete',
-  summary: 'watchers are told every change in order, each once, over breaks and resumptions',
+  summary: 'watchers receive every change once and in order, even if they reconnect',
   judges: 'watch',
   judge(entries) {
     const stretches: EventRun[] = [];
@@ -55,7 +55,7 @@ export const watchComplete: Checker = checkerOfEach<WatchInput, WatchOutput>({
       if (found !== undefined) return found;
     }
     if (stretches.every(({ batches }) => batches.length === 0))
-      return { kind: 'undecided', because: 'no watcher was told anything' };
+      return { kind: 'undecided', because: 'no watcher received anything' };
     const { expected, found } = expectations(entries, stretches);
     return (
       found ??
@@ -85,7 +85,7 @@ function about(
   const compacted = entries.filter((entry) => entry.output?.kind === 'compacted').length;
   return {
     kind: 'ok',
-    about: `${changes} changes told to ${watchers} watchers, ${compacted} resumptions compacted`,
+    about: `${changes} changes sent to ${watchers} watchers, ${compacted} resumptions compacted`,
   };
 }
 
@@ -129,7 +129,7 @@ function judgeBatch(
   for (const event of events) {
     if (event.revision <= before)
       return violation(
-        `watcher ${watcher} was told revision ${event.revision} after ${before}: twice, or out of order`,
+        `watcher ${watcher} received revision ${event.revision} after ${before}: twice, or out of order`,
         last,
         entry,
       );
@@ -137,7 +137,7 @@ function judgeBatch(
   }
   if (revision < before)
     return violation(
-      `watcher ${watcher} may resume at ${revision}, before what it was told`,
+      `watcher ${watcher} may resume at ${revision}, before what it received`,
       last,
       entry,
     );
@@ -169,7 +169,7 @@ function expectations(
       const known = byRevision.get(change.revision);
       if (known !== undefined && !isSame(known.change, change))
         found ??= violation(
-          `two tell of revision ${change.revision} differently`,
+          `two watchers report revision ${change.revision} differently`,
           known.because,
           batch,
         );
@@ -178,7 +178,7 @@ function expectations(
       const of = unknown.get(`${change.kind} ${change.path}`) ?? [];
       const at = of.findIndex((one) => mayPrecede(one, batch));
       if (at === -1)
-        found ??= violation(`revision ${change.revision} was told, which nobody made`, batch);
+        found ??= violation(`revision ${change.revision} was reported, but never written`, batch);
       of.splice(at, at === -1 ? 0 : 1);
       byRevision.set(change.revision, { change, because: batch });
     }
@@ -207,7 +207,7 @@ function judgeEventRuns(
         ({ output }) => output?.kind === 'told' && output.revision >= revision,
       );
       return violation(
-        `watcher ${watcher} was not told of the ${kind} of ${path} at revision ${revision}`,
+        `watcher ${watcher} did not receive the ${kind} of ${path} at revision ${revision}`,
         because,
         past,
       );
@@ -226,7 +226,7 @@ function judgeEnds(
   for (const { watcher, to, batches } of ends.values())
     if (last !== undefined && to < last.change.revision)
       return violation(
-        `watcher ${watcher} was told nothing after revision ${to}`,
+        `watcher ${watcher} received nothing after revision ${to}`,
         batches.at(-1),
         last.because,
       );

@@ -112,7 +112,7 @@ async function confirm(
   console: ChaosConsole,
 ): Promise<void> {
   const { name, clusterId } = target;
-  const prompt = `Faults will be done to the running cluster "${name}" (${clusterId}). Its name, to go on: `;
+  const prompt = `Faults will be injected into the running cluster "${name}" (${clusterId}). Type its name to continue: `;
   const typed = yes ?? (await console.ask(prompt));
   if (typed?.trim() === name) return;
   const why =

@@ -75,7 +75,7 @@ async function showFailure(
   console: ChaosConsole,
 ): Promise<void> {
   const { seed } = failed;
-  console.say(`Seed ${seed} fails: making it small`);
+  console.say(`Seed ${seed} fails: shrinking it`);
   const shrunk = await shrinkFailure(scenario, failed, {
     seed,
     words: vocabulary,
@@ -92,10 +92,10 @@ async function showFailure(
   await writeReport(page, record, folder);
   console.print(verdictView(record, folder, page, console.columns));
   if (shrunk === undefined)
-    console.say('It could not be made small: with its faults written out it does not fail again');
+    console.say('It could not be shrunk: with its faults written out it does not fail again');
   else
     console.say(
-      `Made small in ${shrunk.runs} runs: ${shrunk.faults} of ${shrunk.faultsBefore} faults. ` +
+      `Shrunk in ${shrunk.runs} runs: ${shrunk.faults} of ${shrunk.faultsBefore} faults. ` +
         `Replay: strongroom chaos replay ${folder}`,
     );
 }

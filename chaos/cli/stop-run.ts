@@ -19,7 +19,7 @@ const HEALED_MS = 180_000;
 export async function stopRun(folder: string, console: ChaosConsole): Promise<readonly string[]> {
   if (!(await runnerLives(folder))) return healLeftOver(folder);
   await writeFile(join(folder, stopFile), 'Stopped by strongroom chaos stop\n');
-  console.say('The runner was told to stop: waiting until it has healed everything');
+  console.say('The runner was asked to stop: waiting until it has healed everything');
   const deadline = machineClock.monotonicMs() + HEALED_MS;
   while (machineClock.monotonicMs() < deadline && !console.signal.aborted) {
     if (isHealed(folder)) return [];
@@ -30,6 +30,6 @@ export async function stopRun(folder: string, console: ChaosConsole): Promise<re
   }
   throw new StrongroomError(
     'cli.not-healed',
-    `The run in ${folder} has been told to stop and goes on: end its runner, then strongroom chaos heal`,
+    `The run in ${folder} was asked to stop but still runs: end its runner, then strongroom chaos heal`,
   );
 }

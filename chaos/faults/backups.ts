@@ -22,10 +22,10 @@ const shared = {
 export const backupStoreAway = defineFault({
   ...shared,
   name: 'backup-store-away',
-  summary: 'takes the place away where backups are kept, as a share that is not mounted',
+  summary: 'makes the backup storage unavailable, like a share that is not mounted',
   async inject(injection) {
     const store = control(injection.cluster, 'backups');
-    injection.undo('bring the place back', () => store.bringBack());
+    injection.undo('restore the backup storage', () => store.bringBack());
     await store.takeAway();
     injection.note(await waitForOutcome(injection));
   },
@@ -57,7 +57,7 @@ async function waitForOutcome({ cluster, signal }: Injection): Promise<string> {
       const { last } = await client.call('cluster.backups', {}, { timeoutMs: CALL_MS });
       if (last?.result === 'failed') return last.reason;
       if (cluster.clock.monotonicMs() > deadline)
-        throw new Error('The status does not tell that backups fail');
+        throw new Error('The status does not report that backups fail');
       await sleep(cluster.clock, AGAIN_MS, signal);
     }
   } finally {

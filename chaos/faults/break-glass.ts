@@ -68,7 +68,7 @@ export const breakGlass = defineFault<Parameters>({
     const next = await newCustodians(client, SLOT, counts);
     await reopen(injection, view, next, shares);
     injection.note(
-      `${lost} of ${counts.shares} custodians were gone; the others opened every node, and all shares of the former set are refused`,
+      `${lost} of ${counts.shares} custodians were gone; the others opened every node, and all shares of the previous set are refused`,
     );
   },
 });
@@ -117,7 +117,7 @@ async function refuses(client: VaultClient, address: string, share: string): Pro
       return undefined;
     throw error;
   });
-  if (answer !== undefined) throw new Error('A share was taken that opens nothing');
+  if (answer !== undefined) throw new Error('An invalid share was accepted');
   const { sharesGiven } = await client.call('seal.status', {}, options);
   if (sharesGiven !== 0) throw new Error('A wrong share counts');
 }

@@ -18,8 +18,7 @@ type Parameters = z.output<typeof parameters>;
 /** Drills the response to a leaked database login. The run fails if the revocation takes too long. */
 export const leakedLogin = defineFault<Parameters>({
   name: 'leaked-login',
-  summary:
-    'gives a login of the database away, takes it back as "strongroom leaked" does, and stops the time',
+  summary: 'leaks a database login, revokes it as "strongroom leaked" does, and measures the time',
   danger: 'mild',
   targets: 'none',
   lasting: false,
@@ -42,7 +41,7 @@ export const leakedLogin = defineFault<Parameters>({
 
 export const leaver = defineFault<Parameters>({
   name: 'leaver',
-  summary: 'ends all that a person has, as "strongroom leaver" does, and stops the time',
+  summary: 'ends all that a person has, as "strongroom leaver" does, and measures the time',
   danger: 'mild',
   targets: 'none',
   lasting: false,
@@ -106,7 +105,7 @@ async function timed(
   await remedy();
   while (!(await isOver())) {
     if (clock.monotonicMs() - beganMs > within)
-      throw new Error(`After ${within} ms ${who} is still let in`);
+      throw new Error(`After ${within} ms ${who} is still accepted`);
     await sleep(clock, LOOK_MS, signal);
   }
   note(`${who} was refused after ${Math.round(clock.monotonicMs() - beganMs)} ms`);

@@ -63,7 +63,7 @@ export const clientStorm = defineFault({
   async inject({ cluster, parameters, undo }) {
     const over = new AbortController();
     const clients: VaultClient[] = [];
-    undo('send the clients home', async () => {
+    undo('close the clients', async () => {
       over.abort();
       await Promise.all(clients.splice(0).map((client) => client.close()));
     });
@@ -97,7 +97,7 @@ export const signatureFlood = defineFault({
   async inject({ cluster, parameters, undo }) {
     const over = new AbortController();
     const clients: VaultClient[] = [];
-    undo('send the clients home', async () => {
+    undo('close the clients', async () => {
       over.abort();
       await Promise.all(clients.splice(0).map((client) => client.close()));
     });
@@ -126,7 +126,7 @@ const VALUE_MAX = 512 * 1024;
 
 export const fillLog = defineFault({
   name: 'fill-log',
-  summary: 'writes so much that the log is compacted, and who is behind needs a snapshot',
+  summary: 'writes so much that the log is compacted, and a node that is behind needs a snapshot',
   danger: 'mild',
   targets: 'none',
   lasting: true,

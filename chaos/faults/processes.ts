@@ -36,7 +36,7 @@ export const powerCut = defineFault({
 /** Pauses nodes with SIGSTOP. Their sockets stay open, but they do nothing. */
 export const pause = defineFault({
   name: 'pause',
-  summary: 'stops nodes where they stand (SIGSTOP), and lets them go on',
+  summary: 'pauses nodes (SIGSTOP), and resumes them',
   danger: 'disruptive',
   targets: 'nodes',
   lasting: true,

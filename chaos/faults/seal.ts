@@ -31,7 +31,7 @@ type Rotation = z.output<typeof rotateParameters>;
 export const rotate = defineFault<Rotation>({
   name: 'rotate',
   summary:
-    'begins to rotate the keyring, the root or a KEK; the heal takes it up until it is through',
+    'begins to rotate the keyring, the root or a KEK; the heal repeats it until it completes',
   danger: 'mild',
   targets: 'none',
   lasting: true,
@@ -47,7 +47,7 @@ export const rotate = defineFault<Rotation>({
       const deadline = cluster.clock.monotonicMs() + FINISH_MS;
       for (let failure: unknown; !isThrough; ) {
         if (cluster.clock.monotonicMs() > deadline)
-          throw new Error(`It was not through within ${FINISH_MS} ms: ${textOf(failure)}`);
+          throw new Error(`It did not complete within ${FINISH_MS} ms: ${textOf(failure)}`);
         await begin(client, parameters).then(
           () => {
             isThrough = true;

@@ -4,7 +4,7 @@
  */
 export const capabilities = {
   'process.kill': 'end a node at once, and start it again on the same data',
-  'process.pause': 'stop a node where it stands, and let it go on',
+  'process.pause': 'pause a node, and resume it',
   'process.power': 'cut the power of a node: what was not synced is lost, or torn',
   'process.stop': 'ask a node to end, and wait until it has',
   'process.build': 'start a node from another build of the program',
@@ -22,9 +22,9 @@ export const capabilities = {
   'hsm.link': 'cut and slow the way to the HSM',
   'hsm.token': 'remove the token, end its sessions, change its PIN',
   'hsm.keys': 'have engines sign with keys in the HSM that unseals the nodes',
-  'log.short': 'keep so little of the log that who falls behind gets a snapshot',
+  'log.short': 'keep so little of the log that a node which falls behind gets a snapshot',
   'audit.sink': 'fill or hang the sink of the audit log',
-  'backups.store': 'take the place away where backups are kept, and damage what comes there',
+  'backups.store': 'make the backup storage unavailable, and damage new backups',
   'database.server': 'run a database beside the nodes, and end it',
   'agent.files': 'run an agent that writes secrets to files, end it, cut it off and fill its disk',
   'membership.change': 'add and remove nodes',

@@ -17,7 +17,7 @@ export async function healLeftOver(folder: string): Promise<readonly string[]> {
   if (isRunning(state.runner)) {
     throw new StrongroomError(
       'cli.usage',
-      `The run in ${folder} still goes on (process ${state.runner.pid}): stop it with Ctrl-C, it heals by itself`,
+      `The run in ${folder} is still in progress (process ${state.runner.pid}): stop it with Ctrl-C, it heals by itself`,
     );
   }
   const steps = undoOrder(state.steps);

@@ -83,7 +83,7 @@ export function faultPanel(timeline: Timeline, faults: readonly NumberedFault[])
     isBare: true,
     note:
       faults.length === 0
-        ? 'No fault was done.'
+        ? 'No fault was injected.'
         : left > 0
           ? `${plural(left, 'later fault')} are in run.json.`
           : undefined,

@@ -23,7 +23,7 @@ const FIXED = 7;
 /** Explains from which latency on an operation of this run counts as held up. */
 export function describeHeldUp({ workloads }: RunRecord): string {
   const bounds = workloads.flatMap(({ heldUpOver }) => heldUpOver ?? []);
-  if (bounds.length === 0) return 'Held up is what took longer than 0.4 s.';
+  if (bounds.length === 0) return 'An operation counts as held up after 0.4 s.';
   const least = formatDuration(Math.min(...bounds.map((one) => one.least)));
   const most = formatDuration(Math.max(...bounds.map((one) => one.most)));
   const range = least === most ? least : `${least} to ${most}, by client`;
@@ -32,7 +32,7 @@ export function describeHeldUp({ workloads }: RunRecord): string {
 
 /** Lists every fault with the time until all clients could write again, compared with the objective. */
 export function recoveryTable(record: RunRecord, faults: readonly NumberedFault[]): Markup {
-  if (faults.length === 0) return html`<p class="note">No fault was done.</p>`;
+  if (faults.length === 0) return html`<p class="note">No fault was injected.</p>`;
   const bounds = record.objectives.flatMap((one) => assertionOf(one) ?? []);
   const rows = faults.slice(0, FAULTS_SHOWN_MAX).map((fault) => {
     const { number, look, nodes, injectedAt, healedAt, recovery, felt, error } = fault;

@@ -59,7 +59,7 @@ export function parseAssertion(text: string, faults: readonly string[]): Parsed<
   const bound = parseQuantity(measure.unit, parts['bound'] ?? '');
   if (bound === undefined) {
     const example = quantityExamples[measure.unit];
-    return problem(`"${parts['bound']}" is no value of ${name}: write it like ${example}`);
+    return problem(`"${parts['bound']}" is not a value of ${name}: write it like ${example}`);
   }
   const forMs = duration === undefined ? undefined : parseDurationMs(duration);
   if (duration !== undefined && forMs === undefined)

@@ -164,7 +164,7 @@ function readTimes(
   const complain = (field: string, message: string) => problems.at([...path, field], message);
   if (at === undefined && every === undefined) problems.at(path, 'needs "at" or "every"');
   if (at !== undefined && every !== undefined)
-    complain('at', 'cannot stand beside "every": write "from" for the first time');
+    complain('at', 'cannot be combined with "every": write "from" for the first time');
   if (every === undefined && from !== undefined) complain('from', 'needs "every": write "at"');
   if (every === undefined && until !== undefined) complain('until', 'needs "every": write "for"');
   if (every !== undefined && every < EVERY_MS_MIN)

@@ -66,7 +66,7 @@ export class Checker {
 
   #appliedOnce(data: string, entry: Entry): void {
     if (this.#refused.has(data)) {
-      throw new Violation(`Entry ${entry.index} was applied, but its client was told: refused`);
+      throw new Violation(`Entry ${entry.index} was applied, but its client got a refusal`);
     }
     if (this.#appliedData.has(data)) {
       throw new Violation(`Entry ${entry.index} was applied before, at another index`);

@@ -151,7 +151,7 @@ export class ModelCluster {
 
   #becomeCandidate(node: ModelNode): void {
     demand(node.role !== 'StateLeader', 'a leader does not campaign');
-    demand(node.conf.includes(node.id), 'it is no voter');
+    demand(node.conf.includes(node.id), 'it is not a voter');
     node.term += 1;
     node.vote = node.id;
     node.role = 'StateCandidate';
@@ -159,7 +159,7 @@ export class ModelCluster {
   }
 
   #becomeLeader(node: ModelNode): void {
-    demand(node.role === 'StateCandidate', 'it was no candidate');
+    demand(node.role === 'StateCandidate', 'it was not a candidate');
     demand(
       node.hasQuorum((voter) => node.granted.has(voter)),
       'no majority gave it their votes',

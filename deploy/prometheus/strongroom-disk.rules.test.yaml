@@ -23,7 +23,7 @@ tests:
           - exp_labels: { severity: warning, job: strongroom, instance: a, folder: state }
             exp_annotations:
               summary: A disk that a node writes to fills up
-              description: "The state folder of a: make room before writes are refused."
+              description: "The state folder of a: free some space before writes are refused."
               runbook: https://prometheus.example.org/user/docs/operations.md#a-disk-fills-up
       - eval_time: 25m
         alertname: StrongroomDiskFull

@@ -7,7 +7,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A disk that a node writes to fills up
-          description: "The {{ $labels.folder }} folder of {{ $labels.instance }}: make room before writes are refused."
+          description: "The {{ $labels.folder }} folder of {{ $labels.instance }}: free some space before writes are refused."
           runbook: '{{ or $externalLabels.strongroom_manual (print $externalURL "/user") }}/docs/operations.md#a-disk-fills-up'
       - alert: StrongroomDiskFull
         expr: strongroom_disk_free_bytes < strongroom_disk_refuse_bytes

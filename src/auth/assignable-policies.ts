@@ -8,6 +8,6 @@ export function assignable(policies: readonly string[]): readonly string[] {
   const names = policies.map((name) => name.trim().toLowerCase()).filter((name) => name !== '');
   if (!names.includes('root')) return [...new Set(names)].sort();
   throw invalidRequest(
-    'Cannot give the policy "root" to those who log in: only a root token makes another',
+    'Cannot grant the policy "root" at a login: only a root token can create another one',
   );
 }

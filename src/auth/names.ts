@@ -20,7 +20,7 @@ export function namesLike(form: RegExp, about: string): NameForm {
     isName,
     check(input) {
       if (isName(input)) return input;
-      throw invalidRequest(`Cannot take the name: it has ${about}`);
+      throw invalidRequest(`Cannot use the name: it has ${about}`);
     },
   };
 }

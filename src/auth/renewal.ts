@@ -13,5 +13,6 @@ export function requireSamePolicies(
   const granted = new Set([...tokenPolicies, 'default']);
   const isSame = held.every((name) => granted.delete(name));
   granted.delete('default');
-  if (!isSame || granted.size > 0) throw wrongCredentials('Its policies are others by now');
+  if (!isSame || granted.size > 0)
+    throw wrongCredentials('Its policies have changed since the login');
 }

@@ -18,7 +18,7 @@ export function metadataAddress(options: {
   if (named === '' && environment['METADATA_SERVER_DETECTION']?.toLowerCase() === 'none')
     throw new StrongroomError(
       'config.invalid',
-      `Cannot ask who this machine is: METADATA_SERVER_DETECTION is "none", and ${variable} names no address`,
+      `Cannot get the identity of this machine: METADATA_SERVER_DETECTION is "none", and ${variable} names no address`,
     );
   const text = named || usual;
   const url = text.includes('://') ? text : `http://${text}`;

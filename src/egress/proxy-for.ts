@@ -27,7 +27,10 @@ export function proxyFor(url: URL, environment: Environment): URL | undefined {
   if (proxy !== undefined && /^https?:$/.test(proxy.protocol) && proxy.hostname !== '')
     return proxy;
   // The message does not repeat the value, because it may contain a password.
-  throw new StrongroomError('config.invalid', 'Cannot use HTTPS_PROXY: it is no http://HOST:PORT');
+  throw new StrongroomError(
+    'config.invalid',
+    'Cannot use HTTPS_PROXY: it is not of the form http://HOST:PORT',
+  );
 }
 
 /** Reads a proxy variable. The lower-case name has priority, as in curl. */

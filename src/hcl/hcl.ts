@@ -192,7 +192,7 @@ class Reader {
   /** Explains typographic quotes, which word processors and chat programs insert. */
   #quoteFault(): string | undefined {
     return /^['`\u2018-\u201f\u00ab\u00bb]/.test(this.#text.slice(this.#at, this.#at + 1))
-      ? 'text stands in straight double quotes ("), and this is another kind'
+      ? 'text needs straight double quotes ("), and this is another kind'
       : undefined;
   }
 

@@ -54,6 +54,6 @@ function parsed(text: string, name: string): z.infer<typeof baselineFile> {
   if (found.success) return found.data;
   throw new StrongroomError(
     'cli.usage',
-    `Cannot use ${name} as a baseline: it is none that "strongroom scan --write-baseline" wrote`,
+    `Cannot use ${name} as a baseline: it was not written by "strongroom scan --write-baseline"`,
   );
 }

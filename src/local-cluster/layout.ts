@@ -101,7 +101,7 @@ function readClusterFile(data: string): LocalCluster {
   } catch (cause) {
     throw new StrongroomError(
       'config.unreadable',
-      `Cannot read the local cluster in ${data}: cluster.json is damaged; remove the folder to start anew`,
+      `Cannot read the local cluster in ${data}: cluster.json is damaged; remove the folder to start again`,
       { cause },
     );
   }

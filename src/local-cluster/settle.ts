@@ -72,7 +72,7 @@ function troublesOf(
 ): readonly string[] {
   return nodes.flatMap(({ name, kind }) => {
     const member = members.find((one) => one.name === name);
-    if (member === undefined) return [`${name} is no member`];
+    if (member === undefined) return [`${name} is not a member`];
     if (!member.healthy) return [`${name} is not healthy (${member.reason})`];
     if (member.sealState !== 'unsealed') return [`${name} is ${member.sealState}`];
     const votes = member.role === 'leader' || member.role === 'follower';

@@ -92,7 +92,7 @@ export class ListingSocket extends Duplex {
     const isChunked = /\r\ntransfer-encoding:/i.test(head);
     // Another server could read such a request differently, and find a second request in it.
     if (lengths.length > 1 || (isChunked && lengths.length > 0) || /\r\n[ \t]/.test(head))
-      throw new Error('a request says in two ways how long it is');
+      throw new Error('a request has conflicting lengths');
     const length = Number(lengths[0]?.[1] ?? 0);
     if (!Number.isSafeInteger(length) || length < 0) throw new Error('a request has no length');
     this.#isChunked = isChunked;

@@ -91,7 +91,7 @@ function isSignal(name: string | null): name is NodeJS.Signals {
 function notStarted(reason: string): StrongroomError {
   const why: Readonly<Record<string, string>> = {
     ENOENT: 'there is no such program in its sandbox. --allow-read can show the folder of one',
-    EACCES: 'it is no program that this user may run',
+    EACCES: 'it is not a program that this user may run',
   };
   return new StrongroomError(
     'delivery.not-started',

@@ -89,7 +89,8 @@ export class AuditDevices implements Devices, AsyncDisposable {
         throw refused(
           "its file must lie directly in a folder that the node's configuration allows (profile.auditFolders)",
         );
-      if (sinks.some((one) => one.target === path)) throw refused('another writes to this file');
+      if (sinks.some((one) => one.target === path))
+        throw refused('another device writes to this file');
       // The device is opened first, so that the caller gets the error if this fails.
       await this.#begin(device);
       await this.#store([...devices, device], signal);
@@ -105,7 +106,7 @@ export class AuditDevices implements Devices, AsyncDisposable {
         await this.#store(left, signal);
         await this.#remove(name);
       } else if (this.#parts.sinks.some((one) => one.name === name))
-        throw refused("it stands in the node's configuration, and is taken away there");
+        throw refused("it is in the node's configuration, and must be removed there");
       return {};
     });
   }

@@ -101,7 +101,7 @@ async function textOf(path: string): Promise<string> {
   });
   const text = savedText(bytes);
   if (text !== undefined) return text;
-  throw new StrongroomError('config.unreadable', `Cannot read ${path}: it is no text`);
+  throw new StrongroomError('config.unreadable', `Cannot read ${path}: it is not text`);
 }
 
 function markIn(path: string): SentMark {

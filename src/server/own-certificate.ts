@@ -57,7 +57,7 @@ export class OwnCertificate {
       log.info({}, 'Shows the new certificate of api.tls to clients');
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;
-      log.error({ error: error.message }, 'Kept the former certificate of api.tls');
+      log.error({ error: error.message }, 'Kept the previous certificate of api.tls');
     }
   }
 
@@ -66,7 +66,7 @@ export class OwnCertificate {
     const endsAtMs = Date.parse(new X509Certificate(certificate).validTo);
     this.#ends.set(endsAtMs / 1000);
     if (endsAtMs > clock.wallMs()) return;
-    log.warn({ file: this.#files.certificateFile }, 'The certificate of api.tls has ended');
+    log.warn({ file: this.#files.certificateFile }, 'The certificate of api.tls has expired');
   }
 }
 

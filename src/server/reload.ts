@@ -77,11 +77,11 @@ export class Reload implements Disposable {
     if (this.#early === undefined) this.#learn(slots);
     else this.#early = [...this.#early, ...slots];
     const newSlots = slots.map(({ name }) => name);
-    this.#log.info({ newSlots }, 'Read the configuration again: new seal slots count from now on');
+    this.#log.info({ newSlots }, 'Read the configuration again: new seal slots are in effect');
     if (later.length === 0) return;
     this.#log.warn(
       { settings: later },
-      'These settings have changed and count from the next start',
+      'These settings have changed and take effect at the next start',
     );
   }
 }

@@ -41,7 +41,7 @@ export async function secretRotation(
 async function faultOf(path: string): Promise<string | undefined> {
   try {
     const found = await stat(path);
-    if (!found.isFile()) return 'it is no file';
+    if (!found.isFile()) return 'it is not a file';
     if ((found.mode & WRITABLE_BY_OTHERS) !== 0)
       return 'its group or others may write to it: take that right away with chmod go-w';
     await access(path, constants.X_OK);

@@ -46,7 +46,7 @@ export async function signingKeyOf({ name, signingKeyFile }: SignedWebhook): Pro
 function unusable(name: string, file: string, why: string, cause?: unknown): StrongroomError {
   return new StrongroomError(
     'config.unreadable',
-    `Cannot sign what webhook "${name}" is told by ${file}: ${why}`,
+    `Cannot sign the messages of webhook "${name}" with ${file}: ${why}`,
     { cause },
   );
 }

@@ -283,7 +283,7 @@ describe('a renewal', () => {
     (await tls.ask('POST auth/token/renew-self', {}, { token, ...(shown ? { shown } : {}) }))
       .status;
 
-  it('wants the same certificate, and that it is still let in', async () => {
+  it('wants the same certificate, and that it is still accepted', async () => {
     const [mine, other] = [await make({}), await make({})];
     const token = (await login(mine, 'all')).json.auth.client_token as string;
     expect(await renew(token, mine)).toBe(200);

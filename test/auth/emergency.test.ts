@@ -77,7 +77,7 @@ it('gives what two others approved, for a while, once, and leaves it to be revie
   expect((await read()).json.data.data).toEqual({ password: 'canary' });
   expect((await login({ id, key })).status).toBe(400);
 
-  expect((await step('bob', 'review', id)).text).toContain('its token still lives');
+  expect((await step('bob', 'review', id)).text).toContain('its token is still valid');
   http.vault.clock.nowMs += 30 * 60_000;
   expect((await read()).status).toBe(403);
   expect((await step('ana', 'review', id)).text).toContain('who asked for it cannot');

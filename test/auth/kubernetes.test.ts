@@ -135,7 +135,7 @@ describe('a login of a pod', () => {
 
   it('is never opened to every account of every namespace, and whoever writes that is told', async () => {
     const any = { bound_service_account_names: '*', bound_service_account_namespaces: '*' };
-    expect(warningOf(await role('any', any))).toContain('lets nobody in');
+    expect(warningOf(await role('any', any))).toContain('Nobody can log in');
     expect(await statusOf(pod(), 'any')).toBe(403);
     await role('any', { bound_service_account_namespaces: 'shop' });
     expect(await statusOf(pod(), 'any')).toBe(200);

@@ -58,7 +58,7 @@ describe('a request that servers could read in different ways', () => {
     ['an unknown encoding', 'Transfer-Encoding: xchunked', 'abcd'],
   ])('is refused: %s', async (_, header, body) => {
     expect(await answerTo('POST / HTTP/1.1', 'Host: HOST', header, '', body)).toMatch(
-      /^HTTP\/1\.1 400 This is no valid HTTP\/1\.1 request/,
+      /^HTTP\/1\.1 400 This is not a valid HTTP\/1\.1 request/,
     );
   });
 

@@ -154,7 +154,7 @@ describe.skipIf(chromiumPath === undefined || !hasDirectory)(
       const lea = await fixture.visitor(undefined, { width: 400 });
       await lea.open('/ui/?method=staff');
       await typeName(lea, 'lea', 'ink');
-      await lea.page.getByText('the directory does not answer').waitFor();
+      await lea.page.getByText('the directory is unavailable').waitFor();
       expect(await lea.page.getByLabel('Password').inputValue()).toBe('ink');
       expect(await lea.faults()).toEqual([]);
       expect(lea.complaints).toEqual([]);

@@ -143,7 +143,7 @@ describe.skipIf(chromiumPath === undefined)('secrets in the console', { timeout 
     // The value of the previous version is no longer shown.
     expect(await other.page.locator('pre.value').count()).toBe(0);
     await root.page.getByRole('button', { name: 'Put my changes on top of it' }).click();
-    await root.page.getByText('Your changes now stand on top of it').waitFor();
+    await root.page.getByText('Your changes are now based on it').waitFor();
     expect(await root.page.getByLabel('Value of b').inputValue()).toBe('theirs');
     // If the page has lost its node, the next one reports the missed changes.
     fixture.tls.cut();

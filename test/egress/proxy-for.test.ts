@@ -42,6 +42,6 @@ describe('the proxy of an address', () => {
 
   it('that is no address is refused without its text, which may hold a password', () => {
     const proxied = () => proxyFor(new URL('https://a.org'), { HTTPS_PROXY: 'socks5://me:pw@x' });
-    expect(proxied).toThrow('Cannot use HTTPS_PROXY: it is no http://HOST:PORT');
+    expect(proxied).toThrow('Cannot use HTTPS_PROXY: it is not of the form http://HOST:PORT');
   });
 });

@@ -106,7 +106,7 @@ it('says what to do about a type that Kubernetes does not change', async () => {
   wish('typed', { path });
   await expect.poll(() => ready('typed')?.status).toBe('True');
   wish('typed', { path, target: { type: 'kubernetes.io/tls' } });
-  await expect.poll(() => ready('typed')?.message).toMatch(/remove it, and it is made anew/);
+  await expect.poll(() => ready('typed')?.message).toMatch(/remove it, and it is created again/);
   all.cluster.remove(secretAt('typed'));
   await expect.poll(() => all.cluster.get(secretAt('typed'))?.type).toBe('kubernetes.io/tls');
 });

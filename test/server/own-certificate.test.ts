@@ -41,7 +41,7 @@ describe('a certificate of one’s own for the API', () => {
     await own.follow();
     await own.follow();
     expect(shown(own)).toBe(first.certificate);
-    expect(lines.filter((line) => line.includes('Kept the former certificate'))).toHaveLength(1);
+    expect(lines.filter((line) => line.includes('Kept the previous certificate'))).toHaveLength(1);
     writeFileSync(files.keyFile, second.privateKey);
     await own.follow();
     await own.follow();

@@ -64,7 +64,7 @@ describe('a node that gets SIGHUP', () => {
     expect(live.current.seal.slots.map(({ name }) => name)).toEqual(['old', 'fresh']);
     expect(live.current.raft.tickMs).toBe(50);
     expect(lines.join('\n')).toContain('"newSlots":["fresh"]');
-    const [told] = lines.filter((line) => line.includes('count from the next start'));
+    const [told] = lines.filter((line) => line.includes('take effect at the next start'));
     for (const name of ['seal.slots (old)', 'raft.tickMs', 'region']) expect(told).toContain(name);
     expect(told).not.toContain('dataDir');
 

@@ -29,5 +29,5 @@ it('a node starts only with programs that it can run, and that nobody else can c
   expect(await whyNot('absent')).toContain('ENOENT');
   expect(await whyNot('open')).toContain('chmod go-w');
   expect(await whyNot('text')).toContain('chmod +x');
-  expect(await whyNot('folder')).toContain('it is no file');
+  expect(await whyNot('folder')).toContain('it is not a file');
 });

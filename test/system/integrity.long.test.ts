@@ -60,7 +60,7 @@ describe('a node whose state is not what it should be', () => {
     await cluster.node(2).start();
     await eventually(healthy, 'every member is healthy again');
     await servesAll(cluster.node(2), 5);
-    expect(await cluster.node(2).log()).toContain('from the own log, which is complete');
+    expect(await cluster.node(2).log()).toContain("from this node's log, which is complete");
     expect(await metric(cluster.node(2), 'strongroom_integrity_rebuilds_total')).toBe(1);
     expect(await metric(cluster.node(2), 'strongroom_integrity_out_of_service')).toBe(0);
   });

@@ -97,7 +97,7 @@ describe('a majority that is gone for good', () => {
 
       // The lost nodes return, and only reach each other and the HSM.
       const shown = async () =>
-        (await cluster.node(3).log()).split('Told the HSMs that a node is gone for good').length;
+        (await cluster.node(3).log()).split('Marked a node in the HSMs as gone for good').length;
       await eventually(async () => (await shown()) === 3, 'the HSM knows of both');
       await cluster.node(3).stop();
       const ends = [1, 2].map((node) => untilItEnds(cluster, node));

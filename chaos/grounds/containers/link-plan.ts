@@ -188,6 +188,6 @@ export function addressNumber(address: string): number {
     parts.length !== 4 ||
     !parts.every((part) => Number.isInteger(part) && part >= 0 && part < 256)
   )
-    throw new RangeError(`"${address}" is no IPv4 address`);
+    throw new RangeError(`"${address}" is not an IPv4 address`);
   return parts.reduce((number, part) => number * 256 + part, 0);
 }

@@ -75,10 +75,11 @@ export async function verifyTarget(
     { timeoutMs: CALL_MS, consistency: { kind: 'eventual' } },
   );
   if (actual !== clusterId)
-    throw refused(`"${name}" should be cluster ${clusterId}, and who answers is ${actual}`);
+    throw refused(`"${name}" should be cluster ${clusterId}, but it is ${actual}`);
   for (const node of nodes) {
     const member = members.find((one) => one.name === node.name);
-    if (member === undefined) throw refused(`${node.name} of ${file} is no member of the cluster`);
+    if (member === undefined)
+      throw refused(`${node.name} of ${file} is not a member of the cluster`);
     if ((member.kind === 'replica') !== (node.kind === 'replica'))
       throw refused(`${node.name} is a ${member.kind} and not a ${node.kind}, as ${file} says`);
   }

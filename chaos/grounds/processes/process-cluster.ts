@@ -102,7 +102,7 @@ export class ProcessCluster implements Cluster {
 
   broken(): string | undefined {
     const found = this.#local.nodes.find((node) => node.hasBrokenInvariant);
-    return found && `${found.name} ended on a broken invariant, which its log tells`;
+    return found && `${found.name} ended on a broken invariant, as its log shows`;
   }
 
   visitors(): readonly string[] {

@@ -47,7 +47,7 @@ describe('the checker of what works a certain number of times', () => {
       'tried: id has 1 uses and was used 2 times (3)',
     );
     expect(await judged(made(3).uses('used').ends().uses('used'))).toBe(
-      'tried: id was used after it was taken back (3)',
+      'tried: id was used after it was revoked (3)',
     );
   });
 
@@ -61,11 +61,11 @@ describe('the checker of what works a certain number of times', () => {
     expect(await judged(made(3).uses('used').sees(3))).toContain('has 3 left');
   });
 
-  test('rejects what was given for a time and is there long after it', async () => {
+  test('rejects what was given for a time and still exist long after their expiry', async () => {
     const story = made(1)
       .uses('used')
       .ok(9, 'read', { kind: 'outlive', item: 'tokens' }, { kind: 'left', uses: 2 });
-    expect(await judged(story)).toContain('is there long after it');
+    expect(await judged(story)).toContain('still exist long after their expiry');
   });
 
   test('proves nothing of what was never used', async () => {

@@ -49,7 +49,7 @@ describe('the checker of passwords that change', () => {
 
   test('sees an application that was left outside', async () => {
     expect(await judged(new Story().uses('accepted').rotates().uses('refused'))).toMatch(
-      'refused a password that the vault had just told',
+      'refused a password that the vault had just returned',
     );
   });
 
@@ -72,7 +72,7 @@ describe('the checkers of a chain', () => {
       'did not follow',
     );
     expect(await verdict(neverRefused, story().usesSecond('refused').entries)).toMatch(
-      'refused a password that the vault had just told',
+      'refused a password that the vault had just returned',
     );
   });
 });

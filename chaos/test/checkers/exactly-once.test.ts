@@ -80,7 +80,7 @@ describe('the checker of exactly-once writes', () => {
       'nobody sent the request of version 2',
     );
     expect(await judged(story().sends('a').reads(['a'], 2))).toContain(
-      'metadata tells of 2 versions',
+      'metadata reports 2 versions',
     );
   });
 

@@ -66,10 +66,10 @@ describe('the check that all nodes tell the same', () => {
 
   test('rejects a node that lacks, has more, or tells another value of a secret', async () => {
     const { d: _, ...fewer } = secrets;
-    expect(await judged({ n1: secrets, n2: fewer })).toContain('different things of');
+    expect(await judged({ n1: secrets, n2: fewer })).toContain('different data for');
     expect(await judged({ n1: secrets, n2: { ...secrets, 'a/x': '9' } })).toContain('a/x');
     expect(await judged({ n1: secrets, n2: secrets, n3: { ...secrets, 'a/c': '7' } })).toMatch(
-      /^n1 and n3 tell different things of .* a\/c$/,
+      /^n1 and n3 return different data for .* a\/c$/,
     );
     expect(await judged({ n1: secrets, n2: { ...secrets, e: 'alive' } })).toContain('of e');
   });

@@ -73,7 +73,7 @@ describe('the checker of token lifetimes', () => {
     const shown = story().makes('a').trespass('a', 'denied').use('a', 'used');
     expect(await judged(shown)).toBe('ok');
     expect(await judged(shown.trespass('a', 'trespassed'))).toBe(
-      'tried: a was let in at n to what its policies do not allow (2)',
+      'tried: a was allowed at n to do what its policies forbid (2)',
     );
   });
 

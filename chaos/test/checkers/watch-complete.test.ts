@@ -73,7 +73,7 @@ describe('the checker of watches', () => {
       .puts('c')
       .hears(10, ([a, , c]) => [a, c] as ShownChange[]);
     expect(await judged(shown)).toBe(
-      'tried: watcher 10 was not told of the put of b at revision 2 (2)',
+      'tried: watcher 10 did not receive the put of b at revision 2 (2)',
     );
   });
 
@@ -84,7 +84,7 @@ describe('the checker of watches', () => {
       .makes('a')
       .hears(10)
       .hears(11, () => []);
-    expect(await judged(shown)).toContain('watcher 11 was not told of the put of a');
+    expect(await judged(shown)).toContain('watcher 11 did not receive the put of a');
   });
 
   test('rejects what is told twice, or out of order', async () => {
@@ -113,12 +113,12 @@ describe('the checker of watches', () => {
     const ghost = story().lists(10).puts('a');
     ghost.revision = 2;
     ghost.hears(10, (events) => [...events, { kind: 'put', path: 'x', version: 1, revision: 2 }]);
-    expect(await judged(ghost)).toContain('revision 2 was told, which nobody made');
+    expect(await judged(ghost)).toContain('revision 2 was reported, but never written');
     const changed = story()
       .lists(10)
       .puts('a')
       .hears(10, ([a]) => [{ ...(a as ShownChange), version: 9 }]);
-    expect(await judged(changed)).toContain('two tell of revision 1 differently');
+    expect(await judged(changed)).toContain('two watchers report revision 1 differently');
   });
 
   test('rejects one unknown change that is told as two', async () => {
@@ -128,12 +128,12 @@ describe('the checker of watches', () => {
       .hears(10, ([a]) => [a as ShownChange]);
     shown.revision = 2;
     shown.hears(10, () => [{ kind: 'put', path: 'a', version: 2, revision: 2 }]);
-    expect(await judged(shown)).toContain('which nobody made');
+    expect(await judged(shown)).toContain('but never written');
   });
 
   test('rejects a watcher that hears nothing to the end', async () => {
     const shown = story().lists(10).puts('a').hears(10).puts('b');
-    expect(await judged(shown)).toContain('told nothing after revision 1');
+    expect(await judged(shown)).toContain('received nothing after revision 1');
   });
 
   test('accepts compaction of what was not told, and rejects it of what is kept', async () => {

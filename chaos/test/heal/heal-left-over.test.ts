@@ -43,7 +43,7 @@ test('what a dead runner left is undone from the last step to the first', async 
 
 test('a run whose runner lives is left to it', async () => {
   const { run, data, node, ended } = await leftOver();
-  await expect(healLeftOver(run)).rejects.toThrow('still goes on');
+  await expect(healLeftOver(run)).rejects.toThrow('is still in progress');
   expect(existsSync(data)).toBe(true);
   node.kill('SIGKILL');
   await ended;

@@ -179,7 +179,7 @@ test('aborted, interrupted and empty runs say what they are', () => {
   } as const;
   const stopped = textOf(pageOf(sampleRecord({ faults: [], checks: [] }, interrupted)));
   expect(stopped).toContain('INTERRUPTED Stopped by hand');
-  expect(stopped).toContain('No fault was done.');
+  expect(stopped).toContain('No fault was injected.');
   expect(stopped).not.toMatch(/NaN|Infinity|undefined/);
 });
 
@@ -268,7 +268,7 @@ test('the page says from when on a write of this run was held up, and of an old 
   const now = textOf(sectionOf(pageOf({ ...record, workloads }), 'recovery'));
   expect(now).toContain('more than 412 ms to 735 ms, by client');
   const before = textOf(sectionOf(pageOf(record), 'recovery'));
-  expect(before).toContain('Held up is what took longer than 0.4 s');
+  expect(before).toContain('An operation counts as held up after 0.4 s');
 });
 
 test('a column that would be empty is left out, and parameters are told as a scenario writes them', () => {

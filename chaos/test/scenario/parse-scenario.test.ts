@@ -113,7 +113,7 @@ test('sentences about measures are read word for word', () => {
     'sample.yaml:18:5: unknown measure "write-recovry": did you mean write-recovery?',
   ]);
   expect(withObjective('write-rate > fast')).toEqual([
-    'sample.yaml:18:5: "fast" is no value of write-rate: write it like 100/s',
+    'sample.yaml:18:5: "fast" is not a value of write-rate: write it like 100/s',
   ]);
   expect(withObjective('leaders after kill == 1')[0]).toContain('cannot be followed by "after"');
 });

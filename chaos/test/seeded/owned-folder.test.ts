@@ -81,7 +81,7 @@ test('the nodes of a run that was killed are ended before its folder goes', asyn
   // According to the state file, the runner is still alive, so the folder is left alone.
   const lines: string[] = [];
   expect(await removeAbandoned((line) => lines.push(line))).toEqual([]);
-  expect(lines.join()).toContain('still goes on');
+  expect(lines.join()).toContain('is still in progress');
   forget(folder, healStateFile);
   expect(await removeAbandoned(() => {})).toEqual([folder]);
   expect(await ended).toEqual([null, 'SIGKILL']);

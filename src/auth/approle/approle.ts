@@ -95,7 +95,7 @@ function login(): Operation {
           // Expired secret ids are rejected even if they have not been deleted yet.
           if (stored === undefined)
             throw wrongCredentials(
-              'The role has no such secret id: it was used up, destroyed or tidied away, or never was',
+              'The role has no such secret id: it was used up, destroyed or deleted after its expiry, or never existed',
             );
           if (stored.expiresAtMs !== 0 && stored.expiresAtMs <= nowMs)
             throw wrongCredentials('The secret id has expired');
@@ -128,7 +128,7 @@ function login(): Operation {
       },
       renew(c, { meta }) {
         if (roles.read(c, meta['role_name'] ?? '') === undefined)
-          throw wrongCredentials('The role is gone');
+          throw wrongCredentials('The role was deleted');
       },
     },
   });

@@ -97,5 +97,8 @@ export function roleFieldOperations(): readonly Operation[] {
 function fieldOf(name: string): RoleField {
   const found = fields.get(name);
   if (found !== undefined) return found;
-  throw pluginError('approle.not-found', 'Cannot find the setting: a role has none of this name');
+  throw pluginError(
+    'approle.not-found',
+    'Cannot find the setting: roles have no setting of this name',
+  );
 }

@@ -64,7 +64,7 @@ export function requireBound(role: Role): Role {
   const networks = [...role.secretIdBoundCidrs, ...(role.tokenBoundCidrs ?? [])];
   if (role.bindSecretId || networks.length > 0) return role;
   throw invalidRequest(
-    'at least one constraint should be enabled on the role: bind it to a secret id or to networks, or whoever knows its role id is let in',
+    'at least one constraint should be enabled on the role: bind it to a secret id or to networks, or anybody who knows its role id can log in',
   );
 }
 

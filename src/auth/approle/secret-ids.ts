@@ -316,5 +316,8 @@ function shown(stored: SecretId) {
 }
 
 function notFound() {
-  return pluginError('approle.not-found', 'Cannot find the secret id: this role has none such');
+  return pluginError(
+    'approle.not-found',
+    'Cannot find the secret id: it does not exist in this role',
+  );
 }

@@ -47,6 +47,6 @@ async function readAnything(answer: Parameters<typeof readQueryAnswer>[0]) {
 export function unavailable() {
   return pluginError(
     'aws.unavailable',
-    'Cannot find out who asks: AWS does not answer the vault, retry later',
+    'Cannot verify the login: AWS does not respond, retry later',
   );
 }

@@ -148,5 +148,5 @@ async function requireBound(
 }
 
 function notBound() {
-  return wrongCredentials('The caller is none of those that bound_iam_principal_arn names');
+  return wrongCredentials('The caller is not in bound_iam_principal_arn');
 }

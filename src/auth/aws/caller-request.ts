@@ -155,7 +155,7 @@ function requireServerId(
   if (wanted === '') return;
   if (input !== wanted || !signed.includes(SERVER_ID))
     throw wrongCredentials(
-      'The request is not signed for this vault: the header X-Vault-AWS-IAM-Server-ID is missing, unsigned or another',
+      'The request is not signed for this vault: the header X-Vault-AWS-IAM-Server-ID is missing, unsigned or wrong',
     );
 }
 
@@ -167,6 +167,6 @@ function stsOfHost(config: ClientConfig, host: string, region: string): AwsEndpo
     if (host === own || (!isStsHost(own) && isStsHost(host))) return sts;
   }
   throw wrongCredentials(
-    'The request is signed for another STS than the vault asks: set sts_endpoint and sts_region, or use_sts_region_from_client',
+    'The request is signed for another STS than the vault uses: set sts_endpoint and sts_region, or use_sts_region_from_client',
   );
 }

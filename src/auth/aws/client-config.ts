@@ -149,7 +149,7 @@ export function validConfig(
       throw invalidRequest(`${name} other than AWS's is only for the root namespace`);
   }
   if (!/^[a-z\d-]*$/.test(stsRegion) || (stsEndpoint === '' && !isKnown(stsRegion)))
-    throw invalidRequest('stsRegion is no region of AWS, such as "eu-west-1"');
+    throw invalidRequest('stsRegion is not an AWS region, such as "eu-west-1"');
   if ((accessKey === '') !== (secretKey === ''))
     throw invalidRequest('accessKey and secretKey are needed together');
   if (!['', 'environment', 'instance'].includes(input.nodeIdentity))

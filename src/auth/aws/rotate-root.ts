@@ -195,7 +195,7 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
         answer.textAt(`${at}/SecretAccessKey`),
       ];
       if (id === undefined || secret === undefined)
-        throw serverUnreachable('Cannot use the answer to CreateAccessKey', 'it is none of AWS');
+        throw serverUnreachable('Cannot use the answer to CreateAccessKey', 'it is not from AWS');
       return { id, secret };
     },
     async isAccepted(key, signal) {

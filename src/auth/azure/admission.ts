@@ -20,7 +20,7 @@ export async function admit(
   ask: AzureClient | undefined,
 ): Promise<{ readonly scaleSet: string | undefined }> {
   if (!isIn(role.boundServicePrincipalIds, objectId))
-    throw wrongCredentials('The caller is none of bound_service_principal_ids');
+    throw wrongCredentials('The caller is not in bound_service_principal_ids');
   if (!isForAll(role.boundGroupIds) && !groups?.some((one) => isIn(role.boundGroupIds, one)))
     throw wrongCredentials(
       groups === undefined

@@ -49,7 +49,7 @@ export async function callerOf(
   try {
     version = decodeJwt(jwt)['ver'];
   } catch {
-    throw wrongCredentials('It is no signed token that can be read');
+    throw wrongCredentials('The token is not a valid JWT');
   }
   // The issuer has a separate metadata document for each token version.
   const isNew = version === '2.0';

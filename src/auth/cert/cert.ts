@@ -98,7 +98,7 @@ class CertificateChecker {
     } catch {
       // An unreadable certificate is treated like a missing one.
     }
-    throw wrongCredentials('The client has shown no certificate that can be read');
+    throw wrongCredentials('The client did not present a readable certificate');
   }
 
   /** Why the role rejects a certificate; undefined if it accepts it. */
@@ -119,14 +119,13 @@ class CertificateChecker {
         ? [client]
         : undefined;
     if (chain === undefined)
-      return 'The certificate does not come from that of the role, or is not good now';
-    if (!matchesRole(role, client))
-      return 'The names in the certificate are none that the role lets in';
+      return 'The certificate does not chain to the CA of the role, or is not valid now';
+    if (!matchesRole(role, client)) return 'The role does not allow the names in the certificate';
     if (!(await this.#revoked.allow(storage, mount, chain, nowMs)))
-      return 'The certificate is on a list of revoked ones, or such a list has run out';
+      return 'The certificate is on a revocation list, or such a list has expired';
     return (await questions.allow(role, client, chain[1]))
       ? undefined
-      : 'Its OCSP responder does not say that the certificate is good';
+      : 'The OCSP responder does not confirm the certificate';
   }
 }
 
@@ -177,12 +176,12 @@ function login(door: CertificateChecker): Operation {
       async renew(c, { meta, policies, subject }) {
         const shown = await door.shown(c);
         const role = roles.read(c, meta['cert_name'] ?? '');
-        if (role === undefined) throw wrongCredentials('The role is gone');
+        if (role === undefined) throw wrongCredentials('The role was deleted');
         const fault = await door.faultFor(c, role, shown, door.questions(c));
         if (fault !== undefined) throw wrongCredentials(fault);
         const isSame = fingerprint(shown[0].der) === subject;
         if (!isSame && !(config.read(c.storage, c.mount)?.disableBinding ?? false))
-          throw wrongCredentials('It is another certificate than that of the login');
+          throw wrongCredentials('The certificate differs from the one used to log in');
         requireSamePolicies(role, policies);
       },
     },

@@ -18,7 +18,7 @@ export async function fetchList(
   reach: Reach | undefined,
 ): Promise<string> {
   const address = responderAt(url);
-  if (address === undefined) throw new Error('it is no address of HTTP');
+  if (address === undefined) throw new Error('it is not an HTTP address');
   const signal = AbortSignal.timeout(FETCH_MS);
   const { status, bytes } = await askOutside(address, { answerBytesMax: bytesMax, reach, signal });
   if (status !== 200) throw new Error(`it answers with status ${status}`);

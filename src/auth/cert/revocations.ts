@@ -132,7 +132,7 @@ export class RevokedCertificates {
   ): Promise<void> {
     const area = mount.area(kinds.crl);
     const revoked = await this.#reader.revocations(stored.crl).catch(() => {
-      throw refused('it is no list of revoked certificates in PEM');
+      throw refused('it is not a revocation list in PEM');
     });
     const { names } = await storage.list(area, [], { limit: LISTS_MAX });
     if (names.length >= LISTS_MAX && !names.includes(name))
@@ -144,13 +144,13 @@ export class RevokedCertificates {
     }
     // A trusted CA must have signed the list, or an attacker on the network could make revoked certificates valid.
     if (!(await this.#isOfRole(storage, mount, revoked)))
-      throw refused('no role trusts who has signed it: name the authority in a role first');
+      throw refused('no role trusts its issuer: add the CA to a role first');
     const before = lists.read({ storage, mount }, name);
     const isOlder =
       before?.url === stored.url &&
       before !== undefined &&
       (await this.#open(before.crl)).thisUpdateMs > revoked.thisUpdateMs;
-    if (isOlder) throw refused('it is older than the one that is there');
+    if (isOlder) throw refused('it is older than the stored one');
     const expiresAtMs = nextFetchMs(fetchedAtMs, revoked.nextUpdateMs);
     storage.put(area, [name], encodeRecord(stored), { expiresAtMs });
   }
@@ -210,10 +210,10 @@ async function fetched(from: string, reach: Reach | undefined): Promise<string> 
     return await fetchList(from, (LIST_BYTES_MAX * 3) / 4, reach);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw refused(`${JSON.stringify(from)} gives none: ${why}`);
+    throw refused(`${JSON.stringify(from)} returns none: ${why}`);
   }
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the list: ${why}`);
+  return invalidRequest(`Cannot use the revocation list: ${why}`);
 }

@@ -95,7 +95,7 @@ export function roleOperations(reader: CertificateReader): readonly Operation[] 
 function warningOf({ node, fault, notAfterMs }: Certificate, nowMs: number): readonly string[] {
   const why = fault ?? (notAfterMs <= nowMs ? 'it has ended' : undefined);
   const name = node.subject.replaceAll('\n', ', ');
-  return why === undefined ? [] : [`The certificate "${name}" lets nobody in: ${why}`];
+  return why === undefined ? [] : [`The certificate "${name}" cannot be used to log in: ${why}`];
 }
 
 /** @throws StrongroomError `request.invalid` if no OCSP query could succeed, because every login would be rejected. */
@@ -115,6 +115,6 @@ async function requireReachable(
   const isPinned = trusted !== undefined && trusted.authoritiesBelowMax === undefined;
   if (ocsp.ocspEnabled === true && isPinned && !others.some((one) => hasIssued(one, trusted)))
     throw invalidRequest(
-      'Cannot ask whether this certificate was revoked: give that of who signed it as ocsp_ca_certificates',
+      'Cannot check whether this certificate was revoked: put the certificate of its issuer into ocsp_ca_certificates',
     );
 }

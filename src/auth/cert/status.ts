@@ -96,7 +96,10 @@ export class OcspQueries {
     }
     if (ocsp.ocspFailOpen !== true) return false;
     const { log, mount } = this.#c;
-    log.warn({ mount: mount.path }, 'A certificate is let in though nobody says if it was revoked');
+    log.warn(
+      { mount: mount.path },
+      'Accepted a certificate although its revocation status is unknown',
+    );
     return true;
   }
 
@@ -115,7 +118,7 @@ export class OcspQueries {
         this.#c.signal.throwIfAborted();
         const { log, mount } = this.#c;
         const why = error instanceof Error ? error.message : String(error);
-        log.warn({ mount: mount.path, responder: address, why }, 'An OCSP responder does not help');
+        log.warn({ mount: mount.path, responder: address, why }, 'An OCSP query failed');
         return 'silent';
       });
       this.#pending.set(key, status);
@@ -129,10 +132,10 @@ export class OcspQueries {
   ): Promise<Status> {
     const { signal, nowMs } = this.#c;
     const url = responderAt(address);
-    if (url === undefined) throw new Error('It is no address of HTTP');
+    if (url === undefined) throw new Error('It is not an HTTP address');
     const isBound = !isChosen && !this.#rules.mayAskHere;
     if (isBound && !isOutsideAddress(url.hostname))
-      throw new Error('It is no address of a responder');
+      throw new Error('It is not a valid responder address');
     const query: HttpQuestion = {
       method: 'POST',
       headers: {
@@ -152,7 +155,7 @@ export class OcspQueries {
       shown.thisUpdateMs <= nowMs + AHEAD_MS &&
       (shown.nextUpdateMs ?? Number.POSITIVE_INFINITY) > nowMs &&
       (ageMsMax === 0 || nowMs - shown.thisUpdateMs <= ageMsMax);
-    if (!isTimely) throw new Error('Its answer is not of this time');
+    if (!isTimely) throw new Error('Its response is outdated or not valid yet');
     return shown.status;
   }
 }

@@ -80,7 +80,7 @@ function login(): Operation {
         const { storage, mount: at, nowMs } = c;
         const request = readRequest(storage, at, input.id);
         if (request === undefined || !isKey(request, input.key))
-          throw wrongCredentials('There is no such request, or the key is not its own');
+          throw wrongCredentials('There is no such request, or the key does not belong to it');
         const { name, ...approved } = request.role;
         // The approval is only valid for this exact role. If the role has changed since, a new request is needed.
         const isSame = isDeepStrictEqual(roles.read(c, name), approved);
@@ -88,10 +88,10 @@ function login(): Operation {
         const state = stateOf(request, c.namespace, find);
         if (state !== 'approved')
           throw wrongCredentials(`The request is not approved, but ${state}`);
-        if (!isSame) throw wrongCredentials('The role was changed since it was asked for');
+        if (!isSame) throw wrongCredentials('The role was changed after the request');
         // The deadline applies even if the request has not been deleted yet.
         if (request.asked.atMs + approved.waitMs <= nowMs)
-          throw wrongCredentials('The request has waited too long');
+          throw wrongCredentials('The request has expired');
         const used = { ...request, usedAtMs: nowMs };
         writeRequest(storage, at, input.id, used);
         noteStep(c, 'used', input.id, used, nowMs);

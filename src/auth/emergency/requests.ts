@@ -63,9 +63,9 @@ function ask(): Operation {
         const name = roles.spelled(input.role);
         const found = roles.read(c, name);
         if (found === undefined)
-          throw pluginError(NOT_FOUND, 'Cannot ask for the role: there is none such');
+          throw pluginError(NOT_FOUND, 'Cannot request the role: it does not exist');
         if (input.reason.trim() === '')
-          throw invalidRequest('Cannot ask for the role: say the reason');
+          throw invalidRequest('Cannot request the role: a reason is required');
         const requestId = newUuid(random);
         const shown = Buffer.from(random.bytes(32)).toString('base64url');
         const endsAtMs = nowMs + found.waitMs;
@@ -98,7 +98,10 @@ function steps(): readonly Operation[] {
       const requestId = String(input['id']);
       const request = readRequest(storage, mount, requestId);
       if (request === undefined || request.role.name !== String(input['role']).toLowerCase())
-        throw pluginError(NOT_FOUND, 'Cannot find the request: the role has none of this id');
+        throw pluginError(
+          NOT_FOUND,
+          'Cannot find the request: the role has no request with this id',
+        );
       return {
         request,
         state: stateNow(c, request),
@@ -110,7 +113,7 @@ function steps(): readonly Operation[] {
         told: (next) => toResponse(c, requestId, next),
         objection(step) {
           const hasEnded = nowMs >= (request.usedAtMs ?? 0) + request.role.ttlMs;
-          return step === 'approve' || hasEnded ? undefined : 'its token still lives';
+          return step === 'approve' || hasEnded ? undefined : 'its token is still valid';
         },
       };
     },
@@ -132,7 +135,7 @@ function get(): Operation {
         const { storage, mount } = c;
         const found = readRequest(storage, mount, request.id);
         if (found !== undefined) return toResponse(c, request.id, found);
-        throw pluginError(NOT_FOUND, 'Cannot find the request: there is none such');
+        throw pluginError(NOT_FOUND, 'Cannot find the request: it does not exist');
       },
     },
   });

@@ -37,12 +37,12 @@ export function roleOperations(): readonly Operation[] {
 function roleFrom(request: Role): Role {
   const policies = request.policies.map((name) => name.trim().toLowerCase()).filter(Boolean);
   const refuse = (why: string) => {
-    throw invalidRequest(`Cannot make the role: ${why}`);
+    throw invalidRequest(`Cannot create the role: ${why}`);
   };
   if (policies.length === 0) refuse('it names no policies');
-  if (policies.includes('root')) refuse('no login gives a root token');
+  if (policies.includes('root')) refuse('a login cannot issue a root token');
   if (request.approvals > APPROVALS_MAX) refuse(`at most ${APPROVALS_MAX} have to approve it`);
-  if (request.ttlMs > TTL_MAX_MS) refuse('its token lives a day at most');
+  if (request.ttlMs > TTL_MAX_MS) refuse('its token can be valid for a day at most');
   if (request.waitMs > WAIT_MAX_MS) refuse('a request waits a week at most');
   return {
     policies,

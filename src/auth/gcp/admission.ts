@@ -84,8 +84,8 @@ function requireAccount({ boundServiceAccounts: bound }: GcpRole, { email, uniqu
   if (isBound) return;
   throw wrongCredentials(
     email === undefined || uniqueId === undefined
-      ? 'The service account is none of bound_service_accounts, as far as its token names it'
-      : 'The service account is none of bound_service_accounts',
+      ? 'The service account is not in bound_service_accounts, as far as its token names it'
+      : 'The service account is not in bound_service_accounts',
   );
 }
 

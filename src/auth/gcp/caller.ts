@@ -89,7 +89,7 @@ async function decodeUnverified(jwt: string): Promise<JWTPayload> {
   try {
     return decodeJwt(jwt);
   } catch {
-    throw wrongCredentials('It is no signed token that can be read');
+    throw wrongCredentials('The token is not a valid JWT');
   }
 }
 

@@ -114,7 +114,9 @@ function check(role: GcpRole): void {
   if (type !== 'iam' && type !== 'gce') throw invalidRequest('type is "iam" or "gce"');
   const isForAll = accounts.includes('*');
   if (isForAll && accounts.length > 1)
-    throw invalidRequest('"*" in bound_service_accounts is for all, so it stands alone');
+    throw invalidRequest(
+      '"*" in bound_service_accounts matches all accounts, so it must be the only entry',
+    );
   if (type === 'gce') {
     // A project or account must be bound, because Google also signs tokens for other people's instances.
     if (projects.length === 0 && (accounts.length === 0 || isForAll))

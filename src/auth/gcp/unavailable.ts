@@ -3,6 +3,6 @@ import { pluginError } from '../../vault/index.ts';
 export function unavailable() {
   return pluginError(
     'gcp.unavailable',
-    'Cannot find out who asks: Google does not answer the vault, retry later',
+    'Cannot verify the login: Google does not respond, retry later',
   );
 }

@@ -24,15 +24,17 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
   if (isForAnybody(role) && listOf(claims['aud']).length > 0)
     throw wrongCredentials('The token is for an audience, and the role has no bound_audiences');
   if (!fitsAudience(role.boundAudiences, claims['aud']))
-    throw wrongCredentials('The audience is none of bound_audiences of the role');
+    throw wrongCredentials('The audience is not in bound_audiences of the role');
   for (const [name, wanted] of Object.entries(parsed(role.boundClaims)))
     if (!isBound(role, claimAt(claims, name), wanted))
-      throw wrongCredentials(`The claim ${name} is not what bound_claims of the role says`);
+      throw wrongCredentials(`The claim ${name} does not match bound_claims of the role`);
   const name = plain(claimAt(claims, role.userClaim));
   if (name === undefined || name === '')
     throw wrongCredentials(`The token has no claim ${role.userClaim}, the user_claim of the role`);
   if (hasExternalGroups(role, claims))
-    throw wrongCredentials('The token does not list the groups, but says where to ask for them');
+    throw wrongCredentials(
+      'The token does not list the groups, but only names an address for them',
+    );
   const metadata = Object.entries(parsed(role.claimMappings)).flatMap(([claim, to]) => {
     const value = plain(claimAt(claims, claim));
     return value === undefined ? [] : [[to, value]];

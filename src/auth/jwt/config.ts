@@ -57,7 +57,7 @@ const fixed = {
     is: {},
     why: 'what browsers are sent to the issuer with is the same for all issuers',
   },
-  namespace_in_state: { is: true, why: 'the state tells the namespace' },
+  namespace_in_state: { is: true, why: 'the namespace is always part of the state' },
   override_allowed_server_names: {
     is: [],
     why: 'the issuer has to have a certificate for its own name',
@@ -139,7 +139,7 @@ export function requireValid(config: JwtConfig): void {
     try {
       createPublicKey(pem);
     } catch {
-      throw invalidRequest('error parsing public key: it is no public key in PEM');
+      throw invalidRequest('error parsing public key: it is not a public key in PEM');
     }
   }
 }

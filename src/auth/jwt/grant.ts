@@ -42,12 +42,12 @@ export function renewal(roles: JwtRoles) {
   return (c: ProofContext, token: IssuedToken) => {
     const role = roles.forLogin(c, token.meta['role'] ?? '');
     if (role === undefined || configOf(c.storage, c.mount) === undefined)
-      throw wrongCredentials('The role is gone');
+      throw wrongCredentials('The role was deleted');
     identityOf(role, JSON.parse(token.subject || '{}') as Claims);
     const isOld = c.nowMs >= token.createdAtMs + lifeTimes(c.mount.tuning ?? {}).maxMs;
     if (isOld && role.groupsClaim !== '')
       throw wrongCredentials(
-        'Its groups were told longer ago than the auth method lets tokens live',
+        'Its groups are older than the maximum token lifetime of the auth method',
       );
   };
 }

@@ -129,7 +129,7 @@ export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): P
     typeof issuer !== 'string' ||
     issuer.replace(/\/$/, '') !== oidcDiscoveryUrl.replace(/\/$/, '')
   )
-    throw new Error('The issuer calls itself otherwise than it was configured');
+    throw new Error('The name of the issuer differs from the configured one');
   const keysAt = addressNamedBy(oidcDiscoveryUrl, jwks_uri);
   const find = await readKeys(keysAt?.href ?? '', request);
   return { find, issuer: found as unknown as Issuer };
@@ -143,7 +143,7 @@ async function readKeys(url: string, request: HttpQuestion): Promise<JWTVerifyGe
 
 async function readObject(url: string, request: HttpQuestion) {
   const address = safeAddress(url);
-  if (address === undefined) throw new Error('An address is not one over TLS');
+  if (address === undefined) throw new Error('An address does not use TLS');
   const { status, json } = await requestJson(address, request);
   if (status !== 200 || json === undefined)
     throw new UnexpectedResponse(

@@ -63,7 +63,7 @@ function begin(type: string, ring: KeyRing, roles: JwtRoles): Operation {
       async prove(c, request) {
         const { config, role, name } = settingsOf(c, roles, request.role);
         if (!role.allowedRedirectUris.some((one) => isSameRedirect(one, request.redirectUri)))
-          throw wrongCredentials('The redirect_uri is none of allowed_redirect_uris of the role');
+          throw wrongCredentials('The redirect_uri is not in allowed_redirect_uris of the role');
         const issuer = await issuerOf(ring, c, config);
         const state: LoginState = {
           role: name,
@@ -227,9 +227,9 @@ async function tokensFor(
     typeof error === 'string' && /^[a-z_]{1,64}$/.test(error) ? error : 'no ID token';
   log.warn(
     { mount: mount.path, status: answer.status, said: errorCode },
-    'An issuer gives no ID token',
+    'An issuer returned no ID token',
   );
-  throw wrongCredentials('The issuer takes the code of the login for none');
+  throw wrongCredentials('The issuer rejects the authorization code');
 }
 
 /**

@@ -95,7 +95,7 @@ export class JwtRoles extends NamedRecords<JwtRole> {
     // The role may have been accepted by another node, or by this one with another configuration.
     if (role !== undefined && isForAnybody(role) && !this.#isLenient)
       throw wrongCredentials(
-        'bound_audiences of the role is empty: that takes the profile vault-compat',
+        'bound_audiences of the role is empty: that requires the profile vault-compat',
       );
     return role;
   }
@@ -141,7 +141,7 @@ function check(role: JwtRole, isLenient: boolean): void {
     throw refused(`invalid 'bound_claims_type': it is "string" or "glob"`);
   // An audience is required, or somebody could log in with a token for another service (RFC 8725 3.9).
   if (isForAnybody(role) && !isLenient)
-    throw refused("'bound_audiences' must be set: tokens that are for others would be let in");
+    throw refused("'bound_audiences' must be set: tokens for other services would be accepted");
   if (role.roleType === 'oidc' && role.allowedRedirectUris.length === 0)
     throw refused("'allowed_redirect_uris' must be set if 'role_type' is 'oidc' or unspecified.");
   const names = Object.values(objectIn(role.claimMappings) ?? { no: 0 });

@@ -3,6 +3,6 @@ import { pluginError } from '../../vault/index.ts';
 export function unavailable(type: string) {
   return pluginError(
     `${type}.unavailable`,
-    'Cannot tell who asks: the identity provider does not answer as it should',
+    'Cannot verify the login: the identity provider is unavailable or its response is invalid',
   );
 }

@@ -32,7 +32,7 @@ export async function claimsOf(
 ): Promise<{ readonly claims: Claims; readonly keys: Keys }> {
   const keysOf = (isMissing: boolean) =>
     ring.keysOf(config, nowMs, isMissing).catch((error: unknown) => {
-      log.warn({ mount: mount.path, error: String(error) }, 'The keys of an issuer cannot be had');
+      log.warn({ mount: mount.path, error: String(error) }, 'Cannot fetch the keys of an issuer');
       throw unavailable(mount.type);
     });
   const { claims, keys } = await verifiedClaims(jwt, keysOf, (found) => {
@@ -50,7 +50,7 @@ export async function claimsOf(
     };
   });
   if (isTimely(claims, role, nowMs)) return { claims, keys };
-  throw wrongCredentials('The signed token has ended, or is not good yet');
+  throw wrongCredentials('The signed token has expired, or is not valid yet');
 }
 
 /** Returns the accepted signature algorithms: by default, all secure ones. */
@@ -93,13 +93,13 @@ export async function verifiedClaims(
 
 /** Describes why a token was rejected. Leaves out the library's message, because it may contain input. */
 function faultOf(error: unknown): string {
-  if (isJoseError(error, 'ERR_JWT_EXPIRED')) return 'The signed token has ended';
+  if (isJoseError(error, 'ERR_JWT_EXPIRED')) return 'The signed token has expired';
   if (isJoseError(error, 'ERR_JWT_CLAIM_VALIDATION_FAILED'))
-    return `The claim ${error.claim} of the signed token is missing, or not what it has to be`;
+    return `The claim ${error.claim} of the signed token is missing, or has a wrong value`;
   if (isJoseError(error, 'ERR_JWKS_NO_MATCHING_KEY'))
     return 'The issuer has no key for the signed token';
   if (isJoseError(error, WRONG_SIGNATURE)) return 'The signature of the token is wrong';
-  return 'It is no signed token that can be read, or its algorithm is not taken';
+  return 'The token is not a valid JWT, or its algorithm is not accepted';
 }
 
 /** Verifies the signature. If the token names no key, every key that fits is tried. */

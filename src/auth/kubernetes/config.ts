@@ -95,7 +95,7 @@ function check(config: KubernetesConfig): void {
   if (tokenReviewerJwt !== '' && tokenReviewerJwt.split('.').length !== 3) {
     throw pluginError(
       'kubernetes.bad-reviewer',
-      'compact JWS format must have three parts: token_reviewer_jwt is none',
+      'compact JWS format must have three parts: token_reviewer_jwt is not a JWT',
     );
   }
   try {

@@ -107,7 +107,7 @@ async function admit(
   if (role === undefined || config === undefined || token === '')
     throw wrongCredentials('There is no such role, or no token was sent');
   if (isOpenToAll(role))
-    throw wrongCredentials('The role is open to all service accounts, which is not taken');
+    throw wrongCredentials('The role is open to all service accounts, which is not allowed');
   // Imported on demand, so a node starts without the library for signed tokens.
   const { accountOf, audiencesOf } = await import('./service-account.ts');
   const isForAny = role.audience === '' && isLenient;
@@ -116,8 +116,7 @@ async function admit(
   const isBound =
     role.boundServiceAccountNames.some((one) => isLike(one, account.name)) &&
     role.boundServiceAccountNamespaces.some((one) => isLike(one, account.namespace));
-  if (!isBound)
-    throw wrongCredentials('The service account is none of those that the role lets in');
+  if (!isBound) throw wrongCredentials('The role does not allow this service account');
   return { role, account };
 }
 
@@ -162,7 +161,7 @@ function login(rules: LoginRules): Operation {
       async renew(c, { meta, subject }) {
         const { account } = await admit(c, meta['role'] ?? '', subject, rules);
         if (account.uid !== meta['service_account_uid'])
-          throw wrongCredentials('The service account was made anew since');
+          throw wrongCredentials('The service account was deleted and created again');
       },
     },
   });
@@ -192,7 +191,7 @@ const ANY_AUDIENCE =
   'audience is empty: tokens that pods send to other services can be used to log in here too';
 
 const OPEN_TO_ALL =
-  'This role lets nobody in: "*" for both accounts and namespaces means every pod of the cluster. Name the accounts or the namespaces';
+  'Nobody can log in with this role: "*" for both accounts and namespaces means every pod of the cluster. Name the accounts or the namespaces';
 
 /**
  * Whether a role accepts every service account. Anybody who can start a pod could log in, so no login with it succeeds.

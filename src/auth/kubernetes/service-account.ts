@@ -45,7 +45,7 @@ export async function accountOf(
   }
   const account = await reviewed(c, outside, config, token, audiences);
   if (signed !== undefined && signed.uid !== account.uid)
-    throw wrongCredentials('The account was made anew since the token was signed');
+    throw wrongCredentials('The account was created again after the token was signed');
   return account;
 }
 
@@ -76,7 +76,9 @@ async function verifyWithKeys(
 ): Promise<ServiceAccount> {
   // Without an API server, nothing else would notice that the token is for another service.
   if (audiences.length === 0 && kubernetesHost === '')
-    throw wrongCredentials('The role names no audience, which the keys alone cannot do without');
+    throw wrongCredentials(
+      'The role names no audience, which is required if only keys are configured',
+    );
   const options = {
     algorithms: ALGORITHMS,
     currentDate: new Date(nowMs),
@@ -118,7 +120,7 @@ export async function requestReview(
 ): Promise<{ readonly answer: JsonAnswer; readonly isOwnReviewer: boolean }> {
   const host = config.kubernetesHost.replace(/\/$/, '');
   const address = safeAddress(`${host}/apis/authentication.k8s.io/v1/tokenreviews`);
-  if (address === undefined) throw new Error('The address is not one over TLS');
+  if (address === undefined) throw new Error('The address does not use TLS');
   // The node's own token only goes to its own cluster, or whoever writes the configuration could steal it.
   const isOwn = !config.disableLocalCaJwt && isOwnCluster(address.hostname);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
@@ -161,7 +163,10 @@ async function reviewed(
   if (answer.status === 401 && isOwnReviewer)
     throw wrongCredentials('The API server does not know the token');
   if (answer.status !== 200 && answer.status !== 201) {
-    c.log.warn({ mount: c.mount.path, status: answer.status }, 'The API server reviews no token');
+    c.log.warn(
+      { mount: c.mount.path, status: answer.status },
+      'The API server does not review tokens',
+    );
     throw unavailable();
   }
   const { authenticated, error, user, audiences: accepted } = objectIn(answer.json?.['status']);
@@ -194,6 +199,6 @@ function objectIn(value: unknown): Payload {
 function unavailable() {
   return pluginError(
     'kubernetes.unavailable',
-    'Cannot tell who asks: the API server of the cluster reviews no tokens for this vault',
+    'Cannot verify the login: the cluster API server does not review tokens for this vault',
   );
 }

@@ -109,13 +109,13 @@ const UNCHANGED = { writtenBindpass: '', nextBindpass: '' };
 const fixed = {
   anonymous_group_search: {
     is: false,
-    why: 'who looks people up also looks for their groups',
+    why: 'the account that looks people up also searches for their groups',
   },
   use_pre111_group_cn_behavior: {
     is: false,
     why: 'groups are called as the directory calls them',
   },
-  dereference_aliases: { is: 'never', why: 'an alias could stand for somebody else' },
+  dereference_aliases: { is: 'never', why: 'an alias could refer to somebody else' },
   max_page_size: { is: -1, or: [0], why: 'answers come in one piece' },
 };
 
@@ -172,7 +172,7 @@ export async function requireValid(config: LdapConfig, isLenient: boolean): Prom
   const { isFilter } = await import('./filter.ts');
   for (const name of ['userfilter', 'groupfilter'] as const)
     if (config[name] !== '' && !isFilter(config[name]))
-      throw invalidRequest(`${name} is no filter such as ${USUAL[name]}`);
+      throw invalidRequest(`${name} is not a filter such as ${USUAL[name]}`);
 }
 
 /** Keeps the password that the vault has rotated, if a tool writes the original one again. */
@@ -212,11 +212,9 @@ function warningsOf(config: LdapConfig, { bindpass }: Payload): readonly string[
   const isOld = typeof bindpass === 'string' && !isSameSecret(bindpass, config.bindpass);
   return [
     ...(isOld
-      ? ['bindpass does not hold any more: the one that the vault has set since is kept']
+      ? ['bindpass is outdated: the password that the vault has set since stays in use']
       : []),
     ...warningsOfSettings(config),
-    ...(config.denyNullBind
-      ? []
-      : ['deny_null_bind: an empty password lets nobody in all the same']),
+    ...(config.denyNullBind ? [] : ['deny_null_bind: an empty password is refused anyway']),
   ];
 }

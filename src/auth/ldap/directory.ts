@@ -34,7 +34,7 @@ const CLOSED: ReadonlySet<number | undefined> = new Set([
   resultCodes.inappropriateAuthentication,
   resultCodes.unwillingToPerform,
 ]);
-const CLOSED_ACCOUNT = 'The account is locked, disabled or over, or needs a new password';
+const CLOSED_ACCOUNT = 'The account is locked, disabled or expired, or needs a new password';
 
 interface LookupContext extends Pick<ProofContext, 'log' | 'nowMs'> {
   readonly signal: Pick<ProofContext['signal'], 'throwIfAborted'>;
@@ -71,14 +71,17 @@ export async function userOf(
     // This error's message already says what the directory did wrong.
     if (error instanceof StrongroomError && error.code.startsWith('ldap.')) throw error;
     if (REFUSALS.has(resultCodeOf(error)))
-      throw wrongCredentials('The directory does not take the name or the password');
+      throw wrongCredentials('The directory rejects the name or the password');
     // The error text may contain what was sent, so only its kind is logged.
     const kind = error instanceof Error ? error.constructor.name : 'unknown';
     const result = causeCodeOf(error);
-    c.log.warn({ mount: c.mount.path, kind, result }, 'The directory does not answer as it should');
+    c.log.warn(
+      { mount: c.mount.path, kind, result },
+      'The directory is unavailable or its response is invalid',
+    );
     const failure = pluginError(
       'ldap.unavailable',
-      'Cannot tell who asks: the directory does not answer as it should',
+      'Cannot verify the login: the directory is unavailable or its response is invalid',
     );
     throw withCheck(failure, faultOf(error));
   } finally {
@@ -94,8 +97,8 @@ function isOwnRefused(error: unknown): boolean {
 /** Describes a failure without the directory's own text, which may contain what was sent. */
 function faultOf(error: unknown): string {
   return isOwnRefused(error)
-    ? 'The directory does not take binddn and bindpass of the configuration'
-    : 'No directory answers as it should, or none is trusted: the log of the node says more';
+    ? 'The directory rejects binddn and bindpass of the configuration'
+    : 'No directory responds correctly, or none is trusted: see the log of the node';
 }
 
 async function found(

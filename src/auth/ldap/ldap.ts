@@ -141,7 +141,7 @@ function configForLogin(
   // The setting may have been accepted by another node, or by this one with another configuration.
   if (isOpenToOthers(config) && !isLenient)
     throw wrongCredentials(
-      'The directory is asked without TLS, or with insecure_tls: that takes the profile vault-compat',
+      'The directory is contacted without TLS, or with insecure_tls: that requires the profile vault-compat',
     );
   return config.isOutsideOnly ? { ...config, reach: outside } : config;
 }

@@ -110,7 +110,7 @@ const login: Operation = defineOperation({
     },
     renew(c, { meta, policies }) {
       const role = roles.read(c, meta['role'] ?? '');
-      if (role === undefined) throw wrongCredentials('The role is gone');
+      if (role === undefined) throw wrongCredentials('The role was deleted');
       requireSamePolicies(role, policies);
     },
   },

@@ -54,7 +54,7 @@ export function userOperations(passwords: Passwords): readonly Operation[] {
         const newPassword = request.password ?? '';
         const hashed =
           newPassword === '' ? before?.password : await passwords.hash(newPassword, signal);
-        if (hashed === undefined) throw invalidRequest('Cannot make the user: missing password');
+        if (hashed === undefined) throw invalidRequest('Cannot create the user: missing password');
         return { ...settingsFrom(request, before), password: hashed };
       },
     }),

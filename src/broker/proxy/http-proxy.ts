@@ -228,7 +228,8 @@ export class HttpProxy {
     const { log } = this.#options;
     const isExpected = error instanceof Refusal || error instanceof StrongroomError;
     if (isExpected) log.debug({ reason: error.message }, 'A request was refused');
-    else if (program.destroyed) log.debug({}, 'A program has gone before the end of its request');
+    else if (program.destroyed)
+      log.debug({}, 'A program disconnected before the end of its request');
     else log.warn({ error }, 'Cannot answer the request of a program');
   }
 }
@@ -246,5 +247,5 @@ function unreadable({ code = '' }: NodeJS.ErrnoException): Refusal {
     return new Refusal(400, 'The broker speaks HTTP/1.1. Switch HTTP/2 off');
   if (code === 'HPE_HEADER_OVERFLOW')
     return new Refusal(431, `The headers are longer than ${HEADER_BYTES_MAX} bytes`);
-  return new Refusal(400, `This is no valid HTTP/1.1 request (${code})`);
+  return new Refusal(400, `This is not a valid HTTP/1.1 request (${code})`);
 }

@@ -176,7 +176,7 @@ function atField(field: string, typed: string) {
     const { refusal } = error.details;
     const help =
       typeof refusal === 'string'
-        ? ` If it is right, whoever runs the vault can see why: strongroom why ${refusal}`
+        ? ` If it is right, an operator can see why: strongroom why ${refusal}`
         : '';
     return { field, text: `That was not right. Check your ${typed}, then try again.${help}` };
   };

@@ -85,7 +85,7 @@ function Editing({ path, begun }: { readonly path: string; readonly begun: Work 
     <>
       {both !== undefined && (
         <Notice kind="warning">
-          Somebody else has saved version {version} meanwhile. Your changes now stand on top of it.
+          Somebody else has saved version {version} meanwhile. Your changes are now based on it.
           {both.length > 0 && (
             <>
               {' '}

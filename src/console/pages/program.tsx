@@ -140,7 +140,7 @@ function Opened({
           <>
             <p>
               Give the program both ids. The role id is its name. The secret id is its password, and
-              is made anew each time.
+              is a new one each time.
             </p>
             <p class="answers">
               <button type="button" onClick={() => void copyPlain('The role id', roleId)}>

@@ -122,7 +122,7 @@ function Seal({ status }: { readonly status: Status }) {
           caption="Nodes after a restart"
           rows={nodes}
           keyOf={({ node }) => node}
-          empty="No node has told yet."
+          empty="No node has reported yet."
           columns={[
             { title: 'Node', isName: true, show: ({ node }) => nameOf(node) },
             { title: 'Now', show: ({ state }) => STATES[state] ?? state },

@@ -165,7 +165,7 @@ function Remove({ method, onClose, onDone }: DialogProps) {
           You cannot log in without them. Set up new ones before you log out.
         </Notice>
       )}
-      <p>If you have lost your phone, ask whoever runs the vault to remove them.</p>
+      <p>If you have lost your phone, ask an operator to remove them.</p>
       <CodeField label="Code that the app shows now" name="code" value={code} onValue={setCode} />
     </FormDialog>
   );

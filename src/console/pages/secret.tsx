@@ -89,7 +89,9 @@ function Opened(props: {
         </p>
       )}
       {!isVersioned && (
-        <p class="soft">This engine keeps one version, and tells its fields with their values.</p>
+        <p class="soft">
+          This engine keeps one version, and only returns its fields together with their values.
+        </p>
       )}
       {newest !== undefined && newestBefore !== undefined && newest > newestBefore && (
         <Notice kind="fact">Version {newest} was saved while you had this page open.</Notice>

@@ -28,4 +28,4 @@ export function wrongCodeAt(field: string) {
 }
 
 const WRONG =
-  'That code was not right, or is over. Type the one that your app shows now; each is good once.';
+  'That code was not right, or has expired. Type the one that your app shows now; each works once.';

@@ -118,7 +118,7 @@ export function asCallError(error: unknown): CallError {
   console.error(error);
   return new CallError({
     code: 'console.fault',
-    message: 'This page has a fault. Load it again; if it stays, tell whoever runs the vault',
+    message: 'This page has a fault. Load it again; if it stays, contact an operator',
     isFinal: true,
   });
 }

@@ -14,7 +14,7 @@ export function PolicyManagers() {
     loaded.kind === 'here' ? loaded.value : { groups: [], people: [] };
   if (groups.length > 0) return <>Somebody in {listed(groups)} can allow it.</>;
   if (people.length > 0) return <>{listed(people)} can allow it.</>;
-  return <>Whoever runs this vault can allow it.</>;
+  return <>An operator of this vault can allow it.</>;
 }
 
 const either = new Intl.ListFormat('en', { type: 'disjunction' });

@@ -30,7 +30,7 @@ export function planOf(
       .map((path) => resolve(path))
       .filter((path) => !made.has(path) && !existsSync(path));
     for (const path of absent) {
-      const why = `it waits for the file ${path}, which is not there: create it, or correct the path`;
+      const why = `it waits for the file ${path}, which does not exist: create it, or correct the path`;
       // The missing file is harmless, because another program may be about to write it.
       faults.push({ place: location, why, isHarmless: true });
     }

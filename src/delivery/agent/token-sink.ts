@@ -60,6 +60,6 @@ export class TokenSink {
       readonly wrap_info?: Readonly<Record<string, unknown>>;
     };
     if (info !== undefined) return wrappedText(info);
-    throw new StrongroomError('node.internal', 'The server has wrapped nothing');
+    throw new StrongroomError('node.internal', 'The server returned no wrapping token');
   }
 }

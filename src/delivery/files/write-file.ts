@@ -126,7 +126,7 @@ async function setOwner(
     } catch (error) {
       // Failing to set a requested owner is an error. Failing to keep the previous one is not.
       if (uid !== undefined || gid !== undefined)
-        throw new Error('it cannot be given to that user and group, which takes root', {
+        throw new Error('its owner and group cannot be set, which requires root', {
           cause: error,
         });
     }
@@ -179,7 +179,7 @@ async function targetOf(path: string): Promise<string> {
       throw error;
     }
   }
-  throw new Error(`${path} is a link that leads round in a circle`);
+  throw new Error(`${path} is a circular link`);
 }
 
 async function statOf(path: string): Promise<Stats | undefined> {

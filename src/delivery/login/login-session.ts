@@ -116,7 +116,7 @@ export class LoginSession {
       // By default, every valid token has the right to look itself up.
       if (answer.status !== 403 || !isSameToken(token, this.#current?.token)) return;
       this.#isOver = true;
-      this.#waiting?.abort('the token is over');
+      this.#waiting?.abort('the token has expired');
     } catch {
       // Without an answer, the token may still be valid.
     }
@@ -131,17 +131,17 @@ export class LoginSession {
       const login = previous.isRenewable
         ? await renewed(http, previous.token, signal, QUICK_CHECK)
         : await lookUp(http, previous.token, signal, QUICK_CHECK);
-      log.info({ ttlSeconds: secondsOf(login.ttlMs) }, 'Going on with the token from before');
+      log.info({ ttlSeconds: secondsOf(login.ttlMs) }, 'Continuing with the previous token');
       return login;
     } catch (error) {
       if (signal.aborted) return undefined;
       if (!(error instanceof StrongroomError)) throw error;
       if (isRefusal(error)) {
-        log.info({ error: error.message }, 'The token from before has ended');
+        log.info({ error: error.message }, 'The previous token is no longer valid');
         memory?.forget();
         return undefined;
       }
-      log.warn({ error: error.message }, 'The server is away: the token from before counts');
+      log.warn({ error: error.message }, 'The server is unavailable: using the previous token');
       return previous;
     }
   }
@@ -257,7 +257,7 @@ async function sendLogin(
   if (login.token !== '' || login.wrapped !== undefined) return login;
   throw new StrongroomError(
     'auth.wrong-credentials',
-    'The server has answered the login without a token: a second factor may be asked for, which a program cannot give',
+    'The server has answered the login without a token: it may require a second factor, which a program cannot provide',
   );
 }
 

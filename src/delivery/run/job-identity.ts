@@ -34,7 +34,7 @@ export async function jobIdentity(
   if (env['GITHUB_ACTIONS'] !== 'true') return undefined;
   throw new StrongroomError(
     'cli.usage',
-    'Cannot show who this job is: GitHub gives it no identity; add "id-token: write" to its permissions',
+    'Cannot identify this job: GitHub provides no identity token; add "id-token: write" to its permissions',
   );
 }
 
@@ -46,7 +46,7 @@ async function fromGitHub(env: Environment, audience: string): Promise<string> {
   const text = env['ACTIONS_ID_TOKEN_REQUEST_URL'] ?? '';
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !isConfidential(url))
-    throw refused('ACTIONS_ID_TOKEN_REQUEST_URL is no https:// address');
+    throw refused('ACTIONS_ID_TOKEN_REQUEST_URL is not an https:// address');
   url.searchParams.set('audience', audience);
   const authorization = `Bearer ${env['ACTIONS_ID_TOKEN_REQUEST_TOKEN'] ?? ''}`;
   let why = '';

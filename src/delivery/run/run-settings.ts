@@ -64,7 +64,7 @@ export function runSettings({ path, text }: RunFile, requested: string | undefin
   if (broken !== undefined) {
     const [start] = broken.linePos ?? [];
     const why = broken.code.toLowerCase().replaceAll('_', ' ');
-    throw invalid(path, start?.line, `this is no YAML (${why})`);
+    throw invalid(path, start?.line, `this is not valid YAML (${why})`);
   }
   const fault: Fault = (at, why) => {
     const offset = positionIn(document, at);
@@ -154,7 +154,7 @@ function secretFields(value: unknown, at: Path, fill: Fill, fault: Fault): Secre
   const path = fill(requiredText(fields['path'], isPlain ? at : [...at, 'path'], fault), at);
   const mount = optionalText(fields['mount'], [...at, 'mount'], fault);
   const location = parseFieldsPlace(path, mount === undefined ? undefined : fill(mount, at));
-  if (location === undefined) throw fault(at, `this is no secret: ${PLACEHOLDER}`);
+  if (location === undefined) throw fault(at, `this is not the path of a secret: ${PLACEHOLDER}`);
   const isUpperCase = fields['upperCase'] ?? false;
   if (typeof isUpperCase !== 'boolean')
     throw fault([...at, 'upperCase'], '"upperCase" is true or false');
@@ -222,7 +222,7 @@ function fieldsIn(value: unknown, at: Path, known: readonly string[], fault: Fau
     if (name === 'token')
       throw fault(
         here,
-        'a token has no place in a file that others read; use "strongroom login", or "login" here',
+        'a token does not belong in a file that others read; use "strongroom login", or "login" here',
       );
     throw fault(here, unknownWord('field', name, known));
   }

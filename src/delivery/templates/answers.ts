@@ -131,7 +131,7 @@ function isAuthority(pem: string): boolean {
   try {
     return new X509Certificate(pem).ca;
   } catch {
-    throw new TypeError('what was answered is no certificate');
+    throw new TypeError('the response is not a certificate');
   }
 }
 

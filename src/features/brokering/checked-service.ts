@@ -88,7 +88,7 @@ function checkedHost(text: string): string {
   const host = text.trim().replace(/^(?:https?:\/\/)?[^/]*/i, (name) => name.toLowerCase());
   if (parseHostPattern(host) !== undefined) return host;
   throw invalidRequest(
-    `${JSON.stringify(text)} is no host: write "api.example.com", "*.example.com" or "example.com:8443/api/"`,
+    `${JSON.stringify(text)} is not a host: write "api.example.com", "*.example.com" or "example.com:8443/api/"`,
   );
 }
 
@@ -119,14 +119,16 @@ function checkedCredential(
   if (!/^[^/#]+\/[^#]+(?:#[^#]+)?$/.test(credential.secret))
     throw invalidRequest('Name the secret of each credential as MOUNT/PATH#FIELD');
   if (isHeader && !/^[\w!#$%&'*+.^`|~-]+$/.test(credential.header))
-    throw invalidRequest(`${JSON.stringify(credential.header)} is no name of a header`);
+    throw invalidRequest(`${JSON.stringify(credential.header)} is not a valid header name`);
   if (isHeader && !credential.format.includes('{value}'))
     throw invalidRequest('The format of a header needs "{value}" in the place of the credential');
   // These characters would end the header.
   if (/\p{Cc}/u.test(credential.format + username))
     throw invalidRequest('A header can have no line breaks or control characters');
   if (variable !== '' && !/^[A-Za-z_]\w*$/.test(variable))
-    throw invalidRequest(`${JSON.stringify(variable)} is no name of an environment variable`);
+    throw invalidRequest(
+      `${JSON.stringify(variable)} is not a valid name for an environment variable`,
+    );
   if (insertion === 'placeholder' && variable === '')
     throw invalidRequest('A placeholder needs the environment variable in which programs find it');
   return credential;
@@ -146,7 +148,7 @@ function checkedRule(input: ServiceInput['rules'][number]): ServiceRule {
   return {
     methods: methods.map((method) => {
       if (/^[A-Za-z-]+$/.test(method)) return method.toUpperCase();
-      throw invalidRequest(`${JSON.stringify(method)} is no method`);
+      throw invalidRequest(`${JSON.stringify(method)} is not an HTTP method`);
     }),
     paths: paths.map(checkedPath),
     effect,
@@ -160,7 +162,9 @@ function checkedPath(text: string): string {
   const isPrefix = text.endsWith('*');
   const path = canonicalPath(encodeURI(isPrefix ? text.slice(0, -1) : text).replace(/%25/g, '%'));
   if (path !== undefined && !path.includes('*')) return isPrefix ? `${path}*` : path;
-  throw invalidRequest(`${JSON.stringify(text)} is no path: write "/repos/+/issues" or "/repos/*"`);
+  throw invalidRequest(
+    `${JSON.stringify(text)} is not a path: write "/repos/+/issues" or "/repos/*"`,
+  );
 }
 
 function requireDatabase({ hosts, credentials }: Pick<StoredService, 'hosts' | 'credentials'>) {

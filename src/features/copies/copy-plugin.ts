@@ -152,7 +152,7 @@ function putOperation(copier: Copier, how: 'put' | 'patch'): Operation {
           (await hasCopies(c, destinationId))
         )
           throw inUse(
-            'it has copies, and would go to another place; remove its associations first, or create another destination',
+            'it has copies, and they would move; remove its associations first, or create another destination',
           );
         if (before !== undefined && changesAccount(kind, before, after))
           await requireReadable(copier, c, destinationId);

@@ -68,7 +68,7 @@ function corsOperations(): readonly Operation[] {
         handle({ storage }, { allowedOrigins, allowedHeaders }) {
           checkOrigins(allowedOrigins);
           if (!allowedHeaders.every((one) => /^[\w-]{1,128}$/.test(one)))
-            throw invalidRequest('a header has another name than letters, digits and dashes make');
+            throw invalidRequest('header names may only contain letters, digits and dashes');
           const own: ReadonlySet<string> = new Set<string>(STANDARD_HEADERS);
           const headers = allowedHeaders.filter((one) => !own.has(one));
           corsSetting.put(storage, { origins: allowedOrigins, headers });
@@ -107,5 +107,5 @@ function checkOrigins(origins: readonly string[]): void {
   }
   // Browsers send exactly this form, so any other text would never match.
   if (!origins.every((one) => /^https?:\/\/[^\s/?#]{1,253}$/.test(one)))
-    throw invalidRequest('an origin is no scheme with a host, such as "https://ops.example"');
+    throw invalidRequest('an origin must be a scheme with a host, such as "https://ops.example"');
 }

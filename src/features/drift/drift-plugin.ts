@@ -192,16 +192,16 @@ function checkNames(names: readonly string[]): void {
   if (names.length > REPORTED_MAX)
     throw new StrongroomError(
       'request.too-large',
-      `Cannot take the report: it has ${names.length} names, at most ${REPORTED_MAX} go at once`,
+      `Cannot accept the report: it has ${names.length} names, at most ${REPORTED_MAX} are allowed`,
       { details: { max: REPORTED_MAX } },
     );
   const fault = names.map(faultOfConsumer).find((one) => one !== undefined);
-  if (fault !== undefined) throw invalidRequest(`Cannot take the report: a name ${fault}`);
+  if (fault !== undefined) throw invalidRequest(`Cannot accept the report: a name ${fault}`);
 }
 
 function notFound() {
   return pluginError(
     'drift.not-found',
-    'There is no secret here that programs are given in versions: name it with its mount, such as secret/app/db, or database/static-creds/ROLE',
+    'There is no versioned secret here: name it with its mount, such as secret/app/db, or database/static-creds/ROLE',
   );
 }

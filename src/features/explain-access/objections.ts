@@ -32,39 +32,39 @@ const WORDS: Readonly<
   }),
   unknown: () => ({
     reason:
-      'Its token is not known here: it was never given by this cluster, or is not whole, or it ended some time ago',
+      'Its token is not known here: it was not issued by this cluster, is incomplete, or ended some time ago',
     remedy: `${NEW_TOKEN}; the audit log has earlier requests with the old one under the same hash`,
   }),
   ended: (record) => ({
-    reason: `Its token ended at ${timeOf(record?.expiresAtMs)}, when its time was over`,
+    reason: `Its token ended at ${timeOf(record?.expiresAtMs)}, when it expired`,
     remedy: `${NEW_TOKEN}, and have it renewed in time`,
   }),
   revoked: () => ({
-    reason: 'Its token was revoked, or ended with the one that had made it',
+    reason: 'Its token was revoked, or ended with its parent',
     remedy: NEW_TOKEN,
   }),
   'used-up': () => ({
-    reason: 'Its token was good for a number of requests, and all of them were made',
+    reason: 'Its token had a limited number of uses, and all are used up',
     remedy: 'Have a new token made, with more uses (--use-limit) or with any number of them',
   }),
   'method-gone': (record) => ({
-    reason: `Its token was given by the auth method at "${record?.issuer?.path}", which is not mounted any more`,
+    reason: `Its token was issued by the auth method at "${record?.issuer?.path}", which is not mounted any more`,
     remedy: 'Log in by another auth method',
   }),
   'ended-with-parent': () => ({
-    reason: 'Its token ended with the one that had made it, or with who stood behind that one',
+    reason: 'Its token ended with its parent, or with the entity of its parent',
     remedy: 'Have a new token made, by one that lives longer or as an orphan (--orphan)',
   }),
   'entity-disabled': (record) => ({
     reason: `Its token belongs to the entity ${record?.entityId ?? record?.holder?.entityId}, which is disabled or was deleted`,
-    remedy: 'Let it in again with "strongroom entity write NAME --enable", if it is to be',
+    remedy: 'Enable it again with "strongroom entity write NAME --enable", if that is intended',
   }),
   unregistered: (record) => ({
     reason: `Its token is from before the entity ${record?.entityId} was unregistered as an agent`,
     remedy: NEW_TOKEN,
   }),
   'of-another-namespace': (_, home = '', requested) => ({
-    reason: `Its token is of the namespace "${home}", and is good there and below, not in "${requested || 'root'}"`,
+    reason: `Its token is of the namespace "${home}", and is valid there and below, not in "${requested || 'root'}"`,
     remedy: `Ask in that namespace (--namespace=${home}, X-Vault-Namespace), or with a token of this one`,
   }),
 };
@@ -80,7 +80,7 @@ export function otherObjection(
     return { because, reason: message.replace(/^Permission denied: (.)/, upper), remedy: '' };
   return {
     because,
-    reason: `Its token is taken from ${boundCidrs.join(', ')} alone, and the request came from ${remoteAddress}`,
+    reason: `Its token is accepted from ${boundCidrs.join(', ')} alone, and the request came from ${remoteAddress}`,
     remedy: 'Ask from there, or have a token made that is bound to this address too (bound_cidrs)',
   };
 }

@@ -78,7 +78,7 @@ function capabilityOf(text: string): Capability {
   const found = allowable.find((one) => one === text);
   // `sudo` counts only together with another capability.
   if (found !== undefined && found !== 'sudo') return found;
-  throw invalidRequest(`Cannot ask for ${JSON.stringify(text)}: it is no capability`);
+  throw invalidRequest(`Cannot ask for ${JSON.stringify(text)}: it is not a capability`);
 }
 
 async function holdersOf(

@@ -54,7 +54,7 @@ function answerOf(parts: WhyParts, context: ReadContext, id: string) {
   if (found === undefined || !mayKnow(context, found)) {
     throw pluginError(
       'why.not-found',
-      'Cannot tell why: there was no such refusal here, or it was over a day ago, or the node has restarted since',
+      'Cannot explain the refusal: there was no such refusal here, or it was over a day ago, or the node has restarted since',
     );
   }
   const { question, objection, who } = found;

@@ -90,10 +90,12 @@ function objectIn(text: string): Claims {
   try {
     parsed = JSON.parse(text);
   } catch {
-    throw refused('it is no JSON; a placeholder must be a whole value, without quotation marks');
+    throw refused(
+      'it is not valid JSON; a placeholder must be a whole value, without quotation marks',
+    );
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
-    throw refused('it is no JSON object');
+    throw refused('it is not a JSON object');
   return parsed as Claims;
 }
 

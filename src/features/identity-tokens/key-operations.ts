@@ -103,7 +103,7 @@ function rotateOperation(): Operation {
         const changed = rotated(key, next, nowMs, verificationTtlMs);
         if (changed.former.length > PREVIOUS_KEYS_MAX)
           throw invalidRequest(
-            `signatures of ${PREVIOUS_KEYS_MAX} former keys of this name still count`,
+            `signatures of ${PREVIOUS_KEYS_MAX} previous keys of this name are still valid`,
           );
         putKey(storage, namespace.uuid, name, changed);
         return {};
@@ -218,7 +218,7 @@ async function requireCapacity(storage: StorageTransaction, namespace: Uuid): Pr
   if (names.length < KEYS_MAX) return;
   throw new StrongroomError(
     'request.too-large',
-    `Cannot make the key: there are ${KEYS_MAX} in this namespace already`,
+    `Cannot create the key: there are ${KEYS_MAX} in this namespace already`,
     { details: { max: KEYS_MAX } },
   );
 }

@@ -282,7 +282,7 @@ function rankIn(after: string): Rank | undefined {
   const [, one, two, path] = /^(\d{1,16}) (\d{1,16}) (.+)$/s.exec(after) ?? [];
   if (path === undefined)
     throw invalidRequest(
-      'Cannot go on there: "after" is what the former answer said as "next", in the same order',
+      'Cannot continue the list: "after" must be the "next" of the previous page, with the same order',
     );
   return { first: Number(one), second: Number(two), path };
 }

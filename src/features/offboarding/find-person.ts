@@ -39,7 +39,7 @@ export async function findPerson(
   if (person === undefined)
     throw pluginError(
       'leaver.not-found',
-      'Nobody here has this name: give that of the entity, its id, or what the person logs in as',
+      'Nobody here has this name: use the name or id of the entity, or a login name',
     );
   if (another !== undefined)
     throw pluginError(

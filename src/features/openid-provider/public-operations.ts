@@ -76,7 +76,7 @@ export function publicOperations(parts: ProviderParts): readonly Operation[] {
             identity === undefined ||
             applicationOf(view, namespace.uuid, provider, clientId) === undefined
           )
-            return refusal('invalid_token', 'its user or its client is let in no more');
+            return refusal('invalid_token', 'its user or its client is no longer allowed');
           const scopes = String(claims['scope']).split(' ');
           const shown = claimsOf(view, namespace.uuid, scopes, identity, nowMs);
           return { claims: JSON.stringify({ ...shown, sub: identity.id }) };

@@ -89,7 +89,7 @@ async function find(parts: SearchParts, context: ReadContext, request: SearchReq
   const { pace } = parts;
   const words = searchWords(request.text);
   if (words.length === 0) {
-    throw invalidRequest('Cannot search for nothing: give a word');
+    throw invalidRequest('Cannot search: the query is empty');
   }
   await pace.catchUp(CATCH_UP_MS);
   const limit = Math.min(request.limit || FOUND_DEFAULT, PAGE_LIMIT_MAX);

@@ -18,7 +18,7 @@ export async function serviceAccountToken(
   { namespace, serviceAccount, audience, pod }: TokenRequest,
 ): Promise<string> {
   const answer = await api.ask(
-    `Cannot make a token for the service account "${serviceAccount}" of "${namespace}"`,
+    `Cannot create a token for the service account "${serviceAccount}" of "${namespace}"`,
     {
       method: 'POST',
       path: `/api/v1/namespaces/${namespace}/serviceaccounts/${serviceAccount}/token`,

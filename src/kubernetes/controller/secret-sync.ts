@@ -259,7 +259,7 @@ export class SecretSync {
 function ofOtherType(is: string, wanted: string): StrongroomError {
   return new StrongroomError(
     'kubeapi.refused',
-    `The Secret has the type "${is}", which Kubernetes never changes: remove it, and it is made anew as "${wanted}"`,
+    `The Secret has the type "${is}", which Kubernetes never changes: remove it, and it is created again as "${wanted}"`,
   );
 }
 

@@ -7,8 +7,10 @@ import { compileTemplate } from '../compile-template.ts';
 export const GROUP = 'secrets.strongroom';
 export const SYNCED_SECRETS = `/apis/${GROUP}/v1/syncedsecrets`;
 
-const name = z.string().regex(/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/, 'is no name of an object');
-const key = z.string().regex(/^[-._a-zA-Z0-9]{1,253}$/, 'is no key of a Secret');
+const name = z
+  .string()
+  .regex(/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/, 'is not a valid object name');
+const key = z.string().regex(/^[-._a-zA-Z0-9]{1,253}$/, 'is not a valid key of a Secret');
 
 const specSchema = z.strictObject({
   /** A secret whose fields are all copied, such as `secret/shop/db`. */

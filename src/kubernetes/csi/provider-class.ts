@@ -7,9 +7,9 @@ const flag = z
   .transform((value) => value === true || /^(?:1|t|true)$/i.test(String(value)))
   .default(false);
 const mode = z
-  .union([z.number().int(), z.string().regex(/^[0-7]{1,4}$/, 'is no mode of a file')])
+  .union([z.number().int(), z.string().regex(/^[0-7]{1,4}$/, 'is not a file mode')])
   .transform((value) => (typeof value === 'string' ? Number.parseInt(value, 8) : value))
-  .refine((value) => value >= 0 && value <= 0o777, 'is no mode of a file');
+  .refine((value) => value >= 0 && value <= 0o777, 'is not a file mode');
 
 const fileName = z
   .string()
@@ -17,7 +17,7 @@ const fileName = z
   .max(1024)
   .refine(
     (name) => !name.startsWith('/') && !name.split('/').includes('..'),
-    'is no name of a file within the volume',
+    'is not a file name within the volume',
   );
 
 const objectSchema = z.object({
@@ -112,7 +112,7 @@ function objectsIn(text: string): readonly MountedObject[] {
     const octal = text.replace(/(\bfilePermission["']?\s*:\s*)0(?=[0-7]+\b)/g, '$10o');
     found = parse(octal, { maxAliasCount: 0 });
   } catch (error) {
-    throw invalid(`"objects" is no YAML: ${(error as Error).message.split('\n')[0]}`);
+    throw invalid(`"objects" is not valid YAML: ${(error as Error).message.split('\n')[0]}`);
   }
   const objects = checked(z.array(objectSchema).min(1).max(OBJECTS_MAX), found, 'objects');
   const names = new Set(objects.map(({ objectName }) => objectName));
@@ -135,7 +135,7 @@ function jsonIn(text: string): object {
   } catch {
     // Invalid JSON is reported below without the text, because it contains a token.
   }
-  throw invalid('the driver has sent attributes that are no JSON');
+  throw invalid('the driver has sent attributes that are not valid JSON');
 }
 
 function checked<T>(schema: z.ZodType<T>, value: unknown, source: string): T {

@@ -69,7 +69,7 @@ const IDLE: Readonly<Record<string, string>> = {
   'agent-json-patch': 'the agent container cannot be changed',
   'agent-init-json-patch': 'the agent container cannot be changed',
   'agent-revoke-grace': 'the agent ends after the other containers',
-  'agent-auto-auth-exit-on-err': 'it tries again until it is let in',
+  'agent-auto-auth-exit-on-err': 'it retries until the login succeeds',
   'agent-enable-quit': 'the container ends with the pod',
   'agent-telemetry': 'scrape the metrics of the vault',
   'template-config-exit-on-retry-failure': 'it tries again until the secret is there',

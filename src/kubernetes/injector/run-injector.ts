@@ -54,7 +54,7 @@ async function renew(server: Server, { service, log, ...ports }: InjectorOptions
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
     // The next attempt is in an hour, and the certificate is still valid for months.
-    log.warn({ error: error.message }, 'Cannot look after the certificate');
+    log.warn({ error: error.message }, 'Cannot renew the certificate of the webhook');
   }
 }
 
@@ -69,7 +69,7 @@ async function answer(
   }
   const review = await reviewIn(request);
   if (review === undefined) {
-    response.writeHead(400).end('This takes an AdmissionReview');
+    response.writeHead(400).end('The body must be an AdmissionReview');
     return;
   }
   response.writeHead(200, { 'content-type': 'application/json' });

@@ -89,7 +89,7 @@ async function renewed(
     data: { 'tls.crt': base64(made.certificatePem), 'tls.key': base64(made.privateKeyPem) },
   };
   try {
-    await ports.api.ask('Cannot keep the certificate', {
+    await ports.api.ask('Cannot store the certificate', {
       method: resourceVersion === undefined ? 'POST' : 'PUT',
       path: resourceVersion === undefined ? list : `${list}/${name}`,
       body,

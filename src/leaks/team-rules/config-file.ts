@@ -84,12 +84,12 @@ function parsedToml(path: string): unknown {
     });
   }
   const text = savedText(bytes);
-  if (text === undefined) throw refused(path, 'it is no UTF-8');
+  if (text === undefined) throw refused(path, 'it is not valid UTF-8');
   try {
     return parse(plainLines(text));
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
-    throw refused(path, `it is no TOML, see line ${error.line}, column ${error.column}`);
+    throw refused(path, `it is not valid TOML, see line ${error.line}, column ${error.column}`);
   }
 }
 

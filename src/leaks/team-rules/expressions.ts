@@ -8,7 +8,7 @@ export function expressionOf(text: string): Expression {
   try {
     return RE2JS.compile(text);
   } catch (error) {
-    throw new TypeError(error instanceof Error ? error.message : 'it is no expression', {
+    throw new TypeError(error instanceof Error ? error.message : 'it is not a valid expression', {
       cause: error,
     });
   }

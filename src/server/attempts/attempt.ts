@@ -73,7 +73,9 @@ export function newNonce(random: Random): string {
 /** @throws StrongroomError `request.invalid` */
 export function requireNonce(wanted: string, input: string): void {
   if (isNonce(wanted, input)) return;
-  throw invalidRequest('The nonce is not that of what is under way: ask the person who started it');
+  throw invalidRequest(
+    'The nonce does not belong to the current attempt: ask the person who started it',
+  );
 }
 
 export function isNonce(wanted: string, input: string): boolean {
@@ -92,7 +94,7 @@ export function isAuthorised(
 export function notAllowed(what: string, instead: string): StrongroomError {
   return new StrongroomError(
     'auth.permission-denied',
-    `Cannot ${what}: it takes a token that may do this, or ${instead}`,
+    `Cannot ${what}: this requires a token with that right, or ${instead}`,
   );
 }
 

@@ -29,7 +29,7 @@ export async function readerOf(publicKey: Uint8Array): Promise<Reader> {
     return { fingerprint: key.getFingerprint(), encrypt };
   } catch (cause) {
     throw invalidRequest(
-      'Cannot encrypt for this holder: the key is no public key of OpenPGP that can be encrypted for now',
+      'Cannot encrypt for this holder: the key is not an OpenPGP public key that is valid for encryption',
       { cause },
     );
   }

@@ -205,7 +205,7 @@ export class Rekey implements RekeyControls, Disposable {
   #underProof(): { readonly attempt: Attempt<Settings>; readonly proof: Proof } {
     if (this.#attempt !== undefined && this.#proof !== undefined)
       return { attempt: this.#attempt, proof: this.#proof };
-    throw refused('no new shares wait to be brought back');
+    throw refused('no new shares are waiting for verification');
   }
 
   /** Puts the new shares into use. From here on the previous ones are invalid. */
@@ -251,9 +251,7 @@ async function settingsOf(
   if (pgpKeys.length > 0 && pgpKeys.length !== shares)
     throw refused(`there are ${pgpKeys.length} PGP keys for ${shares} shares`);
   if (backup && pgpKeys.length === 0)
-    throw refused(
-      'a backup is kept of shares alone that are encrypted for their holders: give PGP keys',
-    );
+    throw refused('only encrypted shares can be backed up: provide PGP keys');
   const readers = await Promise.all(pgpKeys.map(readerOf));
   return { shares, threshold, readers, backup, requireVerification };
 }

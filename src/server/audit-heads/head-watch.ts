@@ -86,7 +86,7 @@ export class HeadWatch implements Disposable {
   #check(name: string, head: CommittedHead, { isOld }: { readonly isOld: boolean }): void {
     const chain = headsOfSink(head.node, head.sink);
     if (!name.startsWith(chain))
-      return this.#reportWrongHead(name, 'it is kept as that of another chain');
+      return this.#reportWrongHead(name, 'it is stored under another chain');
     const key = this.#records.get(headKeyRecord(head.node));
     const newest = this.#newest.get(chain);
     const isBehind = isOld && newest !== undefined && head.sequence < newest.sequence;

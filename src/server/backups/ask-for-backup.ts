@@ -24,6 +24,6 @@ export async function requestBackup(records: Pick<SystemRecords, 'get' | 'write'
   }
   throw new StrongroomError(
     'store.conflict',
-    'Cannot ask for a backup: its record was changed at the same time',
+    'Cannot request a backup: its record was changed at the same time',
   );
 }

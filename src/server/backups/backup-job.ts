@@ -208,7 +208,7 @@ export class BackupJob {
       // An answer may come after the backup has ended.
       if (isOver) return;
       log.warn({ turn }, 'Gave up a backup: another node may be making it');
-      own.abort(new StrongroomError('request.cancelled', 'The turn to make a backup was lost'));
+      own.abort(new StrongroomError('request.cancelled', 'Lost the right to make the backup'));
     };
     const beat = async () => {
       const sentAtMs = clock.monotonicMs();

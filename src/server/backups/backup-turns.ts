@@ -83,7 +83,7 @@ export class BackupTurns {
     if (await this.#write(after, revision)) return true;
     throw new StrongroomError(
       'store.conflict',
-      'Cannot note how a backup went: its record was changed at the same time',
+      'Cannot record the result of a backup: its record was changed at the same time',
     );
   }
 
@@ -119,6 +119,6 @@ export class BackupTurns {
 
   #requireLeader(): void {
     if (this.#options.isLeader()) return;
-    throw new StrongroomError('raft.not-leader', 'Cannot say whose turn it is: another node leads');
+    throw new StrongroomError('raft.not-leader', 'Cannot assign the backup: another node leads');
   }
 }

@@ -22,14 +22,14 @@ export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undef
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  ENOSPC: 'there is no room left where backups are kept',
-  EDQUOT: 'the quota of where backups are kept is used up',
-  EFBIG: 'files may not be so large where backups are kept',
+  ENOSPC: 'there is no space left in the backup storage',
+  EDQUOT: 'the quota of the backup storage is used up',
+  EFBIG: 'the file is too large for the backup storage',
   ENOENT: 'it is not there',
   ENOTDIR: 'it is not there',
-  EACCES: 'this user may not (EACCES)',
-  EPERM: 'this user may not (EPERM)',
-  EROFS: 'where backups are kept can only be read (EROFS)',
+  EACCES: 'permission denied (EACCES)',
+  EPERM: 'permission denied (EPERM)',
+  EROFS: 'the backup storage is read-only (EROFS)',
 };
 
 /** Describes an error by its code, because messages of file systems and sockets contain paths and addresses. */

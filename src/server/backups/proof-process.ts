@@ -32,7 +32,7 @@ async function lackOfSpace({ folder, expected }: ProofOrder): Promise<string | u
   const needed = expected.bytes * SPACE_FACTOR + 2 * refusesBelow(space);
   if (space.freeBytes >= needed) return undefined;
   const [free, wanted] = [space.freeBytes, needed].map((bytes) => Math.ceil(bytes / MIB));
-  return `there is no room to try a restore: ${free} MiB are free on the node's disk, ${wanted} are needed`;
+  return `there is no space to try a restore: ${free} MiB are free on the node's disk, ${wanted} are needed`;
 }
 
 async function ask(order: ProofOrder, signal: Cancellation): Promise<ProofAnswer> {

@@ -105,7 +105,7 @@ function differenceOf(expected: Compared, found: Compared): string | undefined {
   const different = compared.find(([fact]) => expected[fact] !== found[fact]);
   if (different === undefined) return undefined;
   const [fact, what] = different;
-  return `${what} is ${found[fact]}, of what the cluster had it was ${expected[fact]}`;
+  return `${what} is ${found[fact]}, but in the cluster it was ${expected[fact]}`;
 }
 
 /**

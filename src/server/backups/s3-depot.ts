@@ -157,7 +157,10 @@ class Upload {
         throw error;
       });
     if (!isDone && !(await this.#isThere()))
-      throw depotFailed('write a backup', `${this.#client.store} did not put its parts together`);
+      throw depotFailed(
+        'write a backup',
+        `${this.#client.store} did not complete the multipart upload`,
+      );
     this.#id = undefined;
   }
 
@@ -180,7 +183,7 @@ class Upload {
     const { texts } = await this.#ask({ method: 'POST', query: { uploads: '' }, headers });
     const id = texts.get('InitiateMultipartUploadResult/UploadId')?.[0];
     if (id !== undefined) return id;
-    throw depotFailed('write a backup', `${this.#client.store} takes no files in parts`);
+    throw depotFailed('write a backup', `${this.#client.store} does not support multipart uploads`);
   }
 
   async #send(body: StoreBody): Promise<void> {
@@ -189,7 +192,10 @@ class Upload {
     const query = { partNumber, uploadId: this.#id ?? '' };
     const { headers } = await this.#ask({ method: 'PUT', query, body });
     if (headers.etag === undefined) {
-      throw depotFailed('write a backup', `${this.#client.store} did not say what it took`);
+      throw depotFailed(
+        'write a backup',
+        `${this.#client.store} did not confirm the uploaded part`,
+      );
     }
     this.#etags.push(headers.etag);
   }

@@ -74,7 +74,7 @@ function endpointOf(endpoint: string): string {
   if (url !== undefined && isPlain && /^https?:$/.test(url.protocol))
     return `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
   // The endpoint is left out of the message, because it may contain a password.
-  throw invalid('its endpoint is no https://HOST:PORT/PATH');
+  throw invalid('its endpoint is not of the form https://HOST:PORT/PATH');
 }
 
 /**

@@ -64,10 +64,10 @@ const reasons: Readonly<Record<string, string>> = {
   NoSuchKey: 'it is not there',
   BlobNotFound: 'it is not there',
   RequestTimeTooSkewed: 'the clocks of this machine and of the S3 store differ too much',
-  XMinioStorageFull: 'there is no room left where backups are kept',
-  QuotaExceeded: 'there is no room left where backups are kept',
-  EntityTooLarge: 'files may not be so large where backups are kept',
-  RequestBodyTooLarge: 'files may not be so large where backups are kept',
+  XMinioStorageFull: 'the backup storage is full',
+  QuotaExceeded: 'the backup storage is full',
+  EntityTooLarge: 'the file is too large for the backup storage',
+  RequestBodyTooLarge: 'the file is too large for the backup storage',
   BlobImmutableDueToPolicy: 'a retention policy of the container protects it',
 };
 
@@ -82,6 +82,6 @@ const refusals: Readonly<Record<string, string>> = {
   AccessDenied: RIGHTS,
   AuthorizationPermissionMismatch: RIGHTS,
   AuthorizationFailure: 'does not accept requests from this network, or does not allow them',
-  ServiceUnavailable: 'is busy, or has no room left',
+  ServiceUnavailable: 'is busy, or has no space left',
   ServerBusy: 'is busy',
 };

@@ -20,7 +20,7 @@ export function tokenEndpoint(store: string, endpoint: string): string {
   if (url?.search === '' && url.hash === '')
     return `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
   // The endpoint is left out of the message, because it may contain a password.
-  throw unusable(store, 'its endpoint is no https://HOST:PORT/PATH');
+  throw unusable(store, 'its endpoint is not of the form https://HOST:PORT/PATH');
 }
 
 /**
@@ -45,7 +45,7 @@ export async function readSetting(path: string, what: string, kind?: 'secret'): 
     throw fail(error instanceof Error && 'code' in error ? String(error.code) : 'unknown error');
   }
   const text = savedText(bytes);
-  if (text === undefined) throw fail('it is no text');
+  if (text === undefined) throw fail('it is not text');
   return plainLines(text);
 }
 

@@ -76,7 +76,7 @@ export function checkHostNames({ dnsNames, ips }: HostNames): void {
   if (bad.length > 0) {
     throw new StrongroomError(
       'cluster.certificate-invalid',
-      `Cannot make a certificate for ${JSON.stringify(bad[0])}: it is no DNS name or IP address (wildcards are not accepted)`,
+      `Cannot make a certificate for ${JSON.stringify(bad[0])}: it is not a DNS name or IP address (wildcards are not accepted)`,
     );
   }
 }

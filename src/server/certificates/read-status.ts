@@ -56,7 +56,7 @@ export function readStatus(
   request: RequestedStatus & { readonly others: readonly Shown[]; readonly nowMs: number },
 ) {
   const [state, wrapped] = derInside(answer);
-  if (state?.content[0] !== 0) throw new Error('It only says that something went wrong');
+  if (state?.content[0] !== 0) throw new Error('The responder returned an error');
   const [type, basic] = derParts(derParts(wrapped)[0]);
   if (hexOf(type) !== BASIC_ANSWER) throw new Error('It has another form');
   const [data, algorithm, signature, certificates] = derParts(derParts(basic)[0]);
@@ -68,7 +68,7 @@ export function readStatus(
   const hasSigned = ({ publicKey }: X509Certificate) =>
     hash !== undefined && isSigned(data, signature, hash, publicKey);
   if (![...authorities, ...signers].some(hasSigned))
-    throw new Error('Nobody with the right to do so has signed it');
+    throw new Error('It is not signed by an authorised responder');
   const wanted = Buffer.concat(idOf(request));
   const responses = derParts(derParts(data).find(({ tag }) => tag === tags.sequence));
   for (const one of responses) {

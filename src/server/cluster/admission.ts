@@ -301,7 +301,7 @@ export class Admission {
     if (member === undefined) {
       throw new StrongroomError(
         'cluster.unknown-member',
-        `Cannot renew the certificate of node ${node}: it is no member of this cluster`,
+        `Cannot renew the certificate of node ${node}: it is not a member of this cluster`,
       );
     }
     const granted = grantedHosts(this.#records, node);
@@ -338,7 +338,7 @@ export class Admission {
     if (this.#isCertified(await this.#network.chainAt(peerAddress), node)) return;
     throw new StrongroomError(
       'cluster.change-refused',
-      `Cannot note that node ${node} is at ${peerAddress}: node ${owner.node} is there; correct peer.advertise`,
+      `Cannot record that node ${node} is at ${peerAddress}: node ${owner.node} is there; correct peer.advertise`,
     );
   }
 
@@ -369,7 +369,7 @@ export class Admission {
     if (record !== undefined) return decodeMember(record.value);
     throw new StrongroomError(
       'cluster.join-refused',
-      'Cannot join with this token: it was used, and the node that it let in was removed since; ask for a new one',
+      'Cannot join with this token: it was used, and the node that it admitted was removed since; ask for a new one',
     );
   }
 

@@ -133,7 +133,7 @@ export class CaRotation {
     else await this.#finish(authority, since, nowMs);
     log.info(
       { rotation: authority.rotation },
-      isTrusting ? 'Nodes move to the new CA' : 'The former CA is no longer trusted',
+      isTrusting ? 'Nodes move to the new CA' : 'The previous CA is no longer trusted',
     );
   }
 
@@ -146,7 +146,7 @@ export class CaRotation {
     const { records, clusterId, clock, random, firstCaPem, log } = this.#parts;
     if (previousCaMs > PREVIOUS_CA_MS_MAX) {
       throw invalidRequest(
-        `Cannot keep the former CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
+        `Cannot keep the previous CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
       );
     }
     const barrier = this.#openBarrier();
@@ -208,7 +208,7 @@ export class CaRotation {
     if (await this.#parts.records.write(changes, expected, limit)) return;
     throw new StrongroomError(
       'store.conflict',
-      'Cannot change the CA: somebody else does at the same time; try again',
+      'Cannot change the CA: another change is in progress; try again',
     );
   }
 

@@ -41,7 +41,7 @@ export async function founds(
       if (existsSync(join.tokenFile)) return false;
       throw new StrongroomError(
         'cluster.join-refused',
-        `Cannot start node "${name}": its data directory is empty, and ${found.address} belongs to cluster ${found.clusterId}, so it founds no other one. Remove what it was from that cluster, make a join token there, and put it into ${join.tokenFile}`,
+        `Cannot start node "${name}": its data directory is empty, and ${found.address} belongs to cluster ${found.clusterId}, so it founds no other one. Remove its old member from that cluster, make a join token there, and put it into ${join.tokenFile}`,
       );
     }
     await sleep(clock, PAUSE_MS, signal);

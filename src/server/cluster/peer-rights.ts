@@ -97,6 +97,6 @@ export function requireRight(
       `${refused}: it did not show that it is unsealed; is it of an earlier release?`,
     );
   }
-  const who = member === undefined ? 'a node that is no member' : `a ${member.kind}`;
+  const who = member === undefined ? 'a node that is not a member' : `a ${member.kind}`;
   throw new StrongroomError('auth.permission-denied', `${refused}: ${who} may not ask for it`);
 }

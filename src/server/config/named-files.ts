@@ -48,7 +48,7 @@ async function makeFolder(path: string): Promise<void> {
     // mkdir would never end.
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     await mkdir(path, { mode: 0o700 });
-  } else if (!found.isDirectory()) throw new Error('it is no folder');
+  } else if (!found.isDirectory()) throw new Error('it is not a folder');
   await access(path, constants.W_OK | constants.X_OK);
 }
 

@@ -188,7 +188,7 @@ function requireMember(parts: ClusterControlsParts, node: number): Member {
   if (member !== undefined) return member;
   throw new StrongroomError(
     'cluster.unknown-member',
-    `Cannot change node ${node}: it is no member; strongroom operator members list shows them`,
+    `Cannot change node ${node}: it is not a member; strongroom operator members list shows them`,
   );
 }
 
@@ -225,7 +225,7 @@ async function refuseOldReplica(
   if (report?.details.completeAtMs !== undefined) return;
   throw new StrongroomError(
     'cluster.change-refused',
-    `Cannot promote node ${node}: ${report === undefined ? 'it does not answer' : 'its version knows no way from a read replica to a voter; update it first'}`,
+    `Cannot promote node ${node}: ${report === undefined ? 'it does not answer' : 'its version cannot turn a read replica into a voter; update it first'}`,
   );
 }
 

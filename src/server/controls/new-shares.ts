@@ -79,5 +79,5 @@ async function faultOfCeremony(
   const signedAt = Date.parse(records[(signed?.seq ?? 0) - 1]?.at ?? '');
   return Math.abs(nowMs - signedAt) <= SIGNED_WITHIN_MS
     ? undefined
-    : 'what was signed in its ceremony is not of today';
+    : 'the signatures in its ceremony are more than a day old';
 }

@@ -50,7 +50,7 @@ export function createRecoveryControls(parts: {
         throw new StrongroomError(
           'auth.permission-denied',
           outcome === 'wrong'
-            ? 'Cannot make a root token: the proof is not of this root key'
+            ? 'Cannot make a root token: the proof is not for this root key'
             : 'Cannot make a root token: the proof came more than a minute after it was asked for; try again, and look at the clocks',
         );
       }

@@ -212,7 +212,7 @@ function inRounds<T>(ask: () => Promise<T>): () => Promise<T> {
 
 function fingerprintIn(text: string): Uint8Array {
   if (/^[0-9a-f]{64}$/.test(text)) return fromHex(text);
-  throw invalidRequest('Cannot take this key: its fingerprint has to be 64 hex digits');
+  throw invalidRequest('Cannot use this key: its fingerprint has to be 64 hex digits');
 }
 
 /** Initializes the seal. @returns the shares of a shamir slot. @throws StrongroomError `seal.already-initialized` */

@@ -60,7 +60,7 @@ function parse(text: string, dataDir: string): z.infer<typeof noteSchema> {
   } catch (cause) {
     throw new StrongroomError(
       'cluster.identity-invalid',
-      `Cannot tell which release wrote data directory ${dataDir}: ${file(dataDir)} is malformed; restore the file from a copy`,
+      `Cannot determine which release wrote data directory ${dataDir}: ${file(dataDir)} is malformed; restore the file from a copy`,
       { cause },
     );
   }

@@ -102,7 +102,7 @@ export class SpaceWatch implements AsyncDisposable {
     if (why === undefined) return;
     throw new StrongroomError(
       'store.disk-full',
-      `Cannot add data: ${why}. Reads and deletes still work: delete secrets, or give the volume more room`,
+      `Cannot add data: ${why}. Reads and deletes still work: delete secrets, or enlarge the volume`,
     );
   }
 
@@ -120,7 +120,7 @@ export class SpaceWatch implements AsyncDisposable {
     const who = short.node === 0 ? 'the leader' : `node ${short.node}`;
     throw new StrongroomError(
       'store.disk-full',
-      `Cannot restore: the snapshot needs ${toMiB(needed)} MiB on each voter, and ${who} has ${toMiB(Math.max(0, short.bytes))} MiB left for it. Nothing was changed; give the volume more room`,
+      `Cannot restore: the snapshot needs ${toMiB(needed)} MiB on each voter, and ${who} has ${toMiB(Math.max(0, short.bytes))} MiB left for it. Nothing was changed; enlarge the volume`,
     );
   }
 
@@ -162,7 +162,7 @@ export class SpaceWatch implements AsyncDisposable {
     if (space.freeBytes >= warn) this.#low.delete(folder);
     else if (!this.#low.has(folder)) {
       this.#low.add(folder);
-      log.warn(facts, 'The disk is filling up: make room before writes are refused');
+      log.warn(facts, 'The disk is filling up: free some space before writes are refused');
     }
     const wasFull = this.#full.has(folder);
     const isFull = space.freeBytes < refuse * (wasFull ? ENOUGH : 1);
@@ -171,7 +171,7 @@ export class SpaceWatch implements AsyncDisposable {
     if (isFull && !wasFull)
       log.error(facts, 'The disk is nearly full: refusing requests that add data');
     if (!isFull && wasFull)
-      log.info(facts, 'The disk has room again: accepting requests that add data');
+      log.info(facts, 'The disk has space again: accepting requests that add data');
   }
 }
 

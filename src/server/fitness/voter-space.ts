@@ -57,7 +57,7 @@ export class VoterSpace implements OtherVolumes {
     const withSpace = 1 + known.length - full.length;
     if (first === undefined || withSpace > (voters()?.length ?? 0) / 2) return undefined;
     const others = full.length === 1 ? '' : ` and ${full.length - 1} more`;
-    return `too few voters have room on their disks: of node ${first[0]}${others}, ${first[1].lack}`;
+    return `too few voters have space on their disks: of node ${first[0]}${others}, ${first[1].lack}`;
   }
 
   /** The voter with the least space, if it has less than `bytes`. */

@@ -39,7 +39,7 @@ export async function catchUp(options: ParticipationOptions, signal: Cancellatio
   const begins = await logBegins(await nodeDisk(join(config.dataDir, 'log')));
   // If a replay has led to a wrong state before, the fault may be in the log.
   if (begins === 1 && (note?.atMs.length ?? 0) <= 1) {
-    log.warn({}, 'Rebuilding the state from the own log, which is complete');
+    log.warn({}, "Rebuilding the state from this node's log, which is complete");
     return;
   }
   if (!members.all().some(({ node }) => node !== identity.node)) {

@@ -43,7 +43,7 @@ export async function recallRequests(
     await store.recall(from, raft.committedEntries(from, reading.signal));
   } catch (error) {
     if (hasCode(error, 'raft.stopped')) return;
-    log.warn({ error: String(error) }, 'Could not read in the log which requests were made lately');
+    log.warn({ error: String(error) }, 'Could not read recent requests from the log');
   } finally {
     reading.abort();
     hold.release();

@@ -92,7 +92,7 @@ function whyNot(
     return `${named(forgetful)} has lost its disk and can agree to nothing: stop it, and it counts as gone`;
   }
   const ahead = (left.length > 0 ? left : others).find((one) => knowsMore(one, own));
-  return ahead && `${named(ahead)} knows more: ask that one`;
+  return ahead && `${named(ahead)} has more data: run this there`;
 }
 
 const named = ({ node, name, apiAddress }: Surveyed) => `node ${node} (${name}, ${apiAddress})`;

@@ -128,6 +128,6 @@ function sizeOf({ key, value }: FoundRecord): number {
 function tooMany(): StrongroomError {
   return new StrongroomError(
     'request.too-large',
-    `Cannot take back over ${SECRETS_MAX} secrets at once: name a folder below, or restore the whole snapshot`,
+    `Cannot restore more than ${SECRETS_MAX} secrets at once: name a folder below, or restore the whole snapshot`,
   );
 }

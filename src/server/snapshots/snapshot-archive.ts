@@ -133,7 +133,7 @@ function headOf(head: Buffer) {
     head.toString('latin1', from, to).replace(/\0.*$/s, '');
   const size = text(124, 136).trim();
   // An archive ends with blocks of zeros.
-  if (size !== '' && !/^[0-7]+$/.test(size)) throw invalid('it is no snapshot of Strongroom');
+  if (size !== '' && !/^[0-7]+$/.test(size)) throw invalid('it is not a Strongroom snapshot');
   const left = Number.parseInt(size || '0', 8);
   return { name: text(0, 100), left, over: padding(left) };
 }

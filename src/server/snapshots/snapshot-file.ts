@@ -157,7 +157,7 @@ export function requireFormat(start: string): void {
   }
   throw format > SNAPSHOT_FILE_FORMAT
     ? newer(`its format is ${format}, this one reads ${SNAPSHOT_FILE_FORMAT}`)
-    : invalid('it is no snapshot of Strongroom');
+    : invalid('it is not a Strongroom snapshot');
 }
 
 /** The error for a snapshot of a later release. It is separate, because another copy would not help. */

@@ -50,7 +50,7 @@ it('tells no header in clear that lets somebody in, whatever is asked for', asyn
   await http.ask(`DELETE ${PATH}/X-Vault-Token`);
 });
 
-it('refuses what is no name of a header, and more than each request can be searched for', async () => {
+it('refuses what is not a valid header name, and more than each request can be searched for', async () => {
   expect((await http.ask(`POST ${PATH}/a%20b`, {})).status).toBe(400);
   const statuses = [];
   for (let at = 0; at <= 32; at++)

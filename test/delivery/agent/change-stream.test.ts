@@ -51,7 +51,7 @@ it('ends without a failure when nobody wants to hear more, as when it is to tell
   ).toBeUndefined();
 });
 
-it('takes a node that stops for one that is away, and not for one that tells of no changes', async () => {
+it('takes a node that stops for one that is away, and not for one that does not report changes', async () => {
   expect(await endOf(node((answer) => answer.end()))).toBe('client.unreachable');
   expect(await endOf(node((answer) => answer.stream.session?.destroy()))).toBe(
     'client.unreachable',

@@ -151,7 +151,7 @@ describe('what is wrong in a configuration', () => {
     ],
     [
       'template { contents = "x" destination = "/x" perms = 640 }',
-      'a.hcl:2: perms of template are no rights of a file: write 0640, or "0640" in JSON',
+      'a.hcl:2: perms of template is not a file mode: write 0640, or "0640" in JSON',
     ],
     [
       'template { contents = "x" }',
@@ -163,7 +163,7 @@ describe('what is wrong in a configuration', () => {
     ],
     [
       'template { destination = "/x" source = "/no/such" }',
-      'a.hcl:2: the file /no/such is not there: create it, or correct the path',
+      'a.hcl:2: the file /no/such does not exist: create it, or correct the path',
     ],
     [
       'exec { command = ["x"] }',
@@ -206,7 +206,7 @@ describe('what is wrong in a configuration', () => {
       `template { destination = "/tmp/to-${path}" contents = "{{ file \\"/tmp/${path}\\" }}" }\n`;
     const { config } = read(`${LOGIN}${reads('none')}${reads('to-none')}`);
     const why =
-      'it waits for the file /tmp/none, which is not there: create it, or correct the path';
+      'it waits for the file /tmp/none, which does not exist: create it, or correct the path';
     expect(planOf(config, {}).faults).toEqual([
       { place: expect.stringMatching(/a.hcl:2$/), why, isHarmless: true },
     ]);

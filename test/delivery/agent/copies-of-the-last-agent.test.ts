@@ -58,7 +58,7 @@ describe('an agent that comes after another', () => {
     expect(await newText(join(files, 'token'))).toBe(token);
     expect(await newText(join(files, 'a'))).toBe(name);
     expect(await made('again')).toEqual([name]);
-    expect(second.said.join()).toContain('Going on with the token from before');
+    expect(second.said.join()).toContain('Continuing with the previous token');
   });
 
   it('asks anew for what somebody has revoked meanwhile', async () => {

@@ -66,10 +66,10 @@ describe('the file of a project', () => {
     ['address: a\ntoken: srt.canary', 'line 2: a token has no place'],
     ['variables:\n  A: canary', 'line 2: "A" names no field of a secret'],
     ['secrets: secret/x', 'line 1: "secrets" is a list'],
-    ['secrets:\n  - x', 'line 2: this is no secret: write MOUNT/PATH'],
+    ['secrets:\n  - x', 'line 2: this is not the path of a secret: write MOUNT/PATH'],
     ['login: { method: approle, secret_id: canary }', 'line 1: "secret_id" is a secret'],
     ['secrets:\n  - secret/{environment}/x', 'line 2: say which environment'],
-    ['a: [', 'line 1: this is no YAML'],
+    ['a: [', 'line 1: this is not valid YAML'],
   ])('is refused with the line and the remedy: %s', (text, why) => {
     expect(() => settings(text)).toThrow(why);
     expect(() => settings(text)).not.toThrow('canary');

@@ -31,6 +31,6 @@ test('a certificate comes with its key and authority, from an answer and from a 
 
 test('what is no certificate is told, and not shown', () => {
   const broken = '-----BEGIN CERTIFICATE-----\nc2VjcmV0\n-----END CERTIFICATE-----';
-  expect(() => rendered(broken)).toThrow('line 1: pkiCert: what was answered is no certificate');
+  expect(() => rendered(broken)).toThrow('line 1: pkiCert: the response is not a certificate');
   expect(() => rendered(broken)).not.toThrow('c2Vj');
 });

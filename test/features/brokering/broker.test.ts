@@ -148,15 +148,15 @@ it('the audit log has the program, the service and the request, and later its st
 });
 
 it.each([
-  [{ hosts: ['*.com'] }, 'is no host'],
+  [{ hosts: ['*.com'] }, 'is not a host'],
   [{ hosts: ['a.example'], secret: '' }, 'Name the secret'],
   [{ hosts: ['a.example'], template: 'githup' }, 'did you mean github?'],
-  [{ credentials: [{ header: 'X: y' }] }, 'no name of a header'],
+  [{ credentials: [{ header: 'X: y' }] }, 'not a valid header name'],
   [{ credentials: [{ format: 'Bearer' }] }, '{value}'],
   [{ credentials: [{ format: 'a\r\nb {value}' }] }, 'line breaks'],
   [{ credentials: [{ insertion: 'placeholder' }] }, 'environment variable'],
   [{ rules: [{ effect: 'approve' }] }, 'groups'],
-  [{ rules: [{ paths: ['/a/../b'] }] }, 'is no path'],
+  [{ rules: [{ paths: ['/a/../b'] }] }, 'is not a path'],
   [{ kind: 'postgresql', hosts: ['db.example'] }, 'host with its port'],
 ])('a service that can not work is refused: %j', async (fields, message) => {
   await using v = await startVault();

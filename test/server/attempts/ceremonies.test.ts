@@ -168,7 +168,7 @@ describe('holders of shares', () => {
     it('not with another nonce, and not for ever', async () => {
       using rekey = desk();
       await rekey.start(admin, wish);
-      await expect(agree(rekey, 'other')).rejects.toThrow('The nonce is not that');
+      await expect(agree(rekey, 'other')).rejects.toThrow('The nonce does not belong');
       clock.advance(15 * 60_000);
       expect(await rekey.status()).toMatchObject({ started: false });
     });
@@ -186,7 +186,7 @@ describe('holders of shares', () => {
         '1 PGP keys for 2 shares',
       );
       await expect(rekey.start(admin, { ...asked, pgpKeys: [utf8Bytes('none')] })).rejects.toThrow(
-        'no public key of OpenPGP',
+        'not an OpenPGP public key',
       );
       const { nonce, pgpFingerprints } = await rekey.start(admin, asked);
       const { newShares = [] } = await agree(rekey, nonce);
@@ -228,7 +228,7 @@ describe('holders of shares', () => {
     it('which strangers may begin and give up only where the configuration says so', async () => {
       const asked = { otp: '', pgpKey: new Uint8Array(), share: '' };
       using closed = desk();
-      await expect(closed.start(stranger, asked)).rejects.toThrow('it takes a token');
+      await expect(closed.start(stranger, asked)).rejects.toThrow('requires a token');
       using open = desk(true);
       expect(await open.start(stranger, asked)).toMatchObject({ started: true });
       expect(await open.cancel(stranger, { nonce: '' })).toMatchObject({ started: false });

@@ -51,7 +51,7 @@ it('says that it could not try where there is no room, no copy, or nobody who wa
   const order = await state.take();
   const expected = { ...order.expected, bytes: 2 ** 50 };
   const tooLarge = await proveInProcess({ ...order, expected }, signal);
-  expect(tooLarge).toMatchObject({ kind: 'failed', reason: /no room to try a restore/ });
+  expect(tooLarge).toMatchObject({ kind: 'failed', reason: /no space to try a restore/ });
   expect(await proveInProcess({ ...order, name: 'gone' }, signal)).toMatchObject({
     kind: 'failed',
   });

@@ -158,10 +158,10 @@ describe.runIf(s3Installed)('a depot in an S3 store', () => {
     await server.start();
   });
 
-  it('says when there is no room left', async () => {
+  it('says when there is no space left', async () => {
     const depot = await depotAt(server);
     await server.fill();
-    await expect(depot.write('first', bytesOf(MIB), signal)).rejects.toThrow('no room left');
+    await expect(depot.write('first', bytesOf(MIB), signal)).rejects.toThrow('no space left');
     await server.fill(false);
     await depot.write('first', bytesOf(MIB), signal);
   });
@@ -218,7 +218,7 @@ describe('the credentials of an S3 store', () => {
     const environment = { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
     const endpoint = `https://user:${secret}@example.org`;
     const failed = await s3Settings('s3://bucket', { endpoint }, environment).catch(String);
-    expect(failed).toContain('its endpoint is no https://HOST:PORT');
+    expect(failed).toContain('its endpoint is not of the form https://HOST:PORT');
     expect(failed).not.toContain(secret);
   });
 });

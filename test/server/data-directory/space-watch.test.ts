@@ -30,7 +30,7 @@ const codeOf = (act: () => void) => {
 it('what adds data is refused while too few of the voters have room, though the leader has', async () => {
   await using space = await watchHere();
   expect(codeOf(() => space.require())).toBeUndefined();
-  space.others = { lack: 'too few voters have room on their disks', without: () => undefined };
+  space.others = { lack: 'too few voters have space on their disks', without: () => undefined };
   expect(codeOf(() => space.require())).toMatchObject({
     code: 'store.disk-full',
     message: expect.stringMatching(

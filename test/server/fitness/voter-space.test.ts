@@ -36,7 +36,7 @@ it('a leader goes on while a majority has room, and says who has not when it is 
   expect(room.lack).toBeUndefined();
   state.lacks.set(3, FULL);
   await room.look(never);
-  expect(room.lack).toBe(`too few voters have room on their disks: of node 2 and 1 more, ${FULL}`);
+  expect(room.lack).toBe(`too few voters have space on their disks: of node 2 and 1 more, ${FULL}`);
   state.lacks.delete(2);
   await room.look(never);
   expect(room.lack).toBeUndefined();

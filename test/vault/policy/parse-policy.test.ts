@@ -127,11 +127,8 @@ describe('a policy', () => {
     ['path "a" { capabilities = ["Read"] }', 'did you mean "read"?'],
     ['path "a" { capabilities = ["write"] }', 'write "create" and "update"'],
     ['path "a" { capabilites = ["read"] }', 'did you mean "capabilities"?'],
-    [
-      'path “a” { capabilities = ["read"] }',
-      'line 1, column 6: text stands in straight double quotes',
-    ],
-    ['path "a" { capabilities = [\'read\'] }', 'column 28: text stands in straight double quotes'],
+    ['path “a” { capabilities = ["read"] }', 'line 1, column 6: text needs straight double quotes'],
+    ['path "a" { capabilities = [\'read\'] }', 'column 28: text needs straight double quotes'],
     ['{"path": {\n"a": {"policy": "read",}}}', 'line 2, column 24: '],
     ['path "a" { capabilities = ["read"] mfa_methods = ["x"] }', 'identity/mfa/login-enforcement'],
   ])('that was mistyped says what is meant: %s', (text, why) => {

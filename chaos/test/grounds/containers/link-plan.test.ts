@@ -88,8 +88,8 @@ test("a row of the emulator's table holds the peer's address and its shape, and 
   expect(words).toEqual([172 * 2 ** 24 + 18 * 2 ** 16 + 3, 80_000, 4_000, 1_000, 0, 0, 0]);
 });
 
-test('what is no IPv4 address, or more peers than the table has rows, is refused', () => {
+test('what is not an IPv4 address, or more peers than the table has rows, is refused', () => {
   for (const wrong of ['', '1.2.3', '1.2.3.256', 'fd00::1'])
-    expect(() => addressNumber(wrong)).toThrow(`"${wrong}" is no IPv4 address`);
+    expect(() => addressNumber(wrong)).toThrow(`"${wrong}" is not an IPv4 address`);
   expect(() => tableRow(64, { address: '10.0.0.1', shape: farAway })).toThrow('64 rows');
 });

@@ -144,7 +144,7 @@ describe('a game day on a running cluster', () => {
     const other = target('other', 'local: data\ncluster: 0a1b\nallow: [kill]\n');
     const three = await run(allowed, other, 'other', 'b').ended();
     expect(three.status).toBe(1);
-    expect(three.err).toContain(`should be cluster 0a1b, and who answers is ${cluster.clusterId}`);
+    expect(three.err).toContain(`should be cluster 0a1b, but it is ${cluster.clusterId}`);
     expect(existsSync(file('b/run.json')) || existsSync(file('b/state.json'))).toBe(false);
     await isAsBefore();
   });

@@ -97,7 +97,7 @@ export class AgentCache implements Disposable {
       const why = cause instanceof Error ? cause.message : String(cause);
       const message = `Cannot use the cache in ${config.path}: ${why}`;
       if (config.endsOnFailure) throw new StrongroomError('config.invalid', message, { cause });
-      log.error({ error: message }, 'Going on without a cache on the disk');
+      log.error({ error: message }, 'Continuing without a cache on the disk');
       return undefined;
     }
   }
@@ -161,7 +161,7 @@ export class AgentCache implements Disposable {
     if (heard !== undefined) this.drop('heard', '');
     if (this.#previous.size === 0) return;
     this.#isHandedOver = !config.keepsAfterImport;
-    log.info({ things: this.#previous.size }, 'Took over what the agent before had');
+    log.info({ things: this.#previous.size }, 'Loaded the cache of the previous agent');
   }
 
   /** @returns whether the file could be opened. Valid items of other agents stay in the folder. */

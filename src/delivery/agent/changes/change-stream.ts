@@ -183,6 +183,6 @@ function failureIn(end: Headers, address: string, why: string): StrongroomError 
       ? OTHER_PROTOCOL.test(why)
       : !String(type).startsWith('application/grpc') && !PASSING.has(Number(status));
   return isOther
-    ? new StrongroomError('request.unknown-operation', `${address} tells of no changes`)
+    ? new StrongroomError('request.unknown-operation', `${address} does not report changes`)
     : new StrongroomError('client.unreachable', `Cannot watch ${address}: ${why}`);
 }

@@ -108,7 +108,7 @@ export class ConfigBlock {
       return value;
     const digits = typeof value === 'object' ? '' : String(value);
     const meant = /^[0-7]{3}$/.test(digits) ? `0${digits}` : '0640';
-    return this.#wrong(item, `are no rights of a file: write ${meant}, or "${meant}" in JSON`);
+    return this.#wrong(item, `is not a file mode: write ${meant}, or "${meant}" in JSON`);
   }
 
   /** Reads a setting that is a list, or a text with commas. */

@@ -84,7 +84,7 @@ function addressesOf(
     .map((one) => (/^[a-z]+:\/\//i.test(one) ? one : `${scheme}://${one}`));
   const wrong = addresses.find((one) => !/^(?:https?|unix):/i.test(one) || !URL.canParse(one));
   if (wrong !== undefined)
-    (vault ?? top).fault(`${wrong} is no address: write https://HOST:PORT`, 'address');
+    (vault ?? top).fault(`${wrong} is not an address: write https://HOST:PORT`, 'address');
   return wrong === undefined ? addresses : [ADDRESS];
 }
 
@@ -112,7 +112,7 @@ export function bytesAt(path: string, fault: (why: string) => void): Buffer | un
     const code = (error as NodeJS.ErrnoException).code;
     const why =
       code === 'ENOENT'
-        ? 'is not there: create it, or correct the path'
+        ? 'does not exist: create it, or correct the path'
         : `cannot be read (${code ?? 'unknown'})`;
     fault(`the file ${whole} ${why}`);
     return undefined;

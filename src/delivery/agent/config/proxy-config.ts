@@ -41,7 +41,7 @@ function persistOf(cache: ConfigBlock): PersistConfig | undefined {
   if (!isPod && type !== 'file')
     block.fault(`there is no persist "${type}": there are "kubernetes" and "file"`);
   const read: PersistConfig = {
-    path: block.required('path', 'the folder for what is kept'),
+    path: block.required('path', 'the folder for the cache'),
     keepsAfterImport: block.flag('keep_after_import') ?? !isPod,
     endsOnFailure: block.flag('exit_on_err') ?? false,
     accountFile: block.text('service_account_token_file') ?? (isPod ? POD_TOKEN_PATH : undefined),
@@ -87,7 +87,7 @@ function tcpOf(block: ConfigBlock, address = ADDRESS) {
       'the listener needs tls_cert_file and tls_key_file, or tls_disable = true for programs of this machine',
     );
   if (!/:\d{1,5}$/.test(address))
-    block.fault(`${address} is no address to listen on: write HOST:PORT`, 'address');
+    block.fault(`${address} is not an address to listen on: write HOST:PORT`, 'address');
   const tls =
     isPlain || certificateFile === undefined || keyFile === undefined
       ? undefined

@@ -94,7 +94,10 @@ function checkWhole(config: AgentConfig, top: ConfigBlock): void {
       'auto_auth',
     );
   if (login !== undefined && sinks.length === 0 && needsLogin === undefined)
-    top.fault('auto_auth logs in for nobody: write a sink, a template, or api_proxy', 'auto_auth');
+    top.fault(
+      'nothing uses the token of auto_auth: write a sink, a template, or api_proxy',
+      'auto_auth',
+    );
   if (proxy !== undefined && !listeners.some(({ isMetricsOnly }) => !isMetricsOnly) && usesOwn) {
     // Older configurations have the setting in `cache`.
     const blockName = top.has('api_proxy') ? 'api_proxy' : 'cache';

@@ -101,7 +101,7 @@ function signalOf(block: ConfigBlock): SignalConfig | undefined {
   const signal = block.block('signal');
   if (signal === undefined) return undefined;
   const read = {
-    pidFile: signal.required('pid_file', 'the file with the number of the process'),
+    pidFile: signal.required('pid_file', 'the file with the process id'),
     signal: signalIn(signal, 'signal') ?? 'SIGHUP',
   };
   signal.finish(false);
@@ -128,7 +128,7 @@ export function variablesOf(top: ConfigBlock): readonly VariableConfig[] {
   const seen = new Set<string>();
   return found.map(({ name, block }) => {
     if (!/^[A-Za-z_][\w.-]*$/.test(name))
-      block.fault(`${JSON.stringify(name)} is no name of an environment variable`);
+      block.fault(`${JSON.stringify(name)} is not a valid name for an environment variable`);
     if (seen.has(name)) block.fault(`the variable ${name} has two templates: keep one of them`);
     seen.add(name);
     const template = templateTextOf(block);

@@ -83,7 +83,7 @@ export class ReadGate {
         throw error;
       }
       if (this.#failures === 0)
-        log.warn({ error: error.message }, 'The server is away: files stay as they are');
+        log.warn({ error: error.message }, 'The server is unavailable: files stay as they are');
       // Parallel failures count once, so that the pause after a short outage stays short.
       this.#failures = Math.max(this.#failures, before + 1);
       if (this.#failures > failuresMax) throw error;

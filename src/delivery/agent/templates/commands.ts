@@ -91,7 +91,7 @@ export class Commands {
     const { log } = this.#options;
     try {
       const pid = Number(readFileSync(pidFile, 'utf8').trim());
-      if (!Number.isInteger(pid) || pid <= 1) throw new Error('it has no number of a process');
+      if (!Number.isInteger(pid) || pid <= 1) throw new Error('it contains no process id');
       process.kill(pid, signal);
       log.info({ pid, signal }, 'The process was signalled');
     } catch (error) {

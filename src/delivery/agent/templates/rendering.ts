@@ -147,7 +147,7 @@ export class Rendering {
     this.#lookForGaps(rendered.bytes);
     this.#lookForLineBreaks(rendered);
     this.#use(rendered.used, true);
-    if (this.#reportedReason !== '') log.info({ name }, 'It is well again');
+    if (this.#reportedReason !== '') log.info({ name }, 'The template renders again');
     this.#reportedReason = '';
     this.#fault = undefined;
     this.#failures = 0;
