@@ -1,4 +1,4 @@
-import { askOutside, type HttpQuestion } from '../egress/index.ts';
+import { sendOutside, type OutsideRequest } from '../egress/index.ts';
 import {
   backoffMs,
   type Cancellation,
@@ -26,7 +26,7 @@ export interface RestOptions {
 }
 
 export interface RestRequest {
-  readonly method: NonNullable<HttpQuestion['method']>;
+  readonly method: NonNullable<OutsideRequest['method']>;
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly json?: object;
@@ -80,7 +80,7 @@ export class RestApi {
     const to = new URL(url);
     try {
       reach?.require(to.hostname.replace(/^\[|\]$/g, ''));
-      const { status, bytes } = await askOutside(to, {
+      const { status, bytes } = await sendOutside(to, {
         method,
         headers: {
           accept: 'application/json',

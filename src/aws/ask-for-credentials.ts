@@ -1,4 +1,4 @@
-import type { HttpQuestion } from '../egress/index.ts';
+import type { OutsideRequest } from '../egress/index.ts';
 import { StrongroomError, utf8Text, whyNoAnswer } from '../lib/index.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
@@ -10,13 +10,13 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 /** Asks a service on this machine or beside it. @throws StrongroomError */
 export async function askService(
   url: URL,
-  question: Pick<HttpQuestion, 'method' | 'headers'>,
+  question: Pick<OutsideRequest, 'method' | 'headers'>,
 ): Promise<string> {
   // Loaded on demand, because most functions have their credentials in the environment.
-  const { askOutside } = await import('../egress/index.ts');
+  const { sendOutside } = await import('../egress/index.ts');
   let why: string;
   try {
-    const { status, bytes } = await askOutside(url, {
+    const { status, bytes } = await sendOutside(url, {
       ...question,
       answerBytesMax: ANSWER_BYTES_MAX,
       mayUseProxy: false,

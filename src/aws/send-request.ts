@@ -1,4 +1,4 @@
-import { askOutside, type HttpAnswer } from '../egress/index.ts';
+import { sendOutside, type HttpAnswer } from '../egress/index.ts';
 import {
   backoffMs,
   type Clock,
@@ -82,7 +82,7 @@ async function attempt<Content>(
 ): Promise<AwsAnswer<Content> | Failure> {
   try {
     reach?.require(url.hostname.replace(/^\[|\]$/g, ''));
-    const answer = await askOutside(url, {
+    const answer = await sendOutside(url, {
       ...request,
       method: 'POST',
       answerBytesMax,

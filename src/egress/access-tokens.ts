@@ -6,7 +6,7 @@ import {
   utf8Text,
   whyNoAnswer,
 } from '../lib/index.ts';
-import { askOutside, type HttpQuestion } from './ask-outside.ts';
+import { sendOutside, type OutsideRequest } from './ask-outside.ts';
 
 export interface AccessToken {
   readonly token: string;
@@ -54,13 +54,13 @@ export class AccessTokens {
  */
 export async function requestAccessToken(
   url: URL,
-  request: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
+  request: Omit<OutsideRequest, 'signal' | 'answerBytesMax'>,
   nowMs: number,
 ): Promise<AccessToken> {
   let status: number;
   let answer: Readonly<Record<string, unknown>>;
   try {
-    const { bytes, ...found } = await askOutside(url, {
+    const { bytes, ...found } = await sendOutside(url, {
       ...request,
       answerBytesMax: ANSWER_BYTES_MAX,
       signal: AbortSignal.timeout(ANSWER_MS_MAX),

@@ -6,7 +6,7 @@ import { egressAgent } from './egress-agent.ts';
 
 const ANSWER_BYTES_MAX = 1024 * 1024;
 
-export interface HttpQuestion {
+export interface OutsideRequest {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
@@ -38,7 +38,7 @@ export interface HttpAnswer {
  *
  * @throws Error if the request fails or the response is incomplete.
  */
-export async function askOutside(url: URL, query: HttpQuestion): Promise<HttpAnswer> {
+export async function sendOutside(url: URL, query: OutsideRequest): Promise<HttpAnswer> {
   const { method = 'GET', headers = {}, body, ca, reach, lookup = reach?.lookup, signal } = query;
   const { answerBytesMax = ANSWER_BYTES_MAX, mayUseProxy = query.lookup === undefined } = query;
   const host = url.hostname.replace(/^\[|\]$/g, '');

@@ -1,5 +1,5 @@
 export { type AccessToken, AccessTokens, requestAccessToken } from './access-tokens.ts';
-export { askOutside, type HttpAnswer, type HttpQuestion } from './ask-outside.ts';
+export { sendOutside, type HttpAnswer, type OutsideRequest } from './ask-outside.ts';
 export { connectThroughProxy } from './connect-through-proxy.ts';
 export { egressAgent } from './egress-agent.ts';
 export { metadataAddress } from './metadata-address.ts';

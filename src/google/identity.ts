@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { askOutside, type HttpQuestion } from '../egress/index.ts';
+import { sendOutside, type OutsideRequest } from '../egress/index.ts';
 import { StrongroomError, signedClaims, utf8Text, whyNoAnswer } from '../lib/index.ts';
 import { type GoogleFederation, googleCredentialsIn } from './credentials.ts';
 import { exchangedToken } from './google-token.ts';
@@ -103,11 +103,11 @@ async function federatedIdentity(
 
 async function ask(
   url: URL,
-  question: Omit<HttpQuestion, 'signal' | 'answerBytesMax'>,
+  question: Omit<OutsideRequest, 'signal' | 'answerBytesMax'>,
 ): Promise<string> {
   let why: string;
   try {
-    const { status, bytes } = await askOutside(url, {
+    const { status, bytes } = await sendOutside(url, {
       ...question,
       answerBytesMax: ANSWER_BYTES_MAX,
       signal: AbortSignal.timeout(ANSWER_MS_MAX),

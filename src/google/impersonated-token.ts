@@ -1,4 +1,4 @@
-import { type AccessToken, askOutside } from '../egress/index.ts';
+import { type AccessToken, sendOutside } from '../egress/index.ts';
 import { StrongroomError, utf8Text, whyNoAnswer } from '../lib/index.ts';
 
 const ANSWER_MS_MAX = 10_000;
@@ -20,7 +20,7 @@ export async function impersonatedToken(
   let status: number;
   let text: string;
   try {
-    const answer = await askOutside(url, {
+    const answer = await sendOutside(url, {
       method: 'POST',
       headers: { authorization: `Bearer ${own.token}`, 'content-type': 'application/json' },
       body: JSON.stringify({ scope: scopes, lifetime: `${lifeSeconds}s` }),

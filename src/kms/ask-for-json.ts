@@ -1,4 +1,4 @@
-import { askOutside } from '../egress/index.ts';
+import { sendOutside } from '../egress/index.ts';
 import { utf8Text, whyNoAnswer } from '../lib/index.ts';
 import { kmsFailure } from './kms-key.ts';
 
@@ -18,7 +18,7 @@ export async function askForJson(
   let status: number;
   let bytes: Uint8Array;
   try {
-    ({ status, bytes } = await askOutside(url, {
+    ({ status, bytes } = await sendOutside(url, {
       method: 'POST',
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
       body: JSON.stringify(fields),

@@ -7,7 +7,7 @@ const ENTRY = /^(?:([0-9a-f]{7,64}):)?(.+):[^:]+:(\d+)$/;
  * The lines that gitleaks ignores, according to the team's file `.gitleaksignore`. Its rules have other names than
  * ours, so all findings in such a line are ignored.
  */
-export class IgnoredPlaces {
+export class IgnoredLines {
   /** Commits by path and line; "" means all commits. */
   readonly #commits = new Map<string, string[]>();
   /** Invalid lines of the file. */

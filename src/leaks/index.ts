@@ -2,7 +2,7 @@ export { Baseline, baselineText } from './baseline.ts';
 export { candidatesIn, partsOfSecret } from './candidates.ts';
 export { DIGEST_BYTES, digestOf } from './digests.ts';
 export { type Finding, maskedSecret } from './finding.ts';
-export { IgnoredPlaces } from './ignored-places.ts';
+export { IgnoredLines } from './ignored-places.ts';
 export { encodedTexts } from './packed-texts.ts';
 export { sarifReport } from './sarif.ts';
 export { textsBelow } from './sources/files.ts';

@@ -1,10 +1,10 @@
 import { lookup } from 'node:dns';
 import { lookup as lookUp } from 'node:dns/promises';
 import { expect, it } from 'vitest';
-import { askOutside } from '../../src/egress/index.ts';
+import { sendOutside } from '../../src/egress/index.ts';
 
 const codeOf = async (url: string) =>
-  await askOutside(new URL(url), { signal: AbortSignal.timeout(5_000) }).then(
+  await sendOutside(new URL(url), { signal: AbortSignal.timeout(5_000) }).then(
     () => 'answered',
     (error: { readonly code?: string }) => error.code,
   );

@@ -1,4 +1,4 @@
-import { askOutside, isOutsideAddress, lookUpOnly } from '../../egress/index.ts';
+import { sendOutside, isOutsideAddress, lookUpOnly } from '../../egress/index.ts';
 import type { Networks } from '../../lib/index.ts';
 import { isWithin } from './canary-bound.ts';
 import type { CanarySettings } from './canary-fields.ts';
@@ -23,7 +23,7 @@ export function healthGate(
   const ask = async (url: URL) => {
     if (!mayAsk(url.hostname.replace(/^\[(.*)\]$/, '$1')))
       throw new Error('this node does not go to its address');
-    return await askOutside(url, {
+    return await sendOutside(url, {
       ca,
       answerBytesMax: ANSWER_BYTES_MAX,
       lookup: lookUpOnly(mayAsk),

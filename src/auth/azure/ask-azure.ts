@@ -1,5 +1,5 @@
 import { type AzureCredentials, azureToken } from '../../azure/index.ts';
-import { askOutside } from '../../egress/index.ts';
+import { sendOutside } from '../../egress/index.ts';
 import { hasCode, utf8Text } from '../../lib/index.ts';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
 import { type AzureConfig, cloudOf } from './config.ts';
@@ -38,7 +38,7 @@ export function azureClient(
     const url = new URL(`${management}${path}`);
     let why: string;
     try {
-      const { status, bytes } = await askOutside(url, {
+      const { status, bytes } = await sendOutside(url, {
         headers: { authorization: `Bearer ${token}` },
         signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]),
       });

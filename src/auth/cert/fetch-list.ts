@@ -1,4 +1,4 @@
-import { askOutside } from '../../egress/index.ts';
+import { sendOutside } from '../../egress/index.ts';
 import { type Reach, utf8Text } from '../../lib/index.ts';
 import { responderAt } from './status.ts';
 
@@ -20,7 +20,7 @@ export async function fetchList(
   const address = responderAt(url);
   if (address === undefined) throw new Error('it is not an HTTP address');
   const signal = AbortSignal.timeout(FETCH_MS);
-  const { status, bytes } = await askOutside(address, { answerBytesMax: bytesMax, reach, signal });
+  const { status, bytes } = await sendOutside(address, { answerBytesMax: bytesMax, reach, signal });
   if (status !== 200) throw new Error(`it answers with status ${status}`);
   return bytes[0] === SEQUENCE ? Buffer.from(bytes).toString('base64') : utf8Text(bytes);
 }

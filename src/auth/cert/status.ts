@@ -1,7 +1,7 @@
 import {
-  askOutside,
+  sendOutside,
   type HttpAnswer,
-  type HttpQuestion,
+  type OutsideRequest,
   isOutsideAddress,
   lookUpOutside,
 } from '../../egress/index.ts';
@@ -136,7 +136,7 @@ export class OcspQueries {
     const isBound = !isChosen && !this.#rules.mayAskHere;
     if (isBound && !isOutsideAddress(url.hostname))
       throw new Error('It is not a valid responder address');
-    const query: HttpQuestion = {
+    const query: OutsideRequest = {
       method: 'POST',
       headers: {
         'content-type': 'application/ocsp-request',
@@ -148,7 +148,7 @@ export class OcspQueries {
       reach: isOutsideOnly === true ? this.#rules.outside : undefined,
       signal: AbortSignal.any([signal, AbortSignal.timeout(QUESTION_MS)]),
     };
-    const answer: HttpAnswer = await askOutside(url, query);
+    const answer: HttpAnswer = await sendOutside(url, query);
     if (answer.status !== 200) throw new Error(`It answers with status ${answer.status}`);
     const shown = await this.#reader.status(answer.bytes, { ...request, nowMs });
     const isTimely =

@@ -1,4 +1,4 @@
-import { askOutside } from '../../egress/index.ts';
+import { sendOutside } from '../../egress/index.ts';
 import { type GoogleCredentials, googleKeyIn, googleToken } from '../../google/index.ts';
 import { hasCode, utf8Text } from '../../lib/index.ts';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
@@ -36,7 +36,7 @@ export function googleClient(
     const url = new URL(`${serverOf(config, server)}${path}`);
     let why: string;
     try {
-      const { status, bytes } = await askOutside(url, {
+      const { status, bytes } = await sendOutside(url, {
         method: body === undefined ? 'GET' : 'POST',
         headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),

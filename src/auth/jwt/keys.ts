@@ -1,5 +1,5 @@
 import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
-import { type HttpQuestion, outsideReach, safeAddress } from '../../egress/index.ts';
+import { type OutsideRequest, outsideReach, safeAddress } from '../../egress/index.ts';
 import { Networks, type Reach } from '../../lib/index.ts';
 import { addressNamedBy, requestJson } from '../outside/ask-https.ts';
 import type { JwtConfig } from './config.ts';
@@ -135,13 +135,13 @@ export async function readKeysOf(config: JwtConfig, reach: Reach | undefined): P
   return { find, issuer: found as unknown as Issuer };
 }
 
-async function readKeys(url: string, request: HttpQuestion): Promise<JWTVerifyGetKey> {
+async function readKeys(url: string, request: OutsideRequest): Promise<JWTVerifyGetKey> {
   const { keys } = await readObject(url, request);
   if (!Array.isArray(keys) || keys.length > KEYS_MAX) throw new Error('There are no keys');
   return await keySet(keys);
 }
 
-async function readObject(url: string, request: HttpQuestion) {
+async function readObject(url: string, request: OutsideRequest) {
   const address = safeAddress(url);
   if (address === undefined) throw new Error('An address does not use TLS');
   const { status, json } = await requestJson(address, request);

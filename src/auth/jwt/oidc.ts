@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import type { HttpQuestion } from '../../egress/index.ts';
+import type { OutsideRequest } from '../../egress/index.ts';
 import {
   authAnswer,
   defineOperation,
@@ -22,7 +22,7 @@ import { type JwtRole, type JwtRoles, skewOf } from './roles.ts';
 import { LOGIN_MS_MAX, type LoginState } from './state-terms.ts';
 import { unavailable } from './unavailable.ts';
 
-type IssuerContext = Pick<ProofContext, 'log' | 'mount' | 'signal'> & Pick<HttpQuestion, 'reach'>;
+type IssuerContext = Pick<ProofContext, 'log' | 'mount' | 'signal'> & Pick<OutsideRequest, 'reach'>;
 
 /** Imports the code for login states on demand, so a node starts without the library for signed tokens. */
 const states = () => import('./state.ts');

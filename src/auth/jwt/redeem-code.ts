@@ -1,4 +1,4 @@
-import type { HttpQuestion } from '../../egress/index.ts';
+import type { OutsideRequest } from '../../egress/index.ts';
 import { addressNamedBy, requestJson, type JsonAnswer } from '../outside/ask-https.ts';
 import type { JwtConfig } from './config.ts';
 import type { Issuer } from './keys.ts';
@@ -15,7 +15,7 @@ export async function redeemCode(
   issuer: Issuer,
   config: JwtConfig,
   { code, redirectUri, verifier }: BrowserCode,
-  limits: Pick<HttpQuestion, 'reach' | 'signal'>,
+  limits: Pick<OutsideRequest, 'reach' | 'signal'>,
 ): Promise<JsonAnswer> {
   const address = addressNamedBy(config.oidcDiscoveryUrl, issuer.token_endpoint);
   if (address === undefined) throw new Error('The issuer names no address for tokens');

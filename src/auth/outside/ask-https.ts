@@ -1,4 +1,4 @@
-import { askOutside, type HttpQuestion, safeAddress } from '../../egress/index.ts';
+import { sendOutside, type OutsideRequest, safeAddress } from '../../egress/index.ts';
 import { type Payload, utf8Text } from '../../lib/index.ts';
 
 /** The accepted content types. Kubernetes serves its keys only as a JWK set. */
@@ -11,9 +11,9 @@ export interface JsonAnswer {
 }
 
 /** Like `askOutside`, for JSON responses. @throws Error if there is no response. */
-export async function requestJson(url: URL, request: HttpQuestion): Promise<JsonAnswer> {
+export async function requestJson(url: URL, request: OutsideRequest): Promise<JsonAnswer> {
   const headers = { accept: JSON_TYPES, ...request.headers };
-  const { status, bytes } = await askOutside(url, { ...request, headers });
+  const { status, bytes } = await sendOutside(url, { ...request, headers });
   return { status, json: objectIn(bytes) };
 }
 

@@ -1,5 +1,5 @@
 import { KeptLogin, likelyLogin, type SecretChanges } from '../../client/index.ts';
-import type { KnownSecret, SecretPlace } from '../../delivery/run/index.ts';
+import type { KnownSecret, SecretLocation } from '../../delivery/run/index.ts';
 import { SystemRandom, systemClock } from '../../lib/index.ts';
 import type { ProgramSession } from './program-session.ts';
 
@@ -23,7 +23,7 @@ export class ProgramLogins implements AsyncDisposable {
   }
 
   /** @returns undefined if the path is that of a secret. @throws StrongroomError */
-  async read(place: SecretPlace): Promise<KnownSecret | undefined> {
+  async read(place: SecretLocation): Promise<KnownSecret | undefined> {
     const path = `${place.mount}/${place.path}`;
     if (likelyLogin(path) === undefined || this.#secrets.has(path)) return undefined;
     const login = this.#logins.get(path) ?? this.#loginAt(path);

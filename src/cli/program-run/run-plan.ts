@@ -1,7 +1,7 @@
 import {
   isVariableName,
-  parseFieldPlace,
-  parseFieldsPlace,
+  parseFieldLocation,
+  parseSecretFields,
   type WantedSecrets,
 } from '../../delivery/run/index.ts';
 import { StrongroomError } from '../../lib/index.ts';
@@ -47,7 +47,7 @@ function namedSecrets(options: Options): WantedSecrets {
   const prefix = options.text('prefix') ?? '';
   return {
     secrets: options.list('from').map((text) => {
-      const place = parseFieldsPlace(text);
+      const place = parseSecretFields(text);
       if (place !== undefined) return { ...place, prefix, isUpperCase };
       throw new StrongroomError(
         'cli.usage',
@@ -57,7 +57,7 @@ function namedSecrets(options: Options): WantedSecrets {
     variables: Object.fromEntries(
       options.list('variable').map((text) => {
         const [, name = '', written = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? [];
-        const place = parseFieldPlace(written);
+        const place = parseFieldLocation(written);
         if (place !== undefined && isVariableName(name)) return [name, place];
         // The message does not repeat the text, because it may contain the value itself.
         throw new StrongroomError(

@@ -12,7 +12,7 @@ import {
   maskOutput,
   masksForGitHub,
   passSignals,
-  placesOf,
+  locationsOf,
   readSecrets,
   SealedCopies,
   type SecretSource,
@@ -126,7 +126,7 @@ function hideInLog(io: CliIo, values: Values): void {
 
 /** Makes the requests of `--show-policy`. */
 async function rehearseReads(cli: Cli, { wanted }: RunPlan): Promise<number> {
-  const places = placesOf(wanted);
+  const places = locationsOf(wanted);
   const assumed = { data: utf8Bytes('{}'), version: {} };
   for (const place of places) {
     const login = likelyLogin(`${place.mount}/${place.path}`);
@@ -185,7 +185,7 @@ async function firstSecrets(
     old === undefined ? target.deadlineMs : Math.min(AWAY_AFTER_MS, target.deadlineMs);
   const options = { signal: io.signal, timeoutMs };
   try {
-    const read = await readSecrets(sourceOf(sources, options), placesOf(wanted));
+    const read = await readSecrets(sourceOf(sources, options), locationsOf(wanted));
     keepCopies(io, copies, read);
     return read;
   } catch (error) {
@@ -214,7 +214,7 @@ function copiesFor(io: CliIo, plan: RunPlan): SealedCopies | undefined {
     say(io, `Copies for when the vault is away can't be kept: there is ${why}`);
     return undefined;
   }
-  const places = placesOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
+  const places = locationsOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
   const identity = [...target.addresses, target.namespace, ...places];
   return new SealedCopies(join(cache, 'strongroom'), identity, key, offlineMs);
 }
@@ -256,7 +256,7 @@ function follow(
     onChange,
     onTrouble: troubleOf(io),
     async read() {
-      const read = await readSecrets(sourceOf(sources), placesOf(plan.wanted));
+      const read = await readSecrets(sourceOf(sources), locationsOf(plan.wanted));
       const { values } = variablesIn(plan, read);
       // Without messages, because a failure to store copies was already reported at the start.
       keepCopies({ ...io, err: () => {} }, start.copies, read);

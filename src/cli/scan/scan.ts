@@ -4,7 +4,7 @@ import {
   Baseline,
   baselineText,
   type Finding,
-  IgnoredPlaces,
+  IgnoredLines,
   type LeftOut,
   openTeamRules,
   repositoryOf,
@@ -122,10 +122,10 @@ function baselineOf(cli: Cli, top: string): Baseline | undefined {
   return path === undefined ? undefined : new Baseline(readTextFile(path), path);
 }
 
-function ignoredOf(cli: Cli, top: string): IgnoredPlaces | undefined {
+function ignoredOf(cli: Cli, top: string): IgnoredLines | undefined {
   const path = fileAt(top, IGNORED);
   if (path === undefined) return undefined;
-  const ignored = new IgnoredPlaces(readTextFile(path));
+  const ignored = new IgnoredLines(readTextFile(path));
   const [first] = ignored.unknown;
   if (first !== undefined)
     cli.warn({

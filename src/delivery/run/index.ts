@@ -19,9 +19,9 @@ export { ValueWatch } from './value-watch.ts';
 export { variablesOf } from './variables.ts';
 export {
   isVariableName,
-  parseFieldPlace,
-  parseFieldsPlace,
-  placesOf,
-  type SecretPlace,
+  parseFieldLocation,
+  parseSecretFields,
+  locationsOf,
+  type SecretLocation,
   type WantedSecrets,
 } from './wanted.ts';

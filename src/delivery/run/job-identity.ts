@@ -1,4 +1,4 @@
-import { askOutside } from '../../egress/index.ts';
+import { sendOutside } from '../../egress/index.ts';
 import { StrongroomError, sleep, waitingClock } from '../../lib/index.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -53,7 +53,7 @@ async function fromGitHub(env: Environment, audience: string): Promise<string> {
   for (let tries = 0; tries < TRIES; tries++) {
     await sleep(waitingClock, tries * PAUSE_MS);
     try {
-      const { status, bytes } = await askOutside(url, {
+      const { status, bytes } = await sendOutside(url, {
         headers: { authorization, accept: 'application/json' },
         signal: AbortSignal.timeout(ANSWER_MS),
       });

@@ -1,18 +1,18 @@
 import { hasCode, type Payload, parseExactly, StrongroomError, utf8Text } from '../../lib/index.ts';
 import type { RequestOf, ResponseOf } from '../../wire/index.ts';
-import { placeText, type SecretPlace } from './wanted.ts';
+import { locationText, type SecretLocation } from './wanted.ts';
 
 /** The part of a client that reads secrets. */
 export interface SecretSource {
   call(operation: 'kv.get', request: RequestOf<'kv.get'>): Promise<ResponseOf<'kv.get'>>;
   /** A login at another server, if the vault creates one at this path. @throws StrongroomError */
-  login?(location: SecretPlace): Promise<KnownSecret | undefined>;
+  login?(location: SecretLocation): Promise<KnownSecret | undefined>;
 }
 
 export interface KnownSecret {
   readonly fields: Payload;
   /** The secret's location according to the vault's mounts. */
-  readonly location: SecretPlace;
+  readonly location: SecretLocation;
   readonly revision: number;
   /** How long a copy on a disk may be used; 0: there may be none. */
   readonly copyMs: number;
@@ -30,14 +30,14 @@ export type KnownSecrets = ReadonlyMap<string, KnownSecret>;
  */
 export async function readSecrets(
   source: SecretSource,
-  locations: readonly SecretPlace[],
+  locations: readonly SecretLocation[],
 ): Promise<KnownSecrets> {
   const read = await Promise.allSettled(
     locations.map(async (location) => {
       const login = await source.login?.(location);
-      if (login !== undefined) return [placeText(location), login] as const;
+      if (login !== undefined) return [locationText(location), login] as const;
       const answer = await source.call('kv.get', { ...location, version: 0 });
-      return [placeText(location), secretIn(answer, location)] as const;
+      return [locationText(location), secretIn(answer, location)] as const;
     }),
   );
   const failures = read.flatMap((one, at) =>
@@ -47,13 +47,13 @@ export async function readSecrets(
   return new Map(read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
 }
 
-function secretIn(answer: ResponseOf<'kv.get'>, requested: SecretPlace): KnownSecret {
+function secretIn(answer: ResponseOf<'kv.get'>, requested: SecretLocation): KnownSecret {
   const { data, revision, offlineTtlMs = 0 } = answer;
   if (data === undefined || data.length === 0) {
     throw new StrongroomError('kv.version-deleted', 'its current version is deleted');
   }
   const home = answer.mount || requested.mount;
-  const whole = placeText(requested);
+  const whole = locationText(requested);
   return {
     fields: parseExactly(utf8Text(data)) as Payload,
     location: whole.startsWith(`${home}/`)
@@ -66,7 +66,7 @@ function secretIn(answer: ResponseOf<'kv.get'>, requested: SecretPlace): KnownSe
 
 /** Combines the failures. An unavailable vault is reported once, however many secrets there are. */
 function combineFailures(
-  failures: readonly { readonly location: SecretPlace | undefined; readonly error: unknown }[],
+  failures: readonly { readonly location: SecretLocation | undefined; readonly error: unknown }[],
 ): unknown {
   const [first] = failures;
   if (!(first?.error instanceof StrongroomError)) return first?.error;
@@ -74,7 +74,7 @@ function combineFailures(
   if (hasCode(first.error, 'client.unreachable')) return first.error;
   const shown = failures.map(({ location, error }) => {
     const why = error instanceof Error ? error.message : String(error);
-    return `Cannot read ${location === undefined ? '' : placeText(location)}: ${why}`;
+    return `Cannot read ${location === undefined ? '' : locationText(location)}: ${why}`;
   });
   return new StrongroomError(code, shown.join('; '), { details, traits, cause: first.error });
 }

@@ -3,10 +3,10 @@ import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument } fr
 import { homePath, StrongroomError, unknownWord } from '../../lib/index.ts';
 import type { RunFile } from './run-file.ts';
 import {
-  type FieldPlace,
+  type FieldLocation,
   isVariableName,
-  parseFieldPlace,
-  parseFieldsPlace,
+  parseFieldLocation,
+  parseSecretFields,
   type SecretFields,
   type WantedSecrets,
 } from './wanted.ts';
@@ -153,7 +153,7 @@ function secretFields(value: unknown, at: Path, fill: Fill, fault: Fault): Secre
     : fieldsIn(value, at, ['path', 'mount', 'prefix', 'upperCase'], fault);
   const path = fill(requiredText(fields['path'], isPlain ? at : [...at, 'path'], fault), at);
   const mount = optionalText(fields['mount'], [...at, 'mount'], fault);
-  const location = parseFieldsPlace(path, mount === undefined ? undefined : fill(mount, at));
+  const location = parseSecretFields(path, mount === undefined ? undefined : fill(mount, at));
   if (location === undefined) throw fault(at, `this is not the path of a secret: ${PLACEHOLDER}`);
   const isUpperCase = fields['upperCase'] ?? false;
   if (typeof isUpperCase !== 'boolean')
@@ -166,11 +166,11 @@ function variablesIn(
   at: Path,
   fill: Fill,
   fault: Fault,
-): Readonly<Record<string, FieldPlace>> {
+): Readonly<Record<string, FieldLocation>> {
   const entries = Object.entries(mapping(value, at, fault)).map(([name, text]) => {
     const here = [...at, name];
     if (!isVariableName(name)) throw fault(here, 'variables have names of letters, digits and "_"');
-    const location = typeof text === 'string' ? parseFieldPlace(fill(text, here)) : undefined;
+    const location = typeof text === 'string' ? parseFieldLocation(fill(text, here)) : undefined;
     // The text is not repeated, because it may be the secret itself.
     if (location === undefined)
       throw fault(

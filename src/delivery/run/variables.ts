@@ -1,6 +1,11 @@
 import { plainNumber, StrongroomError, stringifyExactly } from '../../lib/index.ts';
 import { isRiskyName } from './risky-names.ts';
-import { placeText, type SecretFields, type SecretPlace, type WantedSecrets } from './wanted.ts';
+import {
+  locationText,
+  type SecretFields,
+  type SecretLocation,
+  type WantedSecrets,
+} from './wanted.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -26,14 +31,14 @@ export function variablesOf(
   const values: Record<string, string> = {};
   const refused: string[] = [];
   for (const secret of secrets) {
-    for (const [name, field] of namesIn(secret, fieldsOf.get(placeText(secret)) ?? {})) {
-      const value = fieldsOf.get(placeText(secret))?.[field];
+    for (const [name, field] of namesIn(secret, fieldsOf.get(locationText(secret)) ?? {})) {
+      const value = fieldsOf.get(locationText(secret))?.[field];
       if (isRiskyName(name)) refused.push(name);
       else values[name] = toVariableValue(name, value, secret, field);
     }
   }
   for (const [name, location] of Object.entries(variables)) {
-    const fields = fieldsOf.get(placeText(location)) ?? {};
+    const fields = fieldsOf.get(locationText(location)) ?? {};
     if (!Object.hasOwn(fields, location.field)) throw noSuchField(location, location.field, fields);
     values[name] = toVariableValue(name, fields[location.field], location, location.field);
   }
@@ -52,7 +57,7 @@ function namesIn(secret: SecretFields, fields: Fields): ReadonlyMap<string, stri
     if (other !== undefined) {
       throw new StrongroomError(
         'cli.usage',
-        `Cannot name the fields of ${placeText(secret)}: ${JSON.stringify(other)} and ${JSON.stringify(field)} would both be ${name}; name them one by one`,
+        `Cannot name the fields of ${locationText(secret)}: ${JSON.stringify(other)} and ${JSON.stringify(field)} would both be ${name}; name them one by one`,
       );
     }
     names.set(name, field);
@@ -60,11 +65,11 @@ function namesIn(secret: SecretFields, fields: Fields): ReadonlyMap<string, stri
   return names;
 }
 
-function noSuchField(location: SecretPlace, field: string, fields: Fields): StrongroomError {
+function noSuchField(location: SecretLocation, field: string, fields: Fields): StrongroomError {
   const there = Object.keys(fields).join(', ') || 'no fields';
   return new StrongroomError(
     'cli.no-such-field',
-    `Cannot find the field ${JSON.stringify(field)} in ${placeText(location)}: it has ${there}`,
+    `Cannot find the field ${JSON.stringify(field)} in ${locationText(location)}: it has ${there}`,
   );
 }
 
@@ -72,7 +77,7 @@ function noSuchField(location: SecretPlace, field: string, fields: Fields): Stro
 function toVariableValue(
   name: string,
   value: unknown,
-  location: SecretPlace,
+  location: SecretLocation,
   field: string,
 ): string {
   const plain = plainNumber(value);
@@ -85,6 +90,6 @@ function toVariableValue(
     : 'it contains a zero byte, which ends a variable';
   throw new StrongroomError(
     'delivery.unfit-value',
-    `Cannot pass the field ${JSON.stringify(field)} of ${placeText(location)} as a variable: ${why}`,
+    `Cannot pass the field ${JSON.stringify(field)} of ${locationText(location)} as a variable: ${why}`,
   );
 }

@@ -1,11 +1,11 @@
 /** The location of a secret. */
-export interface SecretPlace {
+export interface SecretLocation {
   readonly mount: string;
   readonly path: string;
 }
 
 /** A secret whose fields become variables. */
-export interface SecretFields extends SecretPlace {
+export interface SecretFields extends SecretLocation {
   /** The only field to pass; undefined: all of them. */
   readonly field?: string;
   readonly prefix: string;
@@ -13,7 +13,7 @@ export interface SecretFields extends SecretPlace {
 }
 
 /** A single field, for a variable that the user has named. */
-export interface FieldPlace extends SecretPlace {
+export interface FieldLocation extends SecretLocation {
   readonly field: string;
 }
 
@@ -22,16 +22,16 @@ export interface WantedSecrets {
   /** Secrets whose fields become variables. Later ones override earlier ones. */
   readonly secrets: readonly SecretFields[];
   /** Single fields, by the names of their variables. These override `secrets`. */
-  readonly variables: Readonly<Record<string, FieldPlace>>;
+  readonly variables: Readonly<Record<string, FieldLocation>>;
 }
 
 /** A location as people write it. It also identifies secrets that are read once. */
-export function placeText({ mount, path }: SecretPlace): string {
+export function locationText({ mount, path }: SecretLocation): string {
   return `${mount}/${path}`;
 }
 
 /** Parses `secret/shop/db`. @returns undefined if it is invalid. */
-export function parsePlace(text: string, mount?: string): SecretPlace | undefined {
+export function parseLocation(text: string, mount?: string): SecretLocation | undefined {
   const path = text.replace(/^\/+|\/+$/g, '');
   if (mount !== undefined) return path === '' ? undefined : { mount, path };
   const at = path.indexOf('/');
@@ -39,23 +39,23 @@ export function parsePlace(text: string, mount?: string): SecretPlace | undefine
 }
 
 /** Parses `secret/shop/db#password`. @returns undefined if it is invalid. */
-export function parseFieldPlace(text: string, mount?: string): FieldPlace | undefined {
+export function parseFieldLocation(text: string, mount?: string): FieldLocation | undefined {
   const at = text.lastIndexOf('#');
-  const location = at === -1 ? undefined : parsePlace(text.slice(0, at), mount);
+  const location = at === -1 ? undefined : parseLocation(text.slice(0, at), mount);
   const field = text.slice(at + 1);
   return location === undefined || field === '' ? undefined : { ...location, field };
 }
 
 /** Parses `secret/shop/db` (all fields) or `secret/shop/db#password` (one field). */
-export function parseFieldsPlace(
+export function parseSecretFields(
   text: string,
   mount?: string,
-): SecretPlace | FieldPlace | undefined {
-  return parseFieldPlace(text, mount) ?? parsePlace(text, mount);
+): SecretLocation | FieldLocation | undefined {
+  return parseFieldLocation(text, mount) ?? parseLocation(text, mount);
 }
 
 /** Returns the locations of the wanted secrets, without duplicates. */
-export function placesOf({ secrets, variables }: WantedSecrets): readonly SecretPlace[] {
+export function locationsOf({ secrets, variables }: WantedSecrets): readonly SecretLocation[] {
   const all = [...secrets, ...Object.values(variables)];
   return [...new Map(all.map(({ mount, path }) => [`${mount}/${path}`, { mount, path }])).values()];
 }

@@ -1,5 +1,5 @@
 import { serverRefused, serverUnreachable } from '../../accounts/index.ts';
-import { askOutside, isOwnCluster, ofPod } from '../../egress/index.ts';
+import { sendOutside, isOwnCluster, ofPod } from '../../egress/index.ts';
 import {
   invalidRequest,
   type Payload,
@@ -104,7 +104,7 @@ export class ClusterApi {
       reach: this.#reach,
       signal,
     };
-    const found = await askOutside(new URL(`${this.#host}${path}`), question).catch(
+    const found = await sendOutside(new URL(`${this.#host}${path}`), question).catch(
       (error: unknown) => {
         throw serverUnreachable(what, whyNoAnswer(error));
       },

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { askOutside } from '../../egress/index.ts';
+import { sendOutside } from '../../egress/index.ts';
 import { type Reach, utf8Text, whyNoAnswer } from '../../lib/index.ts';
 
 /** Longest time for one request to a store. */
@@ -75,10 +75,10 @@ export class StoreRequests {
     const { method = 'GET', json, body = json && JSON.stringify(json), accepts, hint } = request;
     const to = new URL(url);
     const limit = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS_MAX)]);
-    let answer: Awaited<ReturnType<typeof askOutside>>;
+    let answer: Awaited<ReturnType<typeof sendOutside>>;
     try {
       reach.require(to.hostname.replace(/^\[(.*)\]$/, '$1'));
-      answer = await askOutside(to, {
+      answer = await sendOutside(to, {
         method,
         headers: {
           'user-agent': 'strongroom',

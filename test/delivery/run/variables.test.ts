@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { environmentWith } from '../../../src/delivery/run/index.ts';
 import { variablesOf } from '../../../src/delivery/run/variables.ts';
-import { parseFieldPlace, parseFieldsPlace } from '../../../src/delivery/run/wanted.ts';
+import { parseFieldLocation, parseSecretFields } from '../../../src/delivery/run/wanted.ts';
 
 const whole = (text: string, more = {}) => {
-  const place = parseFieldsPlace(text) ?? { mount: '', path: '' };
+  const place = parseSecretFields(text) ?? { mount: '', path: '' };
   return { ...place, prefix: '', isUpperCase: false, ...more };
 };
-const field = (text: string) => parseFieldPlace(text) ?? { mount: '', path: '', field: '' };
+const field = (text: string) => parseFieldLocation(text) ?? { mount: '', path: '', field: '' };
 const db = { user: 'app', 'pass-word': 'secret', port: 5432, tags: ['a'], none: null };
 const known = new Map<string, Readonly<Record<string, unknown>>>([['secret/db', db]]);
 

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { askOutside, isOutsideAddress, lookUpOnly } from '../../../egress/index.ts';
+import { sendOutside, isOutsideAddress, lookUpOnly } from '../../../egress/index.ts';
 import { type Networks, sleep, systemClock, whyNoAnswer } from '../../../lib/index.ts';
 import { ANSWER_BYTES_MAX, type Hook, type HookAnswer, readReply } from './hook.ts';
 
@@ -38,7 +38,7 @@ export function httpHook(options: HttpHookOptions): Hook {
     const signal = AbortSignal.timeout(timeoutMs);
     const ask = async (): Promise<HookAnswer> => {
       try {
-        const { status, bytes } = await askOutside(url, {
+        const { status, bytes } = await sendOutside(url, {
           method: 'POST',
           headers: signedHeaders(question.id, question.body, options.key),
           body: question.body,
