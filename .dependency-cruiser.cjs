@@ -290,12 +290,12 @@ const chaosMayImport = {
   scenario: [],
   heal: [],
   history: [],
-  grounds: ['scenario', 'heal'],
-  faults: ['grounds', 'scenario'],
-  checkers: ['grounds', 'history'],
-  workloads: ['grounds', 'history', 'scenario', 'checkers'],
-  runner: ['grounds', 'faults', 'workloads', 'checkers', 'history', 'heal', 'scenario'],
-  report: ['runner', 'checkers', 'history', 'grounds', 'scenario'],
+  environments: ['scenario', 'heal'],
+  faults: ['environments', 'scenario'],
+  checkers: ['environments', 'history'],
+  workloads: ['environments', 'history', 'scenario', 'checkers'],
+  runner: ['environments', 'faults', 'workloads', 'checkers', 'history', 'heal', 'scenario'],
+  report: ['runner', 'checkers', 'history', 'environments', 'scenario'],
 };
 const insideChaos = (folder) => `^chaos/${folder}/`;
 for (const [folder, others] of Object.entries(chaosMayImport)) {
@@ -305,8 +305,8 @@ for (const [folder, others] of Object.entries(chaosMayImport)) {
     from: { path: insideChaos(folder) },
     to: {
       path: '^chaos/',
-      // The simulation's ground is made of the simulation.
-      pathNot: [folder, ...others, ...(folder === 'grounds' ? ['simulation'] : [])].map(
+      // The simulation's environment is made of the simulation.
+      pathNot: [folder, ...others, ...(folder === 'environments' ? ['simulation'] : [])].map(
         insideChaos,
       ),
     },

@@ -1,6 +1,6 @@
 import { checkers } from './checkers/catalogue.ts';
+import { environments } from './environments/catalogue.ts';
 import { faultNamed, faults } from './faults/catalogue.ts';
-import { environments } from './grounds/catalogue.ts';
 import type { Vocabulary } from './scenario/vocabulary.ts';
 import { workloads } from './workloads/catalogue.ts';
 

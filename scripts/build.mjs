@@ -100,7 +100,11 @@ async function buildChaos() {
   rmSync(out, { recursive: true, force: true });
   // A command line of its own, so that both share one copy of each module.
   await bundle(out, { run: 'src/cli/run.ts', chaos: 'chaos/cli/commands.ts' }, externalOfChaos);
-  for (const path of ['scenarios', 'grounds/containers/emulator', 'grounds/processes/shim'])
+  for (const path of [
+    'scenarios',
+    'environments/containers/emulator',
+    'environments/processes/shim',
+  ])
     cpSync(join(root, 'chaos', path), join(out, path), { recursive: true });
 }
 

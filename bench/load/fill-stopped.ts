@@ -6,7 +6,7 @@ import { createBarrier, loadSodium, openKeyring, systemKey } from '../../src/bar
 import { SystemRandom, systemClock } from '../../src/lib/index.ts';
 import type { SlotConfig } from '../../src/seal/index.ts';
 import { contextOf } from '../../src/server/keys/keyring-keeper.ts';
-import { openRoot, externalRecords } from '../../src/server/keys/open-root.ts';
+import { externalRecords, openRoot } from '../../src/server/keys/open-root.ts';
 import { StateDirectory } from '../../src/store/disk/state-directory.ts';
 import { openStore } from '../../src/store/index.ts';
 import { quietLogger, quietMetrics } from '../../src/telemetry/index.ts';

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { describeProblem, type SignedHead, verifyAuditFiles } from '../../src/audit/index.ts';
 import { sleep } from '../../src/lib/index.ts';
-import type { Cluster, VaultClient } from '../grounds/ground.ts';
+import type { Cluster, VaultClient } from '../environments/environment.ts';
 import type { Entry } from '../history/history.ts';
 import type { Checker, Evidence, Judgement } from './checker.ts';
 import { isAnswered, type Violation, violation } from './entries.ts';

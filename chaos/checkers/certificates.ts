@@ -73,10 +73,10 @@ export const reportedRevocations: Checker = checkerOfEach<CertificateInput, Cert
       revocations.set(serial, [...(revocations.get(serial) ?? []), entry]);
     }
     const shown = { asked: 0, listed: 0 };
-    for (const look of entries.filter(isAnswered)) {
+    for (const read of entries.filter(isAnswered)) {
       const found =
-        revocationMissedByOcsp(look, revocations, shown) ??
-        notListed(look, revocations, listedMsOf(history), shown);
+        revocationMissedByOcsp(read, revocations, shown) ??
+        notListed(read, revocations, listedMsOf(history), shown);
       if (found !== undefined) return found;
     }
     return about(shown);
@@ -98,40 +98,40 @@ function about({ asked, listed }: { readonly asked: number; readonly listed: num
 type Revocations = ReadonlyMap<string, readonly CertificateEntry[]>;
 
 function revocationMissedByOcsp(
-  look: CertificateEntry,
+  read: CertificateEntry,
   revocations: Revocations,
-  shown: { queryMs: number },
+  shown: { asked: number },
 ): Violation | undefined {
-  if (look.input.kind !== 'ask' || look.output?.kind !== 'status') return undefined;
-  const { serial, node } = look.input;
-  const { status } = look.output;
+  if (read.input.kind !== 'ask' || read.output?.kind !== 'status') return undefined;
+  const { serial, node } = read.input;
+  const { status } = read.output;
   const tries = revocations.get(serial) ?? [];
-  const revoked = tries.find((revocation) => isBefore(revocation, look));
+  const revoked = tries.find((revocation) => isBefore(revocation, read));
   if (revoked !== undefined && status !== 'revoked')
-    return violation(`${serial} was revoked, and ${node} says "${status}" by OCSP`, revoked, look);
-  if (status === 'revoked' && !tries.some((revocation) => mayPrecede(revocation, look)))
-    return violation(`nobody had revoked ${serial}, and ${node} says so by OCSP`, look);
-  if (status === 'unknown') return violation(`${node} does not know ${serial} by OCSP`, look);
-  if (revoked !== undefined) shown.queryMs++;
+    return violation(`${serial} was revoked, and ${node} says "${status}" by OCSP`, revoked, read);
+  if (status === 'revoked' && !tries.some((revocation) => mayPrecede(revocation, read)))
+    return violation(`nobody had revoked ${serial}, and ${node} says so by OCSP`, read);
+  if (status === 'unknown') return violation(`${node} does not know ${serial} by OCSP`, read);
+  if (revoked !== undefined) shown.asked++;
   return undefined;
 }
 
 function notListed(
-  look: CertificateEntry,
+  read: CertificateEntry,
   revocations: Revocations,
   listedMs: number,
   shown: { listed: number },
 ): Violation | undefined {
-  if (look.input.kind !== 'list' || look.output?.kind !== 'serials') return undefined;
-  const { node } = look.input;
-  const listed = new Set(look.output.serials);
+  if (read.input.kind !== 'list' || read.output?.kind !== 'serials') return undefined;
+  const { node } = read.input;
+  const listed = new Set(read.output.serials);
   let due = 0;
   for (const [serial, tries] of revocations) {
     const isIn = listed.has(serial);
-    if (isIn && !tries.some((revocation) => mayPrecede(revocation, look)))
-      return violation(`${serial} is in the list of ${node}, and nobody had revoked it`, look);
+    if (isIn && !tries.some((revocation) => mayPrecede(revocation, read)))
+      return violation(`${serial} is in the list of ${node}, and nobody had revoked it`, read);
     const revoked = tries.find(
-      ({ outcome, returnedAt }) => outcome === 'ok' && returnedAt + listedMs < look.calledAt,
+      ({ outcome, returnedAt }) => outcome === 'ok' && returnedAt + listedMs < read.calledAt,
     );
     if (revoked === undefined) continue;
     due++;
@@ -139,7 +139,7 @@ function notListed(
       return violation(
         `${serial} was revoked more than ${listedMs} ms before, and is not in the list of ${node}`,
         revoked,
-        look,
+        read,
       );
   }
   if (due > 0) shown.listed++;

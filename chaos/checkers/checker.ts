@@ -1,5 +1,5 @@
-import type { Cluster } from '../grounds/ground.ts';
-import type { Observation } from '../grounds/observation.ts';
+import type { Cluster } from '../environments/environment.ts';
+import type { Observation } from '../environments/observation.ts';
 import type { Entry } from '../history/history.ts';
 
 /** The history of one use of a workload. */

@@ -134,15 +134,15 @@ function miscounted({ make, uses, ends, looks }: ItemHistory): Violation | undef
   if (ends.length > 0) return undefined;
   const { item, uses: allowed } = make.input;
   const used = uses.filter(did('used')).length;
-  for (const look of looks) {
-    if (look.output?.kind !== 'left') continue;
-    const taken = allowed - look.output.uses;
+  for (const read of looks) {
+    if (read.output?.kind !== 'left') continue;
+    const taken = allowed - read.output.uses;
     if (taken >= used && taken <= sum(uses)) continue;
     return violation(
-      `${item} had ${allowed} uses, was used ${used} times and has ${look.output.uses} left`,
+      `${item} had ${allowed} uses, was used ${used} times and has ${read.output.uses} left`,
       make,
       ...uses,
-      look,
+      read,
     );
   }
   return undefined;

@@ -14,7 +14,7 @@ import {
  */
 export type MessageInput =
   | { readonly kind: 'encrypt' | 'sign'; readonly key: string; readonly message: string }
-  /** Only for messages whose ciphertext or signature was returned. */
+  /** Decrypts or verifies a message whose ciphertext or signature was returned. */
   | { readonly kind: 'open' | 'verify'; readonly key: string; readonly message: string }
   | { readonly kind: 'rotate'; readonly key: string };
 
@@ -57,8 +57,8 @@ function about(entries: readonly MessageEntry[]): Judgement {
 }
 
 function unexpectedResult(entries: readonly MessageEntry[]): Violation | undefined {
-  for (const look of entries) {
-    const { input, output } = look;
+  for (const read of entries) {
+    const { input, output } = read;
     if (input.kind !== 'open' && input.kind !== 'verify') continue;
     const isWrong = output?.kind === 'refused' || (output?.kind === 'told' && !output.isRight);
     if (!isWrong) continue;
@@ -73,7 +73,7 @@ function unexpectedResult(entries: readonly MessageEntry[]): Violation | undefin
         ? 'was encrypted, and does not open'
         : 'was signed, and does not verify';
     const why = output.kind === 'refused' ? ` (${output.code})` : '';
-    return violation(`${input.message} ${what}${why}`, make, look);
+    return violation(`${input.message} ${what}${why}`, make, read);
   }
   return undefined;
 }

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import type { CallOperation } from '../../src/wire/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import type { Checker, Judgement } from './checker.ts';
 import { violation } from './entries.ts';
 
@@ -130,7 +130,7 @@ function codeOf(error: unknown): Readonly<Record<string, unknown>> {
   throw error;
 }
 
-/** Leaves out the revision, because it depends on the time of the read. */
+/** Summarises an answer for comparison. Leaves out the revision, because it depends on the time of the read. */
 function fingerprint(answer: Readonly<Record<string, unknown>>): string {
   const text = JSON.stringify({ ...answer, revision: 0 }, (_key, value: unknown) =>
     value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value,

@@ -1,6 +1,6 @@
 import { sleep } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import type { Checker, Evidence, Judgement } from './checker.ts';
 import { violation } from './entries.ts';
 

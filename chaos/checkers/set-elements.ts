@@ -83,11 +83,11 @@ function judgeSet(set: string, operations: readonly SetEntry[]): Violation | und
       continue;
     }
     const { element, kind } = entry.input;
-    const fate = fates.get(element) ?? noFacts();
-    fates.set(element, fate);
+    const facts = fates.get(element) ?? noFacts();
+    fates.set(element, facts);
     if (kind === 'add' && entry.output?.kind === 'there')
       return violation(`${set}: ${element} was there before it was added`, entry);
-    fate[kind] = entry;
+    facts[kind] = entry;
   }
   reads.sort((a, b) => a.entry.returnedAt - b.entry.returnedAt);
   const rules = [judgeSeen, judgeMissed, judgeReturned];
@@ -111,10 +111,11 @@ type Rule = (set: string, read: Read, fates: Map<string, ElementFacts>) => Viola
 /** An element in a read must have been added before the read ended, and not removed before it began. */
 const judgeSeen: Rule = (set, read, fates) => {
   for (const element of read.elements) {
-    const fate = fates.get(element);
-    if (fate?.add === undefined) return violation(`${set}: ${element} was never added`, read.entry);
-    fate.seenBy ??= read;
-    const { add, remove } = fate;
+    const facts = fates.get(element);
+    if (facts?.add === undefined)
+      return violation(`${set}: ${element} was never added`, read.entry);
+    facts.seenBy ??= read;
+    const { add, remove } = facts;
     if (!mayPrecede(add, read.entry) || isLater(add, read))
       return violation(`${set}: ${element} was read before it was added`, add, read.entry);
     if (remove !== undefined && isDone(remove, read))
@@ -125,8 +126,8 @@ const judgeSeen: Rule = (set, read, fates) => {
 
 /** An element that existed before a read began must be in it, unless it may have been removed. */
 const judgeMissed: Rule = (set, read, fates) => {
-  for (const [element, fate] of fates) {
-    const { add, remove, seenBy } = fate;
+  for (const [element, facts] of fates) {
+    const { add, remove, seenBy } = facts;
     if (add === undefined || read.elements.has(element)) continue;
     const wasSeen = seenBy !== undefined && isBefore(seenBy.entry, read.entry);
     if (!isDone(add, read) && !wasSeen) continue;
@@ -138,7 +139,7 @@ const judgeMissed: Rule = (set, read, fates) => {
         isAnsweredRemoval(remove) ? remove : undefined,
         read.entry,
       );
-    fate.missedBy ??= read;
+    facts.missedBy ??= read;
   }
   return undefined;
 };

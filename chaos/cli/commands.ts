@@ -7,11 +7,11 @@ import {
   type LiveOptions,
 } from '../../src/cli/index.ts';
 import { StrongroomError, unknownWord } from '../../src/lib/index.ts';
-import { environments } from '../grounds/catalogue.ts';
-import type { Environment } from '../grounds/ground.ts';
-import { liveEnvironmentOf } from '../grounds/live/live-ground.ts';
-import { readTarget } from '../grounds/live/read-target.ts';
-import type { Target } from '../grounds/live/target.ts';
+import { environments } from '../environments/catalogue.ts';
+import type { Environment } from '../environments/environment.ts';
+import { liveEnvironmentOf } from '../environments/live/live-environment.ts';
+import { readTarget } from '../environments/live/read-target.ts';
+import type { Target } from '../environments/live/target.ts';
 import { healLeftOver } from '../heal/heal-left-over.ts';
 import { PAGE, writeReport } from '../report/write-report.ts';
 import { fitScenario } from '../runner/fit-scenario.ts';

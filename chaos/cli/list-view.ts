@@ -1,7 +1,7 @@
 import { renderFittedTable, renderSection } from '../../src/cli/index.ts';
 import { checkers } from '../checkers/catalogue.ts';
+import { environments } from '../environments/catalogue.ts';
 import { faults } from '../faults/catalogue.ts';
-import { environments } from '../grounds/catalogue.ts';
 import { workloads } from '../workloads/catalogue.ts';
 import { findScenario, libraryNames } from './library.ts';
 

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type ChaosConsole, exitStatus } from '../../src/cli/index.ts';
-import type { Environment } from '../grounds/ground.ts';
+import type { Environment } from '../environments/environment.ts';
 import { PAGE, writeReport } from '../report/write-report.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { runScenario } from '../runner/run-scenario.ts';

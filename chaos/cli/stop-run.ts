@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ChaosConsole } from '../../src/cli/index.ts';
 import { StrongroomError, sleep } from '../../src/lib/index.ts';
-import { machineClock } from '../grounds/machine-clock.ts';
+import { machineClock } from '../environments/machine-clock.ts';
 import { healLeftOver, isHealed, runnerLives } from '../heal/heal-left-over.ts';
 import { stopFile } from '../runner/stop-file.ts';
 

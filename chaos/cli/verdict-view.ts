@@ -1,5 +1,5 @@
 import { renderFittedTable, renderSection } from '../../src/cli/index.ts';
-import { differingBuilds } from '../grounds/differing-builds.ts';
+import { differingBuilds } from '../environments/differing-builds.ts';
 import { shellWord } from '../report/format.ts';
 import { OperationWords } from '../report/operation-words.ts';
 import { busyMachine } from '../runner/busy-machine.ts';

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { renderTable } from '../../src/cli/index.ts';
 import { findScenario, libraryNames } from '../cli/library.ts';
 import { progressLines } from '../cli/progress-lines.ts';
-import { containerEnvironment } from '../grounds/containers/container-ground.ts';
+import { containerEnvironment } from '../environments/containers/container-environment.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { runScenario } from '../runner/run-scenario.ts';
 import type { Scenario } from '../scenario/scenario.ts';

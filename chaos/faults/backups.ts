@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { Capability } from '../grounds/capabilities.ts';
+import type { Capability } from '../environments/capabilities.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
 const CALL_MS = 20_000;

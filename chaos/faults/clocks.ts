@@ -75,7 +75,7 @@ export const clockStrobe = defineFault({
   },
 });
 
-/** Longer than the lifetime of any certificate that a cluster issues to its nodes. */
+/** A clock jump that is longer than the lifetime of any certificate that a cluster issues to its nodes. */
 const YEAR_MS = 366 * 24 * 3_600_000;
 
 /** Moves the clocks so far ahead that all current certificates have expired for these nodes. */

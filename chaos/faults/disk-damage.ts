@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { DiskControl } from '../grounds/fault-controls.ts';
+import type { DiskControl } from '../environments/fault-controls.ts';
 import { duration, formatDuration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { untilHealthy } from './healthy.ts';

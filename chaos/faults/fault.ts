@@ -1,8 +1,8 @@
 import type { z } from 'zod';
 import type { Random } from '../../src/lib/index.ts';
-import type { Capability } from '../grounds/capabilities.ts';
-import type { FaultControls } from '../grounds/fault-controls.ts';
-import type { Cluster } from '../grounds/ground.ts';
+import type { Capability } from '../environments/capabilities.ts';
+import type { Cluster } from '../environments/environment.ts';
+import type { FaultControls } from '../environments/fault-controls.ts';
 
 /**
  * How dangerous a fault is to a production cluster. Operators choose what a game day may use.

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { DatabaseControl, DatabaseLogin } from '../grounds/fault-controls.ts';
-import type { Cluster, VaultClient } from '../grounds/ground.ts';
+import type { Cluster, VaultClient } from '../environments/environment.ts';
+import type { DatabaseControl, DatabaseLogin } from '../environments/fault-controls.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { LinkShape } from '../grounds/fault-controls.ts';
+import type { LinkShape } from '../environments/fault-controls.ts';
 import { bandwidth, duration, ratio } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 

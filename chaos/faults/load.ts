@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { mountOnce } from '../environments/mount-once.ts';
 import { duration } from '../scenario/units.ts';
 import { defineFault } from './fault.ts';
 
@@ -67,7 +67,7 @@ export const clientStorm = defineFault({
       over.abort();
       await Promise.all(clients.splice(0).map((client) => client.close()));
     });
-    const ask = async (client: VaultClient) => {
+    const flood = async (client: VaultClient) => {
       while (!over.signal.aborted)
         // The cluster refuses requests under overload, as it should. The client retries a little later.
         await client
@@ -77,7 +77,7 @@ export const clientStorm = defineFault({
     for (let count = 0; count < parameters.clients; count++) {
       const client = await cluster.client();
       clients.push(client);
-      void ask(client);
+      void flood(client);
     }
   },
 });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { Cluster } from '../grounds/ground.ts';
+import type { Cluster } from '../environments/environment.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault } from './fault.ts';
 

@@ -13,7 +13,7 @@ import {
   unlockIdentity,
 } from '../../src/ceremony/index.ts';
 import { fromHex, SystemRandom, systemClock, utf8Text } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
+import type { VaultClient } from '../environments/environment.ts';
 
 const PASSPHRASE = 'for this game day alone';
 /** The cost of the custodians' key derivation. It can be low, because their identities only last for the run. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { LinkChange } from '../grounds/fault-controls.ts';
+import type { LinkChange } from '../environments/fault-controls.ts';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { cutDirections, type Direction, partitionShapes } from './partition-shapes.ts';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import { defineFault, type Injection } from './fault.ts';
 
 const CALL_MS = 20_000;

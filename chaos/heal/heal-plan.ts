@@ -11,7 +11,7 @@ export interface HealState {
   /** Process of the runner. It heals by itself while it is alive. */
   readonly runner: ProcessIdentity;
   readonly startedAt: string;
-  /** The undo steps in the order in which they were added. `wayBack` returns the order in which they run. */
+  /** The undo steps in the order in which they were added. `undoOrder` returns the order in which they run. */
   readonly steps: readonly HealStep[];
 }
 

@@ -4,7 +4,7 @@ import { runScript } from '../../scripts/run-script.ts';
 import { exitStatus } from '../../src/cli/index.ts';
 import { programVersion } from '../../src/lib/index.ts';
 import { findScenario, libraryNames } from '../cli/library.ts';
-import { processEnvironment } from '../grounds/processes/process-ground.ts';
+import { processEnvironment } from '../environments/processes/process-environment.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import { mergedRuns } from './merge.ts';
 import { objectiveRows } from './objective-rows.ts';

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findScenario } from '../cli/library.ts';
-import type { Environment } from '../grounds/ground.ts';
+import type { Environment } from '../environments/environment.ts';
 import { healLeftOver, isHealed } from '../heal/heal-left-over.ts';
 import { writeReport } from '../report/write-report.ts';
 import { runScenario } from '../runner/run-scenario.ts';

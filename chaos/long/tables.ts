@@ -3,9 +3,9 @@ import { formatCount, plural } from '../report/format.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { objectiveRows } from './objective-rows.ts';
-import { type RecoveryRow, recoveryRows, formatRecovery } from './recovery-rows.ts';
+import { formatRecovery, type RecoveryRow, recoveryRows } from './recovery-rows.ts';
 import type { RunResult } from './result.ts';
-import { rowOf, type ScenarioRow, scenarioRows, formatSeeds } from './scenario-rows.ts';
+import { formatSeeds, rowOf, type ScenarioRow, scenarioRows } from './scenario-rows.ts';
 
 export type TableFormat = 'table' | 'markdown';
 

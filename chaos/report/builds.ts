@@ -1,4 +1,4 @@
-import { differingBuilds } from '../grounds/differing-builds.ts';
+import { differingBuilds } from '../environments/differing-builds.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { table } from './findings.ts';
 import { formatMoment } from './format.ts';

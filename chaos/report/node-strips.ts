@@ -1,4 +1,4 @@
-import type { NodeObservation } from '../grounds/observation.ts';
+import type { NodeObservation } from '../environments/observation.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { shortened } from './format.ts';
 import { html, type Markup } from './markup.ts';

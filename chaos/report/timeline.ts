@@ -1,4 +1,4 @@
-import type { NodeObservation } from '../grounds/observation.ts';
+import type { NodeObservation } from '../environments/observation.ts';
 import type { RunRecord, Sample } from '../runner/record.ts';
 import { type Scale, timeScale } from './scale.ts';
 

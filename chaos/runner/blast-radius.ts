@@ -7,7 +7,7 @@ import { occurrencesOf } from './injector.ts';
 export interface BlastRadius {
   /** Every node that the step may affect. */
   readonly nodes: readonly string[];
-  /** How many of them it may affect at the same time. */
+  /** How many nodes the step may affect at the same time. */
   readonly atOnce: number;
 }
 

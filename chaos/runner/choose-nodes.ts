@@ -1,5 +1,5 @@
 import type { Random } from '../../src/lib/index.ts';
-import type { Observation } from '../grounds/observation.ts';
+import type { Observation } from '../environments/observation.ts';
 import type { PlannedNode } from '../scenario/scenario.ts';
 import type { Selector } from '../scenario/selector.ts';
 

@@ -1,6 +1,6 @@
 import { sleep } from '../../src/lib/index.ts';
+import type { Cluster } from '../environments/environment.ts';
 import type { Fault } from '../faults/fault.ts';
-import type { Cluster } from '../grounds/ground.ts';
 
 const LOOK_MS = 250;
 

@@ -1,6 +1,6 @@
+import { capabilitiesOf } from '../environments/live/live-capabilities.ts';
+import type { Allowance, Target } from '../environments/live/target.ts';
 import { faultNamed } from '../faults/catalogue.ts';
-import { capabilitiesOf } from '../grounds/live/live-capabilities.ts';
-import type { Allowance, Target } from '../grounds/live/target.ts';
 import { invalidFile } from '../scenario/problems.ts';
 import type { Scenario, TimelineStep } from '../scenario/scenario.ts';
 import { impossibleNode } from '../scenario/timeline-steps.ts';

@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import { SeededRandom, sleep } from '../../src/lib/index.ts';
+import type { Cluster } from '../environments/environment.ts';
 import { faultNamed } from '../faults/catalogue.ts';
 import { untilHealthy } from '../faults/healthy.ts';
-import type { Cluster } from '../grounds/ground.ts';
 import type { TimelineStep } from '../scenario/scenario.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { chooseNodes } from './choose-nodes.ts';

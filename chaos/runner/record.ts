@@ -1,5 +1,5 @@
 import type { Judgement } from '../checkers/checker.ts';
-import type { Observation } from '../grounds/observation.ts';
+import type { Observation } from '../environments/observation.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import type { ClusterShape, EnvironmentName } from '../scenario/scenario.ts';
 

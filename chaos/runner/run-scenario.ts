@@ -1,9 +1,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SeededRandom, StrongroomError } from '../../src/lib/index.ts';
+import type { Capability } from '../environments/capabilities.ts';
+import type { Environment, StartOptions } from '../environments/environment.ts';
 import { faultNamed } from '../faults/catalogue.ts';
-import type { Capability } from '../grounds/capabilities.ts';
-import type { Environment, StartOptions } from '../grounds/ground.ts';
 import { HealPlan } from '../heal/heal-plan.ts';
 import type { HealStep } from '../heal/heal-step.ts';
 import { writeHistory } from '../history/history-file.ts';

@@ -1,6 +1,6 @@
 import { sleep } from '../../src/lib/index.ts';
-import type { Cluster } from '../grounds/ground.ts';
-import { machineClock } from '../grounds/machine-clock.ts';
+import type { Cluster } from '../environments/environment.ts';
+import { machineClock } from '../environments/machine-clock.ts';
 import type { Entry, History } from '../history/history.ts';
 import { processorTimes } from './busy-machine.ts';
 import type { ProcessorTimes, Sample } from './record.ts';

@@ -2,8 +2,8 @@ import { setMaxListeners } from 'node:events';
 import { type Random, sleep } from '../../src/lib/index.ts';
 import { checkerNamed } from '../checkers/catalogue.ts';
 import type { Judgement } from '../checkers/checker.ts';
-import { differingBuilds } from '../grounds/differing-builds.ts';
-import type { Cluster } from '../grounds/ground.ts';
+import { differingBuilds } from '../environments/differing-builds.ts';
+import type { Cluster } from '../environments/environment.ts';
 import { History } from '../history/history.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -167,7 +167,7 @@ export class ScenarioRun {
 
   /** Waits for a steady state. Tries several times, because a new cluster or a busy machine may need a while. */
   async #watchSteadyState(): Promise<void> {
-    for (let look = 1; look <= STEADY_LOOKS; look++) {
+    for (let attempt = 1; attempt <= STEADY_LOOKS; attempt++) {
       const from = this.#now();
       await sleep(this.#cluster.clock, this.#scenario.steadyMs, this.#timelineOver.signal);
       if (this.#interrupted) return;

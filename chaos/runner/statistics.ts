@@ -7,7 +7,7 @@ export function quantile(sorted: readonly number[], share: number): number | und
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)];
 }
 
-/** Returns undefined if there are no values. */
+/** Computes a statistic such as the median. Returns undefined if there are no values. */
 export function statisticOf(statistic: Statistic, values: readonly number[]): number | undefined {
   if (values.length === 0) return undefined;
   const sorted = [...values].sort((a, b) => a - b);

@@ -27,7 +27,7 @@ timeline:
   - { at: 6500ms, for: 3s, fault: clock-skew, on: leader, with: { drift: -0.5 } }
   - { at: 10500ms, for: 3s, fault: clock-skew, on: follower, with: { drift: 1 } }
   - { at: 14500ms, for: 2s, fault: clock-strobe, on: voters, with: { by: 5s, every: 50ms } }
-  # Not the same node: one whose certificate has ended does not start, and says so.
+  # Uses another node, because one whose certificate has expired refuses to start.
   - { at: 17500ms, for: 4s, fault: certificate-expiry, on: voter-3 }
   - { at: 18500ms, for: 1500ms, fault: kill, on: voter-2 }
 

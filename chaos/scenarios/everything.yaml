@@ -15,7 +15,7 @@ cluster:
 grounds: [processes]
 
 steady:
-  # A busy machine may be slow to answer: it is asked for signs of life, and no more.
+  # A busy machine may be slow to answer, so only signs of life are required.
   for: 8s
   expect:
     - leaders max == 1

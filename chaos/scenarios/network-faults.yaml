@@ -21,7 +21,7 @@ workloads:
 
 duration: 76s
 settle: 4s
-# What a fault disturbs is counted until the next one comes: so each has time to be over.
+# The effect of a fault is measured until the next one, so each gets time to end.
 timeline:
   - { at: 1s, for: 3s, fault: loss, with: { of: 5% } }
   - { at: 8s, for: 3s, fault: corrupt, on: leader, with: { of: 2% } }

@@ -38,7 +38,7 @@ timeline:
   # The keyring, and the leader is killed while records are rewrapped.
   - { at: 20s, for: 3s, fault: rotate, with: { what: keyring } }
   - { at: 20100ms, for: 2s, fault: kill, on: leader }
-  # Whoever comes back must find its way to the new keys.
+  # A node that comes back must get the new keys.
   - { at: 27s, fault: rolling-restart, on: voters }
 
 objectives:

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
-import { environmentOf } from '../grounds/processes/process-ground.ts';
-import { simulationEnvironment } from '../grounds/simulation/simulation-ground.ts';
+import { environmentOf } from '../environments/processes/process-environment.ts';
+import { simulationEnvironment } from '../environments/simulation/simulation-environment.ts';
 import type { RunRecord } from '../runner/record.ts';
 import { runScenario } from '../runner/run-scenario.ts';
 import { readScenario } from '../scenario/parse-scenario.ts';

@@ -1,7 +1,7 @@
 import type { RunRecord } from '../runner/record.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { Vocabulary } from '../scenario/vocabulary.ts';
-import { type Pieces, piecesOf, assembleScenario } from './explicit-scenario.ts';
+import { assembleScenario, type Pieces, piecesOf } from './explicit-scenario.ts';
 import { minimise } from './minimise.ts';
 
 const FAULT_TRIES_MAX = 60;
@@ -38,7 +38,7 @@ export async function shrinkFailure(
   const fails = async (pieces: Pieces) => {
     runs += 1;
     const record = await options.run(assembleScenario(scenario, pieces, options.words));
-    return waysOfFailing(record).some((way) => wanted.includes(way));
+    return waysOfFailing(record).some((kind) => wanted.includes(kind));
   };
   let best = piecesOf(scenario, options.seed);
   const faultsBefore = best.steps.length;

@@ -57,11 +57,11 @@ export class SimulatedConnections {
 
   /** Returns the connections of one process to all others. */
   waysOf(caller: Caller): (to: NodeId) => PeerStream {
-    const ways = new Map<NodeId, PeerStream>();
+    const streams = new Map<NodeId, PeerStream>();
     return (to) => {
-      const known = ways.get(to);
+      const known = streams.get(to);
       if (known !== undefined) return known;
-      const way = new PeerStream({
+      const stream = new PeerStream({
         peer: to,
         addressOf: String,
         open: (_, listener) => this.#open(caller, to, listener),
@@ -72,8 +72,8 @@ export class SimulatedConnections {
         queueBytesMax: QUEUE_BYTES_MAX,
         onLoss: () => caller.time.after(0, () => caller.unreachable(to)),
       });
-      ways.set(to, way);
-      return way;
+      streams.set(to, stream);
+      return stream;
     };
   }
 
@@ -87,12 +87,12 @@ export class SimulatedConnections {
     const { node, time } = caller;
     if (!this.#isApart(node, to)) return;
     const sinceMs = time.clock.monotonicMs();
-    const look = () => {
+    const check = () => {
       const nowMs = time.clock.monotonicMs();
       if (!this.#isApart(node, to)) onBack(nowMs);
-      else if (nowMs - sinceMs < KNOCKS_MS) time.after(KNOCK_MS, look);
+      else if (nowMs - sinceMs < KNOCKS_MS) time.after(KNOCK_MS, check);
     };
-    look();
+    check();
   }
 
   #isApart(one: NodeId, two: NodeId): boolean {

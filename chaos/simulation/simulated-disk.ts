@@ -241,12 +241,12 @@ class AttachedDisk implements Disk {
     bytes: number,
     effect: () => T,
   ): Promise<T> {
-    const fate = this.#fates.next(operation, bytes);
+    const outcome = this.#fates.next(operation, bytes);
     return new Promise<T>((resolve, reject) => {
-      this.#fates.after(fate.delayMs, () => {
+      this.#fates.after(outcome.delayMs, () => {
         if (!this.#owner.isAlive()) return;
         try {
-          if (fate.error !== undefined) throw failure(fate.error);
+          if (outcome.error !== undefined) throw failure(outcome.error);
           resolve(effect());
         } catch (error) {
           reject(error as Error);

@@ -52,7 +52,7 @@ export class SimulatedNode {
   raft: RaftNode | undefined;
   machine: DigestMachine | undefined;
   phase: 'down' | 'starting' | 'up' = 'down';
-  /** Whether its log was damaged and has not caught up since. */
+  /** Whether the node's log was damaged and has not caught up since. */
   isDamaged = false;
   isRemoved = false;
   lastSeenIndex = 0;

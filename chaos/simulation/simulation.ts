@@ -145,7 +145,7 @@ class Simulation {
       this.#propose();
       scheduler.after(Math.min(LOAD_EVERY_MS, config.proposeEveryMs), write);
     };
-    const look = () => {
+    const check = () => {
       for (const node of cluster.nodes.values()) if (!node.isRemoved) node.start();
       const status = cluster.leader()?.raft?.status();
       const members = cluster.members();
@@ -156,10 +156,10 @@ class Simulation {
         due !== undefined &&
         members.length === membersOf(status.membership).length &&
         members.every(({ raft }) => (raft?.status().applied ?? 0) >= due);
-      if (!isCaughtUp) scheduler.after(LOOK_MS, look);
+      if (!isCaughtUp) scheduler.after(LOOK_MS, check);
     };
     write();
-    look();
+    check();
     await scheduler.runUntil(startedMs + LIVENESS_MS, () => isCaughtUp || failed());
     if (isCaughtUp || failed()) return;
     isCaughtUp = true;

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryFolder } from '../../test/harness/temporary-folder.ts';
-import { readTarget } from '../grounds/live/read-target.ts';
-import type { Target } from '../grounds/live/target.ts';
+import { readTarget } from '../environments/live/read-target.ts';
+import type { Target } from '../environments/live/target.ts';
 import { parseScenario } from '../scenario/parse-scenario.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { vocabulary } from '../vocabulary.ts';

@@ -5,7 +5,7 @@ export function traceLines(events: readonly TraceEvent[]): string {
   return events.map((event) => `${JSON.stringify({ tag: 'trace', event })}\n`).join('');
 }
 
-/** Ignores lines without the tag, because they belong to other logs. etcd's validator does the same. */
+/** Parses a trace. Lines without the tag belong to other logs and are ignored, as in etcd's validator. */
 export function parseTraceLines(text: string): readonly TraceEvent[] {
   const events: TraceEvent[] = [];
   for (const line of text.split('\n')) {

@@ -1,6 +1,6 @@
 import { hasCode, type Random, SeededRandom, StrongroomError, sleep } from '../../src/lib/index.ts';
-import type { Cluster, VaultClient, VaultClientOptions } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { Cluster, VaultClient, VaultClientOptions } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import type { Effect } from '../history/history.ts';
 import type { Work } from './workload.ts';
 

@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { FilesInput, FilesOutput } from '../checkers/agent-files.ts';
-import type { AgentControl } from '../grounds/fault-controls.ts';
-import type { Cluster, VaultClient } from '../grounds/ground.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
+import type { Cluster, VaultClient } from '../environments/environment.ts';
+import type { AgentControl } from '../environments/fault-controls.ts';
+import { mountOnce } from '../environments/mount-once.ts';
 import { duration } from '../scenario/units.ts';
 import {
   type Actor,

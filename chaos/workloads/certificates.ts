@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { CertificateInput, CertificateOutput } from '../checkers/certificates.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import { mountOnce } from '../environments/mount-once.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import { duration } from '../scenario/units.ts';
 import { Actor, concludeAs, runActors } from './actor.ts';
 import { OcspRequests, plainSerial, serialsIn, statusIn } from './ocsp.ts';
@@ -103,14 +103,14 @@ class Holder {
     if (random.below(4) === 0) return this.#list(this.#anyNode());
     const serials = random.below(2) === 0 ? this.#good : this.#revoked;
     const serial = serials[random.below(Math.max(1, serials.length))];
-    if (serial !== undefined) await this.#ask(serial, this.#anyNode());
+    if (serial !== undefined) await this.#send(serial, this.#anyNode());
   }
 
   /** After everything is healed, queries every node about the latest revocations. */
   async queryAll(revoked: readonly (string | undefined)[]): Promise<void> {
     const last = revoked.filter((one) => one !== undefined).slice(-KNOWN_MAX);
     for (const { name } of this.#work.cluster.nodes) {
-      for (const serial of last) await this.#ask(serial, name);
+      for (const serial of last) await this.#send(serial, name);
       await this.#list(name);
     }
     await this.#all();
@@ -146,7 +146,7 @@ class Holder {
     });
   }
 
-  async #ask(serial: string, node: string): Promise<void> {
+  async #send(serial: string, node: string): Promise<void> {
     const request = this.#questions.about(serial);
     await this.#querier.act<CertificateOutput>({
       effect: 'read',

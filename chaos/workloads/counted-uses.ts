@@ -44,7 +44,7 @@ export interface Kind<Held> {
   readonly use: (actor: Actor, held: Held, options: ActorOptions) => Promise<boolean>;
   readonly end?: (actor: Actor, held: Held, options: ActorOptions) => Promise<unknown>;
   /** @returns the number of remaining uses. */
-  readonly look: (actor: Actor, held: Held, options: ActorOptions) => Promise<number>;
+  readonly inspect: (actor: Actor, held: Held, options: ActorOptions) => Promise<number>;
   readonly usesMax: number;
 }
 
@@ -83,7 +83,7 @@ export class SharedUses<Held> implements Course {
       for (const { name: item, held } of this.#made.slice(-LOOKED_AT_MAX))
         await this.#act(actor, 'read', { kind: 'look', item }, async (options) => ({
           kind: 'left',
-          uses: await this.#kind.look(actor, held, options),
+          uses: await this.#kind.inspect(actor, held, options),
         }));
     });
   }

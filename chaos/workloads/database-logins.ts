@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { DatabaseInput, DatabaseOutput } from '../checkers/database-logins.ts';
-import type { DatabaseControl, DatabaseLogin } from '../grounds/fault-controls.ts';
-import type { Cluster, VaultClient } from '../grounds/ground.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
+import type { Cluster, VaultClient } from '../environments/environment.ts';
+import type { DatabaseControl, DatabaseLogin } from '../environments/fault-controls.ts';
+import { mountOnce } from '../environments/mount-once.ts';
 import { duration } from '../scenario/units.ts';
 import { type Actor, concludeAs, runActors } from './actor.ts';
 import { defineWorkload, type Work } from './workload.ts';

@@ -67,7 +67,7 @@ class Logins {
         ),
       end: ({ client }, { secretId }, options) =>
         orAbsent(client.call('approle.destroySecretId', { mount, role, secretId }, options), {}),
-      async look({ client }, { secretId }, options) {
+      async inspect({ client }, { secretId }, options) {
         const pending = client.call('approle.lookupSecretId', { mount, role, secretId }, options);
         return (await orAbsent(pending, { secretIdNumUses: 0 })).secretIdNumUses;
       },

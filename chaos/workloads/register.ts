@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { CallOptions } from '../../src/client/index.ts';
 import { hasCode, type Random, StrongroomError } from '../../src/lib/index.ts';
+import type { ResponseOf } from '../../src/wire/index.ts';
 import type { SecretInput, SecretOutput } from '../checkers/linearizability/secret-model.ts';
-import type { VaultClient } from '../grounds/ground.ts';
+import type { VaultClient } from '../environments/environment.ts';
 import { duration, ratio } from '../scenario/units.ts';
 import { type Actor, addressesOf, concludeAs, decodeJson, encodeJson, runActors } from './actor.ts';
 import { defineWorkload, type Work } from './workload.ts';
@@ -101,7 +102,7 @@ async function perform(
       return { kind: 'put', ...versionIn(answer) };
     }
     const answer = await client.call('kv.get', secret, options);
-    const { value } = decodeJson(answer['data']) as { readonly value: string };
+    const { value } = decodeJson(answer.data) as { readonly value: string };
     return { kind: 'got', value, ...versionIn(answer) };
   } catch (error) {
     if (hasCode(error, 'kv.check-and-set-mismatch')) return { kind: 'cas-mismatch' };
@@ -111,10 +112,6 @@ async function perform(
   }
 }
 
-function versionIn(answer: object): { readonly version: number; readonly revision: number } {
-  const { version, revision } = answer as {
-    readonly version: { readonly version: number };
-    readonly revision: number;
-  };
-  return { version: version.version, revision: Number(revision) };
+function versionIn({ version, revision }: Pick<ResponseOf<'kv.put'>, 'version' | 'revision'>) {
+  return { version: version?.version ?? 0, revision };
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { hasCode } from '../../src/lib/index.ts';
 import type { TokenInput, TokenOutput } from '../checkers/token-lifetimes.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import { duration, ratio } from '../scenario/units.ts';
 import { Actor, isDenied, orAbsent, runActors } from './actor.ts';
 import { defineWorkload, type Work } from './workload.ts';

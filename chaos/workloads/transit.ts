@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { StrongroomError, utf8Bytes, utf8Text } from '../../src/lib/index.ts';
 import type { MessageInput, MessageOutput } from '../checkers/messages-open.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
+import { mountOnce } from '../environments/mount-once.ts';
 import { duration } from '../scenario/units.ts';
 import { type Actor, type ActorOptions, concludeAs, runActors } from './actor.ts';
 import { defineWorkload, type Work } from './workload.ts';
@@ -50,7 +50,7 @@ export const transit = defineWorkload<Parameters>({
   },
   conclude: (work) =>
     concludeAs(work, async (actor) => {
-      for (const one of storedIn(work)) await look(actor, one);
+      for (const one of storedIn(work)) await inspect(actor, one);
     }),
 });
 
@@ -75,7 +75,7 @@ async function step(
   const key = `${label}-${isCipher ? 'cipher' : 'signer'}`;
   if (random.below(wanted.rotate) === 0) return await rotate(actor, key);
   const known = stored[random.below(Math.max(1, stored.length))];
-  if (known !== undefined && random.below(2) === 0) return await look(actor, known);
+  if (known !== undefined && random.below(2) === 0) return await inspect(actor, known);
   const made = await make(actor, key, `m${id}-${count}`, isCipher);
   // Some old messages stay, so that keys of every age are used.
   if (made !== undefined && stored.length < SAVED_MAX) stored.push(made);
@@ -96,19 +96,24 @@ async function make(
     input: { kind: isCipher ? 'encrypt' : 'sign', key, message } satisfies MessageInput,
     async call(options) {
       const request = { mount, name: key };
-      const answer = isCipher
-        ? await client.call('transit.encrypt', { ...request, plaintext: bytes }, options)
-        : await client.call('transit.sign', { ...request, input: bytes }, options);
-      made = ('ciphertext' in answer ? answer.ciphertext : signatureIn(answer)) ?? '';
+      if (isCipher) {
+        const answer = await client.call(
+          'transit.encrypt',
+          { ...request, plaintext: bytes },
+          options,
+        );
+        made = answer.ciphertext ?? '';
+        return { kind: 'made', version: answer.keyVersion ?? 0 };
+      }
+      const answer = await client.call('transit.sign', { ...request, input: bytes }, options);
+      made = answer.signature ?? '';
       return { kind: 'made', version: answer.keyVersion ?? 0 };
     },
   });
   return made === '' ? undefined : { kind: isCipher ? 'open' : 'verify', key, message, made };
 }
 
-const signatureIn = (answer: object) => (answer as { readonly signature?: string }).signature;
-
-async function look(actor: Actor, { kind, key, message, made }: Stored): Promise<void> {
+async function inspect(actor: Actor, { kind, key, message, made }: Stored): Promise<void> {
   await actor.act<MessageOutput>({
     effect: 'read',
     input: { kind, key, message } satisfies MessageInput,

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { Random } from '../../src/lib/index.ts';
-import type { Capability } from '../grounds/capabilities.ts';
-import type { Cluster } from '../grounds/ground.ts';
+import type { Capability } from '../environments/capabilities.ts';
+import type { Cluster } from '../environments/environment.ts';
 import type { History } from '../history/history.ts';
 
 /** The environment of one workload in a run. */

@@ -30,7 +30,7 @@ export const wrapped = defineWorkload<ActorBounds>({
         },
         use: ({ client }, token, options) =>
           orRefused(client.call('wrapping.unwrap', { token }, options), isRefused),
-        async look({ client }, token, options) {
+        async inspect({ client }, token, options) {
           const isThere = await orRefused(
             client.call('wrapping.lookup', { token }, options),
             isRefused,

@@ -1,4 +1,4 @@
-import { sendOutside, type OutsideRequest } from '../egress/index.ts';
+import { type OutsideRequest, sendOutside } from '../egress/index.ts';
 import {
   backoffMs,
   type Cancellation,

@@ -17,7 +17,7 @@ export interface TokenSettings {
   readonly tokenExplicitMaxTtlMs: number;
   readonly tokenPeriodMs: number;
   readonly tokenNumUses: number;
-  /** Absent in records that older releases wrote. */
+  /** The networks that may use the issued tokens. Absent in older records. */
   readonly tokenBoundCidrs?: readonly string[];
   readonly tokenNoDefaultPolicy?: boolean;
   readonly tokenType?: string;

@@ -1,4 +1,4 @@
-import { sendOutside, type HttpAnswer } from '../egress/index.ts';
+import { type HttpAnswer, sendOutside } from '../egress/index.ts';
 import {
   backoffMs,
   type Clock,

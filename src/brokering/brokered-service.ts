@@ -64,7 +64,7 @@ export interface BrokeredService {
    */
   readonly hosts: readonly string[];
   readonly credentials: readonly ServiceCredential[];
-  /** Without rules, everything is allowed. If there are some and none matches, the request is refused. */
+  /** The rules for requests. Without any, all are allowed; otherwise one that matches no rule is refused. */
   readonly rules: readonly ServiceRule[];
   /** Whether database sessions are read-only. */
   readonly readOnly: boolean;

@@ -9,9 +9,9 @@ export {
   readAgentConfig,
   runAgent,
 } from './agent/index.ts';
-export { SharedAnswers } from './agent/reads/common-answers.ts';
 export { ReadGate } from './agent/reads/read-gate.ts';
 export type { ReadingPorts } from './agent/reads/reading.ts';
+export { SharedAnswers } from './agent/reads/shared-answers.ts';
 export { SharedReads } from './agent/reads/shared-reads.ts';
 export { Rendering } from './agent/templates/rendering.ts';
 export { LoginSession } from './login/index.ts';

@@ -6,7 +6,7 @@ import {
   utf8Text,
   whyNoAnswer,
 } from '../lib/index.ts';
-import { sendOutside, type OutsideRequest } from './ask-outside.ts';
+import { type OutsideRequest, sendOutside } from './send-outside.ts';
 
 export interface AccessToken {
   readonly token: string;

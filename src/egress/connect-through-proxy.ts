@@ -18,9 +18,9 @@ export async function connectThroughProxy(
   if (proxy === undefined) return undefined;
   const authority = `${url.hostname}:${url.port || 443}`;
   const user = [proxy.username, proxy.password].map(decodeURIComponent).join(':');
-  const ask = proxy.protocol === 'https:' ? askSecure : askPlain;
+  const send = proxy.protocol === 'https:' ? askSecure : askPlain;
   return await new Promise((resolve, reject) => {
-    const request = ask({
+    const request = send({
       host: proxy.hostname.replace(/^\[(.*)\]$/, '$1'),
       port: proxy.port || (proxy.protocol === 'https:' ? 443 : 80),
       method: 'CONNECT',

@@ -1,5 +1,4 @@
 export { type AccessToken, AccessTokens, requestAccessToken } from './access-tokens.ts';
-export { sendOutside, type HttpAnswer, type OutsideRequest } from './ask-outside.ts';
 export { connectThroughProxy } from './connect-through-proxy.ts';
 export { egressAgent } from './egress-agent.ts';
 export { metadataAddress } from './metadata-address.ts';
@@ -7,3 +6,4 @@ export { isOutsideAddress, lookUpOnly, lookUpOutside } from './outside-address.t
 export { outsideReach } from './outside-reach.ts';
 export { isOwnCluster, ofPod } from './own-pod.ts';
 export { safeAddress } from './safe-address.ts';
+export { type HttpAnswer, type OutsideRequest, sendOutside } from './send-outside.ts';

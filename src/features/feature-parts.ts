@@ -2,7 +2,7 @@ import { outsideReach } from '../egress/index.ts';
 import type { Networks } from '../lib/index.ts';
 import type { VaultCore, VaultFeatures } from '../vault/index.ts';
 import { Copier } from './copies/copier.ts';
-import { handOverCopies } from './copies/leave-copies.ts';
+import { handOverCopies } from './copies/hand-over-copies.ts';
 import { corsInForce } from './cors/cors-record.ts';
 import { RememberedRefusals } from './explain-access/remembered-refusals.ts';
 import { Inventory } from './inventory/look-ahead.ts';

@@ -180,7 +180,7 @@ export class VaultSession implements Disposable {
     const login = await loginCall(this.#options.login);
     const sinceMs = Date.now();
     if (this.#hasBatches) {
-      const answer = await this.#ask('sys/batch-read', { login, paths });
+      const answer = await this.#request('sys/batch-read', { login, paths });
       if (!isUnknown(answer)) {
         const { auth } = requireAnswer(answer, 'Cannot log in').body as { readonly auth?: Auth };
         this.#token = tokenIn(auth, sinceMs);
@@ -188,7 +188,7 @@ export class VaultSession implements Disposable {
       }
       this.#hasBatches = false;
     }
-    const answer = requireAnswer(await this.#ask(login.path, login.data), 'Cannot log in');
+    const answer = requireAnswer(await this.#request(login.path, login.data), 'Cannot log in');
     this.#token = tokenIn((answer.body as { readonly auth?: Auth }).auth, sinceMs);
     return await this.#readAll(paths);
   }
@@ -196,7 +196,7 @@ export class VaultSession implements Disposable {
   async #readAll(paths: readonly string[]): Promise<Answers> {
     const token = this.#token?.value;
     if (this.#hasBatches && paths.length > 1) {
-      const answer = await this.#ask('sys/batch-read', { paths }, token);
+      const answer = await this.#request('sys/batch-read', { paths }, token);
       if (!isUnknown(answer)) return answersIn(requireAnswer(answer, 'Cannot read the secrets'));
       this.#hasBatches = false;
     }
@@ -206,7 +206,7 @@ export class VaultSession implements Disposable {
   }
 
   /** Sends a request that can be repeated: a login or a batch. */
-  #ask(path: string, body: unknown, token = ''): Promise<VaultAnswer> {
+  #request(path: string, body: unknown, token = ''): Promise<VaultAnswer> {
     return this.#send({ method: 'POST', path, body, token }, true);
   }
 

@@ -196,7 +196,7 @@ export class Evaluation {
     return this.#operand(first, context, args);
   }
 
-  /** @param given the arguments, if the operand is called. */
+  /** @param args the arguments, if the operand is called. */
   #operand(operand: Operand, context: Context, args: readonly (() => Value)[] = []): Value {
     this.#line = operand.line;
     const { path } = operand;

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { sendOutside, type OutsideRequest } from '../egress/index.ts';
+import { type OutsideRequest, sendOutside } from '../egress/index.ts';
 import { StrongroomError, signedClaims, utf8Text, whyNoAnswer } from '../lib/index.ts';
 import { type GoogleFederation, googleCredentialsIn } from './credentials.ts';
 import { exchangedToken } from './google-token.ts';

@@ -4,7 +4,7 @@ import { StrongroomError } from '../lib/index.ts';
 
 /**
  * Compiles a template in a Kubernetes object, so that its author sees errors immediately.
- * @param place names the template in errors.
+ * @param source names the template in errors.
  * @throws StrongroomError `config.invalid`
  */
 export function compileTemplate(

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 /** The source of a text. */
 export interface TextOrigin {
-  /** With "/" between folders; "-" for standard input. */
+  /** The file's path, with "/" between folders; "-" for standard input. */
   readonly path: string;
   /** The commit that added the text, and its date. */
   readonly commit?: string;

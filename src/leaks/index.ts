@@ -1,9 +1,9 @@
 export { Baseline, baselineText } from './baseline.ts';
 export { candidatesIn, partsOfSecret } from './candidates.ts';
 export { DIGEST_BYTES, digestOf } from './digests.ts';
+export { encodedTexts } from './encoded-texts.ts';
 export { type Finding, maskedSecret } from './finding.ts';
-export { IgnoredLines } from './ignored-places.ts';
-export { encodedTexts } from './packed-texts.ts';
+export { IgnoredLines } from './ignored-lines.ts';
 export { sarifReport } from './sarif.ts';
 export { textsBelow } from './sources/files.ts';
 export { outputOfGit, repositoryOf } from './sources/git.ts';

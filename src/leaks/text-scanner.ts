@@ -1,7 +1,7 @@
+import { encodedTexts } from './encoded-texts.ts';
 import type { Finding, TextOrigin } from './finding.ts';
 import { KeywordFinder } from './keyword-finder.ts';
 import { KUBERNETES_SECRET, kubernetesSecrets } from './kubernetes-secrets.ts';
-import { encodedTexts } from './packed-texts.ts';
 import { isLockFile } from './passed-over.ts';
 import { ownRules } from './rules/own-rules.ts';
 import type { Rule } from './rules/rule.ts';

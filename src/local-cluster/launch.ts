@@ -6,7 +6,7 @@ import { closeSync, openSync } from 'node:fs';
 export interface Program {
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** The file to which its output is appended. */
+  /** The file to which the program's output is appended. */
   readonly logFile: string;
 }
 

@@ -79,19 +79,19 @@ export function launchNode(
 /**
  * Waits until a started process serves, sealed or not.
  *
- * @param look returns the state that the process has written so far.
+ * @param readReady returns the state that the process has written so far.
  * @throws StrongroomError `cluster.start-failed` with the reason from its log, or the reason of `signal`.
  */
 export async function untilServing(
   node: NamedNode,
   process: { readonly running: boolean; readonly pid?: number | undefined },
   { signal, readyMs = READY_MS, logTail }: ServingOptions = {},
-  look: () => Ready | undefined = () => lastReady(node),
+  readReady: () => Ready | undefined = () => lastReady(node),
 ): Promise<Ready> {
   const deadline = performance.now() + readyMs;
   for (;;) {
     signal?.throwIfAborted();
-    const ready = look();
+    const ready = readReady();
     if (ready !== undefined) return ready;
     const isLate = performance.now() > deadline;
     if (isLate || !process.running) {

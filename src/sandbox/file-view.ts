@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { StrongroomError } from '../lib/index.ts';
-import { credentialsAt, isBelow } from './credential-places.ts';
+import { credentialsAt, isBelow } from './credential-paths.ts';
 import { committedFiles, gitFoldersIn, withoutCredentials } from './git-files.ts';
 import { projectFolder } from './project-folder.ts';
 import { secretFilesIn } from './secret-files.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { StrongroomError } from '../lib/index.ts';
-import { credentialsAt, isBelow } from './credential-places.ts';
+import { credentialsAt, isBelow } from './credential-paths.ts';
 
 /** The folders in which the program works. */
 export interface ProjectFolder {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, delimiter, dirname, isAbsolute, join } from 'node:path';
-import { credentialsAt, isBelow } from './credential-places.ts';
+import { credentialsAt, isBelow } from './credential-paths.ts';
 import { systemPrograms } from './system-files.ts';
 
 /** Folders of a home folder with compilers, interpreters and installed programs. */

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { type Receiver, undelivered } from '../audit/index.ts';
 import type { Clock } from '../lib/index.ts';
-import { depotConfigOf, openDepot } from './backups/open-depot.ts';
+import { openBackupStorage, storageConfigOf } from './backups/open-backup-storage.ts';
 import type { NodeConfig } from './config/index.ts';
 
 const WRITE_MS_MAX = 10_000;
@@ -27,9 +27,9 @@ export function bucketReceiver(
       lastMs = Math.max(lastMs + 1, clock.wallMs());
       const time = new Date(lastMs).toISOString().replace(/[-:]/g, '');
       try {
-        const depot = await openDepot(await depotConfigOf(target));
+        const storage = await openBackupStorage(await storageConfigOf(target));
         const name = `${node}.${target.name}.${time}.log`;
-        await depot.write(name, Readable.from([lines]), AbortSignal.timeout(WRITE_MS_MAX));
+        await storage.write(name, Readable.from([lines]), AbortSignal.timeout(WRITE_MS_MAX));
       } catch (error) {
         const message = error instanceof Error ? error.message : String(error);
         throw undelivered(message.replace(/^Cannot write a backup: /, ''), error);

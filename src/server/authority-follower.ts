@@ -13,7 +13,7 @@ import type { Foundation } from './foundation.ts';
 export interface AuthorityFollowerParts
   extends Pick<Foundation, 'records' | 'peers' | 'clock' | 'log'> {
   readonly config: Pick<Foundation['config'], 'dataDir' | 'name'>;
-  readonly askLeader: (request: PeerRequest) => Promise<Payload>;
+  readonly callLeader: (request: PeerRequest) => Promise<Payload>;
   /** Called with the new certificate, so that the API's port uses it, too. */
   readonly onChange: (tls: NodeTls) => void;
 }
@@ -69,9 +69,9 @@ export class AuthorityFollower {
   }
 
   async #renew(): Promise<void> {
-    const { config, peers, askLeader, log } = this.#parts;
+    const { config, peers, callLeader, log } = this.#parts;
     const { csrPem, privateKeyPem } = await createCertificateRequest({ name: config.name });
-    const answer = await askLeader({ kind: 'renew-certificate', csr: csrPem });
+    const answer = await callLeader({ kind: 'renew-certificate', csr: csrPem });
     const certificatePem = String(answer['certificate']);
     const { caPem } = peers.tls();
     if (issuerAmong(certificatePem, caPem) === undefined) {

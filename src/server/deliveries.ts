@@ -25,7 +25,7 @@ export function reportDeliveries(
       const deliveries = noted.take(DELIVERIES_AT_ONCE);
       if (deliveries.length === 0) break;
       try {
-        await exchange.askLeader({ kind: 'deliveries', deliveries: [...deliveries] });
+        await exchange.callLeader({ kind: 'deliveries', deliveries: [...deliveries] });
       } catch (error) {
         noted.requeue(deliveries);
         throw error;

@@ -54,7 +54,7 @@ export interface Platform {
   readonly log: Logger;
   readonly logLevels: LogLevels;
   readonly metrics: PromMetrics;
-  /** Undefined if tracing is off. */
+  /** The node's tracer; undefined if tracing is off. */
   readonly tracing: Tracing | undefined;
   readonly version: string;
   /** When the sources of this build were last changed. */

@@ -14,7 +14,7 @@ export { holdRoot } from './keys/root-holder.ts';
 export { engineHsmOf, slotConfigOf } from './keys/slots.ts';
 export { surviveLostConnections } from './lost-connections.ts';
 export { type RunningNode, startNode } from './node.ts';
-export { shouldRestart, KindChange } from './participation/kind-change.ts';
+export { KindChange, shouldRestart } from './participation/kind-change.ts';
 export { needsSudoAt, policyRuleFor } from './policy-rule-for.ts';
 export { policyWarnings } from './policy-warnings.ts';
 export { type LocalNode, localNode } from './recover/local-node.ts';

@@ -21,17 +21,17 @@ export async function takeInventory(
   foundation: Foundation,
   service: Pick<Service, 'keyring' | 'inventory'>,
 ): Promise<BackgroundJob> {
-  const look = await inventoryLook(foundation, service);
+  const check = await inventoryRun(foundation, service);
   return new BackgroundJob(foundation, {
     name: 'inventory',
     everyMs: LOOK_MS,
     restFactor: LOOK_REST_FACTOR,
-    run: look,
+    run: check,
   });
 }
 
 /** @returns a function that takes the inventory once, for Prometheus and, in signed messages, for the webhooks. */
-export async function inventoryLook(
+export async function inventoryRun(
   foundation: Foundation,
   { keyring, inventory }: Pick<Service, 'keyring' | 'inventory'>,
 ): Promise<(signal: Cancellation) => Promise<void>> {
@@ -55,7 +55,7 @@ export async function inventoryLook(
     }
     const ahead = await inventory.lookAhead(signal);
     if (ahead === undefined) return;
-    gauges.tell(ahead);
+    gauges.update(ahead);
     for (const { hook, address } of hooks) {
       try {
         await warn(hook, address, ahead.endings, signal);
@@ -116,7 +116,7 @@ function gaugesOf(foundation: Foundation) {
     clear() {
       for (const gauge of [secrets, ending, reach]) gauge.clear();
     },
-    tell(ahead: Ahead) {
+    update(ahead: Ahead) {
       for (const age of secretAges) secrets.set(ahead.ages.get(age) ?? 0, { age });
       for (const kind of KINDS)
         for (const within of WITHIN) {

@@ -120,7 +120,7 @@ async function start(
     tracing,
     version,
     sourceDateMs: sourceDateMs(),
-    kept: retainedRoot,
+    retainedRoot,
     askPin,
     firstRootToken,
     setUp,

@@ -44,7 +44,7 @@ export class OwnCertificate {
     return new OwnCertificate(files, parts, found);
   }
 
-  /** Uses the present content of the files from here on. Open connections are not affected. */
+  /** Reloads the certificate from its files. Open connections are not affected. */
   async follow(): Promise<void> {
     const { log } = this.#parts;
     try {

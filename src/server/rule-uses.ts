@@ -41,7 +41,7 @@ export function gatherRuleUses(
     async run() {
       if (clock.monotonicMs() < dueMs) return;
       await reportRuleUses(vault.ruleUses, (uses) =>
-        exchange.askLeader({ kind: 'rule-uses', uses }),
+        exchange.callLeader({ kind: 'rule-uses', uses }),
       );
       dueMs = clock.monotonicMs() + REPORT_EVERY_MS;
     },

@@ -105,7 +105,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
   );
   const sealRecords = new ReplicatedSealRecords(records, {
     isLeader: () => participation.isLeader(),
-    askLeader: async (request) => void (await late.exchange?.askLeader(request)),
+    callLeader: async (request) => void (await late.exchange?.callLeader(request)),
     isProof: (proof) =>
       isLifter(records, proof) ||
       (keyring.root !== undefined && equalBytes(proofOfRoot(keyring.root.key), proof)),
@@ -320,7 +320,7 @@ export async function openService(foundation: Foundation, closers: Closers): Pro
     caRotation,
     authority: new AuthorityFollower({
       ...foundation,
-      askLeader: (request) => exchange.askLeader(request),
+      callLeader: (request) => exchange.callLeader(request),
       onChange(tls) {
         if (certificate === undefined) portIdentity?.replace(apiIdentity(tls));
         else certificate.identity.replaceAside(toNodes(tls));

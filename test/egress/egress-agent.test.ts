@@ -5,7 +5,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { sendByPost } from '../../src/audit/ship/http-receiver.ts';
-import { requestJson } from '../../src/auth/outside/ask-https.ts';
+import { requestJson } from '../../src/auth/outside/request-json.ts';
 import { egressAgent } from '../../src/egress/index.ts';
 import { CancelSource } from '../../src/lib/index.ts';
 import { S3Client } from '../../src/server/backups/s3-client.ts';
@@ -71,7 +71,7 @@ it('issuers, S3 stores and HTTP targets are asked through the proxy that HTTPS_P
     ca,
     credentials: { accessKeyId: 'a', secretAccessKey: 'b', sessionToken: undefined },
   });
-  expect((await client.ask('look', { method: 'GET' }, signal)).texts.size).toBe(1);
+  expect((await client.request('look', { method: 'GET' }, signal)).texts.size).toBe(1);
   const basic = `Basic ${Buffer.from('me:pass').toString('base64')}`;
   expect(tunnels).toEqual(Array(3).fill(`${HOST}:443 ${basic}`));
 });

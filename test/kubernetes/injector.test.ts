@@ -44,7 +44,7 @@ it('answers the API server, which trusts its certificate, with a pod that has a 
   const pods = '/api/v1/namespaces/shop/pods';
   const create = async (name: string, annotations: object): Promise<Thing> => {
     const body = { metadata: { name, annotations }, spec: { containers: [{ name: 'app' }] } };
-    return await person.ask('Cannot create the pod', { method: 'POST', path: pods, body });
+    return await person.request('Cannot create the pod', { method: 'POST', path: pods, body });
   };
   expect((await create('plain', {})).spec).toEqual({ containers: [{ name: 'app' }] });
   const wish = { [`${P}agent-inject`]: 'true', [`${P}agent-inject-secret-db`]: 'secret/shop/db' };

@@ -22,7 +22,7 @@ afterEach(async () => {
 });
 
 /** @param asked the connection to the API server. */
-function compete(holder: string, at: string[], asked: Pick<KubernetesApi, 'ask'> = api) {
+function compete(holder: string, at: string[], asked: Pick<KubernetesApi, 'request'> = api) {
   const end = new AbortController();
   const lease = { namespace: 'vault', name: 'controller', holder };
   const lock = new LeaseLock(lease, { api: asked, clock, random: new SeededRandom(1) });
@@ -54,10 +54,10 @@ it('passes from one that cannot renew to another, which begins after the first h
   const at: string[] = [];
   let isCutOff = false;
   const first = compete('a', at, {
-    ask: (what, question) =>
+    request: (what, question) =>
       isCutOff
         ? Promise.reject(new StrongroomError('kubeapi.unreachable', what))
-        : api.ask(what, question),
+        : api.request(what, question),
   });
   await expect.poll(() => at).toEqual(['a begins']);
   const second = compete('b', at);

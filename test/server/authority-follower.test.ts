@@ -43,7 +43,7 @@ it('a certificate that comes while the CA is replaced never stands beside a CA t
         tls = fresh;
       },
     } as never,
-    async askLeader({ csr }: { readonly csr?: string } & object) {
+    async callLeader({ csr }: { readonly csr?: string } & object) {
       // Between the request and its answer, the cluster switches to the new CA.
       authority ??= {
         rotation: 1,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Foundation } from '../../src/server/foundation.ts';
-import { inventoryLook } from '../../src/server/inventory.ts';
+import { inventoryRun } from '../../src/server/inventory.ts';
 import type { Service } from '../../src/server/service.ts';
 import { type PromMetrics, promMetrics, quietLogger } from '../../src/telemetry/index.ts';
 import { temporaryFolder } from '../harness/temporary-folder.ts';
@@ -74,7 +74,7 @@ async function inventoryOf(metrics = promMetrics()) {
     metrics,
   };
   const service = { inventory: v.inventory, keyring: { barrier: v.barrier } };
-  const once = await inventoryLook(
+  const once = await inventoryRun(
     foundation as unknown as Foundation,
     service as unknown as Service,
   );

@@ -2,7 +2,10 @@ import { mkdir, mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { depotConfigOf, openDepot } from '../../src/server/backups/open-depot.ts';
+import {
+  openBackupStorage,
+  storageConfigOf,
+} from '../../src/server/backups/open-backup-storage.ts';
 import { S3Client } from '../../src/server/backups/s3-client.ts';
 import { s3Settings } from '../../src/server/backups/s3-settings.ts';
 import { eventually, TestCluster } from '../harness/cluster.ts';
@@ -168,8 +171,8 @@ test.skipIf(!s3Installed)(
       );
     await logged('there is no such bucket');
     using client = new S3Client(await s3Settings('s3://backups', settings, environment));
-    await client.ask('make a bucket', { method: 'PUT' }, AbortSignal.timeout(120_000));
-    const depot = await openDepot(await depotConfigOf({ to, s3: settings }, environment));
+    await client.request('make a bucket', { method: 'PUT' }, AbortSignal.timeout(120_000));
+    const depot = await openBackupStorage(await storageConfigOf({ to, s3: settings }, environment));
     const proved = async () =>
       (await depot.list('', AbortSignal.timeout(120_000))).filter(({ name }) =>
         name.endsWith('.proved'),

@@ -139,11 +139,11 @@ describe('who may take part', () => {
     const denied = { code: 'auth.permission-denied' };
     for (const record of ['seal/layout', 'seal/slots/main']) {
       const write = { kind: 'seal-records', changes: { [record]: null }, expected: {} } as const;
-      await expect(caller.ask(leader, write)).rejects.toMatchObject(denied);
+      await expect(caller.request(leader, write)).rejects.toMatchObject(denied);
     }
     const digests = { kind: 'digests', format: 1, revision: 1, scrub: 0 } as const;
-    await expect(caller.ask(leader, digests)).rejects.toMatchObject(denied);
-    expect(await caller.ask(leader, { kind: 'report' })).toMatchObject({ node: leader });
+    await expect(caller.request(leader, digests)).rejects.toMatchObject(denied);
+    expect(await caller.request(leader, { kind: 'report' })).toMatchObject({ node: leader });
   });
 
   test('a node speaks to another under its own certificate only', async () => {

@@ -30,7 +30,7 @@ test('marked names and values are nowhere on disk, in logs, metrics, snapshots, 
     ['n3', 'n1'],
     ['n4', 'n1'],
   ] as const) {
-    site.way(from, to).onBytes = (chunk) => {
+    site.proxy(from, to).onBytes = (chunk) => {
       if (capturedBytes > CAPTURE_BYTES_MAX) return;
       capturedBytes += chunk.length;
       captured.push(Buffer.from(chunk));

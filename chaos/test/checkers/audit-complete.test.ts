@@ -6,8 +6,8 @@ import { openFileSink, type SignedHead, signHead } from '../../../src/audit/inde
 import { hex, SecretBytes, systemClock } from '../../../src/lib/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/telemetry/index.ts';
 import { auditComplete } from '../../checkers/audit-complete.ts';
-import type { Cluster } from '../../grounds/ground.ts';
-import { observationOf } from '../../grounds/observation.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import { observationOf } from '../../environments/observation.ts';
 import type { Entry } from '../../history/history.ts';
 
 type Shown = readonly ['request' | 'response', string, string?];

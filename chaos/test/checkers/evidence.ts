@@ -1,6 +1,6 @@
 import type { Checker, Judgement } from '../../checkers/checker.ts';
-import type { Cluster } from '../../grounds/ground.ts';
-import { observationOf } from '../../grounds/observation.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import { observationOf } from '../../environments/observation.ts';
 import type { Entry } from '../../history/history.ts';
 
 /** Runs a checker on one history, as the runner would. */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { StrongroomError } from '../../../src/lib/index.ts';
 import { compare, sameState } from '../../checkers/same-state.ts';
-import type { Cluster } from '../../grounds/ground.ts';
-import { observationOf } from '../../grounds/observation.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import { observationOf } from '../../environments/observation.ts';
 
 type Secrets = Readonly<Record<string, string>>;
 

@@ -1,6 +1,6 @@
 import { StrongroomError } from '../../../src/lib/index.ts';
-import type { FaultControls } from '../../grounds/fault-controls.ts';
-import type { VaultClient } from '../../grounds/ground.ts';
+import type { VaultClient } from '../../environments/environment.ts';
+import type { FaultControls } from '../../environments/fault-controls.ts';
 
 const SHARES_NEEDED = 3;
 

@@ -1,9 +1,9 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { type Clock, SeededRandom } from '../../../src/lib/index.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import { observationOf } from '../../environments/observation.ts';
 import { faultNamed, faults } from '../../faults/catalogue.ts';
-import type { Cluster } from '../../grounds/ground.ts';
-import { observationOf } from '../../grounds/observation.ts';
 import { FakeControls } from './fake-controls.ts';
 
 const names = ['voter-1', 'voter-2', 'voter-3'];

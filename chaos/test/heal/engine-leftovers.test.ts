@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
 import { endEngine, removeRun } from '../../heal/engine-leftovers.ts';
-import { type HealStep, shellOf, runStep } from '../../heal/heal-step.ts';
+import { type HealStep, runStep, shellOf } from '../../heal/heal-step.ts';
 
 let folder = '';
 let server: Server | undefined;

@@ -2,12 +2,12 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
-import type { Environment } from '../../grounds/ground.ts';
+import type { Environment } from '../../environments/environment.ts';
 import { HealPlan, healStateFile } from '../../heal/heal-plan.ts';
 import type { LongOptions } from '../../long/options.ts';
 import { ResultsFile } from '../../long/results-file.ts';
 import { runLong } from '../../long/run-long.ts';
-import { fakeEnvironment } from '../runner/fake-ground.ts';
+import { fakeEnvironment } from '../runner/fake-environment.ts';
 
 const optionsFor = (folder: string, scenarios: readonly string[], forMs = 1): LongOptions => ({
   forMs,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { objectiveRows } from '../../long/objective-rows.ts';
 import { recoveryRows } from '../../long/recovery-rows.ts';
 import type { FaultResult, RunResult } from '../../long/result.ts';
-import { scenarioRows, formatSeeds } from '../../long/scenario-rows.ts';
+import { formatSeeds, scenarioRows } from '../../long/scenario-rows.ts';
 import { longTables } from '../../long/tables.ts';
 import { type Assertion, parseAssertion } from '../../scenario/assertion.ts';
 

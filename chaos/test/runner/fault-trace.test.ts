@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { faultsFelt } from '../../checkers/faults-felt.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import { observationOf } from '../../environments/observation.ts';
 import type { Fault } from '../../faults/fault.ts';
-import type { Cluster } from '../../grounds/ground.ts';
-import { observationOf } from '../../grounds/observation.ts';
 import { FaultTrace } from '../../runner/fault-trace.ts';
-import { JumpingClock } from './fake-ground.ts';
+import { JumpingClock } from './fake-environment.ts';
 
 /** Two nodes whose logs are written by the test. */
 function twoNodes() {
@@ -12,7 +12,7 @@ function twoNodes() {
   const cluster = {
     clock: new JumpingClock(),
     nodes: [{ name: 'one' }, { name: 'two' }],
-    saidSince: (node: string, mark: number) => {
+    logSince: (node: string, mark: number) => {
       const text = logs[node] ?? '';
       return Promise.resolve({ text: text.slice(mark), length: text.length });
     },

@@ -7,7 +7,7 @@ import { readRecord } from '../../runner/read-record.ts';
 import { runScenario } from '../../runner/run-scenario.ts';
 import { parseScenario } from '../../scenario/parse-scenario.ts';
 import { vocabulary } from '../../vocabulary.ts';
-import { type FakeBehaviour, fakeEnvironment } from './fake-ground.ts';
+import { type FakeBehaviour, fakeEnvironment } from './fake-environment.ts';
 
 const text = `name: sample
 title: A sample

@@ -45,7 +45,7 @@ test('a sound scenario is read, with its nodes named and its times in millisecon
     'west-1 west',
   ]);
   expect(scenario.timeline).toMatchObject([
-    { fault: 'kill', on: { kind: 'leader' }, atMs: 1_000, forMs: 2_000, place: { line: 14 } },
+    { fault: 'kill', on: { kind: 'leader' }, atMs: 1_000, forMs: 2_000, position: { line: 14 } },
   ]);
 });
 

@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { requirement } from '../../../test/harness/requirements.ts';
 import { Strongroom } from '../../../test/harness/strongroom-process.ts';
 import { findScenario } from '../../cli/library.ts';
+import { missingFor } from '../../environments/processes/interposers.ts';
 import { faultNamed } from '../../faults/catalogue.ts';
-import { missingFor } from '../../grounds/processes/interposers.ts';
 import { readRecord } from '../../runner/read-record.ts';
 
 const scenario = await findScenario('everything');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../test/harness/temporary-folder.ts';
-import { processEnvironment } from '../../grounds/processes/process-ground.ts';
+import { processEnvironment } from '../../environments/processes/process-environment.ts';
 import { HealPlan } from '../../heal/heal-plan.ts';
 import type { ClusterShape } from '../../scenario/scenario.ts';
 

@@ -5,7 +5,7 @@ import { managedKeys, noHsms } from '../../../src/vault/index.ts';
 import { startVault, type VaultFixture } from '../../../test/harness/vault.ts';
 import { reportedRevocations, serialsUnique } from '../../checkers/certificates.ts';
 import { messagesOpen } from '../../checkers/messages-open.ts';
-import type { Cluster } from '../../grounds/ground.ts';
+import type { Cluster } from '../../environments/environment.ts';
 import { History } from '../../history/history.ts';
 import { certificates } from '../../workloads/certificates.ts';
 import { transit } from '../../workloads/transit.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { SeededRandom, StrongroomError } from '../../../src/lib/index.ts';
 import type { TokenInput, TokenOutput } from '../../checkers/token-lifetimes.ts';
-import type { Cluster } from '../../grounds/ground.ts';
+import type { Cluster } from '../../environments/environment.ts';
 import { type Entry, History } from '../../history/history.ts';
 import { tokens } from '../../workloads/tokens.ts';
-import { JumpingClock } from '../runner/fake-ground.ts';
+import { JumpingClock } from '../runner/fake-environment.ts';
 
 type TokenEntry = Entry<TokenInput, TokenOutput>;
 

@@ -1,4 +1,4 @@
-import { sendOutside, isOutsideAddress, lookUpOnly } from '../../egress/index.ts';
+import { isOutsideAddress, lookUpOnly, sendOutside } from '../../egress/index.ts';
 import type { Networks } from '../../lib/index.ts';
 import { isWithin } from './canary-bound.ts';
 import type { CanarySettings } from './canary-fields.ts';

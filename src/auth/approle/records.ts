@@ -28,7 +28,7 @@ export const kinds = {
 export type Role = TokenSettings &
   Omit<MessageOf<typeof roleFields>, 'localSecretIds'> & {
     readonly roleId: string;
-    /** Absent in records that older releases wrote. */
+    /** Whether secret ids are local to this cluster. Absent in older records. */
     readonly localSecretIds?: boolean;
   };
 
@@ -42,7 +42,7 @@ export interface SecretId {
   readonly usesLeft: number;
   readonly metadata: Readonly<Record<string, string>>;
   readonly cidrList: readonly string[];
-  /** Absent in records that older releases wrote. */
+  /** The networks that may use the issued tokens. Absent in older records. */
   readonly tokenBoundCidrs?: readonly string[];
   readonly updatedAtMs?: number;
   /** Id of the entity that created the secret id. Absent if the caller had none, and in older records. */

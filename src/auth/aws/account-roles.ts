@@ -10,7 +10,7 @@ import {
   type Operation,
 } from '../../vault/index.ts';
 import { mountField, namesLike } from '../names.ts';
-import { type AwsCallOptions, unavailable } from './ask-aws.ts';
+import { type AwsCallOptions, unavailable } from './call-aws.ts';
 import { type ClientConfig, configuredSts, kinds, retriesOf } from './client-config.ts';
 
 const ROLE = /^arn:aws(?:-[a-z]+)*:iam::(\d{12}):role\/[\w+=,.@/-]{1,512}$/;

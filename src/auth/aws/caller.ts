@@ -1,5 +1,5 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import { type AwsCallOptions, callAws, unavailable } from './ask-aws.ts';
+import { type AwsCallOptions, callAws, unavailable } from './call-aws.ts';
 import type { CallerRequest } from './caller-request.ts';
 import { type Caller, callerFrom } from './principal.ts';
 

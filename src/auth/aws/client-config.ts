@@ -10,7 +10,7 @@ import {
 import { mountConfig } from '../mount-config.ts';
 import { mountField } from '../names.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { client: 1, role: 2, identity: 3, account: 4, key: 5 } as const;
 
 export interface ClientConfig {

@@ -8,7 +8,7 @@ import {
 } from '../../aws/index.ts';
 import { hasCode, invariant, StrongroomError } from '../../lib/index.ts';
 import { type AccountRole, assumed } from './account-roles.ts';
-import { type AwsCallOptions, callAws, unavailable } from './ask-aws.ts';
+import { type AwsCallOptions, callAws, unavailable } from './call-aws.ts';
 import { type ClientConfig, retriesOf } from './client-config.ts';
 import { isSamePrincipal, type Principal, principalOf } from './principal.ts';
 

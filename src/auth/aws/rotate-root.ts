@@ -155,7 +155,7 @@ function credentialsOf({ id, secret }: IssuedKey): AwsCredentials {
 
 /** Manages the access keys of the IAM user that the credentials belong to. */
 function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clock): KeyServer {
-  const ask = async (
+  const send = async (
     service: 'iam' | 'sts',
     action: string,
     fields: Readonly<Record<string, string>>,
@@ -183,12 +183,12 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
   return {
     keysMax: KEYS_MAX,
     async list(signal) {
-      const answer = await ask('iam', 'ListAccessKeys', {}, signal);
+      const answer = await send('iam', 'ListAccessKeys', {}, signal);
       const result = 'ListAccessKeysResponse/ListAccessKeysResult';
       return answer.textsAt(`${result}/AccessKeyMetadata/member/AccessKeyId`);
     },
     async create(signal) {
-      const answer = await ask('iam', 'CreateAccessKey', {}, signal);
+      const answer = await send('iam', 'CreateAccessKey', {}, signal);
       const at = 'CreateAccessKeyResponse/CreateAccessKeyResult/AccessKey';
       const [id, secret] = [
         answer.textAt(`${at}/AccessKeyId`),
@@ -200,7 +200,7 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
     },
     async isAccepted(key, signal) {
       try {
-        await ask('sts', 'GetCallerIdentity', {}, signal, credentialsOf(key));
+        await send('sts', 'GetCallerIdentity', {}, signal, credentialsOf(key));
         return true;
       } catch (error) {
         if (UNKNOWN_KEY.includes(codeOf(error))) return false;
@@ -209,7 +209,7 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
     },
     async remove(id, signal) {
       try {
-        await ask('iam', 'DeleteAccessKey', { AccessKeyId: id }, signal);
+        await send('iam', 'DeleteAccessKey', { AccessKeyId: id }, signal);
       } catch (error) {
         if (!codeOf(error).startsWith('NoSuchEntity')) throw error;
       }

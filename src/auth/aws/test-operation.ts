@@ -8,7 +8,7 @@ import {
   revision,
 } from '../../vault/index.ts';
 import { wrongSetting } from '../outside/wrong-setting.ts';
-import { type AwsCallOptions, callAws } from './ask-aws.ts';
+import { type AwsCallOptions, callAws } from './call-aws.ts';
 import { callerOf } from './caller.ts';
 import { clientFields, USUAL, validConfig } from './client-config.ts';
 

@@ -1,5 +1,5 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import type { AzureClient } from './ask-azure.ts';
+import type { AzureClient } from './azure-client.ts';
 import type { Caller, Resource } from './caller.ts';
 import { type AzureRole, isForAll } from './roles.ts';
 
@@ -10,14 +10,14 @@ const API_VERSION = '2022-03-01';
 /**
  * Checks a caller against a role. A bound that can't be checked refuses the caller.
  *
- * @param ask undefined if the vault has no identity of its own. Then only the facts in the token are known.
+ * @param azure undefined if the vault has no identity of its own. Then only the facts in the token are known.
  * @returns the name of the caller's scale set, if it is in one.
  * @throws StrongroomError `auth.wrong-credentials`, `azure.unavailable`
  */
 export async function admit(
   role: AzureRole,
   { objectId, groups, resource }: Caller,
-  ask: AzureClient | undefined,
+  azure: AzureClient | undefined,
 ): Promise<{ readonly scaleSet: string | undefined }> {
   if (!isIn(role.boundServicePrincipalIds, objectId))
     throw wrongCredentials('The caller is not in bound_service_principal_ids');
@@ -40,7 +40,7 @@ export async function admit(
     throw wrongCredentials('The resource is in none of bound_resource_groups');
   const isCompute = [MACHINE, SCALE_SET].includes(resource.type);
   const known =
-    ask !== undefined && isCompute ? await readMachine(ask, resource, objectId) : undefined;
+    azure !== undefined && isCompute ? await readMachine(azure, resource, objectId) : undefined;
   const scaleSet = known?.scaleSet ?? setIn(resource);
   if (!isForAll(boundLocations) && !isIn(boundLocations, known?.location))
     throw wrongCredentials(
@@ -71,8 +71,8 @@ function setIn(resource: Resource | undefined): string | undefined {
 }
 
 /** Reads the machine or scale set from Azure. It may be gone, or have lost the identity, since it got its token. */
-async function readMachine(ask: AzureClient, { id, type, name }: Resource, objectId: string) {
-  const found = await ask(
+async function readMachine(azure: AzureClient, { id, type, name }: Resource, objectId: string) {
+  const found = await azure(
     `${encodeURI(id)}?api-version=${API_VERSION}`,
     type === MACHINE
       ? 'Microsoft.Compute/virtualMachines/read'

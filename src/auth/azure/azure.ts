@@ -97,7 +97,7 @@ async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
   const role = roles.read(c, name);
   if (role === undefined) throw wrongCredentials('There is no such role');
   const { admit } = await import('./admission.ts');
-  const { azureClient } = await import('./ask-azure.ts');
+  const { azureClient } = await import('./azure-client.ts');
   const { scaleSet } = await admit(role, caller, azureClient(configFor(c), c));
   const { objectId, applicationId, groups = [], resource } = caller;
   const metadata = Object.entries({

@@ -10,7 +10,7 @@ import {
 import { mountConfig } from '../mount-config.ts';
 import { mountField } from '../names.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
 export interface AzureConfig {
@@ -133,7 +133,7 @@ function validConfig(
     const url = safeAddress(address);
     if (url === undefined)
       throw invalidRequest(`custom_endpoint: ${name} begins with https://, or is on this machine`);
-    // Otherwise an administrator of this mount could have the node's access token sent to a server of their own.
+    // The server must be the cloud's own, or an administrator of this mount could steal the node's access token.
     if (useManagedIdentity && url.protocol === 'https:' && url.origin !== usual.management)
       throw invalidRequest('custom_endpoint cannot be another server with use_managed_identity');
   }

@@ -14,13 +14,13 @@ import { mountConfig } from '../mount-config.ts';
 import { mountField, nameField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
+import { BundleCache } from './bundle-cache.ts';
 import type { Certificate, CertificateReader } from './certificate.ts';
 import { chainTo } from './chain.ts';
 import { matchesRole, metadataOf } from './match-role.ts';
-import { BundleCache } from './read-bundles.ts';
 import { RevokedCertificates } from './revocations.ts';
 import { type CertRole, kinds, roleOperations, roles } from './roles.ts';
-import { type ResponderRules, OcspQueries } from './status.ts';
+import { OcspQueries, type ResponderRules } from './status.ts';
 
 const auth = 'cert';
 /** Maximum number of roles that are tried if a login names none. */
@@ -129,7 +129,7 @@ class CertificateChecker {
   }
 }
 
-function login(door: CertificateChecker): Operation {
+function login(checker: CertificateChecker): Operation {
   return defineOperation({
     name: 'cert.login',
     summary: 'Exchanges the client certificate of the connection for a token',
@@ -145,8 +145,8 @@ function login(door: CertificateChecker): Operation {
       kind: 'login',
       onAnyNode: true,
       async prove(c, request) {
-        const shown = await door.shown(c);
-        const questions = door.questions(c);
+        const shown = await checker.shown(c);
+        const questions = checker.questions(c);
         const area = c.mount.area(kinds.role);
         const names =
           request.name === ''
@@ -155,16 +155,16 @@ function login(door: CertificateChecker): Operation {
         const faults = new Set<string>();
         for (const name of names) {
           const role = roles.read(c, name);
-          const fault = role && (await door.faultFor(c, role, shown, questions));
+          const fault = role && (await checker.faultFor(c, role, shown, questions));
           if (fault !== undefined) faults.add(fault);
           if (role === undefined || fault !== undefined) continue;
           const [{ commonName, der }] = shown;
-          const told = metadataOf(role, shown[0]);
+          const certificateMetadata = metadataOf(role, shown[0]);
           const { enableIdentityAliasMetadata = false } = config.read(c.storage, c.mount) ?? {};
-          const metadata = enableIdentityAliasMetadata ? told : {};
+          const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
           const grant: TokenGrant = {
             ...grantOf(role),
-            meta: { ...told, cert_name: name },
+            meta: { ...certificateMetadata, cert_name: name },
             displayName: role.displayName,
             subject: fingerprint(der),
             ...(commonName === '' ? {} : { alias: { name: commonName, metadata } }),
@@ -174,10 +174,10 @@ function login(door: CertificateChecker): Operation {
         throw wrongCredentials([...faults].join('. ') || 'There is no such role');
       },
       async renew(c, { meta, policies, subject }) {
-        const shown = await door.shown(c);
+        const shown = await checker.shown(c);
         const role = roles.read(c, meta['cert_name'] ?? '');
         if (role === undefined) throw wrongCredentials('The role was deleted');
-        const fault = await door.faultFor(c, role, shown, door.questions(c));
+        const fault = await checker.faultFor(c, role, shown, checker.questions(c));
         if (fault !== undefined) throw wrongCredentials(fault);
         const isSame = fingerprint(shown[0].der) === subject;
         if (!isSame && !(config.read(c.storage, c.mount)?.disableBinding ?? false))

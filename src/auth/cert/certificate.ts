@@ -66,7 +66,7 @@ export interface CertificateReader {
   /** Builds an OCSP request. */
   statusQuestion(request: RequestedStatus): Promise<Uint8Array>;
   /**
-   * @param asked includes other certificates that may sign the response.
+   * @param request includes other certificates that may sign the response.
    * @throws Error if the response can't be trusted.
    */
   status(

@@ -16,9 +16,9 @@ import {
   tokenSettings,
 } from '../token-settings.ts';
 import { type Certificate, type CertificateReader, readBundle } from './certificate.ts';
-import { hasIssued, responderAt, type OcspSettings } from './status.ts';
+import { hasIssued, type OcspSettings, responderAt } from './status.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { role: 1, crl: 2, config: 3 } as const;
 
 const pem = (about: string) => ({ type: 'string', max: 64 * 1024, about }) as const;

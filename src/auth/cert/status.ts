@@ -1,9 +1,9 @@
 import {
-  sendOutside,
   type HttpAnswer,
-  type OutsideRequest,
   isOutsideAddress,
   lookUpOutside,
+  type OutsideRequest,
+  sendOutside,
 } from '../../egress/index.ts';
 import type { Reach } from '../../lib/index.ts';
 import type { ProofContext } from '../../vault/index.ts';
@@ -79,16 +79,16 @@ export class OcspQueries {
     );
     if (signer === undefined || addresses.length === 0) return false;
     const isChosen = chosen.length > 0;
-    const ask = (address: string) =>
+    const query = (address: string) =>
       this.#once(ocsp, { address, isChosen, certificate, authority: signer, others });
     const found: Status[] = [];
     if (ocsp.ocspQueryAllServers === true) {
-      found.push(...(await Promise.all(addresses.map(ask))));
+      found.push(...(await Promise.all(addresses.map(query))));
       if (found.every((status) => status === 'good')) return true;
       if (found.some((status) => status === 'revoked' || status === 'unknown')) return false;
     } else {
       for (const address of addresses) {
-        const status = await ask(address);
+        const status = await query(address);
         if (status === 'good' || status === 'revoked') return status === 'good';
         found.push(status);
       }
@@ -114,7 +114,7 @@ export class OcspQueries {
     let status = this.#pending.get(key);
     if (status === undefined) {
       if (this.#pending.size >= QUESTIONS_MAX) return Promise.resolve('unknown');
-      status = this.#ask(ocsp, request).catch((error: unknown) => {
+      status = this.#query(ocsp, request).catch((error: unknown) => {
         this.#c.signal.throwIfAborted();
         const { log, mount } = this.#c;
         const why = error instanceof Error ? error.message : String(error);
@@ -126,7 +126,7 @@ export class OcspQueries {
     return status;
   }
 
-  async #ask(
+  async #query(
     { ocspThisUpdateMaxAgeMs: ageMsMax = 0, isOutsideOnly }: OcspSettings,
     { address, isChosen, ...request }: RequestedResponder,
   ): Promise<Status> {

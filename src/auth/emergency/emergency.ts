@@ -17,10 +17,10 @@ import { id, key } from './messages.ts';
 import {
   type EmergencyRequest,
   type FindActive,
-  namespaceOf,
   isKey,
   isOpen,
   kinds,
+  namespaceOf,
   readRequest,
   stateOf,
   writeRequest,

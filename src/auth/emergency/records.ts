@@ -16,7 +16,7 @@ import {
 } from '../../vault/index.ts';
 import type { roleFields } from './messages.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { role: 1, request: 2, step: 3, notice: 4 } as const;
 
 /** Policies for an emergency, and the number of people who must approve their use. */

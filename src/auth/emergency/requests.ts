@@ -31,16 +31,16 @@ import { roles } from './roles.ts';
 
 const auth = 'emergency';
 const NOT_FOUND = 'emergency.not-found';
-/** Used to look up the people's current entities. */
+/** The parts of a request's context that are needed to look up people's current entities. */
 type IdentityView = Pick<ReadContext, 'storage' | 'namespace'>;
 
 const reason = { type: 'string', max: 1024, about: 'The reason that was given' } as const;
 
 export function requestOperations(): readonly Operation[] {
-  return [ask(), get(), list(), ...steps()];
+  return [createOperation(), get(), list(), ...steps()];
 }
 
-function ask(): Operation {
+function createOperation(): Operation {
   return defineOperation({
     name: 'emergency.ask',
     summary: 'Requests a role and gives a reason; others must approve it',

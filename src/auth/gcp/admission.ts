@@ -1,6 +1,6 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import type { GoogleClient } from './ask-google.ts';
 import type { Caller, Instance } from './caller.ts';
+import type { GoogleClient } from './google-client.ts';
 import type { GcpRole } from './roles.ts';
 
 /** The facts about a caller that a role accepts. */
@@ -16,33 +16,36 @@ export interface Admitted {
 /**
  * Checks a caller against a role. A bound that can't be checked refuses the caller.
  *
- * @param ask undefined if the vault has no account of its own. Then only the facts in the token are known.
+ * @param google undefined if the vault has no account of its own. Then only the facts in the token are known.
  * @throws StrongroomError `auth.wrong-credentials`, `gcp.unavailable`
  */
 export async function admit(
   role: GcpRole,
   caller: Caller,
-  ask: GoogleClient | undefined,
+  google: GoogleClient | undefined,
 ): Promise<Admitted> {
   const found =
     role.type === 'gce'
-      ? await admitInstance(role, caller, ask)
-      : await admitAccount(role, caller, ask);
+      ? await admitInstance(role, caller, google)
+      : await admitAccount(role, caller, google);
   if (!role.addGroupAliases) return { ...found, groups: [] };
-  return { ...found, groups: await groupsOf(found.projectId, required(ask, 'add_group_aliases')) };
+  return {
+    ...found,
+    groups: await groupsOf(found.projectId, required(google, 'add_group_aliases')),
+  };
 }
 
-async function admitAccount(role: GcpRole, caller: Caller, ask: GoogleClient | undefined) {
+async function admitAccount(role: GcpRole, caller: Caller, google: GoogleClient | undefined) {
   if (caller.instance !== undefined && !role.allowGceInference)
     throw wrongCredentials('The role does not let instances log in (allow_gce_inference)');
-  const account = ask === undefined ? caller : await accountFrom(ask, caller);
+  const account = google === undefined ? caller : await accountFrom(google, caller);
   const projectId = 'projectId' in account ? account.projectId : projectIn(caller.email);
   requireAccount(role, account);
   requireProject(role, projectId);
   return { ...account, projectId, instance: caller.instance };
 }
 
-async function admitInstance(role: GcpRole, caller: Caller, ask: GoogleClient | undefined) {
+async function admitInstance(role: GcpRole, caller: Caller, google: GoogleClient | undefined) {
   const { instance } = caller;
   if (instance === undefined)
     throw wrongCredentials('The token is not that of an instance, in the format "full"');
@@ -56,15 +59,16 @@ async function admitInstance(role: GcpRole, caller: Caller, ask: GoogleClient | 
       : regions.length === 0 || regions.some((one) => lastPart(one) === region);
   if (!isThere) throw wrongCredentials('The instance is in another zone or region');
   const labels = Object.entries(role.boundLabels);
-  if (ask !== undefined) {
-    const own = await instanceFrom(ask, instance);
+  if (google !== undefined) {
+    const own = await instanceFrom(google, instance);
     if (
       !labels.every(([key, value]) => Object.hasOwn(own.labels, key) && own.labels[key] === value)
     )
       throw wrongCredentials('The instance lacks one of bound_labels');
-    if (role.boundInstanceGroups.length > 0) await requireGroup(ask, role, instance, own.selfLink);
+    if (role.boundInstanceGroups.length > 0)
+      await requireGroup(google, role, instance, own.selfLink);
   } else if (labels.length > 0 || role.boundInstanceGroups.length > 0) {
-    required(ask, 'bound_labels and bound_instance_groups');
+    required(google, 'bound_labels and bound_instance_groups');
   }
   return { ...caller, projectId: instance.projectId, instance };
 }
@@ -90,8 +94,8 @@ function requireAccount({ boundServiceAccounts: bound }: GcpRole, { email, uniqu
 }
 
 /** Reads the service account from IAM. It may have been deleted or disabled since it got its token. */
-async function accountFrom(ask: GoogleClient, { email, uniqueId }: Caller) {
-  const found = await ask({
+async function accountFrom(google: GoogleClient, { email, uniqueId }: Caller) {
+  const found = await google({
     server: 'iam',
     path: `/v1/projects/-/serviceAccounts/${encodeURIComponent(uniqueId ?? email ?? '')}`,
     permission: 'iam.serviceAccounts.get',
@@ -109,9 +113,9 @@ async function accountFrom(ask: GoogleClient, { email, uniqueId }: Caller) {
   return account;
 }
 
-async function instanceFrom(ask: GoogleClient, { id, name, projectId, zone }: Instance) {
+async function instanceFrom(google: GoogleClient, { id, name, projectId, zone }: Instance) {
   const [project, zoneName, own] = [projectId, zone, name].map(encodeURIComponent);
-  const found = await ask({
+  const found = await google({
     server: 'compute',
     path: `/compute/v1/projects/${project}/zones/${zoneName}/instances/${own}`,
     permission: 'compute.instances.get',
@@ -127,7 +131,7 @@ async function instanceFrom(ask: GoogleClient, { id, name, projectId, zone }: In
 
 /** Requires that the instance is in a bound instance group, which may be in its zone or in its region. */
 async function requireGroup(
-  ask: GoogleClient,
+  google: GoogleClient,
   role: GcpRole,
   { projectId, zone }: Instance,
   selfLink: string,
@@ -137,7 +141,7 @@ async function requireGroup(
     for (const zoneOrRegion of locations) {
       const path = `/compute/v1/projects/${encodeURIComponent(projectId)}/${zoneOrRegion}/instanceGroups/${encodeURIComponent(group)}/listInstances`;
       const filter = new URLSearchParams({ filter: `instance eq ${selfLink}` });
-      const found = await ask({
+      const found = await google({
         server: 'compute',
         path: `${path}?${filter.toString()}`,
         body: {},
@@ -151,9 +155,9 @@ async function requireGroup(
 
 async function groupsOf(
   projectId: string | undefined,
-  ask: GoogleClient,
+  google: GoogleClient,
 ): Promise<readonly string[]> {
-  const found = await ask({
+  const found = await google({
     server: 'crm',
     path: `/v1/projects/${encodeURIComponent(projectId ?? '')}:getAncestry`,
     body: {},
@@ -166,8 +170,8 @@ async function groupsOf(
   return ancestors.map(({ resourceId }) => `${String(resourceId?.type)}-${String(resourceId?.id)}`);
 }
 
-function required(ask: GoogleClient | undefined, what: string): GoogleClient {
-  if (ask !== undefined) return ask;
+function required(google: GoogleClient | undefined, what: string): GoogleClient {
+  if (google !== undefined) return google;
   throw wrongCredentials(
     `Cannot check ${what} of the role: the method's configuration has neither credentials nor use_instance_identity`,
   );

@@ -4,7 +4,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import type { MessageSpec, WriteContext } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
 export interface GcpConfig {
@@ -156,7 +156,7 @@ function validConfig(
     const url = safeAddress(serverAddress(address));
     if (url === undefined)
       throw invalidRequest(`custom_endpoint: ${name} begins with https://, or is on this machine`);
-    // Otherwise an administrator of this mount could have the node's access token sent to a server of their own.
+    // The server must be the cloud's own, or an administrator of this mount could steal the node's access token.
     if (
       useInstanceIdentity &&
       url.protocol === 'https:' &&

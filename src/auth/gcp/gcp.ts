@@ -90,7 +90,7 @@ async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
   const role = roleOf(c, name);
   const config = configOf(c.storage, c.mount);
   const { admit } = await import('./admission.ts');
-  const { googleClient } = await import('./ask-google.ts');
+  const { googleClient } = await import('./google-client.ts');
   const found = await admit(role, caller, googleClient(config, c));
   return {
     uniqueId: found.uniqueId,

@@ -4,12 +4,10 @@ import { invalidRequest } from '../../lib/index.ts';
 import type { MessageSpec, Operation } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2, spent: 3 } as const;
 
-/**
- * Only asymmetric signatures, because anybody who can verify a shared secret could also sign with it (RFC 8725 3.2).
- */
+/** The accepted algorithms. All are asymmetric, as anybody who verifies a shared secret could sign (RFC 8725 3.2). */
 export const ALGORITHMS: readonly string[] =
   'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA Ed25519'.split(' ');
 

@@ -1,7 +1,7 @@
 import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
 import { type OutsideRequest, outsideReach, safeAddress } from '../../egress/index.ts';
 import { Networks, type Reach } from '../../lib/index.ts';
-import { addressNamedBy, requestJson } from '../outside/ask-https.ts';
+import { addressNamedBy, requestJson } from '../outside/request-json.ts';
 import type { JwtConfig } from './config.ts';
 
 /** Keys are fetched again after this time, or earlier if a token names an unknown key. */

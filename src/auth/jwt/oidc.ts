@@ -12,7 +12,7 @@ import {
   wrongCredentials,
 } from '../../vault/index.ts';
 import { mountField, nameField } from '../names.ts';
-import { addressNamedBy, requestJson } from '../outside/ask-https.ts';
+import { addressNamedBy, requestJson } from '../outside/request-json.ts';
 import type { Claims } from './claims.ts';
 import { configOf, type JwtConfig, kinds } from './config.ts';
 import { grantTo, renewal } from './grant.ts';

@@ -1,5 +1,5 @@
 import type { OutsideRequest } from '../../egress/index.ts';
-import { addressNamedBy, requestJson, type JsonAnswer } from '../outside/ask-https.ts';
+import { addressNamedBy, type JsonAnswer, requestJson } from '../outside/request-json.ts';
 import type { JwtConfig } from './config.ts';
 import type { Issuer } from './keys.ts';
 
@@ -26,7 +26,7 @@ export async function redeemCode(
     redirect_uri: redirectUri,
     code_verifier: verifier,
   });
-  const ask = async (isBasic: boolean) => {
+  const send = async (isBasic: boolean) => {
     const body = new URLSearchParams(form);
     const both = `${encodeURIComponent(id)}:${encodeURIComponent(secret)}`;
     if (!isBasic) {
@@ -46,9 +46,9 @@ export async function redeemCode(
     });
   };
   // The client secret is sent in the Authorization header by default (OpenID Connect Discovery 1.0, 3).
-  const ways = issuer.token_endpoint_auth_methods_supported ?? ['client_secret_basic'];
-  const isBasic = ways.includes('client_secret_basic');
-  const answer = await ask(isBasic);
+  const methods = issuer.token_endpoint_auth_methods_supported ?? ['client_secret_basic'];
+  const isBasic = methods.includes('client_secret_basic');
+  const answer = await send(isBasic);
   // An issuer may support both methods, but accept only one of them from this client.
-  return answer.json?.['error'] === 'invalid_client' ? await ask(!isBasic) : answer;
+  return answer.json?.['error'] === 'invalid_client' ? await send(!isBasic) : answer;
 }

@@ -4,7 +4,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import { type MessageSpec, pluginError, type WriteContext } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
 export interface KubernetesConfig {

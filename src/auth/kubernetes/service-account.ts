@@ -2,15 +2,13 @@ import { decodeJwt, jwtVerify } from 'jose';
 import { isOwnCluster, ofPod, safeAddress } from '../../egress/index.ts';
 import type { Payload, Reach } from '../../lib/index.ts';
 import { type ProofContext, pluginError, wrongCredentials } from '../../vault/index.ts';
-import { requestJson, type JsonAnswer } from '../outside/ask-https.ts';
 import { isJoseError } from '../outside/jose-errors.ts';
 import { keysOfPem } from '../outside/pem-keys.ts';
+import { type JsonAnswer, requestJson } from '../outside/request-json.ts';
 import type { KubernetesConfig } from './config.ts';
 
 const SKEW_SECONDS = 60;
-/**
- * Only asymmetric signatures, because anybody who can verify a shared secret could also sign with it (RFC 8725 3.2).
- */
+/** The accepted algorithms. All are asymmetric, as anybody who verifies a shared secret could sign (RFC 8725 3.2). */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512'];
 
 export interface ServiceAccount {

@@ -20,7 +20,7 @@ import {
   tokenSettings,
 } from '../token-settings.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, user: 2, group: 3 } as const;
 
 const text = (about: string, max = 4096) => ({ type: 'string', max, about }) as const;

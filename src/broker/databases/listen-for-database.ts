@@ -5,7 +5,7 @@ import { PROGRAM_CONNECTIONS_MAX } from '../proxy/limits.ts';
 import { databaseTarget } from './database-session.ts';
 import { type DatabaseParts, serveDatabase } from './serve-database.ts';
 
-/** See `Broker.listenForDatabase`. */
+/** Listens for clients of a database service: see `Broker.listenForDatabase`. */
 export async function listenForDatabase(
   address: string,
   access: BrokerAccess,

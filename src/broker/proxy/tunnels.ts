@@ -69,14 +69,14 @@ export async function openTunnel(
     program.destroy();
     throw error;
   }
-  const asked = socket.servername;
-  const isSame = !asked || originOf(asked, true)?.host === host;
+  const requestedName = socket.servername;
+  const isSame = !requestedName || originOf(requestedName, true)?.host === host;
   return {
     origin,
     socket,
     refusal: isSame
       ? undefined
-      : ambiguous(`The TLS connection is for ${String(asked)}, but CONNECT named ${host}`),
+      : ambiguous(`The TLS connection is for ${String(requestedName)}, but CONNECT named ${host}`),
   };
 }
 

@@ -34,7 +34,7 @@ export class ProgramLogins implements AsyncDisposable {
     this.#logins.set(path, login);
     return {
       fields: { ...(await login.get()) },
-      location: place,
+      place,
       revision: 0,
       copyMs: 0,
       isLogin: true,

@@ -74,7 +74,7 @@ export function loginOf([method = '', ...given]: readonly string[]): LoginSettin
   return {
     method,
     path: mount?.slice('path='.length) ?? method,
-    parameters: given.filter((one) => one !== mount),
+    given: given.filter((one) => one !== mount),
   };
 }
 

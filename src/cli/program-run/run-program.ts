@@ -2,17 +2,17 @@ import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { likelyLogin } from '../../client/index.ts';
 import {
+  drainOutput,
   endAlike,
   environmentWith,
   isReadByRunner,
   type KnownSecrets,
   keyInFile,
   keyInMemory,
-  drainOutput,
+  locationsOf,
   maskOutput,
   masksForGitHub,
   passSignals,
-  locationsOf,
   readSecrets,
   SealedCopies,
   type SecretSource,
@@ -146,7 +146,7 @@ function environmentOf(
   { token }: ProgramSession,
   secrets: Values,
 ): Values {
-  const proofs = (login?.parameters ?? []).flatMap((one) => /=env:(.+)$/s.exec(one)?.[1] ?? []);
+  const proofs = (login?.given ?? []).flatMap((one) => /=env:(.+)$/s.exec(one)?.[1] ?? []);
   const environment = environmentWith(secrets, io.env, {
     onlySecrets: options.flag('onlySecrets'),
     keepsOwn: options.flag('keepEnv'),
@@ -269,10 +269,10 @@ function follow(
       `Changes in ${mount} can't be watched, and are looked for each minute: ${error.message}`,
     ),
   );
-  sources.logins.onReplaced(() => watch.look());
-  for (const { location, revision, isLogin } of start.known.values())
+  sources.logins.onReplaced(() => watch.refresh());
+  for (const { place, revision, isLogin } of start.known.values())
     if (isLogin !== true)
-      changes.follow(location.mount, location.path, () => watch.look(), {
+      changes.follow(place.mount, place.path, () => watch.refresh(), {
         afterRevision: revision,
       });
   return {

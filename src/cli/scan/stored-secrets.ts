@@ -2,8 +2,8 @@ import {
   candidatesIn,
   DIGEST_BYTES,
   digestOf,
-  type Finding,
   encodedTexts,
+  type Finding,
   type ScannedText,
 } from '../../leaks/index.ts';
 import { StrongroomError } from '../../lib/index.ts';

@@ -1,15 +1,9 @@
 import { call } from '../parts/call.ts';
+import type { AnswerOf } from '../parts/messages.ts';
 import { exists, invite, type LoginMethod, methodOfType, requireNewUser, taken } from './logins.ts';
 import { createPolicy } from './policies.ts';
 
-export interface Group {
-  readonly id: string;
-  readonly name: string;
-  readonly type: string;
-  readonly policies: readonly string[];
-  readonly memberEntityIds: readonly string[];
-  readonly memberGroupIds: readonly string[];
-}
+export type Group = AnswerOf<'identity.getGroup'>;
 
 /** Limit for the members that the vault returns. A longer list is incomplete, so it can't be written back. */
 const MEMBERS_SHOWN = 10_000;

@@ -1,7 +1,7 @@
 import { ComboField } from '../parts/combo-field.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { showToast } from '../parts/toast.tsx';
-import type { Mount } from '../secret/place.ts';
+import type { Mount } from '../secret/location.ts';
 import {
   accessLevel,
   accessLevels,

@@ -2,21 +2,12 @@ import { useState } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Form } from '../parts/form.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 
-interface Held {
-  readonly tokens: number;
-  readonly leases: number;
-  readonly requests: number;
-  readonly secretIds: number;
-  readonly factors: number;
-  readonly namesakes: readonly string[];
-}
-interface Ended extends Held {
-  readonly shutOutMs: number;
-  readonly leasesLeft: number;
-}
+type Held = Omit<AnswerOf<'leaver.get'>, 'disabled'>;
+type Ended = AnswerOf<'leaver.end'>;
 
 /** Offboards a person: previews what would be revoked, revokes it, and shows the result. */
 export function Leaver(props: {

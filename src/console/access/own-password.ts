@@ -1,4 +1,4 @@
-import { namespaceHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { post } from '../parts/post.ts';
 
 export const PASSWORD_CHARACTERS_MIN = 12;

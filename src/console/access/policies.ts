@@ -1,9 +1,9 @@
 import { call } from '../parts/call.ts';
 import { CallError } from '../parts/post.ts';
-import type { Mount } from '../secret/place.ts';
+import type { Mount } from '../secret/location.ts';
 import { engineOf } from './folder-policy.ts';
 import { taken } from './logins.ts';
-import { targetsOfRule } from './rule-places.ts';
+import { targetsOfRule } from './rule-targets.ts';
 
 /** The text of a policy; undefined if there is none. @throws CallError */
 export async function policyText(name: string): Promise<string | undefined> {

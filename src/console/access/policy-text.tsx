@@ -1,22 +1,14 @@
 import { useId } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { useDebounced } from '../parts/use-settled.ts';
+import { useDebounced } from '../parts/use-debounced.ts';
 
 const PAUSE_MS = 250;
 
-export interface Tested {
-  readonly rules: readonly { readonly path: string; readonly capabilities: readonly string[] }[];
-  readonly results: readonly {
-    readonly line: number;
-    readonly text: string;
-    readonly passed: boolean;
-    readonly reason: string;
-  }[];
-  readonly warnings: readonly string[];
-}
+export type Tested = AnswerOf<'policy.test'>;
 
 /** The text of a policy, which is checked during typing, together with the tests in its comments. */
 export function PolicyText(props: {

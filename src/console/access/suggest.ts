@@ -1,6 +1,6 @@
 import { call } from '../parts/call.ts';
 import type { Suggestion } from '../parts/combo-field.tsx';
-import { holdsSecrets, type Mount, reachableMounts, splitPath } from '../secret/place.ts';
+import { holdsSecrets, type Mount, reachableMounts, splitPath } from '../secret/location.ts';
 import { FOR_PEOPLE, loginMethods } from './logins.ts';
 
 const SHOWN_MAX = 12;
@@ -86,7 +86,7 @@ export async function findHolders(
 ): Promise<readonly Holder[]> {
   const typed = text.toLowerCase();
   const [{ items }, others] = await Promise.all([
-    call<{ readonly items: readonly Holder[] }>(kind, {
+    call(kind, {
       byName: true,
       after: justBefore(typed),
       limit,

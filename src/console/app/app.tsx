@@ -8,11 +8,11 @@ import { useStore } from '../parts/store.ts';
 import { Toast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { keyInLink } from '../requests/shared-link.ts';
-import { ApprovalRequest } from './ask-approval.tsx';
+import { ApprovalRequest } from './approval-request.tsx';
 import { Invited } from './invited.tsx';
-import { maintainSession } from './keep-session.ts';
 import { Login } from './login.tsx';
 import { Lost } from './lost.tsx';
+import { maintainSession } from './maintain-session.ts';
 import { Shell } from './shell.tsx';
 import { UnsavedQuestion } from './unsaved-question.tsx';
 

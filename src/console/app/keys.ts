@@ -63,10 +63,10 @@ function submit(): boolean {
 
 /** Presses what the page offers to go back, such as "Cancel" or the folder above. */
 function leave(): boolean {
-  const ways = document.querySelectorAll<HTMLElement>('#page [data-escape]');
-  const way = ways[ways.length - 1];
-  way?.click();
-  return way !== undefined;
+  const links = document.querySelectorAll<HTMLElement>('#page [data-escape]');
+  const link = links[links.length - 1];
+  link?.click();
+  return link !== undefined;
 }
 
 function move(by: 1 | -1): boolean {

@@ -3,7 +3,7 @@ import { CodeField, wrongCodeAt } from '../parts/code-field.tsx';
 import { type Fault, SelectField, TextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
 import type { AnswerOf } from '../parts/messages.ts';
-import { namespaceHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { CallError, post } from '../parts/post.ts';
 import { loadSession, type WaitingLogin, type WantedFactor } from '../parts/session.ts';
 

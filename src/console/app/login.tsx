@@ -1,14 +1,14 @@
 import { useState } from 'preact/hooks';
 import { address, namespaceNow } from '../parts/address.ts';
 import { call } from '../parts/call.ts';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
-import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 import type { Visit, WaitingLogin } from '../parts/session.ts';
 import { useStore } from '../parts/store.ts';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { CodeForm, type Method, PasswordForm, TokenForm } from './login-forms.tsx';
-import { LoginOptions } from './login-place.tsx';
+import { LoginOptions } from './login-options.tsx';
 
 const TYPED: readonly string[] = ['userpass', 'ldap'];
 const ELSEWHERE: readonly string[] = ['oidc', 'jwt'];

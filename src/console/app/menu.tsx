@@ -1,7 +1,7 @@
 import { type Page, pages } from '../pages.ts';
 import { addressOf, namespaceNow } from '../parts/address.ts';
 import { Icon } from '../parts/icon.tsx';
-import { namespaceHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { post } from '../parts/post.ts';
 import type { Person } from '../parts/session.ts';
 import { type Loaded, useAnswer } from '../parts/use-answer.ts';

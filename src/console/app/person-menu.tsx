@@ -4,12 +4,12 @@ import { call } from '../parts/call.ts';
 import { clearClipboard } from '../parts/clipboard.ts';
 import { CheckField } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { Problem } from '../parts/notice.tsx';
-import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 import { type Person, session } from '../parts/session.ts';
 import { useStore } from '../parts/store.ts';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import type { Rights } from './menu.tsx';
 

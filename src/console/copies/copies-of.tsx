@@ -3,7 +3,7 @@ import { call } from '../parts/call.ts';
 import { Problem } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import type { SecretLocation } from '../secret/place.ts';
+import type { SecretLocation } from '../secret/location.ts';
 import { type CopiedSecret, copiedSecrets } from './copied-secret.ts';
 import { CopyState } from './copy-state.tsx';
 import { storeTitle } from './store-forms.ts';

@@ -4,7 +4,7 @@ import { call } from '../parts/call.ts';
 import type { Suggestion } from '../parts/combo-field.tsx';
 import { FormDialog } from '../parts/dialog.tsx';
 import { SameAction } from '../parts/same-action.tsx';
-import { locationOf } from '../secret/place.ts';
+import { locationOf } from '../secret/location.ts';
 
 const SHOWN_MAX = 12;
 

@@ -7,7 +7,7 @@ import { PageHead } from '../parts/page-head.tsx';
 import type { CallError } from '../parts/post.ts';
 import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { ChangeStore } from './change-store.tsx';
 import { type CopiedSecret, copiedSecrets } from './copied-secret.ts';
 import { NamesThere } from './copies-of.tsx';
@@ -195,7 +195,7 @@ function SecretLink({ mount, secretName, names }: CopiedSecret) {
   const path = `${mount}/${secretName}`;
   return (
     <span class="two-lines">
-      {/* Without a mount, its engine was removed, and the copies will be. */}
+      {/* A missing mount means that the engine was removed. Its copies will be deleted, too. */}
       {mount === '' ? secretName : <a href={addressOf('secret', path)}>{path}</a>}
       {names.length > 0 && (
         <span class="soft">

@@ -6,7 +6,7 @@ import { Problem } from '../parts/notice.tsx';
 import { atMount, SameAction } from '../parts/same-action.tsx';
 import { saveFile } from '../parts/save-file.ts';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { exactly } from '../parts/when.tsx';
 import type { Ending } from './endings.ts';
 import { mayWrite } from './offered.ts';

@@ -3,7 +3,7 @@ import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { atMount, SameAction } from '../parts/same-action.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { lengthOf } from '../parts/when.tsx';
 import { IssuedDialog } from './issued.tsx';
 import type { Offered } from './offered.ts';

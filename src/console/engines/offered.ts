@@ -1,7 +1,7 @@
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
 import { CallError } from '../parts/post.ts';
-import { reachableMounts } from '../secret/place.ts';
+import { reachableMounts } from '../secret/location.ts';
 
 /** A role or key of an engine that the user may use. */
 export interface Offered {

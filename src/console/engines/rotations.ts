@@ -1,6 +1,5 @@
 import { call, capabilitiesAt, may } from '../parts/call.ts';
-import type { AnswerOf } from '../parts/messages.ts';
-import { type Mount, reachableMounts } from '../secret/place.ts';
+import { type Mount, reachableMounts } from '../secret/location.ts';
 
 /** A secret or an account whose value the vault changes. */
 export interface Rotating {
@@ -73,7 +72,7 @@ async function rolesIn(
   mount: string,
   kind: 'database' | 'directory',
 ): Promise<readonly Rotating[]> {
-  const { keys } = await call<AnswerOf<'database.listStaticRoles'>>(`${kind}.listStaticRoles`, {
+  const { keys } = await call(`${kind}.listStaticRoles` as const, {
     mount,
     limit: ROLES_MAX,
   });
@@ -82,7 +81,7 @@ async function rolesIn(
       kind,
       mount,
       name,
-      ...(await call<AnswerOf<'database.getStaticRole'>>(`${kind}.getStaticRole`, { mount, name })),
+      ...(await call(`${kind}.getStaticRole` as const, { mount, name })),
     })),
   );
 }

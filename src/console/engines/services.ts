@@ -24,7 +24,7 @@ export interface ServiceUse {
   readonly request: string;
   /** The status of the answer, or why the vault has refused the request. */
   readonly outcome: string;
-  /** Undefined if the token belongs to no entity. */
+  /** The entity that sent the request; undefined if the token belongs to none. */
   readonly sender: Sender | undefined;
 }
 

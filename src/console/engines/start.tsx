@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { PolicyManagers } from '../parts/whom-to-ask.tsx';
+import { PolicyManagers } from '../parts/policy-managers.tsx';
 
 /** The empty state of an engine's page: what the engine is for, and how to begin. */
 export function Start(props: {

@@ -5,7 +5,7 @@ import { PageHead } from '../parts/page-head.tsx';
 import { atMount, SameAction } from '../parts/same-action.tsx';
 import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import { mayWrite } from './offered.ts';
 import { TransitText } from './transit-text.tsx';

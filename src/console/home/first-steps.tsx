@@ -3,7 +3,7 @@ import { addressOf } from '../parts/address.ts';
 import { call } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { holdsSecrets } from '../secret/place.ts';
+import { holdsSecrets } from '../secret/location.ts';
 
 /** Leads an operator through a new vault. It disappears when there is a secret and a way to log in. */
 export function FirstSteps() {

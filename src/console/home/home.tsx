@@ -5,7 +5,7 @@ import { allowedOf, call } from '../parts/call.ts';
 import { Icon, type IconName } from '../parts/icon.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
-import { splitPath } from '../secret/place.ts';
+import { splitPath } from '../secret/location.ts';
 import { pageOf } from '../secret/search-box.tsx';
 import { Advice } from './advice.tsx';
 import { FirstSteps } from './first-steps.tsx';

@@ -1,6 +1,6 @@
 import { call } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
-import { actionOf } from '../secret/deeds.ts';
+import { actionOf } from '../secret/actions.ts';
 
 export interface AuditFilter {
   readonly path: string;

@@ -1,28 +1,21 @@
 import { useState } from 'preact/hooks';
-import { GrantAccess } from '../access/give.tsx';
+import { GrantAccess } from '../access/grant-access.tsx';
 import { FOR_PROGRAMS, type LoginMethod, loginMethods } from '../access/logins.ts';
 import { CopiesOf, hasCopies } from '../copies/copies-of.tsx';
 import { addressOf } from '../parts/address.ts';
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { locationOf, splitPath } from '../secret/place.ts';
+import { locationOf, splitPath } from '../secret/location.ts';
 
-interface Holder {
-  readonly kind: string;
-  readonly id: string;
-  readonly name: string;
-  readonly policies: readonly string[];
-}
-interface Answer {
-  readonly holders: readonly Holder[];
-  readonly next: string;
-}
+type Holder = AnswerOf<'why.whoCan'>['holders'][number];
+type Answer = Pick<AnswerOf<'why.whoCan'>, 'holders' | 'next'>;
 
 interface Row {
   readonly holder: Holder;

@@ -16,7 +16,7 @@ import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import type { Mount } from '../secret/place.ts';
+import type { Mount } from '../secret/location.ts';
 
 const TITLES = {
   person: 'Add somebody',

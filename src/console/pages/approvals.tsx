@@ -1,32 +1,19 @@
 import { addressOf, go } from '../parts/address.ts';
 import { TextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import type { CallError } from '../parts/post.ts';
 import { useLiveAnswer } from '../parts/use-live-answer.ts';
 import { exactly } from '../parts/when.tsx';
-import type { Request } from '../requests/request.tsx';
 import { RequestLists } from '../requests/request-lists.tsx';
 import { RequestPage } from '../requests/request-page.tsx';
 
-interface Factor {
-  readonly name: string;
-  readonly groups: readonly string[];
-  readonly approvals: number;
-  readonly isMet: boolean;
-}
+type Factor = Approval['factors'][number];
 
-interface Approval extends Request {
-  readonly accessor: string;
-  readonly operation: string;
-  readonly capability: string;
-  readonly path: string;
-  readonly details: string;
-  readonly factors: readonly Factor[];
-  readonly endsAtMs: number;
-}
+type Approval = AnswerOf<'approval.list'>['requests'][number];
 
 /** Requests that need the approval of others; with an accessor, only that one. */
 export function ApprovalsPage({ path }: PageProps) {

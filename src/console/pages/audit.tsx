@@ -25,9 +25,9 @@ import { saveFile } from '../parts/save-file.ts';
 import { State } from '../parts/state.tsx';
 import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
-import { actionOf } from '../secret/deeds.ts';
+import { actionOf } from '../secret/actions.ts';
 
 const SHOWN = 50;
 

@@ -1,22 +1,13 @@
 import { useNodeNames } from '../operation/node-names.ts';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { call } from '../parts/call.ts';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { exactly, fromNow, When } from '../parts/when.tsx';
 
-interface Backup {
-  /** The result of the last backup; "" if there was none. */
-  readonly result: string;
-  readonly reason: string;
-  readonly node: number;
-  readonly name: string;
-  readonly takenAtMs: number;
-  readonly endedAtMs: number;
-  readonly records: number;
-  readonly bytes: number;
-}
+type Backup = NonNullable<AnswerOf<'cluster.backups'>['last']>;
 
 /** Shows whether there is a backup that was proved to work, and its age. */
 export function BackupsPage() {

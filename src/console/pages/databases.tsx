@@ -8,7 +8,7 @@ import { Start } from '../engines/start.tsx';
 import { call } from '../parts/call.ts';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 
 /** Logins for databases, which the vault creates on request and removes again. */
 export function DatabasesPage() {

@@ -5,12 +5,12 @@ import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { CallError } from '../parts/post.ts';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { merged } from '../secret/changes.ts';
 import { Editor } from '../secret/editor.tsx';
 import { type Content, openSecret, readSecret, writeSecret } from '../secret/kv.ts';
+import { type SecretLocation, splitPath } from '../secret/location.ts';
 import { jsonOf, type Member } from '../secret/members.ts';
-import { type SecretLocation, splitPath } from '../secret/place.ts';
 import { useChanges } from '../secret/use-changes.ts';
 
 /** A secret that is being edited, and the version that it is based on. */

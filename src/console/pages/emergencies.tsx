@@ -5,32 +5,25 @@ import { Command } from '../parts/command.tsx';
 import { FormDialog } from '../parts/dialog.tsx';
 import { SelectField, TextField } from '../parts/field.tsx';
 import { Form, type Typed } from '../parts/form.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { namespaceHeaders } from '../parts/place-headers.ts';
 import { post } from '../parts/post.ts';
 import { loadSession } from '../parts/session.ts';
 import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { useLiveAnswer } from '../parts/use-live-answer.ts';
-import { rememberKey, keyOf } from '../requests/keys.ts';
+import { keyOf, rememberKey } from '../requests/keys.ts';
 import { Once } from '../requests/once.tsx';
-import { type Request, UnknownPerson, useMe } from '../requests/request.tsx';
+import { UnknownPerson, useMe } from '../requests/request.tsx';
 import { RequestLists } from '../requests/request-lists.tsx';
 import { RequestPage } from '../requests/request-page.tsx';
 
-interface Emergency extends Request {
-  readonly id: string;
-  readonly role: string;
-  readonly approvals: number;
-  readonly policies: readonly string[];
-}
+type Emergency = AnswerOf<'emergency.list'>['requests'][number];
 
-interface Method {
-  readonly path: string;
-  readonly type: string;
-}
+type Method = AnswerOf<'namespace.reachableMounts'>['auth'][number];
 
 /** The page for emergency access requests. With an id ("emergency/052a2cb9-..."), it shows only that request. */
 export function EmergenciesPage({ path }: PageProps) {
@@ -101,7 +94,7 @@ function RequestDialog(props: { readonly mount: string; readonly onClose: () => 
   const [loaded] = useAnswer(() => call('emergency.listRoles', { mount }), [mount]);
   const known = loaded.kind === 'here' ? loaded.value.keys : [];
   const [chosen, setChosen] = useState('');
-  const ask = async (typed: Typed) => {
+  const submit = async (typed: Typed) => {
     const about = { mount, role: typed('role'), reason: typed('reason') };
     const { id, key } = await call('emergency.ask', about);
     rememberKey(id, key);
@@ -113,7 +106,7 @@ function RequestDialog(props: { readonly mount: string; readonly onClose: () => 
       title="Ask for emergency rights"
       button="Ask"
       onClose={onClose}
-      onSubmit={ask}
+      onSubmit={submit}
       explain={({ code, message }) =>
         code === 'emergency.not-found' ? { field: 'role', text: `${message}.` } : undefined
       }

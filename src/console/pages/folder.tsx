@@ -10,7 +10,7 @@ import { Star } from '../parts/star.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { FolderActions } from '../secret/folder-actions.tsx';
 import { filterIn, filters, listFolder, listSecrets } from '../secret/listed-secrets.ts';
-import { holdsSecrets, locationOf, splitPath } from '../secret/place.ts';
+import { holdsSecrets, locationOf, splitPath } from '../secret/location.ts';
 import { ReachableNames } from '../secret/reachable-names.tsx';
 import { pageOf, SearchBox } from '../secret/search-box.tsx';
 import { SecretTable } from '../secret/secret-table.tsx';

@@ -3,11 +3,12 @@ import { useNodeNames } from '../operation/node-names.ts';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { call } from '../parts/call.ts';
 import { SelectField } from '../parts/field.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { lengthOf, When } from '../parts/when.tsx';
 
 /** Shows the clients with the most requests, their limits, and locked-out users. */
@@ -53,12 +54,12 @@ const ROWS = 15;
 function Traffic() {
   const [by, setBy] = useState<string>('identity');
   const nameOf = useNodeNames();
-  const ask = () =>
+  const load = () =>
     call('cluster.top', {
       by,
       limit: ROWS,
     });
-  const [loaded] = useAnswer(ask, [by], EVERY_MS);
+  const [loaded] = useAnswer(load, [by], EVERY_MS);
   const title = GROUPS.find(([one]) => one === by)?.[1] ?? '';
   return (
     <section>
@@ -132,13 +133,13 @@ function groupOf(row: Row, by: string): string {
 const QUOTAS_MAX = 50;
 
 function Quotas() {
-  const ask = async () => {
+  const load = async () => {
     const { names } = await call('cluster.listRateQuotas', {
       limit: QUOTAS_MAX,
     });
     return await Promise.all(names.map((name) => call('cluster.getRateQuota', { name })));
   };
-  const [loaded] = useAnswer(ask, []);
+  const [loaded] = useAnswer(load, []);
   return (
     <section>
       <h2>Limits on requests</h2>
@@ -182,12 +183,7 @@ function Quotas() {
   );
 }
 
-interface LockedName {
-  readonly name: string;
-  readonly method: string;
-  readonly accessor: string;
-  readonly untilMs: number;
-}
+type LockedName = AnswerOf<'cluster.lockedNames'>['names'][number];
 
 function Locked() {
   const [loaded, again] = useAnswer(() => call('cluster.lockedNames'), []);

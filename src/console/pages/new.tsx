@@ -4,14 +4,14 @@ import { TextField } from '../parts/field.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
+import { PolicyManagers } from '../parts/policy-managers.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
-import { useDebounced } from '../parts/use-settled.ts';
-import { PolicyManagers } from '../parts/whom-to-ask.tsx';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
+import { useDebounced } from '../parts/use-debounced.ts';
 import { Editor } from '../secret/editor.tsx';
 import { mayCreate, writeSecret } from '../secret/kv.ts';
+import { locationOf, splitPath } from '../secret/location.ts';
 import { jsonOf, type Member } from '../secret/members.ts';
-import { locationOf, splitPath } from '../secret/place.ts';
 
 const PAUSE_MS = 250;
 

@@ -1,6 +1,7 @@
 import { Numbers } from '../operation/numbers.tsx';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { call } from '../parts/call.ts';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { State } from '../parts/state.tsx';
@@ -8,21 +9,7 @@ import { Table } from '../parts/table.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
-interface Member {
-  readonly node: number;
-  readonly name: string;
-  readonly region: string;
-  readonly kind: string;
-  readonly role: string;
-  readonly apiAddress: string;
-  readonly lagEntries: number;
-  readonly lagMs: number;
-  readonly sealState: string;
-  readonly healthy: boolean;
-  readonly reason: string;
-  readonly version: string;
-  readonly certificateEndsMs: number;
-}
+type Member = AnswerOf<'cluster.status'>['members'][number];
 
 const EVERY_MS = 5_000;
 /** A node counts as late from this replication delay on, because people then notice that a change is missing. */

@@ -5,10 +5,10 @@ import { TextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
+import { PolicyManagers } from '../parts/policy-managers.tsx';
 import { loadSession, session } from '../parts/session.ts';
 import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { PolicyManagers } from '../parts/whom-to-ask.tsx';
 
 interface Login {
   readonly mount: string;

@@ -7,8 +7,8 @@ import { Icon, type IconName } from '../parts/icon.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
-import { useDebounced } from '../parts/use-settled.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
+import { useDebounced } from '../parts/use-debounced.ts';
 
 const PAUSE_MS = 150;
 const PAGE = 50;
@@ -39,11 +39,6 @@ interface Kind {
   readonly adds: readonly [kind: string, label: string, operation: string];
   readonly list: (request: ListQuery) => Promise<Rows>;
   readonly empty: string;
-}
-
-interface Items {
-  readonly items: readonly Holder[];
-  readonly more: boolean;
 }
 
 const KINDS: Readonly<Record<string, Kind>> = {
@@ -198,7 +193,7 @@ async function holders(
     ),
   });
   if (text !== '') return { rows: (await findHolders(operation, text, FOUND_MAX)).map(rowOf) };
-  const { items, more } = await call<Items>(operation, { byName: true, after, limit: PAGE });
+  const { items, more } = await call(operation, { byName: true, after, limit: PAGE });
   // The vault sorts by the stored name, which is generated for people who simply logged in.
   const rows = items.map(rowOf).sort((a, b) => a.name.localeCompare(b.name));
   return { rows, ...(more ? { next: items.at(-1)?.name ?? '' } : {}) };

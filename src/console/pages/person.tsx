@@ -9,29 +9,17 @@ import { type HeldPolicy, ownPolicyName } from '../access/policies.ts';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import { Dialog } from '../parts/dialog.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { CallError } from '../parts/post.ts';
 import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 
-interface Alias {
-  readonly id: string;
-  readonly name: string;
-  readonly mountPath: string;
-  readonly mountType: string;
-}
-interface Entity {
-  readonly id: string;
-  readonly name: string;
-  readonly policies: readonly string[];
-  readonly disabled: boolean;
-  readonly aliases: readonly Alias[];
-  readonly directGroupIds: readonly string[];
-  readonly inheritedGroupIds: readonly string[];
-}
+type Alias = Entity['aliases'][number];
+type Entity = AnswerOf<'identity.getEntity'>;
 
 interface Shown {
   readonly person: Entity;
@@ -201,7 +189,7 @@ async function load(id: string): Promise<Shown> {
   return {
     person,
     ofLogins: ofLogins.flat(),
-    groups: groups.flat() as readonly Group[],
+    groups: groups.flat(),
     methods,
     rights: {
       change: !person.disabled && may(found, entity, 'update') && may(found, policy, 'update'),

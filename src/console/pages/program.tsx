@@ -12,7 +12,7 @@ import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { CallError } from '../parts/post.ts';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 
 interface Role {
   readonly tokenPolicies: readonly string[];

@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import {
-  rotateNow,
   hasProblem,
   pathOf,
   type Rotating,
+  rotateNow,
   rotations,
   withdraw,
 } from '../engines/rotations.ts';

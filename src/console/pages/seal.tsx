@@ -1,6 +1,7 @@
 import { useNodeNames } from '../operation/node-names.ts';
 import { Numbers } from '../operation/numbers.tsx';
 import { call } from '../parts/call.ts';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { State } from '../parts/state.tsx';
@@ -8,35 +9,9 @@ import { Table } from '../parts/table.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
-interface Slot {
-  readonly name: string;
-  readonly kind: string;
-  readonly health: string;
-  readonly kekGeneration: number;
-  readonly reason: string;
-}
+type Slot = Status['slots'][number];
 
-interface SealNode {
-  readonly node: number;
-  readonly state: string;
-  readonly restartReady: boolean;
-  readonly reason: string;
-  readonly lastProofAtMs: number;
-}
-
-interface Status {
-  readonly sealed: boolean;
-  readonly state: string;
-  readonly reason: string;
-  readonly slots: readonly Slot[];
-  readonly nodes: readonly SealNode[];
-  readonly sharesNeeded: number;
-  readonly sharesMade: number;
-  readonly sharesMadeAtMs: number;
-  readonly hasShares: boolean;
-  readonly keyringEpoch: number;
-  readonly caKey: string;
-}
+type Status = AnswerOf<'seal.status'>;
 
 const STATES: Readonly<Record<string, string>> = {
   uninitialized: 'Without keys',

@@ -5,6 +5,7 @@ import { CodeField, wrongCodeAt } from '../parts/code-field.tsx';
 import { Command } from '../parts/command.tsx';
 import { Dialog, FormDialog } from '../parts/dialog.tsx';
 import { Form } from '../parts/form.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { State } from '../parts/state.tsx';
@@ -13,13 +14,7 @@ import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { QrCode } from '../qr/qr-code.tsx';
 
-interface Method {
-  readonly id: string;
-  readonly name: string;
-  readonly issuer: string;
-  readonly hasKey: boolean;
-  readonly isNeeded: boolean;
-}
+type Method = AnswerOf<'mfa.listOwn'>['methods'][number];
 
 /** The user's own one-time codes, which they can set up and remove. */
 export function SecondFactorPage() {

@@ -15,7 +15,7 @@ import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import { LastRequests, Programs, Rotation } from '../secret/facts.tsx';
 import { dataPath, isGone, type OpenSecret, openSecret, readSecret } from '../secret/kv.ts';
-import { type SecretLocation, splitPath } from '../secret/place.ts';
+import { type SecretLocation, splitPath } from '../secret/location.ts';
 import { Share } from '../secret/share.tsx';
 import { Tags } from '../secret/tags.tsx';
 import { useChanges } from '../secret/use-changes.ts';

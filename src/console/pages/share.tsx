@@ -2,16 +2,14 @@ import { useState } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { SecretTextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { PageHead } from '../parts/page-head.tsx';
 import { lengthOf } from '../parts/when.tsx';
-import { FIRST_MS, LifetimeField } from '../requests/life-field.tsx';
+import { FIRST_MS, LifetimeField } from '../requests/lifetime-field.tsx';
 import { Once } from '../requests/once.tsx';
 import { sharedLink } from '../requests/shared-link.ts';
 
-interface Wrapped {
-  readonly token: string;
-  readonly ttlMs: number;
-}
+type Wrapped = AnswerOf<'wrapping.wrap'>;
 
 /** Shares a text that isn't in the vault with a colleague, so that it isn't stored in a chat or mail. */
 export function SharePage() {

@@ -12,7 +12,7 @@ import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 
 const MEMBERS_MAX = 200;
 

@@ -1,7 +1,7 @@
 import type { KnownName } from '../../wire/operations.ts';
 import type { AnswerOf, MessageOf } from './messages.ts';
+import { namespaceHeaders } from './namespace-headers.ts';
 import { untilNodeAnswers } from './other-node.ts';
-import { namespaceHeaders } from './place-headers.ts';
 import { CallError, post } from './post.ts';
 import { endSession, session, whenOpen } from './session.ts';
 

@@ -3,13 +3,13 @@ import { useId, useState } from 'preact/hooks';
 import { useAutofocus } from './field.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { useAnswer } from './use-answer.ts';
-import { useDebounced } from './use-settled.ts';
+import { useDebounced } from './use-debounced.ts';
 
 const PAUSE_MS = 100;
 
 export interface Suggestion {
   readonly value: string;
-  /** Shown instead of the value. */
+  /** The text that is shown instead of the suggestion's value. */
   readonly label?: string;
   readonly icon: IconName;
   /** A short remark beside the value. */

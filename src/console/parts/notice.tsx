@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { Icon } from './icon.tsx';
+import { PolicyManagers } from './policy-managers.tsx';
 import type { CallError } from './post.ts';
 import { Store } from './store.ts';
-import { PolicyManagers } from './whom-to-ask.tsx';
 
 /** A message for the user. Screen readers announce a `problem` at once. */
 export function Notice(props: {
@@ -19,7 +19,7 @@ export function Notice(props: {
   );
 }
 
-/** A request that the user wants others to approve. `app/ask-approval.tsx` shows the form for it. */
+/** A request that the user wants others to approve. `app/approval-request.tsx` shows the form for it. */
 export const wantedApproval = new Store<CallError['asked']>(undefined);
 
 /** Shows an error in the vault's own words. For a refusal, it also names who can grant access. */

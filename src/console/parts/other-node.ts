@@ -14,7 +14,7 @@ const ANSWERS_WITHIN_MS = 3_000;
 /** Selects elements whose content a reload would lose: open forms, and values that are shown only once. */
 const LOSABLE = 'dialog[open], [data-once]';
 
-let looking: Promise<boolean> | undefined;
+let searching: Promise<boolean> | undefined;
 
 /**
  * Called when a request got no answer. If the nodes share a host name, another one serves the session as well, so the
@@ -23,11 +23,11 @@ let looking: Promise<boolean> | undefined;
  * @returns when this node answers again, whether it was away. That may be another one behind the same name.
  */
 export function untilNodeAnswers(): Promise<boolean> {
-  looking ??= findNode().finally(() => {
-    looking = undefined;
+  searching ??= findNode().finally(() => {
+    searching = undefined;
     lostNode.set(undefined);
   });
-  return looking;
+  return searching;
 }
 
 async function findNode(): Promise<boolean> {

@@ -38,14 +38,14 @@ export function writeStep(
 /** Shows how programs do what the page does: as commands, and as calls of the HTTP API. */
 export function SameAction(props: Step | { readonly steps: readonly Step[] }) {
   const steps = 'steps' in props ? props.steps : [props];
-  const ways = [
+  const forms = [
     ['Command', steps.map(({ words }) => commandText(words)).join('\n\n')],
     ['API call', steps.map(({ api }) => curl(api)).join('\n\n')],
   ] as const;
   return (
     <details class="same-action">
       <summary>As a command or API call</summary>
-      {ways.map(([name, text]) => (
+      {forms.map(([name, text]) => (
         <div key={name} class="once">
           <code class="value">{text}</code>
           <button

@@ -4,6 +4,6 @@ export function saveFile(name: string, text: string): void {
   link.href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
   link.download = name.replace(/[^\w.@-]+/g, '_');
   link.click();
-  // The browser needs the address until it has read the text.
+  // The URL is revoked later, because the browser needs it until it has read the text.
   setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
 }

@@ -1,6 +1,6 @@
 import { noteBookmark, readBookmarks } from './bookmarks.ts';
 import { Icon } from './icon.tsx';
-import { useAnswer, useAction } from './use-answer.ts';
+import { useAction, useAnswer } from './use-answer.ts';
 
 /** Marks a secret or folder as a favourite. Opening a secret also adds it to the recent ones. */
 export function Star({ path }: { readonly path: string }) {

@@ -10,7 +10,7 @@ export interface Column<Row> {
   readonly isRight?: boolean;
   /** Screen readers use this column as the name of the row. */
   readonly isName?: boolean;
-  /** Makes its title a button that sorts the table. */
+  /** Makes the column's title a button that sorts the table. */
   readonly sort?: {
     readonly direction: 'ascending' | 'descending' | 'none';
     readonly onSort: () => void;

@@ -23,7 +23,7 @@ const RETRY_MS_MAX = 15_000;
  * @returns the data, and a function that reloads it.
  */
 export function useAnswer<Value>(
-  ask: () => Promise<Value>,
+  load: () => Promise<Value>,
   of: readonly unknown[],
   everyMs?: number,
 ): readonly [asked: Loaded<Value>, again: () => void] {
@@ -41,7 +41,7 @@ export function useAnswer<Value>(
     };
     isUnderWay.current = true;
     setLoaded((now) => (now.kind === 'here' ? { kind: 'waiting', value: now.value } : now));
-    ask().then(
+    load().then(
       (value) => {
         failures.current = 0;
         settle(() => ({ kind: 'here', value }));
@@ -59,7 +59,7 @@ export function useAnswer<Value>(
     return () => {
       latest.current++;
     };
-    // `ask` only depends on the values in `of`.
+    // `load` only depends on the values in `of`.
   }, [...of, times]);
   const again = useCallback(() => setTimes((was) => was + 1), []);
   const problem = loaded.kind === 'waiting' ? loaded.problem : undefined;
@@ -68,8 +68,8 @@ export function useAnswer<Value>(
   useEffect(() => {
     if (pauseMs === undefined) return;
     // No new request is sent while one is running, so that a slow answer can arrive.
-    const ask = () => !document.hidden && !isUnderWay.current && again();
-    const timer = setInterval(ask, pauseMs);
+    const reload = () => !document.hidden && !isUnderWay.current && again();
+    const timer = setInterval(reload, pauseMs);
     return () => clearInterval(timer);
   }, [pauseMs, failure]);
   useEffect(() => {

@@ -27,8 +27,8 @@ export function useLiveAnswer(
 ): readonly [asked: Loaded<unknown>, again: () => void] {
   type Shown = { readonly revision: number };
   const afterRevision = useRef(0);
-  const ask = () => call<Shown>(operation, message, { afterRevision: afterRevision.current });
-  const [loaded, again] = useAnswer<Shown>(ask, [], PAUSE_MS);
+  const load = () => call<Shown>(operation, message, { afterRevision: afterRevision.current });
+  const [loaded, again] = useAnswer<Shown>(load, [], PAUSE_MS);
   // After a failure, or while a request is running, the next one must be answered at once.
   afterRevision.current = loaded.kind === 'here' ? loaded.value.revision : 0;
   return [loaded, again];

@@ -12,7 +12,7 @@ interface ListedProps<One extends Request> {
 export function RequestLists<One extends Request>(
   props: ListedProps<One> & {
     readonly requests: readonly One[];
-    /** Shown if there are no open requests. */
+    /** The text that is shown if there are no open requests. */
     readonly empty: string;
   },
 ) {

@@ -8,7 +8,7 @@ const WORDS = { added: 'New', changed: 'Changed', removed: 'Removed' } as const;
 /** The differences between two versions. Values are hidden until the user shows them. */
 export function ChangesTable(props: {
   readonly changes: readonly Change[];
-  /** Shown if there are no differences. */
+  /** The text that is shown if the versions do not differ. */
   readonly empty: string;
   readonly onUndo?: (change: Change) => void;
 }) {

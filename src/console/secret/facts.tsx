@@ -9,8 +9,8 @@ import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { exactly, When } from '../parts/when.tsx';
-import { actionOf } from './deeds.ts';
-import type { SecretLocation } from './place.ts';
+import { actionOf } from './actions.ts';
+import type { SecretLocation } from './location.ts';
 import { about } from './versions.tsx';
 
 /** The latest requests for the secret, from the audit logs of all nodes. */

@@ -2,7 +2,7 @@ import { addressOf } from '../parts/address.ts';
 import { capabilitiesAt, may } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { holdsSecrets, reachableMounts } from './place.ts';
+import { holdsSecrets, reachableMounts } from './location.ts';
 import { browse } from './reachable-names.tsx';
 
 const WHO = 'sys/who-can';

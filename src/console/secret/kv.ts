@@ -2,8 +2,8 @@ import { namespaceNow } from '../parts/address.ts';
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
 import { CallError } from '../parts/post.ts';
+import { locationOf, type SecretLocation } from './location.ts';
 import { type Member, membersOf } from './members.ts';
-import { type SecretLocation, locationOf } from './place.ts';
 
 export type Metadata = AnswerOf<'kv.getMetadata'>;
 export type Version = Metadata['versions'][number];

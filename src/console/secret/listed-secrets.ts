@@ -1,6 +1,6 @@
 import { call } from '../parts/call.ts';
 import type { AnswerOf } from '../parts/messages.ts';
-import type { SecretLocation } from './place.ts';
+import type { SecretLocation } from './location.ts';
 
 /** A secret as lists show it, or a folder, which ends with "/". Only the path is always known. */
 export type ListedSecret = Partial<Listed['secrets'][number]> & { readonly path: string };

@@ -1,18 +1,13 @@
 import type { ComponentChildren } from 'preact';
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { holdsSecrets, type Mount, reachableMounts } from './place.ts';
+import { holdsSecrets, type Mount, reachableMounts } from './location.ts';
 import { pageOf } from './search-box.tsx';
 
-export interface Browsed {
-  /** The names in the folder. Subfolders end with "/". */
-  readonly names: readonly string[];
-  readonly more: boolean;
-  /** Whether the user may create secrets here or in a folder below. */
-  readonly mayCreate: boolean;
-}
+export type Browsed = AnswerOf<'search.browse'>;
 
 /** Returns the names in a folder that lead to something the user may use, even if they may not list the folder. */
 export function browse(path: string): Promise<Browsed> {

@@ -5,8 +5,8 @@ import { Icon } from '../parts/icon.tsx';
 import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { useDebounced } from '../parts/use-settled.ts';
-import { splitPath } from './place.ts';
+import { useDebounced } from '../parts/use-debounced.ts';
+import { splitPath } from './location.ts';
 
 type Found = Pick<AnswerOf<'search.find'>, 'found' | 'more' | 'warnings'>;
 

@@ -6,12 +6,12 @@ import type { CallError } from '../parts/post.ts';
 import { useSelection } from '../parts/selection.tsx';
 import { State } from '../parts/state.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { exactly, When } from '../parts/when.tsx';
+import { BulkActions } from './bulk-actions.tsx';
 import type { ListedPage, ListedSecret } from './listed-secrets.ts';
-import { splitPath } from './place.ts';
+import { splitPath } from './location.ts';
 import { pageOf } from './search-box.tsx';
-import { BulkActions } from './several.tsx';
 
 const PAGE = 100;
 /** The largest page that the vault returns. */
@@ -42,7 +42,7 @@ export function SecretTable(props: {
   readonly list: (after: string, limit: number) => Promise<ListedPage>;
   readonly empty: string;
   readonly isDeleted: boolean;
-  /** Shown if the list is refused. */
+  /** Renders what is shown if the user may not list the secrets. */
   readonly refused?: (error: CallError) => ComponentChildren;
 }) {
   const { caption, below, order, onOrder, list, empty, isDeleted, refused } = props;

@@ -3,9 +3,9 @@ import { call } from '../parts/call.ts';
 import { copySecret } from '../parts/clipboard.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import type { AnswerOf } from '../parts/messages.ts';
-import { FIRST_MS, LifetimeField } from '../requests/life-field.tsx';
+import { FIRST_MS, LifetimeField } from '../requests/lifetime-field.tsx';
 import { sharedLink } from '../requests/shared-link.ts';
-import type { SecretLocation } from './place.ts';
+import type { SecretLocation } from './location.ts';
 import { about } from './versions.tsx';
 
 /**

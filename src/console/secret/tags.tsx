@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { TextField } from '../parts/field.tsx';
-import type { SecretLocation } from './place.ts';
+import type { SecretLocation } from './location.ts';
 import { about } from './versions.tsx';
 
 type TagTexts = Readonly<Record<string, string>>;

@@ -1,9 +1,9 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { namespaceHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { CallError, send } from '../parts/post.ts';
 import { endSession, whenOpen } from '../parts/session.ts';
 import { openSecret } from './kv.ts';
-import type { SecretLocation } from './place.ts';
+import type { SecretLocation } from './location.ts';
 
 /** One line of the vault's answer: changes, or the error that ends it. */
 type Line =
@@ -36,17 +36,17 @@ export function useChanges(
     // Engines without versions don't report changes.
     if (mount.type !== 'kv') return;
     const shown = { mount: mount.path, path: inside, afterRevision };
-    let looking: AbortController | undefined;
+    let watching: AbortController | undefined;
     const load = () => {
-      looking?.abort();
-      looking = new AbortController();
-      if (!document.hidden) void follow(shown, (some) => latest.current(some), looking.signal);
+      watching?.abort();
+      watching = new AbortController();
+      if (!document.hidden) void follow(shown, (some) => latest.current(some), watching.signal);
     };
     load();
     document.addEventListener('visibilitychange', load);
     return () => {
       document.removeEventListener('visibilitychange', load);
-      looking?.abort();
+      watching?.abort();
     };
   }, [mount.path, inside]);
 }

@@ -2,8 +2,8 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { copySecret } from '../parts/clipboard.ts';
 import { Problem } from '../parts/notice.tsx';
+import { PolicyManagers } from '../parts/policy-managers.tsx';
 import { useAction } from '../parts/use-answer.ts';
-import { PolicyManagers } from '../parts/whom-to-ask.tsx';
 import type { Content } from './kv.ts';
 import { jsonOf, type Member, plainValue } from './members.ts';
 

@@ -5,12 +5,12 @@ import { Dialog, FormDialog } from '../parts/dialog.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { showToast } from '../parts/toast.tsx';
-import { useAnswer, useAction } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 import { changesOf } from './changes.ts';
 import { ChangesTable } from './changes-table.tsx';
 import { isGone, type Metadata, type OpenSecret, readSecret, type Version } from './kv.ts';
-import type { SecretLocation } from './place.ts';
+import type { SecretLocation } from './location.ts';
 
 type Question =
   | { readonly kind: 'compare' | 'delete' | 'destroy' | 'renew'; readonly version: Version }

@@ -35,7 +35,7 @@ export class ApprovedUses {
   async wait(request: BrokeredRequest, signal: AbortSignal): Promise<string> {
     const { service, method, host, path } = request;
     const key = JSON.stringify([service, method, host, path]);
-    const approval = this.#takeAbandoned(key) ?? (await this.#ask(request));
+    const approval = this.#takeAbandoned(key) ?? (await this.#requestApproval(request));
     const untilMs = this.#clock.wallMs() + this.#waitMs;
     for (let pauseMs = FIRST_LOOK_MS; !signal.aborted && this.#clock.wallMs() < untilMs; ) {
       const useId = await this.#open(approval);
@@ -59,7 +59,7 @@ export class ApprovedUses {
     return found;
   }
 
-  async #ask(request: BrokeredRequest): Promise<PendingApproval> {
+  async #requestApproval(request: BrokeredRequest): Promise<PendingApproval> {
     const { token, accessor, ttlMs } = await this.#call('approval.ask', {
       operation: 'broker.use',
       request: JSON.stringify(request),

@@ -59,7 +59,7 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
     readonly service: string | undefined;
     readonly ended: () => void;
   }>();
-  #looking: Timer | undefined;
+  #checkTimer: Timer | undefined;
   #unconfirmed: Timer | undefined;
   /** The types of engines, by the paths of credentials. */
   readonly #engines = new Map<string, string>();
@@ -134,13 +134,13 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
   onEnded(service: string | undefined, ended: () => void): Disposable {
     const connection = { service, ended };
     this.#connections.add(connection);
-    this.#lookSoon();
+    this.#checkSoon();
     return { [Symbol.dispose]: () => void this.#connections.delete(connection) };
   }
 
   /** Closes the program's connections, because nothing would check them any more, and reports the last results. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#looking?.cancel();
+    this.#checkTimer?.cancel();
     this.#cancelDeadline();
     this.#endAllBut(undefined);
     await this.#report();
@@ -200,16 +200,16 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
     }
   }
 
-  #lookSoon(): void {
+  #checkSoon(): void {
     if (this.#connections.size === 0) {
       this.#cancelDeadline();
       return;
     }
-    this.#looking ??= this.#clock.after(LOOK_MS, () => void this.#look());
+    this.#checkTimer ??= this.#clock.after(LOOK_MS, () => void this.#check());
   }
 
   /** Closes connections to services that the program may no longer use, also if the vault doesn't answer. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     this.#unconfirmed ??= this.#clock.after(UNCONFIRMED_MS, () => {
       this.#unconfirmed = undefined;
       this.#endAllBut(undefined);
@@ -221,8 +221,8 @@ export class VaultAccess implements BrokerAccess, AsyncDisposable {
       if (error instanceof StrongroomError && error.traits.retry === 'never')
         this.#endAllBut(undefined);
     }
-    this.#looking = undefined;
-    this.#lookSoon();
+    this.#checkTimer = undefined;
+    this.#checkSoon();
   }
 
   #cancelDeadline(): void {

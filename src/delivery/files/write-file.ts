@@ -31,7 +31,7 @@ export interface FileToWrite {
   readonly keepsFormer?: boolean | undefined;
 }
 
-/** Only its owner can read a new file. */
+/** The mode of a new file, which only its owner can read. */
 const NEW_MODE = 0o600;
 const FOLDER_MODE = 0o755;
 const MODE_BITS = 0o7777;

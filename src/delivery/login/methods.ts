@@ -43,13 +43,13 @@ export function appRole({ mount, roleId, secretId, wrappedFor }: AppRoleOptions)
  * Checks for which path the wrapping token was created, because somebody may have replaced the token with their own.
  */
 async function unwrapSecretId(http: VaultHttp, token: string, path: string): Promise<string> {
-  const looked = await http.ask({
+  const lookup = await http.ask({
     method: 'POST',
     path: 'sys/wrapping/lookup',
     body: { token },
     token,
   });
-  const { data } = requireAnswer(looked, 'Cannot look up the wrapped secret id').body as Answer;
+  const { data } = requireAnswer(lookup, 'Cannot look up the wrapped secret id').body as Answer;
   const made = String(data?.['creation_path']);
   if (made !== path)
     throw new StrongroomError(

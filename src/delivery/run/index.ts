@@ -19,9 +19,9 @@ export { ValueWatch } from './value-watch.ts';
 export { variablesOf } from './variables.ts';
 export {
   isVariableName,
+  locationsOf,
   parseFieldLocation,
   parseSecretFields,
-  locationsOf,
   type SecretLocation,
   type WantedSecrets,
 } from './wanted.ts';

@@ -11,8 +11,8 @@ export interface SecretSource {
 
 export interface KnownSecret {
   readonly fields: Payload;
-  /** The secret's location according to the vault's mounts. */
-  readonly location: SecretLocation;
+  /** The secret's location according to the vault's mounts. The field's name is stored in copies on disk. */
+  readonly place: SecretLocation;
   readonly revision: number;
   /** How long a copy on a disk may be used; 0: there may be none. */
   readonly copyMs: number;
@@ -20,7 +20,7 @@ export interface KnownSecret {
   readonly isLogin?: boolean;
 }
 
-/** Secrets by `placeText` of the requested location. */
+/** Secrets by `locationText` of the requested location. */
 export type KnownSecrets = ReadonlyMap<string, KnownSecret>;
 
 /**
@@ -41,7 +41,7 @@ export async function readSecrets(
     }),
   );
   const failures = read.flatMap((one, at) =>
-    one.status === 'rejected' ? [{ place: locations[at], error: one.reason as unknown }] : [],
+    one.status === 'rejected' ? [{ location: locations[at], error: one.reason as unknown }] : [],
   );
   if (failures.length > 0) throw combineFailures(failures);
   return new Map(read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
@@ -56,7 +56,7 @@ function secretIn(answer: ResponseOf<'kv.get'>, requested: SecretLocation): Know
   const whole = locationText(requested);
   return {
     fields: parseExactly(utf8Text(data)) as Payload,
-    location: whole.startsWith(`${home}/`)
+    place: whole.startsWith(`${home}/`)
       ? { mount: home, path: whole.slice(home.length + 1) }
       : requested,
     revision,

@@ -17,7 +17,7 @@ export interface LoginSettings {
   /** The auth method's path below `auth/`. */
   readonly path: string;
   /** Parameters of the method, such as `role=shop`. */
-  readonly parameters: readonly string[];
+  readonly given: readonly string[];
 }
 
 /** The settings in `.strongroom.yaml` for one environment. */
@@ -54,7 +54,7 @@ const PLACEHOLDER = 'write MOUNT/PATH, such as secret/shop/db';
 /**
  * Reads the file of a project.
  *
- * @param asked the environment that the user has named; by default, the one in the file.
+ * @param requested the environment that the user has named; by default, the one in the file.
  * @throws StrongroomError `config.invalid` with the line. It contains no value, because that may be a misplaced secret.
  */
 export function runSettings({ path, text }: RunFile, requested: string | undefined): RunSettings {
@@ -197,7 +197,7 @@ function loginIn(value: unknown, at: Path, fill: Fill, fault: Fault): Pick<RunSe
     return `${name}=${fill(written, here)}`;
   });
   const mount = optionalText(path, [...at, 'path'], fault) ?? method;
-  return { login: { method, path: mount, parameters: words } };
+  return { login: { method, path: mount, given: words } };
 }
 
 /** Resolves paths relative to the settings file. */

@@ -36,7 +36,7 @@ export class ValueWatch implements Disposable {
   }
 
   /** Reads the values again. Calls during a read cause one more read. */
-  look(): void {
+  refresh(): void {
     this.#isRequested = true;
     if (!this.#isReading) void this.#read();
   }

@@ -21,7 +21,7 @@ const VARIABLE_BYTES_MAX = 128 * 1024;
 /**
  * The variables for a program.
  *
- * @param fieldsOf the fields of each secret, by `placeText`.
+ * @param fieldsOf the fields of each secret, by `locationText`.
  * @throws StrongroomError `cli.no-such-field`, `cli.usage`, `delivery.unfit-value`. The messages contain no values.
  */
 export function variablesOf(

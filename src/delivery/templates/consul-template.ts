@@ -8,6 +8,7 @@ import {
   type Value,
 } from '../../go-template/index.ts';
 import { certificateOf, namesOf, secretOf, textOfFile } from './answers.ts';
+import { certainNeeds } from './certain-needs.ts';
 import { absent } from './functions/absent.ts';
 import { type Environment, environmentFunctions } from './functions/environment.ts';
 import { helpers } from './functions/helpers.ts';
@@ -16,7 +17,6 @@ import { scratch } from './functions/scratch.ts';
 import { type WrittenFile, writeToFile } from './functions/written-file.ts';
 import { keyOfNeed, type Need } from './need.ts';
 import { needOfCall, type Reader } from './need-of-call.ts';
-import { certainNeeds } from './sure-needs.ts';
 
 export interface ConsulTemplateOptions {
   /** Delimiters instead of `{{` and `}}`. */

@@ -12,4 +12,4 @@ export {
   mountIn,
   mountRequest,
   requestOf,
-} from './question-of-need.ts';
+} from './request-of-need.ts';

@@ -1,5 +1,5 @@
 import { serverRefused, serverUnreachable } from '../../accounts/index.ts';
-import { sendOutside, isOwnCluster, ofPod } from '../../egress/index.ts';
+import { isOwnCluster, ofPod, sendOutside } from '../../egress/index.ts';
 import {
   invalidRequest,
   type Payload,

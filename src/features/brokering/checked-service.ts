@@ -29,7 +29,7 @@ type ServiceInput = MessageOf<typeof serviceFields> & {
 
 /**
  * Returns the service to store, with all defaults filled in.
- * @param given `secret` is for the credentials that name none.
+ * @param input its `secret` is for the credentials that name none.
  * @throws StrongroomError `request.invalid`
  */
 export function checkedService(name: string, input: ServiceInput): StoredService {
@@ -122,7 +122,7 @@ function checkedCredential(
     throw invalidRequest(`${JSON.stringify(credential.header)} is not a valid header name`);
   if (isHeader && !credential.format.includes('{value}'))
     throw invalidRequest('The format of a header needs "{value}" in the place of the credential');
-  // These characters would end the header.
+  // Control characters are refused, because they would end the header.
   if (/\p{Cc}/u.test(credential.format + username))
     throw invalidRequest('A header can have no line breaks or control characters');
   if (variable !== '' && !/^[A-Za-z_]\w*$/.test(variable))

@@ -21,7 +21,7 @@ import {
   monthOf,
   putCountingSettings,
 } from '../../vault/tokens/index.ts';
-import { activityIn, visitsOf, type Period } from './activity.ts';
+import { activityIn, type Period, visitsOf } from './activity.ts';
 import * as messages from './activity-messages.ts';
 import { mountsById } from './known-mounts.ts';
 

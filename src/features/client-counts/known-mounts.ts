@@ -6,7 +6,7 @@ import type { StorageView } from '../../vault/storage/index.ts';
 import { BY_HAND } from '../../vault/tokens/index.ts';
 
 export interface KnownMount {
-  /** Empty if the auth method was removed. */
+  /** The auth method's path; empty if it was removed. */
   readonly path: string;
   readonly accessor: string;
 }

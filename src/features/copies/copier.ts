@@ -95,16 +95,16 @@ export class Copier implements Disposable {
   /** Call this on the leader after a person has changed a destination. */
   changed(namespace: Uuid, destination: string): void {
     this.#lead?.queues.get(queueId(namespace, destination))?.hurry();
-    this.#lookSoon();
+    this.#scanSoon();
   }
 
   /** Call this on the leader after a person has stopped all copies, or let them continue. */
   settingsChanged(): void {
     for (const queue of this.#lead?.queues.values() ?? []) queue.hurry();
-    this.#lookSoon();
+    this.#scanSoon();
   }
 
-  #lookSoon(): void {
+  #scanSoon(): void {
     this.#nextLookMs = 0;
     this.#job?.wake();
   }
@@ -117,12 +117,12 @@ export class Copier implements Disposable {
     timeoutMs: number,
   ): Promise<void> {
     if (this.#job === undefined) return;
-    if (copySettings(this.#core.records).isDisabled) return this.#lookSoon();
+    if (copySettings(this.#core.records).isDisabled) return this.#scanSoon();
     const isFollowed = this.#followed.has(areaText(location, copiedKind));
     // A full scan would take long if a program sets up thousands of associations.
     if (this.#lead !== undefined && isFollowed)
       this.#queueOf(destination, location).offer(location, { isChanged: true });
-    else this.#lookSoon();
+    else this.#scanSoon();
     const key = keyOf(destination, location);
     const { promise, resolve } = deferred<void>();
     const waiting = this.#waiting.get(key) ?? new Set();
@@ -174,7 +174,7 @@ export class Copier implements Disposable {
     if (clock.monotonicMs() < this.#nextLookMs) return;
     // A change during the scan sets the time to 0 again.
     this.#nextLookMs = clock.monotonicMs() + LOOK_MS;
-    const isCalm = !(await this.#lookAtAll());
+    const isCalm = !(await this.#scanAll());
     if (isCalm && this.#nextLookMs > 0) this.#nextLookMs = clock.monotonicMs() + CALM_MS;
   }
 
@@ -194,7 +194,7 @@ export class Copier implements Disposable {
   }
 
   /** Compares all associations with their secrets. @returns whether there are any. */
-  async #lookAtAll(): Promise<boolean> {
+  async #scanAll(): Promise<boolean> {
     const { storage } = this.#core;
     const followed = new Set<string>();
     const checks = new Map<string, number>();
@@ -209,7 +209,7 @@ export class Copier implements Disposable {
         const mount = mounts.get(location.mountId);
         const copied = mount && this.engineOf(mount);
         for (const kind of copied?.kinds ?? []) followed.add(areaText(location, kind));
-        troubled += this.#lookAt(view, location, copies, mount, { checks, ending });
+        troubled += this.#scanSecret(view, location, copies, mount, { checks, ending });
         for (const destination of Object.keys(copies)) empty.delete(destination);
       }
       for (const destination of empty) await this.#end(namespace, destination);
@@ -217,14 +217,14 @@ export class Copier implements Disposable {
     for (const [id, queue] of this.#leading.queues)
       if (queue.isIdle) this.#leading.queues.delete(id);
     // Changes during this scan were missed for newly followed mounts, so another scan follows.
-    if ([...followed].some((area) => !this.#followed.has(area))) this.#lookSoon();
+    if ([...followed].some((area) => !this.#followed.has(area))) this.#scanSoon();
     this.#followed = followed;
     this.#metrics.troubled.set(troubled);
     return followed.size > 0 || troubled > 0;
   }
 
   /** @returns the number of associations that aren't as they should be. */
-  #lookAt(
+  #scanSecret(
     view: StorageView,
     location: SecretLocation,
     copies: CopiedSecret,
@@ -298,7 +298,7 @@ export class Copier implements Disposable {
     if (waiting !== undefined && !this.#isPending(destination, location))
       for (const done of waiting) done();
     // The secret may have been moved with its copies, or these were the last of an ending destination.
-    if (result === 'ended') this.#lookSoon();
+    if (result === 'ended') this.#scanSoon();
   }
 
   /** Whether a person's last change of a copy has not been attempted yet. */

@@ -31,7 +31,7 @@ export async function stepsFor(c: Comparison): Promise<readonly CopyStep[]> {
   const names = new Set(wanted.map(({ name }) => name));
   for (const [name, known] of Object.entries(association.copies)) {
     if (names.has(name)) continue;
-    const found = known.trouble === 'foreign' ? undefined : await store.look(name);
+    const found = known.trouble === 'foreign' ? undefined : await store.find(name);
     const isOurs = found !== undefined && isOwn(c, known, found);
     steps.push({ kind: 'remove', name, found: isOurs ? found : undefined });
   }
@@ -52,7 +52,7 @@ async function stepFor(c: Comparison, copy: KeyedCopy): Promise<CopyStep | undef
   const known = association.copies[copy.name];
   const isWritten = known?.revision !== undefined && known.digest === digest(copy.value);
   if (isWritten && !isCheck) return undefined;
-  const found = await store.look(copy.name);
+  const found = await store.find(copy.name);
   if (found !== undefined && !isOwn(c, known, found) && association.takesOver !== true)
     return { kind: 'trouble', copy, trouble: 'foreign' };
   // An unchanged value is not written again, because each version costs money and makes programs read it again.

@@ -31,11 +31,11 @@ import {
   putDestination,
   type SecretLocation,
 } from './copy-records.ts';
+import { copyStates, destinationResponseOf, mountOf } from './copy-responses.ts';
 import { settingOperations } from './copy-settings.ts';
 import { statesOperation } from './destination-states.ts';
 import { storeKind } from './store-kinds.ts';
 import { testOperation } from './test-destination.ts';
-import { mountOf, copyStates, destinationResponseOf } from './told-copies.ts';
 
 const PATH = 'sys/sync/destinations/{type}/{name}';
 const DESTINATIONS_MAX = 256;

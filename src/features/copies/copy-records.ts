@@ -122,7 +122,7 @@ export function destinationAt(
 export async function* destinationsIn(
   storage: StorageView,
   namespace: Uuid,
-): AsyncIterable<readonly [place: string, destination: Destination]> {
+): AsyncIterable<readonly [id: string, destination: Destination]> {
   for await (const { path, value } of storage.walk(areaOf(namespace, 'destination'), []))
     yield [path.join('/'), decodeRecord<Destination>(value)];
 }

@@ -16,7 +16,7 @@ export interface FoundCopy {
   readonly id?: string;
 }
 
-/** A copy as it has to be. */
+/** The wanted name and content of a copy. */
 export interface WantedCopy {
   readonly name: string;
   readonly value: string;
@@ -33,10 +33,10 @@ export interface WantedCopy {
 export interface CopyStore {
   /** Whether the store can mark copies. Otherwise, the vault relies on its own record of what it has created. */
   readonly hasMarks: boolean;
-  look(name: string): Promise<FoundCopy | undefined>;
+  find(name: string): Promise<FoundCopy | undefined>;
   /**
    * Creates or replaces a copy.
-   * @param found what `look` has returned.
+   * @param found what `find` has returned.
    */
   write(copy: WantedCopy, found: FoundCopy | undefined): Promise<FoundCopy>;
   /** Deletes a copy. Does nothing if it is gone. */

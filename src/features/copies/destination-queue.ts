@@ -1,7 +1,7 @@
 import { type JobParts, runGuarded } from '../../jobs/index.ts';
 import { backoffMs, type Clock, hasCode, type Reach, sleep } from '../../lib/index.ts';
 import type { Destination, SecretLocation } from './copy-records.ts';
-import { type CopyParts, copySecret, CopyPostponed } from './copy-secret.ts';
+import { type CopyParts, CopyPostponed, copySecret } from './copy-secret.ts';
 import type { CopyStore, StoreKind } from './copy-store.ts';
 import { openStore } from './open-store.ts';
 import { storeKind } from './store-kinds.ts';

@@ -70,7 +70,7 @@ export class StoreRequests {
   }
 
   /** @throws StoreFailure */
-  async ask(url: string, request: StoreRequest): Promise<StoreReply> {
+  async request(url: string, request: StoreRequest): Promise<StoreReply> {
     const { store, ca, reach, signal, nowMs } = this.#options;
     const { method = 'GET', json, body = json && JSON.stringify(json), accepts, hint } = request;
     const to = new URL(url);

@@ -49,7 +49,7 @@ export function testOperation(copier: Copier): Operation {
         const signal = AbortSignal.timeout(TEST_MS_MAX);
         const store = copier.open(type, kind, destination, signal);
         try {
-          await store.look(nameForTest(destination, destinationId, naming, kind));
+          await store.find(nameForTest(destination, destinationId, naming, kind));
         } catch (error) {
           if (!(error instanceof StoreFailure)) throw error;
           const isRefused = error.kind === 'refused';

@@ -14,9 +14,9 @@ import { SEGMENT_BYTES_MAX } from '../../vault/storage/index.ts';
 import {
   type HolderKind,
   type HolderParts,
-  scanHolders,
   type RightsHolder,
   rightsHolders,
+  scanHolders,
   tokenHolders,
 } from './holders.ts';
 

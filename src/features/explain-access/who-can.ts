@@ -10,7 +10,7 @@ import {
 import type { OperationPaths } from '../../vault/mounts/index.ts';
 import { type Acl, allowable, couldAllow } from '../../vault/policy/index.ts';
 import { SEGMENT_BYTES_MAX } from '../../vault/storage/index.ts';
-import { type HolderParts, scanHolders, rightsHolders, tokenHolders } from './holders.ts';
+import { type HolderParts, rightsHolders, scanHolders, tokenHolders } from './holders.ts';
 import { pathInPolicies } from './path-in-policies.ts';
 
 const holder = message('WhoCanHolder', {

@@ -9,7 +9,7 @@ import type { TokenRole } from './issuer-records.ts';
 export interface KeyUser {
   readonly kind: 'roles' | 'clients';
   readonly name: string;
-  /** Lifetime of its tokens. */
+  /** Lifetime of the tokens that the role or application gets. */
   readonly ttlMs: number;
 }
 

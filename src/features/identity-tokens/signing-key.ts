@@ -5,7 +5,7 @@ import { SIGNING_ALGORITHMS as ALGORITHMS } from '../../vault/index.ts';
 import type { Claims } from './claims-template.ts';
 
 interface KeyPair {
-  /** The public key and its id, as published. */
+  /** The public key and its id, as published. The field's name is stored on disk. */
   readonly told: JWK;
   readonly secret: JWK;
 }

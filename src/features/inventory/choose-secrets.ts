@@ -6,7 +6,6 @@ import { SearchPauses } from '../indexing/search-pauses.ts';
 import type { Passing } from '../search/name-index.ts';
 import { mountsInOrder, withinMount } from '../search/searched-mounts.ts';
 import { VisibleNames } from '../search/visible-names.ts';
-import { TopItems, inOrder, type Rank } from './first-ones.ts';
 import {
   type InventoryParts,
   MountInventory,
@@ -22,6 +21,7 @@ import {
   PROBLEMS,
   type SecretStatus,
 } from './problems.ts';
+import { inOrder, type Rank, TopItems } from './top-items.ts';
 
 export const orders = ['problems', 'end', 'newest', 'oldest', 'read', 'unread', 'path'] as const;
 export type Order = (typeof orders)[number];
@@ -40,7 +40,7 @@ export interface Chosen {
   readonly at: MountInventory;
   /** The path of the secret, or of a folder, which ends with "/". */
   readonly path: string;
-  /** Whether its metadata is hidden from the caller. */
+  /** Whether the secret's metadata is hidden from the caller. */
   readonly isHidden: boolean;
   readonly rank: Rank;
 }

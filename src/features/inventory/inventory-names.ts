@@ -59,7 +59,7 @@ export class MountInventory {
     this.#isNoted = parts.noted.has(mount.type);
   }
 
-  /** Returns undefined if the mount stores no secrets. */
+  /** Opens the inventory of a mount. Returns undefined if it stores no secrets. */
   static of(
     parts: InventoryParts,
     at: Pick<ReadContext, 'storage' | 'nowMs'>,

@@ -151,10 +151,10 @@ async function rowOf(
 class OneAtATime {
   #last: Promise<unknown> = Promise.resolve();
 
-  async run<T>({ signal }: Pick<ReadContext, 'signal'>, look: () => Promise<T>): Promise<T> {
+  async run<T>({ signal }: Pick<ReadContext, 'signal'>, search: () => Promise<T>): Promise<T> {
     const mine = this.#last.then(() => {
       signal.throwIfAborted();
-      return look();
+      return search();
     });
     this.#last = mine.catch(() => undefined);
     return await mine;

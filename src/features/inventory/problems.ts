@@ -69,7 +69,7 @@ function ageMs({ changedAtMs }: SecretFacts, { nowMs }: Moment): number {
   return changedAtMs === 0 ? 0 : nowMs - changedAtMs;
 }
 
-/** For how long it is certain that nobody has read the secret. */
+/** Returns for how long the secret is known to have been unread. */
 function unreadMs(
   { readAtMs, createdAtMs }: SecretStatus,
   { nowMs, readsKnownSinceMs }: Moment,

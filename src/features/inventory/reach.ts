@@ -3,8 +3,8 @@ import type { Acl } from '../../vault/policy/index.ts';
 import {
   type HolderParts,
   type HolderScope,
-  scanHolders,
   rightsHolders,
+  scanHolders,
   tokenHolders,
 } from '../explain-access/holders.ts';
 import { SearchPauses } from '../indexing/search-pauses.ts';

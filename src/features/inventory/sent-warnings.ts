@@ -71,7 +71,7 @@ function idOf({ namespace, kind, path, name, endsAtMs, within }: EndingSoon): st
   return [within, endsAtMs, kind, namespace, path, name].join('\n');
 }
 
-/** A short hash of the id, because thousands of them are stored. */
+/** Returns a short hash of a warning's id, because thousands of them are stored. */
 function markOf(one: EndingSoon): string {
   return createHash('sha256').update(idOf(one)).digest('base64url').slice(0, MARK_CHARS);
 }

@@ -5,7 +5,7 @@ import { type Clock, hex, readU32 } from '../../lib/index.ts';
 import type { MountRef, Plugin, Recognised, VaultBackend } from '../../vault/index.ts';
 import type { StorageAccess } from '../../vault/storage/index.ts';
 import { type FollowedRecord, FollowedRecords, opened } from '../indexing/followed-records.ts';
-import { FingerprintTable, type Fingerprint } from './fingerprint-table.ts';
+import { type Fingerprint, FingerprintTable } from './fingerprint-table.ts';
 import { type RecognisedNamespaces, recognisedSetting } from './recognised-namespaces.ts';
 
 /** Limit for the fingerprints of all secrets together, which takes about 600 MB. */

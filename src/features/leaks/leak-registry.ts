@@ -10,7 +10,7 @@ import type {
   StorageView,
   TransactionRunner,
 } from '../../vault/storage/index.ts';
-import { areaOf, type Leak, leakAt, leakSources, leaksIn, recordPathOf, putLeak } from './leak.ts';
+import { areaOf, type Leak, leakAt, leakSources, leaksIn, putLeak, recordPathOf } from './leak.ts';
 import { deleteLeakedValue } from './leaked-value.ts';
 import { LeakedValues } from './leaked-values.ts';
 import { recognisedSetting } from './recognised-namespaces.ts';
@@ -57,7 +57,7 @@ export class LeakRegistry implements Disposable {
       name: 'leaks',
       everyMs: LOOK_MS,
       first: 'again',
-      run: () => this.#look(),
+      run: () => this.#check(),
     });
   }
 
@@ -74,7 +74,7 @@ export class LeakRegistry implements Disposable {
   }
 
   /** Closes the leaks of values that can't be used any more. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { backend, clock } = this.#parts;
     if (!backend.isLeader() || backend.barrier() === undefined) {
       this.#nextLookMs = undefined;

@@ -3,7 +3,7 @@ import { fromHex, hex } from '../../lib/index.ts';
 import { decodeRecord, encodeRecord, type MountRef } from '../../vault/index.ts';
 import { mountedKind } from '../../vault/records/index.ts';
 import type { StorageTransaction, StorageView } from '../../vault/storage/index.ts';
-import { areaOf, type Leak, leakAt, recordPathOf, putLeak } from './leak.ts';
+import { areaOf, type Leak, leakAt, putLeak, recordPathOf } from './leak.ts';
 
 /** Digests that identify a leaked value. They are stored under the mount of the secret, so they are sealed like it. */
 export interface LeakedValue {

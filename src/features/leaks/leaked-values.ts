@@ -18,7 +18,7 @@ const KEY_BYTES = 32;
 /** Whether a leaked value can still be used. `unknown`: the vault can't decide this, so a person has to. */
 export type LeakStatus =
   | { readonly kind: 'in-force'; readonly path: string; readonly version: number }
-  /** `atMs`: when it was replaced; 0: unknown. */
+  /** The leaked value is gone. `atMs`: when it was replaced; 0: unknown. */
   | { readonly kind: 'gone'; readonly atMs: number }
   | { readonly kind: 'unknown' };
 

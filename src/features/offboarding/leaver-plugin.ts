@@ -62,7 +62,7 @@ interface LeaverParts {
 
 /** `leaver.*`: ends everything that a person holds. */
 export function leaverPlugin(parts: LeaverParts, others: readonly Plugin[]): Plugin {
-  const look = async (c: Pick<ProcedureContext, 'namespace'>, name: string) => {
+  const findAccess = async (c: Pick<ProcedureContext, 'namespace'>, name: string) => {
     using view = parts.storage.view();
     const person = await findPerson(view, c.namespace.uuid, name);
     const held = await accessOf(view, others, c.namespace, person);
@@ -118,7 +118,7 @@ export function leaverPlugin(parts: LeaverParts, others: readonly Plugin[]): Plu
             const beganMs = performance.now();
             await disable(c, name);
             const shutOutMs = Math.round(performance.now() - beganMs);
-            const { person, held, namesakes } = await look(c, name);
+            const { person, held, namesakes } = await findAccess(c, name);
             await endTokens(c, held.tokens);
             await endLeases(c, held.leases);
             await dropAll(c, held);

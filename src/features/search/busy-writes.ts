@@ -18,15 +18,15 @@ export class BusyWrites {
   readonly #clock: Clock;
   #searchingUntilMs = 0;
   /** Number of changes at the last check, and the time of that check. */
-  #looked: { readonly changes: number; readonly ms: number };
+  #lastCheck: { readonly changes: number; readonly ms: number };
   #busyUntilMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#looked = { changes: 0, ms: clock.monotonicMs() };
+    this.#lastCheck = { changes: 0, ms: clock.monotonicMs() };
   }
 
-  /** Call it before a search, which needs all changes. @returns whether many names may still be waiting. */
+  /** Ends the wait before a search, which needs all changes. */
   end(): boolean {
     const nowMs = this.#clock.monotonicMs();
     // For a while after that time, names are still being indexed.
@@ -38,11 +38,11 @@ export class BusyWrites {
   /** Whether changed names can wait. @param changes number of changes so far, @param waiting names that wait. */
   has({ changes, waiting }: { readonly changes: number; readonly waiting: number }): boolean {
     const nowMs = this.#clock.monotonicMs();
-    const ms = nowMs - this.#looked.ms;
+    const ms = nowMs - this.#lastCheck.ms;
     if (ms >= LOOK_MS) {
-      const isBusy = (changes - this.#looked.changes) * 1000 > BUSY_CHANGES * ms;
+      const isBusy = (changes - this.#lastCheck.changes) * 1000 > BUSY_CHANGES * ms;
       if (isBusy) this.#busyUntilMs = nowMs + CALM_MS;
-      this.#looked = { changes, ms: nowMs };
+      this.#lastCheck = { changes, ms: nowMs };
     }
     return nowMs < this.#busyUntilMs && waiting < WAITING_MAX && nowMs >= this.#searchingUntilMs;
   }

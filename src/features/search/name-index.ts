@@ -197,7 +197,7 @@ export function searchWords(text: string): readonly string[] {
     .sort((a, b) => b.length - a.length);
 }
 
-/** Ignores case and the encoding of accents. Replaces control characters, because they separate lines here. */
+/** Folds a text for searching: ignores case and the encoding of accents, and replaces control characters. */
 function foldedText(text: string): string {
   return text
     .normalize('NFC')

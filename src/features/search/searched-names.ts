@@ -16,7 +16,7 @@ const BYTES_MAX = 256 * 1024 * 1024;
 interface SearchedRecords {
   readonly searching: Searching;
   readonly names: NameIndex;
-  /** The key of its mount in `facts`. */
+  /** The key of the records' mount in `facts`. */
   readonly factKey: number;
 }
 

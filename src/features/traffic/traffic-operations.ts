@@ -74,10 +74,10 @@ function topOperation(others: () => OtherNodes): Operation {
       async handle(context, request) {
         const { rows, ms } = (context as TrafficContext).traffic.now();
         const own = rows.map((one) => ratesOf(one, ms));
-        const ask = { by: request.by, here: true, limit: ROWS_RETURNED_MAX };
+        const query = { by: request.by, here: true, limit: ROWS_RETURNED_MAX };
         const answers = request.here
           ? new Map()
-          : await others().ask(forOthers(context, 'cluster.top', ask));
+          : await others().ask(forOthers(context, 'cluster.top', query));
         const theirs = [...answers.values()].flatMap((answer) =>
           ((answer?.payload['rows'] ?? []) as readonly ShownRow[]).map(fromShown),
         );

@@ -25,7 +25,7 @@ export class ExtensionsApi {
   /** Lets the function start. @throws StrongroomError */
   async register(): Promise<void> {
     const body = JSON.stringify({ events: ['INVOKE', 'SHUTDOWN'] });
-    const answer = await this.#ask(
+    const answer = await this.#request(
       'POST',
       'register',
       { 'lambda-extension-name': this.#name },
@@ -38,7 +38,7 @@ export class ExtensionsApi {
    * Reports that the extension is ready, and waits for the next event. There is no timeout, as the process is frozen.
    */
   async next(): Promise<'INVOKE' | 'SHUTDOWN'> {
-    const { body } = await this.#ask('GET', 'event/next', {});
+    const { body } = await this.#request('GET', 'event/next', {});
     const { eventType } = JSON.parse(body) as { readonly eventType?: unknown };
     return eventType === 'SHUTDOWN' ? 'SHUTDOWN' : 'INVOKE';
   }
@@ -48,10 +48,10 @@ export class ExtensionsApi {
     if (this.#id === '') await this.register();
     const headers = { 'lambda-extension-function-error-type': type };
     const body = { errorType: type, errorMessage: reasonOf(error), stackTrace: [] };
-    await this.#ask('POST', `${phase}/error`, headers, JSON.stringify(body));
+    await this.#request('POST', `${phase}/error`, headers, JSON.stringify(body));
   }
 
-  #ask(
+  #request(
     method: 'GET' | 'POST',
     path: string,
     headers: Readonly<Record<string, string>>,

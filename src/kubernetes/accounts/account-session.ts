@@ -1,9 +1,9 @@
 import {
-  SharedAnswers,
   FollowedChanges,
   LoginSession,
   ReadGate,
   type ReadingPorts,
+  SharedAnswers,
   SharedReads,
 } from '../../delivery/index.ts';
 import { type Clock, type Random, StrongroomError } from '../../lib/index.ts';

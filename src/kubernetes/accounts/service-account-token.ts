@@ -14,10 +14,10 @@ const SECONDS = 600;
 
 /** Creates a token with which a service account can log in to the vault. @throws StrongroomError */
 export async function serviceAccountToken(
-  api: Pick<KubernetesApi, 'ask'>,
+  api: Pick<KubernetesApi, 'request'>,
   { namespace, serviceAccount, audience, pod }: TokenRequest,
 ): Promise<string> {
-  const answer = await api.ask(
+  const answer = await api.request(
     `Cannot create a token for the service account "${serviceAccount}" of "${namespace}"`,
     {
       method: 'POST',

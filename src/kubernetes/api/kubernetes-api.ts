@@ -51,7 +51,7 @@ export class KubernetesApi implements Disposable {
    * @throws StrongroomError `kubeapi.unreachable`, `kubeapi.conflict`, `kubeapi.refused` with the status in
    * `details.status`
    */
-  async ask(what: string, request: KubernetesRequest): Promise<Payload> {
+  async request(what: string, request: KubernetesRequest): Promise<Payload> {
     const limit = AbortSignal.timeout(TIMEOUT_MS);
     const { signal = limit } = request;
     const bounded = { ...request, signal: AbortSignal.any([signal, limit]) };

@@ -16,7 +16,7 @@ export interface LeaseName {
 }
 
 interface LockParts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -100,7 +100,7 @@ export class LeaseLock {
   async #read(signal: AbortSignal): Promise<Lease | undefined> {
     try {
       const path = this.#path(true);
-      const found = await this.#parts.api.ask('Cannot read the lease', {
+      const found = await this.#parts.api.request('Cannot read the lease', {
         method: 'GET',
         path,
         signal,
@@ -133,7 +133,7 @@ export class LeaseLock {
     };
     const method = found === undefined ? 'POST' : 'PUT';
     const path = this.#path(found !== undefined);
-    await this.#parts.api.ask('Cannot take the lease', { method, path, body, signal });
+    await this.#parts.api.request('Cannot take the lease', { method, path, body, signal });
   }
 
   /** Releases the lease, so that the next candidate need not wait. */

@@ -17,7 +17,7 @@ export interface WatchedObjects {
 }
 
 interface WatchParts {
-  readonly api: Pick<KubernetesApi, 'ask' | 'stream'>;
+  readonly api: Pick<KubernetesApi, 'request' | 'stream'>;
   readonly clock: Clock;
   readonly random: Random;
   /** Called after each failure. The watch is retried until it works. */
@@ -88,7 +88,7 @@ export class ObjectWatch<T extends KubernetesObject> {
         limit: PAGE,
         ...(next === '' ? {} : { continue: next }),
       };
-      const list = (await this.#parts.api.ask(`Cannot list ${this.#what.path}`, {
+      const list = (await this.#parts.api.request(`Cannot list ${this.#what.path}`, {
         method: 'GET',
         path: this.#what.path,
         query,

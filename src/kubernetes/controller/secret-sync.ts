@@ -25,7 +25,7 @@ export interface ClusterSecret extends KubernetesObject {
 }
 
 export interface SyncPorts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   readonly vault: VaultHttpOptions;
   readonly sessions: AccountSessions;
   readonly workloads: Workloads;
@@ -197,7 +197,7 @@ export class SecretSync {
     const path = `/api/v1/namespaces/${this.#namespace}/secrets/${this.#name}`;
     const { signal } = this.#end;
     try {
-      const found = (await this.#ports.api.ask('Cannot look for the Secret', {
+      const found = (await this.#ports.api.request('Cannot look for the Secret', {
         method: 'GET',
         path,
         signal,
@@ -238,7 +238,7 @@ export class SecretSync {
       path: `/api/v1/namespaces/${this.#namespace}/secrets/${this.#name}`,
       signal: this.#end.signal,
     } as const;
-    const made = (await this.#ports.api.ask('Cannot write the Secret', {
+    const made = (await this.#ports.api.request('Cannot write the Secret', {
       ...request,
       patch: 'apply',
       query: { fieldManager: 'strongroom', force: 'true' },
@@ -247,7 +247,7 @@ export class SecretSync {
     // Applying our keys does not remove keys that others have added, so these are removed separately.
     const others = Object.keys(made.data ?? {}).filter((key) => data[key] === undefined);
     if (others.length > 0)
-      await this.#ports.api.ask('Cannot clear the Secret', {
+      await this.#ports.api.request('Cannot clear the Secret', {
         ...request,
         patch: 'merge',
         body: { data: Object.fromEntries(others.map((key) => [key, null])) },

@@ -10,7 +10,7 @@ import type { KubernetesApi } from '../api/kubernetes-api.ts';
 import { type Condition, GROUP, type SyncedSecret } from './synced-secret.ts';
 
 interface StatusPorts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -59,7 +59,7 @@ export class SyncStatus {
     for (let failures = 0; this.#next !== undefined && !signal.aborted; ) {
       const condition = this.#next;
       try {
-        await api.ask('Cannot write the status', {
+        await api.request('Cannot write the status', {
           method: 'PATCH',
           patch: 'merge',
           path: `/apis/${GROUP}/v1/namespaces/${namespace}/syncedsecrets/${name}/status`,

@@ -13,7 +13,7 @@ import type { KubernetesApi } from '../api/kubernetes-api.ts';
 import type { Workload } from './synced-secret.ts';
 
 interface WorkloadsPorts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -73,7 +73,7 @@ export class Workloads {
 
   async #write(path: string, notes: ReadonlyMap<string, string>): Promise<void> {
     const { api, log, signal } = this.#ports;
-    const found = (await api.ask('Cannot read a workload', {
+    const found = (await api.request('Cannot read a workload', {
       method: 'GET',
       path,
       signal,
@@ -85,7 +85,7 @@ export class Workloads {
       spec: { template: { metadata: { annotations: Object.fromEntries(fresh) } } },
     };
     const request = { method: 'PATCH', patch: 'merge', path, body, signal } as const;
-    await api.ask('Cannot restart a workload', request);
+    await api.request('Cannot restart a workload', request);
     log.info({ workload: path.replace(/^.*\/namespaces\//, '') }, 'Restarted it with new secrets');
   }
 }

@@ -34,7 +34,7 @@ export class PodVolume implements Disposable {
   #delivered: DeliveredFiles | undefined;
   #writing: { cancel(): void } | undefined;
   readonly #changed = (): void => {
-    for (const look of Array.from(this.#waiting)) look();
+    for (const check of Array.from(this.#waiting)) check();
     this.#writeSoon();
   };
 
@@ -149,10 +149,10 @@ export class PodVolume implements Disposable {
   #until(signal: AbortSignal, isWell: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       const done = () => {
-        this.#waiting.delete(look);
-        signal.removeEventListener('abort', look);
+        this.#waiting.delete(check);
+        signal.removeEventListener('abort', check);
       };
-      const look = () => {
+      const check = () => {
         try {
           if (!isWell()) return;
           done();
@@ -162,9 +162,9 @@ export class PodVolume implements Disposable {
           reject(error);
         }
       };
-      this.#waiting.add(look);
-      signal.addEventListener('abort', look);
-      look();
+      this.#waiting.add(check);
+      signal.addEventListener('abort', check);
+      check();
     });
   }
 }

@@ -10,7 +10,7 @@ import { PodVolume } from './pod-volume.ts';
 import { type MountedPod, type ProviderClass, readProviderClass } from './provider-class.ts';
 
 export interface PodVolumesOptions extends SessionPorts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   /** The vault for SecretProviderClasses that name no address. */
   readonly vault: VaultHttpOptions;
   /** The kubelet's folder for the volumes of pods. Undefined: changes are only written when the driver asks again. */

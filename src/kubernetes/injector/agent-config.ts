@@ -1,6 +1,6 @@
 import type { Payload } from '../../lib/index.ts';
 import { compileTemplate } from '../compile-template.ts';
-import { annotationNamed, type WantedFile, type PodSettings } from './annotations.ts';
+import { annotationNamed, type PodSettings, type WantedFile } from './annotations.ts';
 
 /** Paths in the container of the agent. */
 export const agentPaths = {
@@ -10,7 +10,7 @@ export const agentPaths = {
   token: '/strongroom/identity',
   tls: '/vault/tls',
 } as const;
-/** Created once all secrets are written. The other containers start then. */
+/** The file that the agent creates once all secrets are written. The other containers start then. */
 export const READY = `${agentPaths.token}-ready/written`;
 
 export interface InjectorDefaults {

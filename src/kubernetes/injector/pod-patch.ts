@@ -1,6 +1,6 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
-import { agentConfig, type InjectorDefaults, agentPaths, READY } from './agent-config.ts';
-import { readPodSettings, STATUS, type PodSettings } from './annotations.ts';
+import { agentConfig, agentPaths, type InjectorDefaults, READY } from './agent-config.ts';
+import { type PodSettings, readPodSettings, STATUS } from './annotations.ts';
 
 /** The fields of a pod that matter here. */
 export interface Pod {

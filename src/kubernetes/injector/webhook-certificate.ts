@@ -15,7 +15,7 @@ export interface WebhookIdentity {
 }
 
 interface CertificatePorts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -36,7 +36,7 @@ export async function webhookIdentity(
   const stored = await storedIdentity(service, ports);
   const identity =
     stored?.isGood === true ? stored : await renewed(service, ports, stored?.version);
-  await ports.api.ask('Cannot register the certificate with the API server', {
+  await ports.api.request('Cannot register the certificate with the API server', {
     method: 'PATCH',
     patch: 'apply',
     path: `/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/${service.name}`,
@@ -57,7 +57,7 @@ async function storedIdentity(
 ): Promise<(WebhookIdentity & { readonly isGood: boolean; readonly version: string }) | undefined> {
   const path = `/api/v1/namespaces/${namespace}/secrets/${name}`;
   try {
-    const found = await api.ask('Cannot read the certificate', { method: 'GET', path });
+    const found = await api.request('Cannot read the certificate', { method: 'GET', path });
     const data = found['data'] as Readonly<Record<string, string>>;
     const text = (key: string) => Buffer.from(data[key] ?? '', 'base64').toString('utf8');
     const [certificate, privateKey] = [text('tls.crt'), text('tls.key')];
@@ -89,7 +89,7 @@ async function renewed(
     data: { 'tls.crt': base64(made.certificatePem), 'tls.key': base64(made.privateKeyPem) },
   };
   try {
-    await ports.api.ask('Cannot store the certificate', {
+    await ports.api.request('Cannot store the certificate', {
       method: resourceVersion === undefined ? 'POST' : 'PUT',
       path: resourceVersion === undefined ? list : `${list}/${name}`,
       body,

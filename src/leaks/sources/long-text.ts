@@ -5,7 +5,7 @@ import type { ScannedText } from './scanned-text.ts';
 
 /** Number of bytes that are scanned at once. */
 const PART_BYTES = 4 * 1024 * 1024;
-/** Longer lines are cut. */
+/** Length limit of a line. Longer ones are cut. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const NEW_LINE = 0x0a;
 const KEY_BEGINS = '-----BEGIN ';

@@ -76,7 +76,7 @@ export class TeamRules implements MoreRules {
   *findFile(origin: TextOrigin): ReturnType<MoreRules['findFile']> & Generator {
     for (const rule of this.#rules.values()) {
       if (!rule.isReported || rule.regex !== undefined || rule.path === undefined) continue;
-      const judged = { rule: rule.id, secret: '', match: '', line: '', place: origin };
+      const judged = { rule: rule.id, secret: '', match: '', line: '', origin };
       const isAllowed = [...rule.allowed, ...this.#allowed].some((one) => one.allows(judged));
       if (!isAllowed && isIn(rule.path, origin.path)) yield rule;
     }
@@ -98,7 +98,7 @@ export class TeamRules implements MoreRules {
         secret,
         match: text.slice(from, to),
         line: lineAt(text, from, to),
-        place: origin,
+        origin,
       };
       if (rule.allowed.some((one) => one.allows(judged))) continue;
       yield { rule, at, end, secret };

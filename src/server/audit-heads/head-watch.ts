@@ -28,7 +28,7 @@ export class HeadWatch implements Disposable {
   readonly #newest = new Map<string, CommittedHead>();
   /** Names of the head records seen so far. */
   readonly #there = new Set<string>();
-  #looking = Promise.resolve();
+  #checking = Promise.resolve();
 
   private constructor(options: HeadWatchOptions) {
     this.#records = options.records;
@@ -39,36 +39,36 @@ export class HeadWatch implements Disposable {
       help: 'Committed audit heads that are not rightly signed, go back in their chain, or were deleted',
     });
     this.#unsubscribe = options.records.onChange(HEADS_PREFIX, (names) => {
-      for (const name of names) this.#look(name);
+      for (const name of names) this.#checkRecord(name);
       // No names means that a whole range may have changed: a snapshot was installed, or somebody deleted the range.
-      if (names.length === 0) this.#looking = this.#looking.then(() => this.#lookAtAll());
+      if (names.length === 0) this.#checking = this.#checking.then(() => this.#checkAll());
     });
   }
 
-  /** Also checks the heads that are committed already. */
+  /** Starts watching audit heads, and checks those that are committed already. */
   static async open(options: HeadWatchOptions): Promise<HeadWatch> {
     const watch = new HeadWatch(options);
-    await watch.#lookAtAll();
+    await watch.#checkAll();
     return watch;
   }
 
-  async #lookAtAll(): Promise<void> {
+  async #checkAll(): Promise<void> {
     const found = await this.#records.list(HEADS_PREFIX, HEADS_MAX).catch(() => undefined);
     // The node is shutting down.
     if (found === undefined) return;
     const heads = found.flatMap(({ name, value }) => {
       const stored = parseStoredHead(value);
-      return stored === undefined ? [] : [{ name, kept: stored }];
+      return stored === undefined ? [] : [{ name, stored }];
     });
-    heads.sort((a, b) => a.kept.count - b.kept.count);
-    for (const { name, kept } of heads) this.#check(name, kept.head, { isOld: true });
+    heads.sort((a, b) => a.stored.count - b.stored.count);
+    for (const { name, stored } of heads) this.#check(name, stored.head, { isOld: true });
     const names = new Set(found.map(({ name }) => name));
     for (const name of [...this.#there, ...missingIn(heads)])
       if (!names.has(name)) this.#gone(name);
     for (const name of names) this.#there.add(name);
   }
 
-  #look(name: string): void {
+  #checkRecord(name: string): void {
     const found = this.#records.get(name);
     if (found === undefined) return this.#gone(name);
     this.#there.add(name);

@@ -36,10 +36,10 @@ export function renewCertificate(foundation: Foundation, { authority }: Service)
 }
 
 export function watchCaKey(foundation: Foundation, { keyring }: Service): BackgroundJob {
-  const look = caKeyWatch(foundation, keyring);
+  const check = caKeyWatch(foundation, keyring);
   return new BackgroundJob(foundation, {
     name: 'ca-key-watch',
     everyMs: CA_KEY_LOOK_MS,
-    run: look,
+    run: check,
   });
 }

@@ -24,7 +24,7 @@ const ANSWER_MS = 5_000;
 export function fitLeader(foundation: Foundation, service: Service, raft: RaftNode): BackgroundJob {
   const { clock, log, metrics } = foundation;
   const { seal, sinks } = service;
-  const look = leadOnlyFit({
+  const check = leadOnlyFit({
     raft,
     unfitness: () => unfitness(seal, sinks, foundation.space.lack),
     reports: async (signal) => (await service.reports(signal)).values(),
@@ -36,7 +36,7 @@ export function fitLeader(foundation: Foundation, service: Service, raft: RaftNo
     name: 'leader-fitness',
     everyMs: FIT_LEADER_MS,
     async run(signal) {
-      await look(signal);
+      await check(signal);
     },
   });
 }
@@ -48,10 +48,10 @@ export function newestLeads(
   raft: RaftNode,
 ): BackgroundJob {
   const { records, version, sourceDateMs, clock, log } = foundation;
-  const look = replaceOlderLeader({
+  const check = replaceOlderLeader({
     raft,
     own: { version, details: { sourceDateMs } },
-    ask: (node) => service.exchange.calls.report(node, AbortSignal.timeout(ANSWER_MS)),
+    query: (node) => service.exchange.calls.report(node, AbortSignal.timeout(ANSWER_MS)),
     reports: async (signal) => (await service.reports(signal)).values(),
     hasBuildLed: () => knownVersions(records).some((one) => one.version === version),
     clock,
@@ -61,7 +61,7 @@ export function newestLeads(
     name: 'older-leader',
     everyMs: OLDER_LEADER_MS,
     async run(signal) {
-      await look(signal);
+      await check(signal);
     },
   });
 }
@@ -79,11 +79,11 @@ export function digestRounds(
     records,
     isLeader: () => participation.isLeader(),
     voters: () => raft.status().membership.voters,
-    async ask(node, request) {
+    async query(node, request) {
       const limit = AbortSignal.timeout(ANSWER_MS);
       if (node === identity.node) return integrity.digests(request, limit);
       const { calls } = service.exchange;
-      return digestsOf(await calls.ask(node, { kind: 'digests', ...request }, limit));
+      return digestsOf(await calls.request(node, { kind: 'digests', ...request }, limit));
     },
     verifyEveryMs,
     clock,

@@ -73,7 +73,7 @@ export function advertise(
       const isKnown = Object.entries(now).every(
         ([name, value]) => known[name as keyof typeof now] === value,
       );
-      if (!isKnown) await exchange.askLeader({ kind: 'advertise', ...now });
+      if (!isKnown) await exchange.callLeader({ kind: 'advertise', ...now });
       return isKnown ? 'done' : 'again';
     },
   });

@@ -16,19 +16,19 @@ import {
   digestRounds,
   fitLeader,
   markGone,
-  recoverFromBreakGlass,
   newestLeads,
+  recoverFromBreakGlass,
   rewrap,
   signNotices,
   spreadSealWrap,
 } from './leading.ts';
 import {
   advertise,
-  watchOwnRemoval,
   enterFounder,
   followKind,
   saveContacts,
   settle,
+  watchOwnRemoval,
 } from './own-membership.ts';
 
 /** Starts the background jobs of a node. */
@@ -66,7 +66,8 @@ export async function startBackgroundJobs(
       sinks: service.sinks,
       identity: foundation.identity,
       seed: await auditSeed(foundation.config.dataDir),
-      commit: async (head) => void (await service.exchange.askLeader({ kind: 'audit-head', head })),
+      commit: async (head) =>
+        void (await service.exchange.callLeader({ kind: 'audit-head', head })),
       clock,
       log,
       metrics,

@@ -17,9 +17,9 @@ import type { Root } from '../keys/keyring-keeper.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import { damageName, proofName } from './backup-name.ts';
 import { BACKUP_RECORD, type BackupOutcome, decodeBackupState, isDue } from './backup-record.ts';
+import { type BackupStorage, once } from './backup-storage.ts';
 import { TURN_LOST_MS } from './backup-turns.ts';
-import { type Depot, once } from './depot.ts';
-import { depotConfigOf, openDepot, variablesForStores } from './open-depot.ts';
+import { openBackupStorage, storageConfigOf, variablesForStores } from './open-backup-storage.ts';
 import type { ProofAnswer, TakenBackup } from './proof.ts';
 import { proveInProcess } from './proof-process.ts';
 import { prune } from './stored-backups.ts';
@@ -44,7 +44,7 @@ export interface BackupJobOptions {
   readonly records: Pick<SystemRecords, 'get'>;
   /** Returns the root key; undefined while this node is sealed or behind. Other nodes make the backups then. */
   readonly root: () => Root | undefined;
-  readonly askLeader: (request: PeerRequest) => Promise<Payload>;
+  readonly callLeader: (request: PeerRequest) => Promise<Payload>;
   readonly clock: Clock;
   readonly log: Logger;
   readonly metrics: Metrics;
@@ -65,15 +65,15 @@ export class BackupJob {
   }
 
   /** Makes a backup if one is due. */
-  async look(signal: Cancellation): Promise<void> {
-    const { config, records, clock, askLeader } = this.#options;
+  async check(signal: Cancellation): Promise<void> {
+    const { config, records, clock, callLeader } = this.#options;
     if (!this.#isTidy) {
       // A process that was killed during a proof leaves this folder behind.
       await rm(this.#folder, { recursive: true, force: true });
       this.#isTidy = true;
     }
     const state = decodeBackupState(records.get(BACKUP_RECORD)?.value);
-    this.#metrics.tell(state, config);
+    this.#metrics.update(state, config);
     if (this.#options.root() === undefined) return;
     const mayBegin =
       state.turn === undefined
@@ -81,7 +81,7 @@ export class BackupJob {
         : clock.monotonicMs() >= this.#retryAtMs;
     if (!mayBegin) return;
     this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
-    const answer = await askLeader({ kind: 'backup-begin', everyMs: config.everyMs });
+    const answer = await callLeader({ kind: 'backup-begin', everyMs: config.everyMs });
     const turn = Number(answer['turn']);
     if (turn > 0) await this.#take(turn, signal);
   }
@@ -105,10 +105,10 @@ export class BackupJob {
 
   /** Reports a backup's result. Retries during an election, because an unrecorded backup would be made again. */
   async #reportOutcome(turn: number, outcome: BackupOutcome, signal: Cancellation): Promise<void> {
-    const { askLeader, clock } = this.#options;
+    const { callLeader, clock } = this.#options;
     for (let tries = 1; ; tries++) {
       try {
-        await askLeader({ kind: 'backup-end', turn, outcome });
+        await callLeader({ kind: 'backup-end', turn, outcome });
         return;
       } catch (error) {
         signal.throwIfAborted();
@@ -130,10 +130,10 @@ export class BackupJob {
 
   async #makeOne(signal: Cancellation): Promise<BackupOutcome> {
     const { store, clusterId, recordsPerSecondMax, clock, config } = this.#options;
-    const depot = await openDepot(await depotConfigOf(config));
+    const storage = await openBackupStorage(await storageConfigOf(config));
     const { incremental } = config;
     const taken = await takeBackup(
-      { store, clusterId, depot, incremental, recordsPerSecondMax, clock },
+      { store, clusterId, storage, incremental, recordsPerSecondMax, clock },
       signal,
     );
     this.#metrics.sent.set(taken.sentBytes);
@@ -144,13 +144,13 @@ export class BackupJob {
     if (answer.kind === 'rotated') {
       throw new StrongroomError('seal.changed-meanwhile', 'The root key was rotated meanwhile');
     }
-    if (answer.kind !== 'failed') await this.#note(depot, taken, answer, signal);
+    if (answer.kind !== 'failed') await this.#note(storage, taken, answer, signal);
     if (answer.kind !== 'proved') {
       const result = answer.kind === 'damaged' ? 'failed' : 'unproved';
       return { ...made, result, reason: answer.reason.slice(0, REASON_CHARS_MAX) };
     }
     const { keep } = config;
-    await prune(depot, { clusterId, keep, nowMs: clock.wallMs() }, signal);
+    await prune(storage, { clusterId, keep, nowMs: clock.wallMs() }, signal);
     return { ...made, result: 'proved', reason: '' };
   }
 
@@ -162,7 +162,7 @@ export class BackupJob {
     const root = this.#options.root();
     if (root === undefined) return { kind: 'failed', reason: 'this node was sealed meanwhile' };
     const order = {
-      depot: await depotConfigOf(config),
+      depot: await storageConfigOf(config),
       environment: variablesForStores(process.env),
       name,
       folder: this.#folder,
@@ -180,7 +180,7 @@ export class BackupJob {
 
   /** Writes the result next to the backup, for people who have lost everything but the backup storage. */
   async #note(
-    depot: Depot,
+    storage: BackupStorage,
     { name, ...taken }: TakenBackup & { readonly name: string },
     answer: ProofAnswer,
     signal: Cancellation,
@@ -195,13 +195,13 @@ export class BackupJob {
       ...answer,
     };
     const noteName = answer.kind === 'proved' ? proofName(name) : damageName(name);
-    await depot.write(noteName, once(`${JSON.stringify(note, undefined, 2)}\n`), signal);
+    await storage.write(noteName, once(`${JSON.stringify(note, undefined, 2)}\n`), signal);
   }
 
   /** Sends heartbeats during a backup. Without the leader's confirmation, this node stops before another begins. */
   #beat(turn: number, own: LinkedCancel): Disposable {
     const options = this.#options;
-    const { clock, askLeader, log } = options;
+    const { clock, callLeader, log } = options;
     let heardAtMs = clock.monotonicMs();
     let isOver = false;
     const lost = () => {
@@ -212,7 +212,7 @@ export class BackupJob {
     };
     const beat = async () => {
       const sentAtMs = clock.monotonicMs();
-      const answer = await askLeader({ kind: 'backup-beat', turn });
+      const answer = await callLeader({ kind: 'backup-beat', turn });
       if (answer['goOn'] !== true) return lost();
       heardAtMs = sentAtMs;
     };

@@ -30,7 +30,7 @@ export function backupMetrics(metrics: Metrics) {
       name: 'strongroom_backup_sent_bytes',
       help: 'How much the last backup of this node sent: less than its size where it shares pieces',
     }),
-    tell(state: BackupState, config: NonNullable<NodeConfig['backups']>): void {
+    update(state: BackupState, config: NonNullable<NodeConfig['backups']>): void {
       proved.set((state.proved?.takenAtMs ?? 0) / 1000);
       ageMax.set(provedAgeMaxMs(config) / 1000);
       ok.set(state.last === undefined ? Number.NaN : Number(state.last.result === 'proved'));

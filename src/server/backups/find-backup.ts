@@ -2,9 +2,9 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { type Cancellation, isStoreAddress, StrongroomError } from '../../lib/index.ts';
 import { ALL_NAMES } from './backup-name.ts';
-import type { Depot } from './depot.ts';
-import { depotConfigOf, openDepot } from './open-depot.ts';
-import { firstComplete } from './pieces/first-whole.ts';
+import type { BackupStorage } from './backup-storage.ts';
+import { openBackupStorage, storageConfigOf } from './open-backup-storage.ts';
+import { firstComplete } from './pieces/first-complete.ts';
 import { readBackup } from './pieces/read-backup.ts';
 import { backupsAmong } from './stored-backups.ts';
 
@@ -31,34 +31,34 @@ export async function findBackup(
     ? !where.endsWith(ENDING)
     : (await stat(where).catch(() => undefined))?.isDirectory() === true;
   const to = isFolder ? where : folderOf(where);
-  const depot = await openDepot(await depotConfigOf({ to }, environment));
-  const name = isFolder ? await lastProved(depot, signal) : basename(where);
-  return { name: isFolder ? name : where, bytes: readBackup(depot, name, signal) };
+  const storage = await openBackupStorage(await storageConfigOf({ to }, environment));
+  const name = isFolder ? await lastProved(storage, signal) : basename(where);
+  return { name: isFolder ? name : where, bytes: readBackup(storage, name, signal) };
 }
 
 function folderOf(where: string): string {
   return isStoreAddress(where) ? where.slice(0, where.lastIndexOf('/')) : dirname(where);
 }
 
-async function lastProved(depot: Depot, signal: Cancellation): Promise<string> {
-  const files = await depot.list(ALL_NAMES, signal);
+async function lastProved(storage: BackupStorage, signal: Cancellation): Promise<string> {
+  const files = await storage.list(ALL_NAMES, signal);
   const all = backupsAmong(files);
   const proved = all.filter(({ state }) => state === 'proved');
   const [last, ...others] = new Map(proved.map((one) => [one.cluster, one])).values();
   if (last === undefined) {
-    throw choose(`${depot.address} has ${all.length} backups, and none that was proved`, all);
+    throw choose(`${storage.address} has ${all.length} backups, and none that was proved`, all);
   }
   // After a disaster the new cluster may write its backups there, too, and they hold nothing worth restoring.
   if (others.length > 0) {
-    throw choose(`${depot.address} has backups of ${others.length + 1} clusters`, [
+    throw choose(`${storage.address} has backups of ${others.length + 1} clusters`, [
       last,
       ...others,
     ]);
   }
   const newestFirst = proved.map(({ name }) => name).reverse();
-  const whole = await firstComplete(depot, files, newestFirst, signal);
+  const whole = await firstComplete(storage, files, newestFirst, signal);
   if (whole !== undefined) return whole;
-  throw choose(`none of the proved backups in ${depot.address} has all its pieces any more`, all);
+  throw choose(`none of the proved backups in ${storage.address} has all its pieces any more`, all);
 }
 
 function choose(why: string, from: readonly { readonly name: string }[]): StrongroomError {

@@ -20,7 +20,7 @@ export async function proveInProcess(
   if (lack !== undefined) return { kind: 'failed', reason: lack };
   await rm(order.folder, { recursive: true, force: true });
   try {
-    return await ask(order, signal);
+    return await runProof(order, signal);
   } finally {
     await rm(order.folder, { recursive: true, force: true });
   }
@@ -35,7 +35,7 @@ async function lackOfSpace({ folder, expected }: ProofOrder): Promise<string | u
   return `there is no space to try a restore: ${free} MiB are free on the node's disk, ${wanted} are needed`;
 }
 
-async function ask(order: ProofOrder, signal: Cancellation): Promise<ProofAnswer> {
+async function runProof(order: ProofOrder, signal: Cancellation): Promise<ProofAnswer> {
   const child = fork(childProgram('server/prove-main'), [], {
     execArgv: [`--max-old-space-size=${HEAP_MIB}`],
     // Settings come through the pipe, because the node's environment variables may hold credentials.

@@ -1,8 +1,8 @@
-import type { DepotConfig } from './open-depot.ts';
+import type { StorageConfig } from './open-backup-storage.ts';
 
 /** The input of the process that proves a backup. It comes through a pipe, because it contains the root key. */
 export interface ProofOrder {
-  readonly depot: DepotConfig;
+  readonly depot: StorageConfig;
   /** Environment variables for reaching the backup storage. */
   readonly environment: Readonly<Record<string, string>>;
   readonly name: string;

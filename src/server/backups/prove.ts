@@ -23,7 +23,7 @@ import { KEYRING_RECORD } from '../../vault/index.ts';
 import { contextOf } from '../keys/keyring-keeper.ts';
 import { READ_ONCE } from '../snapshots/read-once.ts';
 import { failureOfFile, openSnapshotFile } from '../snapshots/snapshot-file.ts';
-import { openDepot } from './open-depot.ts';
+import { openBackupStorage } from './open-backup-storage.ts';
 import { readBackup } from './pieces/read-backup.ts';
 import type { ProofAnswer, ProofOrder, TakenBackup } from './proof.ts';
 
@@ -81,7 +81,11 @@ async function install(
   const hash = createHash('sha256');
   let bytes = 0;
   async function* counted(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of readBackup(await openDepot(order.depot), order.name, signal)) {
+    for await (const chunk of readBackup(
+      await openBackupStorage(order.depot),
+      order.name,
+      signal,
+    )) {
       hash.update(chunk);
       bytes += chunk.length;
       yield chunk;

@@ -22,7 +22,7 @@ export function startBackups(
     clusterId: identity.clusterId,
     recordsPerSecondMax: integrity.verifyRecordsPerSecondMax,
     root: () => (participation.position().healthy ? keyring.root : undefined),
-    askLeader: (request: PeerRequest) => exchange.askLeader(request),
+    callLeader: (request: PeerRequest) => exchange.callLeader(request),
     log: log.child({ part: 'backups' }),
   };
   let job: BackupJob | undefined;
@@ -32,7 +32,7 @@ export function startBackups(
       everyMs: LOOK_MS,
       async run(signal) {
         job ??= new (await import('./backup-job.ts')).BackupJob(options);
-        await job.look(signal);
+        await job.check(signal);
       },
     }),
   ];

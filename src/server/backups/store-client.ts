@@ -11,7 +11,7 @@ import {
   waitingClock,
   whyNoAnswer,
 } from '../../lib/index.ts';
-import { depotFailed } from './depot-failure.ts';
+import { storageFailed } from './storage-failure.ts';
 import type { StoreBody } from './store-body.ts';
 import { CODE, Refused } from './store-refusal.ts';
 
@@ -65,7 +65,7 @@ export class StoreClient implements Disposable {
   }
 
   /** Repeats the request until the store accepts or rejects it. @param what for errors: "list the backups". */
-  async ask(what: string, request: StoreRequest, signal: Cancellation): Promise<StoreAnswer> {
+  async request(what: string, request: StoreRequest, signal: Cancellation): Promise<StoreAnswer> {
     return this.#again(what, signal, async () => {
       const answer = await this.#send(request, signal);
       const texts = await xmlTexts(await textOf(answer));
@@ -102,7 +102,7 @@ export class StoreClient implements Disposable {
         signal.throwIfAborted();
         breaks = at > before ? 1 : breaks + 1;
         if (breaks >= TRIES_MAX || error instanceof StrongroomError) {
-          throw depotFailed(what, this.#unreachable(error), error);
+          throw storageFailed(what, this.#unreachable(error), error);
         }
       } finally {
         answer.destroy();
@@ -126,10 +126,13 @@ export class StoreClient implements Disposable {
           continue;
         }
         // Our own errors, such as a refused access token, already explain the cause.
-        if (error instanceof StrongroomError) throw depotFailed(what, error.message, error);
-        if (!(error instanceof Refused)) throw depotFailed(what, this.#unreachable(error));
+        if (error instanceof StrongroomError) throw storageFailed(what, error.message, error);
+        if (!(error instanceof Refused)) throw storageFailed(what, this.#unreachable(error));
         const { why, status, code } = error;
-        throw depotFailed(what, why, undefined, { status, ...(code === '' ? {} : { said: code }) });
+        throw storageFailed(what, why, undefined, {
+          status,
+          ...(code === '' ? {} : { said: code }),
+        });
       }
     }
   }
@@ -137,12 +140,12 @@ export class StoreClient implements Disposable {
   async #send(request: StoreRequest, signal: Cancellation): Promise<IncomingMessage> {
     const { method, body } = request;
     const { origin, path, headers } = await this.#access.prepare(request, describing(request));
-    const ask = origin.protocol === 'https:' ? httpsRequest : httpRequest;
+    const send = origin.protocol === 'https:' ? httpsRequest : httpRequest;
     this.#agent ??= await agentFor(origin);
     const agent = this.#agent;
     const { ca } = this.#access;
     return await new Promise((resolve, reject) => {
-      const call = ask({
+      const call = send({
         protocol: origin.protocol,
         // An IPv6 address without its brackets.
         hostname: origin.hostname.replace(/^\[|\]$/g, ''),

@@ -1,6 +1,6 @@
 import type { Cancellation } from '../../lib/index.ts';
 import { type BackupName, damageName, namesOf, parseBackupName, proofName } from './backup-name.ts';
-import type { Depot, DepotFile } from './depot.ts';
+import type { BackupStorage, StoredFile } from './backup-storage.ts';
 
 export interface Retention {
   /** Every backup that is not damaged is retained for this many days. */
@@ -23,15 +23,15 @@ const DAMAGED_MAX = 2;
 
 /** Lists the stored backups, oldest first. */
 export async function listBackups(
-  depot: Depot,
+  storage: BackupStorage,
   prefix: string,
   signal: Cancellation,
 ): Promise<readonly StoredBackup[]> {
-  return backupsAmong(await depot.list(prefix, signal));
+  return backupsAmong(await storage.list(prefix, signal));
 }
 
 /** Returns the backups among these files, oldest first. */
-export function backupsAmong(files: readonly DepotFile[]): readonly StoredBackup[] {
+export function backupsAmong(files: readonly StoredFile[]): readonly StoredBackup[] {
   const names = new Set(files.map(({ name }) => name));
   const stateOf = (name: string) => {
     if (names.has(damageName(name))) return 'damaged';
@@ -73,17 +73,21 @@ export function expiredBackups(
 
 /** Removes expired backups and their notes. @returns how many. */
 export async function prune(
-  depot: Depot,
+  storage: BackupStorage,
   options: { readonly clusterId: string; readonly keep: Retention; readonly nowMs: number },
   signal: Cancellation,
 ): Promise<number> {
   const prefix = namesOf(options.clusterId);
-  const old = expiredBackups(await listBackups(depot, prefix, signal), options.keep, options.nowMs);
+  const old = expiredBackups(
+    await listBackups(storage, prefix, signal),
+    options.keep,
+    options.nowMs,
+  );
   for (const { name, state } of old) {
     // The backup goes first. A note without its backup is harmless, but a damaged backup without its note would count.
-    await depot.remove(name, signal);
+    await storage.remove(name, signal);
     if (state !== 'unproved') {
-      await depot.remove(state === 'proved' ? proofName(name) : damageName(name), signal);
+      await storage.remove(state === 'proved' ? proofName(name) : damageName(name), signal);
     }
   }
   return old.length;

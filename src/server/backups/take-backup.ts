@@ -9,7 +9,7 @@ import {
 import type { Store } from '../../store/index.ts';
 import { snapshotHeader, toFile } from '../snapshots/snapshot-file.ts';
 import { backupName, namesOf } from './backup-name.ts';
-import type { Depot } from './depot.ts';
+import type { BackupStorage } from './backup-storage.ts';
 import { baseAmong } from './pieces/base.ts';
 import { sweepPacks } from './pieces/sweep-packs.ts';
 import { writeInPieces } from './pieces/write-in-pieces.ts';
@@ -22,7 +22,7 @@ const TIME_SLICE_MS = 20;
 export interface TakeBackupOptions {
   readonly store: Store;
   readonly clusterId: string;
-  readonly depot: Depot;
+  readonly storage: BackupStorage;
   /** Sends only pieces that changed, and shares the others with earlier backups. */
   readonly incremental: boolean;
   readonly recordsPerSecondMax: number;
@@ -37,11 +37,11 @@ export async function takeBackup(
   options: TakeBackupOptions,
   signal: Cancellation,
 ): Promise<TakenBackup & { readonly name: string }> {
-  const { clusterId, depot, clock, incremental } = options;
-  await depot.tidy(namesOf(clusterId), signal);
-  const files = await depot.list(namesOf(clusterId), signal);
-  await sweepPacks(depot, files, clock.wallMs(), signal);
-  const base = incremental ? await baseAmong(depot, files, clock.wallMs(), signal) : undefined;
+  const { clusterId, storage, clock, incremental } = options;
+  await storage.tidy(namesOf(clusterId), signal);
+  const files = await storage.list(namesOf(clusterId), signal);
+  await sweepPacks(storage, files, clock.wallMs(), signal);
+  const base = incremental ? await baseAmong(storage, files, clock.wallMs(), signal) : undefined;
   using reading = new LinkedCancel(signal);
   const { source, content, history } = await openBoth(options, reading);
   // The promise is awaited below. This avoids an unhandled rejection until then.
@@ -64,10 +64,10 @@ export async function takeBackup(
   let sentBytes: number;
   try {
     if (base === undefined) {
-      await depot.write(name, counted(), signal);
+      await storage.write(name, counted(), signal);
       sentBytes = bytes;
     } else {
-      sentBytes = await writeInPieces(counted(), { depot, name, base }, signal);
+      sentBytes = await writeInPieces(counted(), { storage, name, base }, signal);
     }
   } catch (error) {
     reading.abort(error);

@@ -22,7 +22,7 @@ export interface KeyedRequest {
   readonly name: string;
   readonly kind: string;
   readonly region: string;
-  /** More hosts for its certificate. */
+  /** More hosts for the joining node's certificate. */
   readonly hosts: readonly string[];
 }
 

@@ -48,7 +48,7 @@ export function statusQuestion(request: RequestedStatus): Uint8Array {
 
 /**
  * Reads the certificate's status from an OCSP response (RFC 6960 4.2).
- * @param asked.others other authorities that may sign the response.
+ * @param request.others other authorities that may sign the response.
  * @throws Error if the response contains nothing that can be trusted.
  */
 export function readStatus(

@@ -52,7 +52,7 @@ export interface CaRotationParts {
   readonly firstCaPem: string;
   readonly clusterId: string;
   /** Queries a node's progress. Rejects with `request.invalid` if its version does not know this request. */
-  readonly ask: (node: number, signal: Cancellation) => Promise<CaTrust>;
+  readonly query: (node: number, signal: Cancellation) => Promise<CaTrust>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -223,7 +223,7 @@ export class CaRotation {
   ): Promise<Progress> {
     let trust: CaTrust;
     try {
-      trust = await this.#parts.ask(node, signal);
+      trust = await this.#parts.query(node, signal);
     } catch (error) {
       return hasCode(error, 'request.invalid') ? 'too-old' : 'unreachable';
     }

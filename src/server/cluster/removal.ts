@@ -47,7 +47,7 @@ function headerOf(error: unknown, name: string): unknown {
 export async function confirmRemoval(
   self: number,
   members: readonly Member[],
-  ask: (node: number, signal: Cancellation) => Promise<unknown>,
+  query: (node: number, signal: Cancellation) => Promise<unknown>,
   signal: Cancellation,
 ): Promise<boolean> {
   const voters = members.filter(({ node, kind }) => node !== self && kind === 'voter');
@@ -55,7 +55,7 @@ export async function confirmRemoval(
   let shown = 0;
   const queries = voters.map(async ({ node }) => {
     try {
-      await ask(node, limit);
+      await query(node, limit);
     } catch (error) {
       if (isRefusedAsRemoved(error)) shown += 1;
       throw error;
@@ -77,7 +77,7 @@ export async function confirmRemoval(
 export async function confirmWriteOff(
   self: number,
   members: readonly Member[],
-  ask: (node: number, signal: Cancellation) => Promise<unknown>,
+  query: (node: number, signal: Cancellation) => Promise<unknown>,
   isProof: (notice: string) => boolean,
   signal: Cancellation,
 ): Promise<boolean> {
@@ -85,7 +85,7 @@ export async function confirmWriteOff(
   const queries = members
     .filter(({ node, kind }) => node !== self && kind === 'voter')
     .map(async ({ node }) => {
-      const refusal = await ask(node, limit).then(
+      const refusal = await query(node, limit).then(
         () => undefined,
         (error: unknown) => error,
       );

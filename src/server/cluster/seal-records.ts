@@ -12,7 +12,7 @@ type Records = Pick<SystemRecords, 'get' | 'write' | 'onChange'>;
 
 export interface SealRecordsParts {
   readonly isLeader: () => boolean;
-  readonly askLeader: (request: SealWrite) => Promise<void>;
+  readonly callLeader: (request: SealWrite) => Promise<void>;
   /** Resolves once this node's own copy shows everything that was committed until now. */
   readonly catchUp: (signal: Cancellation) => Promise<void>;
   /** Whether the proof shows that another member has opened the root, or acts for the person who sealed by hand. */
@@ -44,9 +44,9 @@ export class ReplicatedSealRecords implements SealRecords {
       changes: toBase64(changes),
       expected: toBase64(expected),
     } as const;
-    const { askLeader, catchUp } = this.#parts;
+    const { callLeader, catchUp } = this.#parts;
     try {
-      if (proof === undefined) await askLeader(request);
+      if (proof === undefined) await callLeader(request);
       else await this.#sendWithProof(request, proof);
     } catch (error) {
       // The caller will read the records and try again, so it must see the change that was in the way.
@@ -58,12 +58,12 @@ export class ReplicatedSealRecords implements SealRecords {
 
   /** Sends a change to the leader with a proof. A leader of an older version can't read one, and needs none. */
   async #sendWithProof(request: SealWrite, proof: Uint8Array): Promise<void> {
-    const { askLeader } = this.#parts;
+    const { callLeader } = this.#parts;
     try {
-      await askLeader({ ...request, proof: Buffer.from(proof).toString('base64') });
+      await callLeader({ ...request, proof: Buffer.from(proof).toString('base64') });
     } catch (error) {
       if (!hasCode(error, 'request.invalid')) throw error;
-      await askLeader(request);
+      await callLeader(request);
     }
   }
 

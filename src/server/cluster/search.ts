@@ -11,11 +11,14 @@ const RECONNECT_MS = 5_000;
 
 export interface SearchParts extends JobParts {
   readonly self: PeerContact;
-  readonly members: Pick<Members, 'all' | 'get' | 'met' | 'peerAddressOf' | 'places' | 'routeTo'>;
+  readonly members: Pick<
+    Members,
+    'all' | 'get' | 'met' | 'peerAddressOf' | 'announced' | 'routeTo'
+  >;
   /** Whether this node takes part: it knows a leader, or another node feeds it. */
   readonly isWell: () => boolean;
   /**
-   * Sends this node's address to the member at `place`.
+   * Sends this node's address to the member at `contact`.
    * @returns the members and addresses that it knows; undefined if a certificate does not prove that it is there.
    */
   readonly announce: (contact: PeerContact) => Promise<readonly PeerContact[] | undefined>;
@@ -54,12 +57,12 @@ export class Search implements AsyncDisposable {
     this.#job = new BackgroundJob(parts, {
       name: 'member-search',
       everyMs: LOOK_MS,
-      run: () => this.#look(),
+      run: () => this.#check(),
     });
   }
 
   /** Checks whether to search. Even a healthy node sends its address, because members it reaches may not reach it. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { members, self, isWell, clock } = this.#parts;
     const isKnown = members.get(self.node)?.peerAddress === self.peerAddress;
     if (!this.#hasAnnounced || !isKnown || !isWell()) {
@@ -105,7 +108,7 @@ export class Search implements AsyncDisposable {
     });
   }
 
-  /** Sends this node's address to the members at `places`, and to those that they report. */
+  /** Sends this node's address to the members at `contacts`, and to those that they report. */
   async #follow(contacts: readonly PeerContact[], round: Round): Promise<void> {
     await this.#contactAll(await this.#contactAll(contacts, round), round);
   }

@@ -17,7 +17,7 @@ import { findRecords } from './audit-search.ts';
 import { KeyedDigest } from './keyed-digest.ts';
 
 const HEADS_MAX = 10_000;
-/** Cached hashes of names, about 200 bytes each, because programs request the same secrets again and again. */
+/** Size of the cache for hashes of names, about 200 bytes each. Programs request the same secrets repeatedly. */
 const NAMES_MAX = 32_768;
 const NAME_CHARACTERS_MAX = 256;
 

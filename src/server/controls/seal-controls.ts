@@ -195,12 +195,12 @@ function rotationsOf({ keyring }: SealControlsParts, { authority, trusted, nodes
  * load, because anybody may request the status, and each round makes every other node work. Nobody gets a result that
  * is older than their request.
  */
-function inRounds<T>(ask: () => Promise<T>): () => Promise<T> {
+function inRounds<T>(query: () => Promise<T>): () => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   let next: Promise<T> | undefined;
   const begin = () => {
     next = undefined;
-    const round = ask();
+    const round = query();
     last = round.catch(() => {});
     return round;
   };

@@ -76,7 +76,7 @@ export class SpaceWatch implements AsyncDisposable {
     this.#job = new BackgroundJob(options, {
       name: 'disk-space',
       everyMs: LOOK_MS,
-      run: () => this.#look(),
+      run: () => this.#check(),
     });
   }
 
@@ -128,7 +128,7 @@ export class SpaceWatch implements AsyncDisposable {
     await this.#job[Symbol.asyncDispose]();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { folders, onFull, dataDir, clock } = this.#options;
     const before = this.#full.size;
     // In parallel, so that an idle node wakes up once for all volumes.

@@ -18,7 +18,7 @@ const PAUSE_MS_MAX = 3_600_000;
 export interface OlderLeaderParts {
   readonly raft: Pick<RaftNode, 'status' | 'requestLeadership'>;
   readonly own: BuildReport;
-  readonly ask: (node: number) => Promise<NodeReport>;
+  readonly query: (node: number) => Promise<NodeReport>;
   /** The report of every node. */
   readonly reports: (signal: Cancellation) => Promise<Iterable<NodeReport | undefined>>;
   /** Whether a node of this build has led the cluster before. */
@@ -48,7 +48,7 @@ export function replaceOlderLeader(
     const { node, term, leader, membership } = raft.status();
     if (leader === undefined || leader === node || !membership.voters.includes(node)) return;
     if (known?.term !== term) {
-      const report = await parts.ask(leader).catch(() => undefined);
+      const report = await parts.query(leader).catch(() => undefined);
       if (report === undefined) return;
       known = { term, report };
     }

@@ -17,7 +17,7 @@ export interface VoterSpaceOptions {
   readonly self: number;
   /** Returns the voters; undefined while this node is not the leader. */
   readonly voters: () => readonly number[] | undefined;
-  readonly ask: (node: number, signal: Cancellation) => Promise<Pick<NodeReport, 'details'>>;
+  readonly query: (node: number, signal: Cancellation) => Promise<Pick<NodeReport, 'details'>>;
   readonly clock: Clock;
 }
 
@@ -36,10 +36,10 @@ export class VoterSpace implements OtherVolumes {
   }
 
   /** Requests new reports. Call it repeatedly. */
-  async look(signal: Cancellation): Promise<void> {
-    const { clock, ask } = this.#options;
+  async check(signal: Cancellation): Promise<void> {
+    const { clock, query } = this.#options;
     const queries = this.#others().map(async (node) => {
-      const { details } = await ask(node, signal);
+      const { details } = await query(node, signal);
       const atMs = clock.monotonicMs();
       this.#reports.set(node, { lack: details.lacksRoom ?? '', bytes: details.roomBytes, atMs });
     });

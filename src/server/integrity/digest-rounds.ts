@@ -25,7 +25,7 @@ export interface DigestRoundsOptions {
   readonly isLeader: () => boolean;
   readonly voters: () => readonly number[];
   /** Requests the digests of one voter, which may be this node. @throws if it does not answer. */
-  readonly ask: (
+  readonly query: (
     node: number,
     request: { readonly format: number; readonly revision: number; readonly scrub: number },
   ) => Promise<Digests>;
@@ -69,7 +69,7 @@ export class DigestRounds {
     const answers = await Promise.all(
       voters.map(async (node) => {
         const request = { format: DIGEST_FORMAT, revision, scrub };
-        const digests = await this.#options.ask(node, request).catch((error: unknown) => {
+        const digests = await this.#options.query(node, request).catch((error: unknown) => {
           log.debug(
             { node, error: String(error) },
             'A voter did not report the digest of its state',

@@ -29,7 +29,7 @@ export type Verdict = z.infer<typeof verdictSchema>;
 const disputeSchema = z.strictObject({
   of: z.enum(['history', 'content']),
   revision,
-  /** Each node's digest, by node id. None of them has a majority. */
+  /** Each node's digest in a dispute, by node id. None of them has a majority. */
   digests: z.record(z.string().regex(/^\d+$/), digest),
 });
 export type Dispute = z.infer<typeof disputeSchema>;

@@ -61,7 +61,7 @@ export class IntegrityWatch implements AsyncDisposable {
     this.#metrics.verifyTime.set(Number.NaN);
     // Earlier records are about a state that this process has not seen.
     for (const name of [VERDICT_RECORD, DISPUTE_RECORD, SCRUB_RECORD]) this.#isNew(name);
-    this.#unsubscribe = options.records.onChange(INTEGRITY_PREFIX, () => this.#look());
+    this.#unsubscribe = options.records.onChange(INTEGRITY_PREFIX, () => this.#check());
   }
 
   /** Waits a little until `revision` is applied. `scrub` is the revision of the requested pass. */
@@ -87,7 +87,7 @@ export class IntegrityWatch implements AsyncDisposable {
     await this.#reading;
   }
 
-  #look(): void {
+  #check(): void {
     try {
       const scrub = this.#isNew(SCRUB_RECORD);
       if (scrub !== undefined) {

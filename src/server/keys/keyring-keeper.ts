@@ -149,7 +149,7 @@ export class KeyringKeeper implements Disposable {
     return this.#seal(root, keyring);
   }
 
-  /** The present keyring, sealed under another root, for a rotation of the root. Call it inside `alone`. */
+  /** The present keyring, sealed under another root, for a rotation of the root. Call it inside `exclusively`. */
   resealed(root: Root): Uint8Array {
     using keyring = this.#read().keyring;
     return this.#seal(root, keyring);
@@ -180,7 +180,7 @@ export class KeyringKeeper implements Disposable {
   }
 
   /**
-   * A barrier for the content of a snapshot, which the caller disposes. See `takenOver`.
+   * A barrier for the content of a snapshot, which the caller disposes. See `prepareTakeOver`.
    * @param sealWrapKey the snapshot's key, because this cluster may have another one for the same epoch.
    */
   openSnapshotBarrier(foreign: SnapshotKeyring, sealWrapKey: SealWrapKey): Barrier {
@@ -229,7 +229,7 @@ export class KeyringKeeper implements Disposable {
     this.#cleanSince = epoch;
   }
 
-  /** Removes epochs from the keyring. Everything that is still sealed under them is lost: see `restedEpochs`. */
+  /** Removes epochs from the keyring. Everything that is still sealed under them is lost: see `retiredEpochs`. */
   async dropEpochs(epochs: readonly number[]): Promise<void> {
     if (epochs.length === 0) return;
     for (const epoch of epochs) await this.#change((keyring) => dropEpoch(keyring, epoch));

@@ -2,7 +2,7 @@ import { StrongroomError, SystemRandom, systemClock } from '../../lib/index.ts';
 import { proveRoot } from '../../seal/index.ts';
 import { quietLogger } from '../../telemetry/index.ts';
 import { readNodeConfig } from '../config/index.ts';
-import { openRoot, externalRecords } from './open-root.ts';
+import { externalRecords, openRoot } from './open-root.ts';
 import { type AskPin, slotConfigOf } from './slots.ts';
 
 /** Has the opened root key, from an HSM that can be reached from here or from shares. */

@@ -61,7 +61,7 @@ export function noteSealWrapped({
 }: Pick<Foundation, 'records' | 'config' | 'version' | 'log'>): Disposable {
   let isNoted = false;
   const { dataDir } = config;
-  const look = () => {
+  const check = () => {
     if (isNoted || !hasSealWrapped(records)) return;
     isNoted = true;
     const noted = Promise.all([
@@ -73,8 +73,8 @@ export function noteSealWrapped({
       log.warn({ error: String(error) }, 'Could not record the format of the data directory');
     });
   };
-  const stop = records.onChange(SEAL_WRAP_RECORD, look);
-  look();
+  const stop = records.onChange(SEAL_WRAP_RECORD, check);
+  check();
   return { [Symbol.dispose]: stop };
 }
 

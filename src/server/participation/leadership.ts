@@ -64,22 +64,22 @@ export class Leadership implements Disposable {
   /**
    * Resolves with the leader's id. If this node is the leader, it resolves once the node is ready.
    *
-   * @param hope `'others'` means that the caller could ask another node as well, so this rejects at once if the node is
+   * @param fallback `'others'` means that the caller could ask another node as well, so this rejects at once if the node is
    * cut off.
    * @throws StrongroomError `raft.no-leader` when `signal` ends first.
    */
-  async whenKnown(signal: Cancellation, hope: LeaderFallback): Promise<number> {
+  async whenKnown(signal: Cancellation, fallback: LeaderFallback): Promise<number> {
     const known = () => {
       const { role, leader } = this.#raft.status();
       if (role === 'leader') return this.isReady ? leader : undefined;
       return leader;
     };
-    const isHopeless = () => hope === 'others' && this.#raft.status().isCutOff;
+    const isHopeless = () => fallback === 'others' && this.#raft.status().isCutOff;
     const now = known();
     if (now !== undefined) return now;
     if (isHopeless()) throw cutOff();
     return new Promise((resolve, reject) => {
-      const look = () => {
+      const check = () => {
         const leader = known();
         if (leader !== undefined) done(() => resolve(leader));
         else if (isHopeless()) done(() => reject(cutOff()));
@@ -93,7 +93,7 @@ export class Leadership implements Disposable {
             ),
           ),
         );
-      const stops = [this.#raft.onStatusChange(look), this.onChange(look)];
+      const stops = [this.#raft.onStatusChange(check), this.onChange(check)];
       const done = (end: () => void) => {
         for (const stop of stops) stop();
         signal.removeEventListener('abort', abandon);
@@ -101,7 +101,7 @@ export class Leadership implements Disposable {
       };
       signal.addEventListener('abort', abandon, { once: true });
       if (signal.aborted) abandon();
-      else look();
+      else check();
     });
   }
 

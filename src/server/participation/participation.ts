@@ -40,7 +40,7 @@ export interface Participation extends AsyncDisposable {
    * `'others'` it does not wait while this node is cut off.
    * @throws StrongroomError `raft.no-leader`
    */
-  whenLeaderKnown(signal: Cancellation, hope: LeaderFallback): Promise<number>;
+  whenLeaderKnown(signal: Cancellation, fallback: LeaderFallback): Promise<number>;
   /** Another node to try after those in `tried` found no leader; undefined if none is known. */
   anotherWay(tried: ReadonlySet<number>): number | undefined;
   /** @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */

@@ -29,7 +29,7 @@ export async function firstRecentEntry(
 /**
  * Reloads recent request ids from the log. A leader remembers them for a minute, but the state of a busy cluster covers
  * only some seconds, so a process that has just restarted needs the rest.
- * @param from the result of `writtenLately` before the log was opened.
+ * @param from the result of `firstRecentEntry` before the log was opened.
  */
 export async function recallRequests(
   raft: Pick<RaftNode, 'holdLog' | 'committedEntries'>,

@@ -23,7 +23,7 @@ import { feedWorkers } from './feed-workers.ts';
 import { hasFounded, noteFounded } from './founded.ts';
 import { Leadership } from './leadership.ts';
 import type { Participation } from './participation.ts';
-import { recallRequests, firstRecentEntry } from './recall-requests.ts';
+import { firstRecentEntry, recallRequests } from './recall-requests.ts';
 import { openSidecar } from './sidecar.ts';
 import { takesPart } from './takes-part.ts';
 import { VoterPosition } from './voter-position.ts';
@@ -132,7 +132,7 @@ export async function startVoter(options: ParticipationOptions): Promise<Partici
     readIndex,
     isLeader: () => leadership.isReady,
     leader: () => leadership.leader,
-    whenLeaderKnown: (signal, hope) => leadership.whenKnown(signal, hope),
+    whenLeaderKnown: (signal, fallback) => leadership.whenKnown(signal, fallback),
     anotherWay: (tried) =>
       leadership.leader === 0 || tried.has(leadership.leader) ? undefined : leadership.leader,
     async commit(transaction, signal) {

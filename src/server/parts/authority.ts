@@ -44,10 +44,10 @@ export function openCaRotation(
     members: () => members.all(),
     firstCaPem: tls.caPem,
     clusterId: identity.clusterId,
-    async ask(node, signal) {
+    async query(node, signal) {
       if (node === identity.node) return caTrustOf(peers.tls());
       using limit = withTimeout(signal, QUERY_MS);
-      const answer = await calls.ask(node, { kind: 'authority' }, asAbortSignal(limit));
+      const answer = await calls.request(node, { kind: 'authority' }, asAbortSignal(limit));
       return caTrustSchema.parse(answer);
     },
     clock,

@@ -4,7 +4,7 @@ import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { PeerCalls } from '../peers/peer-exchange.ts';
 import { RESTORING_RECORD } from '../snapshots/retained-records.ts';
-import { forwardToLeader } from './ask-leader.ts';
+import { forwardToLeader } from './forward-to-leader.ts';
 
 /**
  * How long to wait for a leader, in election timeouts. Most elections are over by then, and the client of a node that
@@ -14,7 +14,7 @@ const LEADERLESS_TIMEOUTS = 1.5;
 
 export interface NodeBackend extends VaultBackend {
   /** Lets the restore itself read the state, which is closed to all others meanwhile. */
-  duringRestore<T>(look: () => T): T;
+  duringRestore<T>(read: () => T): T;
 }
 
 /** Connects the vault to the node: storage, keys, Raft and the other nodes. */
@@ -44,11 +44,11 @@ export function backendOf(
       }
       return keyring.barrier();
     },
-    duringRestore(look) {
+    duringRestore(read) {
       // The state is only visible during this synchronous call, so that no other code can use it.
       restoring.maySee = true;
       try {
-        return look();
+        return read();
       } finally {
         restoring.maySee = false;
       }

@@ -1,9 +1,9 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { Seal } from '../../seal/index.ts';
 import type { BackupControls, RunningVault } from '../../vault/index.ts';
-import { requestBackup } from '../backups/ask-for-backup.ts';
 import { BACKUP_RECORD, decodeBackupState } from '../backups/backup-record.ts';
 import { backupStatus } from '../backups/backup-status.ts';
+import { requestBackup } from '../backups/request-backup.ts';
 import type { Closers } from '../closers.ts';
 import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';

@@ -16,7 +16,7 @@ import { answerNodes } from '../peers/answer-nodes.ts';
 import { peerChannelCredentials } from '../peers/peer-credentials.ts';
 import { handlePeer, PeerCalls, type PeerHandlers } from '../peers/peer-exchange.ts';
 import { PeerLinks } from '../peers/peer-links.ts';
-import { watchPreviousLeaders } from './former-leaders.ts';
+import { watchPreviousLeaders } from './previous-leaders.ts';
 
 const LEADER_MS = 10_000;
 const WRITE_MS = 15_000;
@@ -24,7 +24,7 @@ const WRITE_MS = 15_000;
 export interface Exchange extends AsyncDisposable {
   readonly calls: PeerCalls;
   /** Sends a request of this node to the leader. If this node leads, it answers itself. */
-  askLeader(request: PeerRequest): Promise<Payload>;
+  callLeader(request: PeerRequest): Promise<Payload>;
 }
 
 interface ExchangeParts {
@@ -55,7 +55,7 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
     tracing && ((node) => tracing.forwardsTo(node)),
   );
   tracing?.setNotifier((node, traceIds) =>
-    calls.ask(node, { kind: 'keep-traces', traceIds: [...traceIds] }),
+    calls.request(node, { kind: 'keep-traces', traceIds: [...traceIds] }),
   );
   const handlers = handlersOf(foundation, parts);
   answerNodes(foundation.peers.port, {
@@ -76,7 +76,7 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
   );
   return {
     calls,
-    async askLeader(request) {
+    async callLeader(request) {
       const leader = await participation.whenLeaderKnown(
         AbortSignal.timeout(LEADER_MS),
         'this-node',
@@ -97,12 +97,12 @@ export function openExchange(foundation: Foundation, parts: ExchangeParts): Exch
 /** Sends a request to the leader. A read replica tries any voter, which names the leader if it isn't one itself. */
 async function sendToLeader(calls: PeerCalls, node: number, request: PeerRequest) {
   try {
-    return await calls.ask(node, request);
+    return await calls.request(node, request);
   } catch (error) {
     if (!hasCode(error, 'raft.not-leader')) throw error;
     const { leader } = await calls.report(node, AbortSignal.timeout(LEADER_MS));
     if (leader === 0 || leader === node) throw error;
-    return calls.ask(leader, request);
+    return calls.request(leader, request);
   }
 }
 

@@ -50,7 +50,7 @@ async function report(
     log: quietLogger,
   });
   try {
-    const answer = await new PeerCalls(links).ask(
+    const answer = await new PeerCalls(links).request(
       node as NodeId,
       { kind: 'here-i-am', peerAddress: ownAddress },
       AbortSignal.timeout(ANSWER_MS),

@@ -20,8 +20,8 @@ export async function retireIfRemoved(
   signal: Cancellation,
 ): Promise<Error | undefined> {
   const { node } = identity;
-  const ask = (other: number, limit: Cancellation) => calls.report(other, limit);
-  if (!(await confirmRemoval(node, members.all(), ask, signal))) return undefined;
+  const query = (other: number, limit: Cancellation) => calls.report(other, limit);
+  if (!(await confirmRemoval(node, members.all(), query, signal))) return undefined;
   await retire(config.dataDir, node);
   const because = removed(node);
   log.error({ code: because.code }, because.message);
@@ -39,8 +39,8 @@ export async function retireIfWrittenOff(
     return notice !== undefined && isSigned(identity, notice, peers.tls().caPem);
   };
   const { node } = identity;
-  const ask = (other: number, limit: Cancellation) => calls.report(other, limit);
-  if (!(await confirmWriteOff(node, members.all(), ask, isProof, signal))) return undefined;
+  const query = (other: number, limit: Cancellation) => calls.report(other, limit);
+  if (!(await confirmWriteOff(node, members.all(), query, isProof, signal))) return undefined;
   await retire(config.dataDir, node);
   const because = removed(node);
   log.error(

@@ -71,14 +71,14 @@ export function reportOf(
 export async function collectReports(
   foundation: Foundation,
   own: () => NodeReport,
-  ask: (node: number, signal: Cancellation) => Promise<NodeReport>,
+  query: (node: number, signal: Cancellation) => Promise<NodeReport>,
   signal: Cancellation,
 ): Promise<ReadonlyMap<number, NodeReport | undefined>> {
   using limit = withTimeout(signal, REPORT_MS);
   const self = foundation.identity.node;
   const queries = foundation.members.all().map(async ({ node }) => {
     if (node === self) return [node, own()] as const;
-    const report = await ask(node, limit).catch(() => undefined);
+    const report = await query(node, limit).catch(() => undefined);
     return [node, report] as const;
   });
   return new Map(await Promise.all(queries));

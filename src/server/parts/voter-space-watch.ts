@@ -17,7 +17,7 @@ export function watchVoterSpace(
   const voterSpace = new VoterSpace({
     self: identity.node,
     voters: () => (raft?.leadingTerm === undefined ? undefined : raft.status().membership.voters),
-    ask: (node, signal) => calls.report(node, signal),
+    query: (node, signal) => calls.report(node, signal),
     clock,
   });
   space.others = voterSpace;
@@ -26,7 +26,7 @@ export function watchVoterSpace(
     everyMs: LOOK_MS,
     async run(signal) {
       using limit = withTimeout(signal, ANSWER_MS);
-      await voterSpace.look(limit);
+      await voterSpace.check(limit);
     },
   });
 }

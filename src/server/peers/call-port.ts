@@ -9,7 +9,7 @@ import type {
 } from '@grpc/grpc-js';
 import { Http2Connections, StreamingCall, UnfinishedMessages } from '../../api/index.ts';
 import { type Clock, StrongroomError } from '../../lib/index.ts';
-import { type PeerConnection, IncomingCall } from './incoming-call.ts';
+import { IncomingCall, type PeerConnection } from './incoming-call.ts';
 
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const UNFINISHED_BYTES_MAX = 512 * 1024 * 1024;

@@ -15,11 +15,11 @@ import type { BackupTurns } from '../backups/backup-turns.ts';
 import type { CaTrust } from '../cluster/ca-rotation.ts';
 import type { Members } from '../cluster/members.ts';
 import {
+  type contactsSchema,
   decodeNodeReport,
   encodeJson,
   type NodeReport,
   type PeerRequest,
-  type contactsSchema,
   shownKeysSchema,
 } from '../cluster/peer-request.ts';
 import { hasRight } from '../cluster/peer-rights.ts';
@@ -109,7 +109,7 @@ export class PeerCalls {
     const challenge = newChallenge();
     const input = { kind: 'show-keys', challenge } as const;
     const wanted = this.#own?.keys.of({ as: 'asked', node, to: this.#own.node, challenge })();
-    const bytes = await this.#ask(node, input, request.signal).catch((error: unknown) => {
+    const bytes = await this.#send(node, input, request.signal).catch((error: unknown) => {
       // The node runs an earlier release, which does not know this request.
       if (hasCode(error, 'request.invalid')) throw cannotShow(node);
       throw error;
@@ -130,25 +130,25 @@ export class PeerCalls {
   async report(node: number, signal: Cancellation): Promise<NodeReport> {
     const report = { kind: 'report' } as const;
     try {
-      return decodeNodeReport(await this.#ask(node, { ...report, details: true }, signal));
+      return decodeNodeReport(await this.#send(node, { ...report, details: true }, signal));
     } catch (error) {
       // A node of the first release does not know the field `details`.
       if (!hasCode(error, 'request.invalid')) throw error;
-      return decodeNodeReport(await this.#ask(node, report, signal));
+      return decodeNodeReport(await this.#send(node, report, signal));
     }
   }
 
   /** @returns the node's answer, parsed from JSON. */
-  async ask(
+  async request(
     node: number,
     request: PeerRequest,
     signal: AbortSignal = AbortSignal.timeout(ANSWER_MS),
   ): Promise<Payload> {
-    const bytes = await this.#ask(node, request, signal);
+    const bytes = await this.#send(node, request, signal);
     return JSON.parse(new TextDecoder().decode(bytes)) as Payload;
   }
 
-  #ask(node: number, request: PeerRequest, signal: Cancellation): Promise<Uint8Array> {
+  #send(node: number, request: PeerRequest, signal: Cancellation): Promise<Uint8Array> {
     const call = { operation: `node.${request.kind}`, request: encodeJson(request) };
     return this.#links.send(node as NodeId, call, signal);
   }

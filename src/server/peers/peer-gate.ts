@@ -13,7 +13,7 @@ import { trailersOf } from './incoming-call.ts';
 
 /** The parts of a verified certificate that the gate checks. */
 export interface Shown {
-  /** Undefined if the certificate does not name a node of a cluster. */
+  /** The caller's node id; undefined if its certificate does not name a node of a cluster. */
   readonly node: number | undefined;
   readonly pem: string;
 }

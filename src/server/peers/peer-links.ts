@@ -152,10 +152,10 @@ export class PeerLinks implements AsyncDisposable {
 
   #connectInBackground(peer: Peer, node: NodeId, address: string): void {
     if (peer.backgroundLink !== undefined || this.#stop.signal.aborted) return;
-    const patient = this.#begin(peer, node, address);
-    peer.backgroundLink = patient;
+    const backgroundLink = this.#begin(peer, node, address);
+    peer.backgroundLink = backgroundLink;
     this.#options.clock.after(BACKGROUND_TIMEOUT_MS, () => {
-      if (peer.backgroundLink === patient) patient.close();
+      if (peer.backgroundLink === backgroundLink) backgroundLink.close();
     });
   }
 

@@ -110,7 +110,7 @@ export class Survivors {
       !gone.some((node) => voters.includes(node) || learners.includes(node));
     return new Promise((resolve, reject) => {
       const limit = withTimeout(signal, CHANGE_MS);
-      const look = () => {
+      const check = () => {
         const status = raft.status();
         if (!isOut(status) && !limit.aborted) return;
         unsubscribe();
@@ -119,9 +119,9 @@ export class Survivors {
         else
           reject(refused('removing the others takes longer than expected; it continues by itself'));
       };
-      const unsubscribe = raft.onStatusChange(look);
-      limit.addEventListener('abort', look, { once: true });
-      look();
+      const unsubscribe = raft.onStatusChange(check);
+      limit.addEventListener('abort', check, { once: true });
+      check();
     });
   }
 }

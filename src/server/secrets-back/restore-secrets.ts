@@ -17,7 +17,7 @@ import {
   type Vault,
 } from '../../vault/index.ts';
 import type { OpenedBackups } from './opened-backups.ts';
-import { type SecretMount, SecretLocator, wantedSegments } from './secret-places.ts';
+import { SecretLocator, type SecretMount, wantedSegments } from './secret-locator.ts';
 
 type RestoreSecrets = BackupControls['restoreSecrets'];
 type RestoreContext = Parameters<RestoreSecrets>[0];
@@ -158,7 +158,7 @@ async function takeOne(
     }
     const shown = request.show ? await shownTo(input, one, data) : {};
     if (!request.write || state === 'same') return { ...answer, ...shown };
-    const { payload } = await ask(input, 'kv.put', {
+    const { payload } = await callAsUser(input, 'kv.put', {
       ...placeOf(request, one),
       data,
       cas: one.present?.currentVersion ?? 0,
@@ -181,7 +181,7 @@ async function shownTo(
   data: Uint8Array,
 ): Promise<Partial<RestoredSecret>> {
   try {
-    await ask(request, 'kv.get', placeOf(request.request, one));
+    await callAsUser(request, 'kv.get', placeOf(request.request, one));
   } catch (error) {
     if (!hasCode(error, 'kv.not-found', 'kv.version-not-found')) throw error;
   }
@@ -189,7 +189,7 @@ async function shownTo(
 }
 
 /** Runs an operation with the caller's own token, so that policies, limits and the audit log work as always. */
-function ask({ context, request, vault }: RestoreCall, operation: string, payload: object) {
+function callAsUser({ context, request, vault }: RestoreCall, operation: string, payload: object) {
   return vault.handle({
     operation,
     namespace: request.namespace,

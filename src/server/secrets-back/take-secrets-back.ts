@@ -40,13 +40,13 @@ interface Picked {
 export async function* takeSecretsBack(
   snapshot: SearchedSnapshot,
   request: RequestedSecrets,
-  ask: SendRequest,
+  send: SendRequest,
 ): AsyncGenerator<readonly messages.ClusterRestoredSecret[]> {
   const { clusterId, takenAtMs, seal } = snapshot;
   /** The records of the namespace and the mount, which each request needs. */
   const parents: FoundRecord[] = [];
   const step = (name: string, records: readonly FoundRecord[] = []) =>
-    ask({ ...request, clusterId, takenAtMs, seal, step: name, records: [...parents, ...records] });
+    send({ ...request, clusterId, takenAtMs, seal, step: name, records: [...parents, ...records] });
   let answer = await step('');
   while (answer.next === 'namespace' || answer.next === 'mount') {
     parents.push(...(await allOf(snapshot, answer.wanted[0])));

@@ -9,18 +9,18 @@ import { verifySnapshotFile } from './snapshot-file.ts';
 export async function* checkedSnapshot(
   file: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  const looked = new PassThrough();
-  const verdict = verifySnapshotFile(looked);
+  const copy = new PassThrough();
+  const verdict = verifySnapshotFile(copy);
   // The promise is awaited below. This avoids an unhandled rejection until then.
   verdict.catch(() => undefined);
   try {
     for await (const chunk of file) {
-      if (!looked.write(chunk)) await Promise.race([once(looked, 'drain'), verdict]);
+      if (!copy.write(chunk)) await Promise.race([once(copy, 'drain'), verdict]);
       yield chunk;
     }
-    looked.end();
+    copy.end();
     await verdict;
   } finally {
-    looked.destroy();
+    copy.destroy();
   }
 }

@@ -13,7 +13,7 @@ export interface DescribedSnapshot {
   readonly records: number;
   /** The releases that the cluster's nodes ran. There are several if an update was in progress. */
   readonly releases: readonly string[];
-  /** Undefined if the cluster had no seal yet. */
+  /** The id of the snapshot's root key; undefined if the cluster had no seal yet. */
   readonly rootId: string | undefined;
   /** The seal slots, any one of which can open the snapshot. */
   readonly slots: readonly DescribedSlot[];

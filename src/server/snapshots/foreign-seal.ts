@@ -5,7 +5,7 @@ import { restoredSealWrap, SEAL_WRAP_RECORD, type Seal } from '../../seal/index.
 import { KEYRING_RECORD } from '../../vault/index.ts';
 import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper, Root } from '../keys/keyring-keeper.ts';
-import { openRoot, externalRecords } from '../keys/open-root.ts';
+import { externalRecords, openRoot } from '../keys/open-root.ts';
 import { slotConfigOf } from '../keys/slots.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
 

@@ -92,13 +92,13 @@ export async function openSnapshotFile(bytes: AsyncIterable<Uint8Array>): Promis
 /**
  * Reads a file to its end, and checks everything that can be checked without a seal.
  *
- * @param look called with each record, sorted by key.
+ * @param visit called with each record, sorted by key.
  * @returns its header, and the size of its content in bytes.
  * @throws StrongroomError `store.snapshot-invalid`
  */
 export async function verifySnapshotFile(
   file: AsyncIterable<Uint8Array>,
-  look?: (key: Uint8Array, value: Uint8Array) => void,
+  visit?: (key: Uint8Array, value: Uint8Array) => void,
 ): Promise<{ readonly header: SnapshotHeader; readonly bytes: number }> {
   const { header, meta, chunks } = await openSnapshotFile(file);
   let bytes = 0;
@@ -109,7 +109,7 @@ export async function verifySnapshotFile(
     }
   }
   try {
-    await verifySnapshot(meta, counted(), look);
+    await verifySnapshot(meta, counted(), visit);
   } catch (error) {
     throw failureOfFile(error);
   }

@@ -50,7 +50,7 @@ export class MainLink {
   }
 
   /** Sends a request of the worker itself. @throws StrongroomError */
-  ask(operation: string, request: Uint8Array, signal?: Cancellation): Promise<Uint8Array> {
+  request(operation: string, request: Uint8Array, signal?: Cancellation): Promise<Uint8Array> {
     return this.#session.call({ operation: `worker.${operation}`, request }, undefined, signal);
   }
 }

@@ -28,7 +28,7 @@ export interface MainPortParts {
     RunningVault,
     'handle' | 'refused' | 'watch' | 'appendAudit' | 'ruleUses' | 'traffic'
   >;
-  readonly deliveries: Pick<Deliveries, 'giveBack'>;
+  readonly deliveries: Pick<Deliveries, 'requeue'>;
   readonly snapshots: SnapshotControls;
   /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   readonly readIndex: () => Promise<number>;

@@ -47,7 +47,7 @@ export class ReadLink implements AuditSink {
 
   /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   async readIndex(): Promise<number> {
-    return (await this.#ask(kinds.readIndex)).readDoubleLE(0);
+    return (await this.#request(kinds.readIndex)).readDoubleLE(0);
   }
 
   /**
@@ -79,7 +79,7 @@ export class ReadLink implements AuditSink {
       if (this.#nextBatch !== undefined) this.#sendRecords();
     };
     // A record is JSON on one line, so a line break separates two of them.
-    this.#ask(kinds.audit, lines.join('\n')).then(
+    this.#request(kinds.audit, lines.join('\n')).then(
       () => {
         goOn();
         batch?.resolve();
@@ -91,7 +91,7 @@ export class ReadLink implements AuditSink {
     );
   }
 
-  #ask(kind: number, body?: string): Promise<Buffer> {
+  #request(kind: number, body?: string): Promise<Buffer> {
     if (this.#socket.destroyed) return Promise.reject(stopping());
     this.#latestId = this.#latestId === ID_MAX ? 1 : this.#latestId + 1;
     const answer = deferred<Buffer>();

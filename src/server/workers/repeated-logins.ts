@@ -12,7 +12,7 @@ type Handle = (request: VaultRequest) => Promise<VaultAnswer>;
  * processes don't allow more guesses.
  */
 export class RepeatedLogins {
-  /** By the digest of a login: whether it got a token that needs no write. */
+  /** Whether each login got a token that needs no write, by the login's digest. */
   readonly #gotBatchToken = new RecentCache<string, boolean>({ sizeMax: LOGINS_MAX });
 
   async handle(

@@ -59,7 +59,7 @@ async function run(): Promise<void> {
     report({ kind: 'alive' }, () => process.exit(because === 'stopped' ? 0 : status));
   };
   try {
-    const parts = { log, metrics: promMetrics(), tell: report, end };
+    const parts = { log, metrics: promMetrics(), sendToMain: report, end };
     const started = await Worker.start(start, { facts, identity }, parts);
     worker = started;
     for (const [message, socket] of early.splice(0)) started.receive(message, socket);

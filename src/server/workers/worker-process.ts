@@ -102,7 +102,7 @@ export class WorkerProcess {
    * Checks the worker once a second. Counts checks and not time, because the main process may have been stopped, too.
    * @returns the number of consecutive checks in which the worker has sent nothing.
    */
-  look(): number {
+  check(): number {
     return this.#isReady ? this.#silentRounds++ : 0;
   }
 

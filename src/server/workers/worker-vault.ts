@@ -26,7 +26,7 @@ export function isForMain(error: unknown): boolean {
  */
 export function workerVault(
   own: RunningVault,
-  link: Pick<MainLink, 'forward' | 'ask' | 'channel'>,
+  link: Pick<MainLink, 'forward' | 'request' | 'channel'>,
   isTraced: boolean,
 ) {
   /** HTTP requests that quotas have counted. Each may call the vault several times. */
@@ -55,7 +55,7 @@ export function workerVault(
     return isOwn ? declared.run : undefined;
   };
   const logins = new RepeatedLogins();
-  const ways = { here: (request: VaultRequest) => own.handle(request), inMain: forward };
+  const handlers = { here: (request: VaultRequest) => own.handle(request), inMain: forward };
   return {
     ...own,
     forget() {
@@ -65,7 +65,7 @@ export function workerVault(
     async handle(request: VaultRequest) {
       const run = ownRunOf(request);
       if (run?.kind === 'login' && run.onAnyNode === true)
-        return await logins.handle(request, ways);
+        return await logins.handle(request, handlers);
       try {
         if (run?.kind === 'read') return await own.handle(request);
       } catch (error) {
@@ -92,7 +92,7 @@ export function workerVault(
       const about = { operation, namespace, token, correlationId, remoteAddress, ...at };
       const { code, message, details } = why;
       const refusal = { request: about, why: { code, message, details } } satisfies Refusal;
-      const bytes = await link.ask('refused', utf8Bytes(JSON.stringify(refusal)));
+      const bytes = await link.request('refused', utf8Bytes(JSON.stringify(refusal)));
       return reportedError(JSON.parse(utf8Text(bytes)) as Refusal['why']);
     },
   } satisfies RunningVault;

@@ -273,13 +273,13 @@ function report(
     deliveries,
     own,
   }: {
-    readonly link: Pick<MainLink, 'ask'>;
+    readonly link: Pick<MainLink, 'request'>;
     readonly deliveries: Deliveries;
     readonly own: Pick<RunningVault, 'ruleUses' | 'traffic'>;
   },
 ): void {
   const send = (operation: string, content: unknown) =>
-    link.ask(operation, utf8Bytes(JSON.stringify(content)));
+    link.request(operation, utf8Bytes(JSON.stringify(content)));
   new BackgroundJob(jobs, {
     name: 'worker-deliveries',
     everyMs: DELIVERIES_MS,

@@ -80,7 +80,7 @@ export class Workers implements AsyncDisposable {
     this.#job = new BackgroundJob(foundation, {
       name: 'workers',
       everyMs: LOOK_MS,
-      run: () => this.#look(),
+      run: () => this.#check(),
     });
   }
 
@@ -119,11 +119,11 @@ export class Workers implements AsyncDisposable {
     await this.#port?.[Symbol.asyncDispose]();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     this.#broadcastFacts();
     const { clock, log } = this.#foundation;
     for (const [worker, one] of this.#processes) {
-      if (one.look() < SILENT_ROUNDS_MAX) continue;
+      if (one.check() < SILENT_ROUNDS_MAX) continue;
       log.error({ worker }, 'Ends a worker that hangs');
       one.kill();
     }

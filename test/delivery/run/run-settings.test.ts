@@ -63,7 +63,7 @@ describe('the file of a project', () => {
     ['secret: [a/b]', 'line 1: unknown field "secret": did you mean secrets?'],
     ['Secrets:\n  - secret/x', 'line 1: unknown field "Secrets": did you mean secrets?'],
     ['address: a\nsecrets:\n  - prefix: A_', 'line 3: "path" is missing'],
-    ['address: a\ntoken: srt.canary', 'line 2: a token has no place'],
+    ['address: a\ntoken: srt.canary', 'line 2: a token does not belong'],
     ['variables:\n  A: canary', 'line 2: "A" names no field of a secret'],
     ['secrets: secret/x', 'line 1: "secrets" is a list'],
     ['secrets:\n  - x', 'line 2: this is not the path of a secret: write MOUNT/PATH'],

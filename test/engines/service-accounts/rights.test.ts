@@ -46,7 +46,10 @@ it('needs no more rights in the cluster than the manual says, and gives what the
   const { serviceAccountToken, leaseId } = await make();
   using api = new KubernetesApi({ host, ca, token: () => String(serviceAccountToken) });
   const list = (namespace: string, plural: string) =>
-    api.ask('Cannot list', { method: 'GET', path: `/api/v1/namespaces/${namespace}/${plural}` });
+    api.request('Cannot list', {
+      method: 'GET',
+      path: `/api/v1/namespaces/${namespace}/${plural}`,
+    });
   expect(await list('shop', 'pods')).toMatchObject({ items: [] });
   await expect(list('shop', 'secrets')).rejects.toThrow('403');
   await expect(list('other', 'pods')).rejects.toThrow('403');

@@ -3,8 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { CancelSource } from '../../../src/lib/index.ts';
-import type { Depot } from '../../../src/server/backups/depot.ts';
-import { depotConfigOf, openDepot } from '../../../src/server/backups/open-depot.ts';
+import type { BackupStorage } from '../../../src/server/backups/backup-storage.ts';
+import {
+  openBackupStorage,
+  storageConfigOf,
+} from '../../../src/server/backups/open-backup-storage.ts';
 import { startGoogleApi } from '../../harness/google-api.ts';
 import { startAzureStorage } from '../../harness/servers/azure-storage.ts';
 import { startGoogleStorage } from '../../harness/servers/google-storage.ts';
@@ -19,7 +22,10 @@ const SECRET = 'canary-of-a-secret';
 interface Ground {
   readonly store: StoreServer;
   /** @param changes settings, or variables in capitals. */
-  readonly depot: (to?: string, changes?: Readonly<Record<string, string>>) => Promise<Depot>;
+  readonly depot: (
+    to?: string,
+    changes?: Readonly<Record<string, string>>,
+  ) => Promise<BackupStorage>;
 }
 
 const open: AsyncDisposable[] = [];
@@ -48,7 +54,9 @@ async function googleGround(pageFiles?: number): Promise<Ground> {
     depot: async (to = 'backups', { who = '', ...gcs } = {}) => {
       const config = { endpoint: store.url, ...gcs };
       const environment = { GOOGLE_APPLICATION_CREDENTIALS: who === 'other' ? other : file };
-      return await openDepot(await depotConfigOf({ to: `gs://${to}`, gcs: config }, environment));
+      return await openBackupStorage(
+        await storageConfigOf({ to: `gs://${to}`, gcs: config }, environment),
+      );
     },
   };
 }
@@ -70,7 +78,9 @@ async function azureGround(pageFiles?: number): Promise<Ground> {
         AZURE_AUTHORITY_HOST: graph.url,
       };
       const config = { endpoint: store.url, ...azure };
-      return await openDepot(await depotConfigOf({ to: `az://${to}`, azure: config }, environment));
+      return await openBackupStorage(
+        await storageConfigOf({ to: `az://${to}`, azure: config }, environment),
+      );
     },
   };
 }
@@ -229,22 +239,22 @@ it('credentials that Google refuses are named as the reason', async () => {
   writeFileSync(file, api.keyFile('backup@shop.iam.gserviceaccount.com'), { mode: 0o600 });
   api.accounts.clear();
   const gcs = { endpoint: store.url, credentialsFile: file };
-  const own = await openDepot(await depotConfigOf({ to: 'gs://backups', gcs }, {}));
+  const own = await openBackupStorage(await storageConfigOf({ to: 'gs://backups', gcs }, {}));
   await expect(own.list('', signal)).rejects.toThrow(
     /^Cannot list the backups: .* issues no access token for these credentials: invalid_grant$/,
   );
 });
 
 it('no credentials are sought at a metadata address unless the configuration names them', async () => {
-  await expect(depotConfigOf({ to: 'gs://backups' }, {})).rejects.toThrow('no credentials');
+  await expect(storageConfigOf({ to: 'gs://backups' }, {})).rejects.toThrow('no credentials');
   await expect(
-    depotConfigOf({ to: 'az://backups', azure: { account: 'shop' } }, {}),
+    storageConfigOf({ to: 'az://backups', azure: { account: 'shop' } }, {}),
   ).rejects.toThrow('no credentials');
   await expect(
-    depotConfigOf({ to: 'az://backups', azure: { identity: 'instance' } }, {}),
+    storageConfigOf({ to: 'az://backups', azure: { identity: 'instance' } }, {}),
   ).rejects.toThrow('it names no storage account');
   const azure = { account: 'shop', identity: 'instance' } as const;
-  expect(await depotConfigOf({ to: 'az://backups/x', azure }, {})).toMatchObject({
+  expect(await storageConfigOf({ to: 'az://backups/x', azure }, {})).toMatchObject({
     settings: { endpoint: 'https://shop.blob.core.windows.net', prefix: 'x/' },
   });
 });

@@ -15,7 +15,7 @@ import {
   systemClock,
   utf8Bytes,
 } from '../../../src/lib/index.ts';
-import { DirectoryDepot } from '../../../src/server/backups/directory-depot.ts';
+import { DirectoryStorage } from '../../../src/server/backups/directory-storage.ts';
 import type { ProofOrder } from '../../../src/server/backups/proof.ts';
 import { takeBackup } from '../../../src/server/backups/take-backup.ts';
 import { KEYRING_RECORD, ROOT_NAMESPACE } from '../../../src/vault/index.ts';
@@ -46,14 +46,14 @@ export async function backedUpState(records: number) {
     const place = { ...placeOf(`secret-${at}`), namespace: ROOT_NAMESPACE };
     put(barrier.sealPlace(place), barrier.sealValue(place, utf8Bytes(`value ${at}`)));
   }
-  const depot = new DirectoryDepot(join(folder, 'depot'));
+  const depot = new DirectoryStorage(join(folder, 'depot'));
   return {
     folder,
     store,
     depot,
     put,
     async take({ incremental = false, clock = systemClock } = {}): Promise<ProofOrder> {
-      const options = { store, clusterId: CLUSTER_ID, depot, recordsPerSecondMax: 1e6 };
+      const options = { store, clusterId: CLUSTER_ID, storage: depot, recordsPerSecondMax: 1e6 };
       const taken = await takeBackup({ ...options, incremental, clock }, new CancelSource());
       const { name, ...expected } = taken;
       return {

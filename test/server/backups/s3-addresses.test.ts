@@ -34,7 +34,7 @@ async function asked(
   const endpoint = `http://127.0.0.1:${(store.address() as AddressInfo).port}${path}`;
   using client = new S3Client(await settingsFor({ endpoint }));
   try {
-    const told = await client.ask('read it', { method: 'GET', key: 'a b' }, signal).then(
+    const told = await client.request('read it', { method: 'GET', key: 'a b' }, signal).then(
       () => 'ok',
       (error: Error) => error.message,
     );

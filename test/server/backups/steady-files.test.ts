@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { DirectoryDepot } from '../../../src/server/backups/directory-depot.ts';
+import { DirectoryStorage } from '../../../src/server/backups/directory-storage.ts';
 import { run } from '../../cli/fake-io.ts';
 import { temporaryFolder } from '../../harness/temporary-folder.ts';
 
@@ -18,7 +18,7 @@ it.each([
   [
     'a backup',
     (folder: string) =>
-      new DirectoryDepot(folder).write('one', chunks(), new AbortController().signal),
+      new DirectoryStorage(folder).write('one', chunks(), new AbortController().signal),
   ],
   [
     'a snapshot that an operator saves',

@@ -32,7 +32,8 @@ function follower() {
     },
     {
       isLeader: () => false,
-      askLeader: ({ changes, expected }) => leader.write(fromBase64(changes), fromBase64(expected)),
+      callLeader: ({ changes, expected }) =>
+        leader.write(fromBase64(changes), fromBase64(expected)),
       async catchUp() {
         await new Promise((resolve) => setImmediate(resolve));
         copy = new Map(leader.contents);

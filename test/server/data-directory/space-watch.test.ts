@@ -34,7 +34,7 @@ it('what adds data is refused while too few of the voters have room, though the 
   expect(codeOf(() => space.require())).toMatchObject({
     code: 'store.disk-full',
     message: expect.stringMatching(
-      /^Cannot add data: too few voters have room .* Reads and deletes still work/,
+      /^Cannot add data: too few voters have space .* Reads and deletes still work/,
     ),
   });
 });

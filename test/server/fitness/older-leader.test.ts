@@ -40,7 +40,7 @@ function node(third: NodeReport = report(3, NEW)) {
       requestLeadership: () => void requests++,
     },
     own: { version: NEW.version, details: { sourceDateMs: NEW.sourceDateMs } },
-    ask: async (asked) => reports[asked - 1] ?? report(asked, OLD),
+    query: async (asked) => reports[asked - 1] ?? report(asked, OLD),
     reports: async () => reports,
     hasBuildLed: () => self.hasBuildLed,
     clock: { monotonicMs: () => self.nowMs, wallMs: () => 0, after: () => ({ cancel() {} }) },

@@ -11,7 +11,7 @@ function leaderOf(voters: readonly number[] | undefined) {
   const room = new VoterSpace({
     self: 1,
     voters: () => state.voters,
-    async ask(node) {
+    async query(node) {
       if (state.silent.has(node)) throw new Error('It does not answer');
       const roomBytes = bytes.get(node);
       const lacksRoom = state.lacks.get(node);
@@ -32,13 +32,13 @@ function leaderOf(voters: readonly number[] | undefined) {
 it('a leader goes on while a majority has room, and says who has not when it is none', async () => {
   const { state, room } = leaderOf([1, 2, 3]);
   state.lacks.set(2, FULL);
-  await room.look(never);
+  await room.check(never);
   expect(room.lack).toBeUndefined();
   state.lacks.set(3, FULL);
-  await room.look(never);
+  await room.check(never);
   expect(room.lack).toBe(`too few voters have space on their disks: of node 2 and 1 more, ${FULL}`);
   state.lacks.delete(2);
-  await room.look(never);
+  await room.check(never);
   expect(room.lack).toBeUndefined();
 });
 
@@ -46,34 +46,34 @@ it('who is away cannot take an entry, so the one that is full would have to', as
   const { state, room } = leaderOf([1, 2, 3]);
   state.lacks.set(2, FULL);
   state.silent.add(3);
-  await room.look(never);
+  await room.check(never);
   expect(room.lack).toContain('of node 2, ');
   // A voter that was slow only once still counts.
   state.silent.delete(3);
-  await room.look(never);
+  await room.check(never);
   state.silent.add(3);
-  await room.look(never);
+  await room.check(never);
   expect(room.lack).toBeUndefined();
   state.nowMs = 11_000;
-  await room.look(never);
+  await room.check(never);
   expect(room.lack).toContain('of node 2, ');
 });
 
 it('a node that is away is not taken for full, nor are others asked by who does not lead', async () => {
   const { state, room } = leaderOf([1, 2, 3]);
   state.silent = new Set([2, 3]);
-  await room.look(never);
+  await room.check(never);
   expect(room.lack).toBeUndefined();
   const follower = leaderOf(undefined);
   follower.state.lacks.set(2, FULL);
-  await follower.room.look(never);
+  await follower.room.check(never);
   expect(follower.room.lack).toBeUndefined();
 });
 
 it('the voter with the least room is named for what does not fit', async () => {
   const { bytes, room } = leaderOf([1, 2, 3]);
   bytes.set(2, 500).set(3, 400);
-  await room.look(never);
+  await room.check(never);
   expect(room.without(400)).toBeUndefined();
   expect(room.without(600)).toEqual({ node: 3, bytes: 400 });
 });

@@ -66,7 +66,7 @@ export async function compared(
       records: recordsOf(1),
       isLeader: () => true,
       voters: () => ids,
-      ask(node, asked) {
+      query(node, asked) {
         if (options.silent?.includes(node) === true) return Promise.reject(new Error('Silent'));
         return must(watches, node).digests(asked, AbortSignal.timeout(120_000));
       },

@@ -11,8 +11,8 @@ import {
   type Transport,
 } from '../../../src/raft/index.ts';
 import {
-  recallRequests,
   firstRecentEntry,
+  recallRequests,
 } from '../../../src/server/participation/recall-requests.ts';
 import { encodeTransaction, openStore } from '../../../src/store/index.ts';
 import { quietLogger, quietMetrics } from '../../../src/telemetry/index.ts';

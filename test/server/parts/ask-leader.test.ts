@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { StrongroomError } from '../../../src/lib/index.ts';
-import { forwardToLeader } from '../../../src/server/parts/ask-leader.ts';
+import { forwardToLeader } from '../../../src/server/parts/forward-to-leader.ts';
 
 const refusal = () => new StrongroomError('raft.no-leader', 'It is cut off');
 

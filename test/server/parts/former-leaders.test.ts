@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { TcpProxy } from '../../../chaos/index.ts';
 import { deferred } from '../../../src/lib/index.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
-import { watchPreviousLeaders } from '../../../src/server/parts/former-leaders.ts';
+import { watchPreviousLeaders } from '../../../src/server/parts/previous-leaders.ts';
 import { answering, answeringNode, ask, linksTo } from '../peers/nodes.ts';
 
 const node = (id: number) => id as NodeId;

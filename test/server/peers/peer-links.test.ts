@@ -66,9 +66,9 @@ describe.each<Release>(['this', 'former'])('what is asked of a node of %s releas
   it('may be for the node itself', async () => {
     const links = linksTo(await answeringNode({ handlers: { report: () => report } }, release));
     const caller = new PeerCalls(links);
-    expect(await caller.ask(1, { kind: 'report' })).toEqual(report);
+    expect(await caller.request(1, { kind: 'report' })).toEqual(report);
     const unknown = { kind: 'of-tomorrow' } as never;
-    expect(await failureOf(caller.ask(1, unknown))).toMatchObject({ code: 'request.invalid' });
+    expect(await failureOf(caller.request(1, unknown))).toMatchObject({ code: 'request.invalid' });
   });
 
   it('is called off when its caller gives up', async () => {

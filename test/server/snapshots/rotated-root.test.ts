@@ -53,7 +53,7 @@ it('a snapshot from before a rotation of the root is readable once it is restore
     slots: [slot('old')],
     records: new ReplicatedSealRecords(records, {
       isLeader: () => true,
-      askLeader: () => Promise.reject(new Error('this one leads')),
+      callLeader: () => Promise.reject(new Error('this one leads')),
       catchUp: () => Promise.resolve(),
     }),
     clock,

@@ -127,7 +127,7 @@ describe('a signed token is refused', () => {
       () => agents.sign('robot', { iss: `${ISSUER}A` }),
       'No enabled',
     ],
-    ['after its end', () => agents.sign('robot', { exp: 1 }), 'has ended'],
+    ['after its end', () => agents.sign('robot', { exp: 1 }), 'has expired'],
     ['without an end', () => agents.sign('robot', { exp: undefined }), 'exp'],
     ['before it is valid', () => agents.sign('robot', { nbf: 9_999_999_999 }), 'nbf'],
     [

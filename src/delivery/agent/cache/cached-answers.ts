@@ -12,8 +12,8 @@ export interface IssuedAnswer {
   readonly path: string;
   /** The lease, if the secret was created for this request. */
   readonly lease: Lease | undefined;
-  /** Where changes of the secret are reported, if it has no lease. */
-  readonly followed: Answer['followed'];
+  /** Where changes of the secret are reported, if it has no lease. The field's name is stored in the cache. */
+  readonly place: Answer['followed'];
 }
 
 interface StoredAnswer extends Omit<IssuedAnswer, 'answer'> {
@@ -31,12 +31,12 @@ export class CachedAnswers {
   }
 
   /** The responses of the previous agent. Each is returned once. */
-  takeAll(): readonly (readonly [key: string, given: IssuedAnswer, leftMs: number])[] {
+  takeAll(): readonly (readonly [key: string, issued: IssuedAnswer, leftMs: number])[] {
     return this.#cache.takeAll('answer').map(({ name, value, leftMs }) => {
       const { status, headers, base64, ...rest } = value as StoredAnswer;
       const bytes = Buffer.from(base64, 'base64');
       const answer = { status, headers, bytes, body: parseExactly(bytes.toString()) };
-      return [name, { ...rest, lease: rest.lease, place: rest.followed, answer }, leftMs] as const;
+      return [name, { ...rest, lease: rest.lease, place: rest.place, answer }, leftMs] as const;
     });
   }
 
@@ -44,9 +44,9 @@ export class CachedAnswers {
   store(key: string, { answer, ...rest }: IssuedAnswer): void {
     const { status, headers, bytes, body } = answer;
     const value: StoredAnswer = { ...rest, status, headers, base64: bytes.toString('base64') };
-    const { lease, followed } = rest;
+    const { lease, place } = rest;
     const lifeMs = lease?.ttlMs ?? offlineTtlIn(body) ?? 0;
-    this.#cache.store('answer', key, value, { lifeMs, mount: followed?.mount });
+    this.#cache.store('answer', key, value, { lifeMs, mount: place?.mount });
   }
 
   drop(key: string): void {

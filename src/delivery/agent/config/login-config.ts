@@ -58,13 +58,13 @@ export function autoAuthOf(top: ConfigBlock, connection: VaultHttpOptions): Auto
   const config = method.block('config');
   const namespace = method.text('namespace')?.replace(/^\/+|\/+$/g, '');
   const ownConnection = { ...connection, namespace: connection.namespace ?? namespace };
-  const way = methodOf(type, mount, config ?? method, ownConnection);
+  const loginMethod = methodOf(type, mount, config ?? method, ownConnection);
   const endsOnFailure = method.flag('exit_on_err') ?? false;
   const login: LoginConfig | undefined =
-    way === undefined
+    loginMethod === undefined
       ? undefined
       : {
-          method: way,
+          method: loginMethod,
           backoff: { minMs, maxMs },
           endsOnFailure,
           wrapTtlMs: wrapTtlMs || undefined,

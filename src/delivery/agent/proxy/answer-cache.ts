@@ -91,11 +91,11 @@ export class AnswerCache {
   async answer(
     request: ProxiedRequest,
     token: string,
-    ask: (signal?: AbortSignal) => Promise<VaultAnswer>,
+    fetchAnswer: (signal?: AbortSignal) => Promise<VaultAnswer>,
   ): Promise<CachedAnswer> {
     const isOwn = OF_ONE.some((name) => request.headers[name] !== undefined);
-    if (isOwn || RENEWING.test(request.path)) return uncached(await ask());
-    if (request.method !== 'GET') return uncached(await this.#change(request, ask));
+    if (isOwn || RENEWING.test(request.path)) return uncached(await fetchAnswer());
+    if (request.method !== 'GET') return uncached(await this.#change(request, fetchAnswer));
     const key = keyOf(request, token);
     await this.#entries.get(key)?.checked;
     await this.#confirmLease(key);
@@ -104,7 +104,7 @@ export class AnswerCache {
     try {
       const limit = entry === undefined ? undefined : AbortSignal.timeout(FALLBACK_AFTER_MS);
       const answer = await this.#requestOnce(key, async () => {
-        const shown = await ask(limit);
+        const shown = await fetchAnswer(limit);
         if (!isUnavailableStatus(shown.status)) await this.#store(key, request, token, shown);
         return shown;
       });
@@ -153,10 +153,10 @@ export class AnswerCache {
     return uncached(failure as VaultAnswer);
   }
 
-  async #requestOnce(key: string, ask: () => Promise<VaultAnswer>): Promise<VaultAnswer> {
+  async #requestOnce(key: string, fetchAnswer: () => Promise<VaultAnswer>): Promise<VaultAnswer> {
     const others = this.#pending.get(key);
     if (others !== undefined) return await others;
-    const pending = ask();
+    const pending = fetchAnswer();
     this.#pending.set(key, pending);
     try {
       return await pending;
@@ -167,9 +167,9 @@ export class AnswerCache {
 
   async #change(
     { path: changed }: ProxiedRequest,
-    ask: () => Promise<VaultAnswer>,
+    fetchAnswer: () => Promise<VaultAnswer>,
   ): Promise<VaultAnswer> {
-    const answer = await ask();
+    const answer = await fetchAnswer();
     if (answer.status >= 300) return answer;
     // After a write, programs must not read the old value.
     const name = bare(changed);
@@ -194,8 +194,8 @@ export class AnswerCache {
     if (answer.status !== 200 || this.#entries.size >= SIZE_MAX) return;
     const lease = leaseIn(answer.body, token);
     const isFollowed = lease === undefined && request.query['list'] === undefined;
-    const followed = isFollowed ? await this.#placeOf(request, token, answer) : undefined;
-    const issued = { answer, token, path: request.path, lease, place: followed };
+    const place = isFollowed ? await this.#placeOf(request, token, answer) : undefined;
+    const issued = { answer, token, path: request.path, lease, place };
     const entry = this.#entryOf(key, issued, lease?.ttlMs ?? offlineMsOf(answer.body));
     if (entry !== undefined) this.#put(key, entry);
   }
@@ -203,7 +203,7 @@ export class AnswerCache {
   /** @param leftMs remaining lifetime of the lease, or of a copy while the vault is unavailable. */
   #entryOf(key: string, issued: IssuedAnswer, leftMs: number): Entry | undefined {
     const { changes, clock, diskCache } = this.#options;
-    const { lease, followed: place, path, answer } = issued;
+    const { lease, place, path, answer } = issued;
     const nowMs = clock.wallMs();
     if (lease !== undefined) {
       const over = new AbortController();
@@ -222,8 +222,8 @@ export class AnswerCache {
 
   #put(key: string, entry: Entry): void {
     this.#entries.set(key, entry);
-    const { answer, token, path, lease, followed } = entry;
-    this.#options.diskCache?.store(key, { answer, token, path, lease, followed });
+    const { answer, token, path, lease, place } = entry;
+    this.#options.diskCache?.store(key, { answer, token, path, lease, place });
   }
 
   /** Restores a response that the previous agent has stored. */

@@ -87,7 +87,7 @@ export class Proxy {
     const isOwn =
       config.ownToken === 'always' || (config.ownToken === 'without' && request.token === '');
     const token = isOwn ? own : request.token;
-    const ask = (signal?: AbortSignal) =>
+    const send = (signal?: AbortSignal) =>
       http.ask({
         ...request,
         token,
@@ -100,8 +100,8 @@ export class Proxy {
       });
     const found: CachedAnswer =
       cache === undefined
-        ? { answer: await ask(), ageMs: undefined }
-        : await cache.answer(request, token, ask);
+        ? { answer: await send(), ageMs: undefined }
+        : await cache.answer(request, token, send);
     if (found.ageMs !== undefined) this.#counts.shared++;
     if (isOwn && found.answer.status === 403) void session?.recheck(own);
     const shown =

@@ -27,7 +27,7 @@ export class MountLookup {
       const mount = await pending;
       if (mount.path !== '' && `${path}/`.startsWith(mount.path)) return mount;
     }
-    const response = this.#ask(need, token);
+    const response = this.#lookUp(need, token);
     this.#mounts.set(path, response);
     try {
       const mount = await response;
@@ -40,7 +40,7 @@ export class MountLookup {
     }
   }
 
-  async #ask(need: Need, token: string): Promise<Mount> {
+  async #lookUp(need: Need, token: string): Promise<Mount> {
     const answer = await this.#http.ask({ ...mountRequest(need), token });
     // Older servers lack this path, and some policies forbid it. The path is then used as it is written.
     if (answer.status >= 400 && answer.status < 500 && answer.status !== 429) return UNKNOWN;

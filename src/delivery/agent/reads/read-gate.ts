@@ -43,37 +43,37 @@ export class ReadGate {
     this.#pace = new RequestPace({ ...options, savedMs: SAVED_MS }, options.clock);
   }
 
-  /** Retries `ask` until the server answers. @throws StrongroomError if the server rejects the request. */
-  run<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  /** Retries `fetchAnswer` until the server answers. @throws StrongroomError if the server rejects the request. */
+  run<T>(fetchAnswer: () => Promise<T>, signal: AbortSignal): Promise<T> {
     return this.#semaphore.use(signal, async () => {
       await this.#pace.turn(signal);
       for (;;) {
         signal.throwIfAborted();
-        const done = await this.#attempt(ask, signal);
+        const done = await this.#attempt(fetchAnswer, signal);
         if (done !== undefined) return done.answer;
       }
     });
   }
 
   async #attempt<T>(
-    ask: () => Promise<T>,
+    fetchAnswer: () => Promise<T>,
     signal: AbortSignal,
   ): Promise<{ readonly answer: T } | undefined> {
-    if (this.#failures === 0) return await this.#ask(ask);
+    if (this.#failures === 0) return await this.#tryOnce(fetchAnswer);
     return await this.#probing.run('', async () => {
       if (this.#failures === 0) return undefined;
       const { clock, random } = this.#options;
       await sleep(clock, spreadBackoffMs(PAUSE, this.#failures, random), signal);
       signal.throwIfAborted();
-      return await this.#ask(ask);
+      return await this.#tryOnce(fetchAnswer);
     });
   }
 
-  async #ask<T>(ask: () => Promise<T>): Promise<{ readonly answer: T } | undefined> {
+  async #tryOnce<T>(fetchAnswer: () => Promise<T>): Promise<{ readonly answer: T } | undefined> {
     const { failuresMax = Number.POSITIVE_INFINITY, log } = this.#options;
     const before = this.#failures;
     try {
-      const answer = await ask();
+      const answer = await fetchAnswer();
       if (this.#failures > 0) log.info({}, 'The server answers again');
       this.#failures = 0;
       return { answer };

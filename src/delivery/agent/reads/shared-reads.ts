@@ -5,12 +5,12 @@ import { isRefusal, type VaultHttp } from '../../../vault-http/index.ts';
 import { isSameToken, type LoginSession } from '../../login/index.ts';
 import { keyOfNeed, type Need } from '../../templates/index.ts';
 import type { CachedReads } from '../cache/cached-reads.ts';
-import type { SharedAnswers } from './common-answers.ts';
 import type { Answer, Found } from './found.ts';
 import type { ReadGate } from './read-gate.ts';
 import { Reading, type ReadingPorts } from './reading.ts';
 import { renewLease } from './renew-lease.ts';
 import { SecretReader } from './secret-reader.ts';
+import type { SharedAnswers } from './shared-answers.ts';
 
 export interface SharedReadsOptions {
   readonly http: VaultHttp;
@@ -87,7 +87,7 @@ export class SharedReads {
     const { everyMs, clock, random, log, signal, gate, common, diskCache } = this.#options;
     const previous = diskCache?.take(need);
     let isLeft = previous !== undefined;
-    const ask = () =>
+    const send = () =>
       gate.run(async () => {
         const left = isLeft ? await this.#takeOver(previous) : undefined;
         isLeft = false;
@@ -101,7 +101,7 @@ export class SharedReads {
         read: (since) => {
           if (need.kind === 'file') return this.#reader.read(need, '', signal);
           const isCommon = need.kind === 'secret' && need.written === undefined;
-          return isCommon && common !== undefined ? common.read(key, since, ask) : ask();
+          return isCommon && common !== undefined ? common.read(key, since, send) : send();
         },
         previous,
         renew: async (lease) => {

@@ -17,7 +17,7 @@ export class FirstRender {
   #hasBegun = false;
   #resolve: () => void = () => {};
   #reject: (error: unknown) => void = () => {};
-  #look: Timer | undefined;
+  #timer: Timer | undefined;
 
   constructor(
     sinks: readonly TokenSink[],
@@ -51,7 +51,7 @@ export class FirstRender {
   }
 
   #lookForFailures(timesMax: number): void {
-    if (this.#signal.aborted) return this.#look?.cancel();
+    if (this.#signal.aborted) return this.#timer?.cancel();
     for (const rendering of this.#renderings) {
       const { failure } = rendering;
       if (failure !== undefined && (failure.times > timesMax || isFinalFailure(failure.error)))
@@ -62,7 +62,7 @@ export class FirstRender {
           ),
         );
     }
-    this.#look = this.#clock.after(LOOK_MS, () => this.#lookForFailures(timesMax));
+    this.#timer = this.#clock.after(LOOK_MS, () => this.#lookForFailures(timesMax));
   }
 }
 

@@ -47,7 +47,7 @@ export class SuppliedProgram {
     this.#program.restart(this.#env()).catch(this.#fail);
   }
 
-  /** @param wasTold whether the program has already received the signal that ends it. */
+  /** @param wasSignalled whether the program has already received the signal that ends it. */
   async stop(wasSignalled: boolean): Promise<Ending | undefined> {
     if (this.#program === undefined) return undefined;
     const ending = await (wasSignalled ? this.#program.ended : this.#program.stop());

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { sendOutside, isOutsideAddress, lookUpOnly } from '../../../egress/index.ts';
+import { isOutsideAddress, lookUpOnly, sendOutside } from '../../../egress/index.ts';
 import { type Networks, sleep, systemClock, whyNoAnswer } from '../../../lib/index.ts';
 import { ANSWER_BYTES_MAX, type Hook, type HookAnswer, readReply } from './hook.ts';
 

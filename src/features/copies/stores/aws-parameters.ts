@@ -1,5 +1,5 @@
 import type { StoreKind } from '../copy-store.ts';
-import { awsStoreClient, awsFields, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
+import { awsFields, awsStoreClient, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
 
 const ABSENT = ['ParameterNotFound', 'InvalidResourceId'];
 
@@ -18,16 +18,16 @@ export const awsParameters: StoreKind = {
     return name.includes('/') && !name.startsWith('/') ? `/${name}` : name;
   },
   open(connection, parts) {
-    const ask = awsStoreClient('ssm', connection, parts);
+    const call = awsStoreClient('ssm', connection, parts);
     const { digest } = parts;
     const tagged = (name: string) => ({ ResourceType: 'Parameter', ResourceId: name });
     return {
       hasMarks: true,
-      async look(name) {
-        const found = await ask('GetParameter', { Name: name, WithDecryption: true }, ABSENT);
+      async find(name) {
+        const found = await call('GetParameter', { Name: name, WithDecryption: true }, ABSENT);
         if (found === undefined) return undefined;
         const { Value = '' } = found['Parameter'] as { readonly Value?: string };
-        const tags = await ask('ListTagsForResource', tagged(name), ABSENT);
+        const tags = await call('ListTagsForResource', tagged(name), ABSENT);
         return { mark: markIn(tags?.['TagList']), revision: digest(Value) };
       },
       async write({ name, value, mark, tags }, found) {
@@ -41,13 +41,13 @@ export const awsParameters: StoreKind = {
           Tier: 'Intelligent-Tiering',
         };
         // AWS takes tags only for new parameters.
-        await ask('PutParameter', { ...parameter, Overwrite: !isNew, ...(isNew ? { Tags } : {}) });
+        await call('PutParameter', { ...parameter, Overwrite: !isNew, ...(isNew ? { Tags } : {}) });
         if (!isNew && found.mark !== mark)
-          await ask('AddTagsToResource', { ...tagged(name), Tags });
+          await call('AddTagsToResource', { ...tagged(name), Tags });
         return { mark, revision: digest(value) };
       },
       async remove(Name) {
-        await ask('DeleteParameter', { Name }, ABSENT);
+        await call('DeleteParameter', { Name }, ABSENT);
       },
       revisionOf: ({ value }) => digest(value),
     };

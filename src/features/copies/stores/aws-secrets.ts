@@ -1,6 +1,6 @@
 import type { Connection, CopyStore, StoreKind, StoreParts, WantedCopy } from '../copy-store.ts';
 import { StoreFailure } from '../store-requests.ts';
-import { awsStoreClient, awsFields, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
+import { awsFields, awsStoreClient, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
 
 const ABSENT = ['ResourceNotFoundException'];
 const CURRENT = 'AWSCURRENT';
@@ -20,14 +20,14 @@ export const awsSecrets: StoreKind = {
 };
 
 function openSecrets(connection: Connection, parts: StoreParts): CopyStore {
-  const ask = awsStoreClient('secretsmanager', connection, parts);
+  const call = awsStoreClient('secretsmanager', connection, parts);
   // AWS ignores a request that it already had, so a retry after a crash adds no second version.
   const versionId = ({ name, version, value }: WantedCopy) =>
     parts.digest(JSON.stringify([name, version, value]));
   return {
     hasMarks: true,
-    async look(name) {
-      const found = await ask('DescribeSecret', { SecretId: name }, ABSENT);
+    async find(name) {
+      const found = await call('DescribeSecret', { SecretId: name }, ABSENT);
       if (found === undefined) return undefined;
       const stages = Object.entries((found['VersionIdsToStages'] ?? {}) as object);
       const [id = ''] = stages.find(([, of]) => (of as string[]).includes(CURRENT)) ?? [];
@@ -44,16 +44,16 @@ function openSecrets(connection: Connection, parts: StoreParts): CopyStore {
         const Description = 'Copied by Strongroom, which replaces changes';
         const secret = { Name: name, SecretString: value, Description, ClientRequestToken, Tags };
         const busy = ['InvalidRequestException'];
-        if ((await ask('CreateSecret', secret, busy)) !== undefined) return written;
+        if ((await call('CreateSecret', secret, busy)) !== undefined) return written;
         throw new StoreFailure('unavailable', 'AWS is still deleting a secret of this name');
       }
-      if (found.revision === DELETED) await ask('RestoreSecret', { SecretId });
-      if (found.mark !== mark) await ask('TagResource', { SecretId, Tags: tagsOf(mark, tags) });
+      if (found.revision === DELETED) await call('RestoreSecret', { SecretId });
+      if (found.mark !== mark) await call('TagResource', { SecretId, Tags: tagsOf(mark, tags) });
       const put = { SecretId, SecretString: value, ClientRequestToken };
-      const { VersionStages = [] } = (await ask('PutSecretValue', put)) ?? {};
+      const { VersionStages = [] } = (await call('PutSecretValue', put)) ?? {};
       // AWS has this version, but somebody has added another one after it.
       if (!(VersionStages as readonly string[]).includes(CURRENT))
-        await ask('UpdateSecretVersionStage', {
+        await call('UpdateSecretVersionStage', {
           SecretId,
           VersionStage: CURRENT,
           MoveToVersionId: ClientRequestToken,
@@ -63,7 +63,7 @@ function openSecrets(connection: Connection, parts: StoreParts): CopyStore {
     },
     async remove(SecretId) {
       // Without force, the value could be restored, and the name would stay reserved for at least seven days.
-      await ask('DeleteSecret', { SecretId, ForceDeleteWithoutRecovery: true }, ABSENT);
+      await call('DeleteSecret', { SecretId, ForceDeleteWithoutRecovery: true }, ABSENT);
     },
     revisionOf: versionId,
   };

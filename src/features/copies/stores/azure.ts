@@ -50,20 +50,24 @@ function openAzure(connection: Connection, { requests, digest, clock, reach, sig
     clientSecret,
     authority,
   } as const;
-  const ask = async (
+  const call = async (
     path: string,
-    request: Omit<Parameters<typeof requests.ask>[1], 'headers'>,
+    request: Omit<Parameters<typeof requests.request>[1], 'headers'>,
   ) => {
     const token = await tokenOf('Azure', reach, authority, () =>
       azureToken(credentials, `https://${resource}`, { nowMs: clock.wallMs() }),
     );
     const headers = { authorization: `Bearer ${token}` };
-    return await requests.ask(`${vault}/${path}?${VERSION}`, { hint: HINT, ...request, headers });
+    return await requests.request(`${vault}/${path}?${VERSION}`, {
+      hint: HINT,
+      ...request,
+      headers,
+    });
   };
   const store: CopyStore = {
     hasMarks: true,
-    async look(name) {
-      const { status, json } = await ask(`secrets/${name}`, { accepts: [200, 404] });
+    async find(name) {
+      const { status, json } = await call(`secrets/${name}`, { accepts: [200, 404] });
       if (status === 404) return undefined;
       const { value = '', tags } = json as Secret;
       return { mark: tags?.[MARK], revision: digest(value) };
@@ -71,33 +75,33 @@ function openAzure(connection: Connection, { requests, digest, clock, reach, sig
     async write({ name, value, mark, tags }) {
       const json = { value, tags: { ...tags, [MARK]: mark } };
       const put = { method: 'PUT', json, accepts: [200, 409] } as const;
-      let { status } = await ask(`secrets/${name}`, put);
+      let { status } = await call(`secrets/${name}`, put);
       if (status === 409) {
         await recover(name);
         for (let attempt = 0; status === 409 && attempt < RECOVERY.attempts; attempt++) {
           await sleep(clock, RECOVERY.pauseMs, signal);
-          ({ status } = await ask(`secrets/${name}`, put));
+          ({ status } = await call(`secrets/${name}`, put));
         }
       }
       if (status === 200) return { mark, revision: digest(value) };
       throw new StoreFailure('unavailable', 'Azure is still restoring a secret of this name');
     },
     async remove(name) {
-      await ask(`secrets/${name}`, { method: 'DELETE', accepts: [200, 404] });
+      await call(`secrets/${name}`, { method: 'DELETE', accepts: [200, 404] });
     },
     revisionOf: ({ value }) => digest(value),
   };
 
   /** Recovers a deleted copy, whose name stays reserved for days, so that it can be replaced. */
   async function recover(name: string): Promise<void> {
-    const { json } = await ask(`deletedsecrets/${name}`, { accepts: [200, 404] });
+    const { json } = await call(`deletedsecrets/${name}`, { accepts: [200, 404] });
     if ((json as Secret | undefined)?.tags?.[MARK] === undefined)
       throw new StoreFailure(
         'refused',
         'Azure still reserves the name for a deleted secret of somebody else',
         { isOfCopy: true },
       );
-    await ask(`deletedsecrets/${name}/recover`, { method: 'POST', accepts: [200] });
+    await call(`deletedsecrets/${name}/recover`, { method: 'POST', accepts: [200] });
   }
 
   return store;

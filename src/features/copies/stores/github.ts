@@ -84,7 +84,7 @@ function openGithub(connection: Connection, { requests }: StoreParts): CopyStore
   let publicKey: PublicKey | undefined;
 
   async function keyOfPlace(): Promise<PublicKey> {
-    const { json } = await requests.ask(`${secrets}/public-key`, {
+    const { json } = await requests.request(`${secrets}/public-key`, {
       headers,
       accepts: [200],
       hint: HINT,
@@ -92,8 +92,8 @@ function openGithub(connection: Connection, { requests }: StoreParts): CopyStore
     return json as PublicKey;
   }
 
-  async function look(name: string) {
-    const { status, json } = await requests.ask(`${secrets}/${name}`, {
+  async function find(name: string) {
+    const { status, json } = await requests.request(`${secrets}/${name}`, {
       headers,
       accepts: [200, 404],
       hint: HINT,
@@ -115,7 +115,7 @@ function openGithub(connection: Connection, { requests }: StoreParts): CopyStore
     const ids: number[] = [];
     for (const name of selectedRepositoryNames) {
       const url = `${api}/repos/${part(organizationName)}/${part(name)}`;
-      const { json } = await requests.ask(url, { headers, accepts: [200], hint: HINT });
+      const { json } = await requests.request(url, { headers, accepts: [200], hint: HINT });
       ids.push((json as { id: number }).id);
     }
     return { visibility: organizationVisibility, selected_repository_ids: ids };
@@ -123,7 +123,7 @@ function openGithub(connection: Connection, { requests }: StoreParts): CopyStore
 
   return {
     hasMarks: false,
-    look,
+    find,
     async write({ name, value }) {
       await sodium.ready;
       publicKey ??= await keyOfPlace();
@@ -135,19 +135,19 @@ function openGithub(connection: Connection, { requests }: StoreParts): CopyStore
       };
       const put = { method: 'PUT', headers, json, accepts: [201, 204], hint: HINT } as const;
       try {
-        await requests.ask(`${secrets}/${name}`, put);
+        await requests.request(`${secrets}/${name}`, put);
       } catch (error) {
         // The key may have been replaced, so the next attempt reads it again.
         publicKey = undefined;
         throw error;
       }
-      const found = await look(name);
+      const found = await find(name);
       if (found !== undefined) return found;
       throw new StoreFailure('unavailable', 'GitHub has accepted a secret, but does not list it');
     },
     async remove(name) {
       const request = { method: 'DELETE', headers, accepts: [204, 404], hint: HINT } as const;
-      await requests.ask(`${secrets}/${name}`, request);
+      await requests.request(`${secrets}/${name}`, request);
     },
   };
 }

@@ -40,8 +40,8 @@ export const gitlab: StoreKind = {
     const at = (name: string) => `${variables}/${encodeURIComponent(name)}?${filter}`;
     return {
       hasMarks: true,
-      async look(name) {
-        const { status, json } = await requests.ask(at(name), {
+      async find(name) {
+        const { status, json } = await requests.request(at(name), {
           headers,
           accepts: [200, 404],
           hint: HINT,
@@ -52,7 +52,7 @@ export const gitlab: StoreKind = {
           return { mark, revision: digest(value ?? '') };
         }
         // GitLab also answers 404 if the token may not see the project. Then nothing is known about the variable.
-        await requests.ask(`${variables}?per_page=1`, { headers, accepts: [200], hint: HINT });
+        await requests.request(`${variables}?per_page=1`, { headers, accepts: [200], hint: HINT });
         return undefined;
       },
       async write({ name, value, mark }, found) {
@@ -65,7 +65,7 @@ export const gitlab: StoreKind = {
           // Without `raw`, GitLab would replace parts of the value that look like variables.
           raw: true,
         };
-        await requests.ask(found === undefined ? variables : at(name), {
+        await requests.request(found === undefined ? variables : at(name), {
           method: found === undefined ? 'POST' : 'PUT',
           headers,
           json,
@@ -76,7 +76,7 @@ export const gitlab: StoreKind = {
       },
       async remove(name) {
         const request = { method: 'DELETE', headers, accepts: [204, 404], hint: HINT } as const;
-        await requests.ask(at(name), request);
+        await requests.request(at(name), request);
       },
       revisionOf: ({ value }) => digest(value),
     };

@@ -37,12 +37,15 @@ function openGoogle(connection: Connection, parts: StoreParts): CopyStore {
   const project = encodeURIComponent(connection.projectId || key.projectId);
   const api = connection.endpoint || 'https://secretmanager.googleapis.com';
   const secrets = `${api}/v1/projects/${project}/secrets`;
-  const ask = async (url: string, request: Omit<Parameters<typeof requests.ask>[1], 'headers'>) => {
+  const call = async (
+    url: string,
+    request: Omit<Parameters<typeof requests.request>[1], 'headers'>,
+  ) => {
     const token = await tokenOf('Google', reach, key.tokenUri, () =>
       googleToken(key, SCOPES, { nowMs: clock.wallMs() }),
     );
     const headers = { authorization: `Bearer ${token}` };
-    return await requests.ask(url, { hint: HINT, ...request, headers });
+    return await requests.request(url, { hint: HINT, ...request, headers });
   };
   const labelsOf = (mark: string, tags: Readonly<Record<string, string>>) => ({
     ...tags,
@@ -50,12 +53,12 @@ function openGoogle(connection: Connection, parts: StoreParts): CopyStore {
   });
   return {
     hasMarks: true,
-    async look(name) {
-      const { status, json } = await ask(`${secrets}/${name}`, { accepts: [200, 404] });
+    async find(name) {
+      const { status, json } = await call(`${secrets}/${name}`, { accepts: [200, 404] });
       if (status === 404) return undefined;
       const { labels } = json as { readonly labels?: Readonly<Record<string, string>> };
       // 400: the latest version was disabled or destroyed. 404: there is none.
-      const latest = await ask(`${secrets}/${name}/versions/latest:access`, {
+      const latest = await call(`${secrets}/${name}/versions/latest:access`, {
         accepts: [200, 400, 404],
       });
       const { payload } = (latest.json ?? {}) as { readonly payload?: { readonly data: string } };
@@ -65,24 +68,24 @@ function openGoogle(connection: Connection, parts: StoreParts): CopyStore {
     async write({ name, value, mark, tags }, found) {
       const labels = labelsOf(mark, tags);
       if (found === undefined)
-        await ask(`${secrets}?secretId=${name}`, {
+        await call(`${secrets}?secretId=${name}`, {
           method: 'POST',
           json: { replication: { automatic: {} }, labels },
           accepts: [200],
         });
       else if (found.mark !== mark)
-        await ask(`${secrets}/${name}?updateMask=labels`, {
+        await call(`${secrets}/${name}?updateMask=labels`, {
           method: 'PATCH',
           json: { labels },
           accepts: [200],
         });
       const data = Buffer.from(value).toString('base64');
       const json = { payload: { data } };
-      await ask(`${secrets}/${name}:addVersion`, { method: 'POST', json, accepts: [200] });
+      await call(`${secrets}/${name}:addVersion`, { method: 'POST', json, accepts: [200] });
       return { mark, revision: digest(value) };
     },
     async remove(name) {
-      await ask(`${secrets}/${name}`, { method: 'DELETE', accepts: [200, 404] });
+      await call(`${secrets}/${name}`, { method: 'DELETE', accepts: [200, 404] });
     },
     revisionOf: ({ value }) => digest(value),
   };

@@ -47,8 +47,8 @@ export const kubernetes: StoreKind = {
       );
     return {
       hasMarks: true,
-      async look(name) {
-        const { status, json } = await requests.ask(`${secrets}/${name}`, {
+      async find(name) {
+        const { status, json } = await requests.request(`${secrets}/${name}`, {
           headers,
           accepts: [200, 404],
           hint: HINT,
@@ -61,7 +61,7 @@ export const kubernetes: StoreKind = {
       async write({ name, fields, mark, tags }, found) {
         const data = dataOf(fields);
         const isNew = found?.id === undefined;
-        await requests.ask(isNew ? secrets : `${secrets}/${name}`, {
+        await requests.request(isNew ? secrets : `${secrets}/${name}`, {
           method: isNew ? 'POST' : 'PUT',
           headers,
           json: {
@@ -89,7 +89,7 @@ export const kubernetes: StoreKind = {
           accepts: [200, 202, 404],
           hint: HINT,
         } as const;
-        await requests.ask(`${secrets}/${name}`, request);
+        await requests.request(`${secrets}/${name}`, request);
       },
       revisionOf: ({ fields }) => revisionOf(dataOf(fields)),
     };

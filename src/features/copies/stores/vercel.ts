@@ -51,12 +51,12 @@ export const vercel: StoreKind = {
     // Sensitive variables can't be read back at Vercel, but the development environment doesn't support them.
     const type = targets.includes('development') ? 'encrypted' : 'sensitive';
 
-    async function look(name: string) {
+    async function find(name: string) {
       let next: number | null | undefined;
       for (let page = 0; page < PAGES_MAX; page++) {
         const query = [team, next ? `until=${next}` : ''].filter((one) => one !== '').join('&');
         const request = { headers, accepts: [200], hint: HINT };
-        const { json } = await requests.ask(`${api}/v9/${path}?${query}`, request);
+        const { json } = await requests.request(`${api}/v9/${path}?${query}`, request);
         const { envs, pagination } = json as Page;
         // A variable of the same name for other environments is a different variable.
         const found = envs.find(({ key, target = [] }) => {
@@ -72,13 +72,13 @@ export const vercel: StoreKind = {
 
     return {
       hasMarks: true,
-      look,
+      find,
       async write({ name, value, mark }, found) {
         const json = { key: name, value, type, target: targets, comment: MARK + mark };
         const isNew = found?.id === undefined;
         const version = isNew ? 'v10' : 'v9';
         const url = `${api}/${version}/${path}${isNew ? '' : `/${found.id}`}?${team}`;
-        const answer = await requests.ask(url, {
+        const answer = await requests.request(url, {
           method: isNew ? 'POST' : 'PATCH',
           headers,
           json,
@@ -88,12 +88,12 @@ export const vercel: StoreKind = {
         const { created = answer.json } = answer.json as { readonly created?: unknown };
         const variable = (Array.isArray(created) ? created[0] : created) as Variable | undefined;
         if (variable?.updatedAt !== undefined) return describe(variable);
-        const written = await look(name);
+        const written = await find(name);
         if (written !== undefined) return written;
         throw new StoreFailure('refused', 'Vercel did not create the variable', { isOfCopy: true });
       },
       async remove(_, { id = '' }) {
-        await requests.ask(`${api}/v9/${path}/${id}?${team}`, {
+        await requests.request(`${api}/v9/${path}/${id}?${team}`, {
           method: 'DELETE',
           headers,
           accepts: [200, 204, 404],

@@ -1,6 +1,6 @@
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import { parsePackName } from '../backup-name.ts';
-import type { Depot, DepotFile } from '../depot.ts';
+import type { BackupStorage, StoredFile } from '../backup-storage.ts';
 import { backupsAmong } from '../stored-backups.ts';
 import { KnownPieces } from './known-pieces.ts';
 import { type Pack, type PieceList, readList } from './piece-list.ts';
@@ -27,8 +27,8 @@ const NOTHING: Base = { packs: [], pieces: undefined };
  * shared, because the damage may be in any pack.
  */
 export async function baseAmong(
-  depot: Depot,
-  files: readonly DepotFile[],
+  storage: BackupStorage,
+  files: readonly StoredFile[],
   nowMs: number,
   signal: Cancellation,
 ): Promise<Base> {
@@ -36,7 +36,7 @@ export async function baseAmong(
   if (backups.at(-1)?.state === 'damaged') return NOTHING;
   const proved = backups.filter(({ state }) => state === 'proved').reverse();
   for (const { name } of proved.slice(0, TRIES_MAX)) {
-    const list = await readList(depot.read(name, signal)).catch((error: unknown) => {
+    const list = await readList(storage.read(name, signal)).catch((error: unknown) => {
       if (hasCode(error, 'store.snapshot-invalid', 'store.too-new')) return undefined;
       throw error;
     });
@@ -45,7 +45,7 @@ export async function baseAmong(
   return NOTHING;
 }
 
-function sharedOf(list: PieceList, files: readonly DepotFile[], nowMs: number): Base {
+function sharedOf(list: PieceList, files: readonly StoredFile[], nowMs: number): Base {
   const sizes = new Map(files.map(({ name, bytes }) => [name, bytes]));
   const isWorthIt = ({ name, bytes, used }: Pack) =>
     sizes.get(name) === bytes &&

@@ -11,7 +11,7 @@ import { parsePackName } from '../backup-name.ts';
  * pack that holds it, and its offset there.
  */
 export const LIST_MAGIC = Buffer.from(`strongroom snapshot ${PIECE_LIST_FORMAT}\n`);
-/** Enough bytes to recognize any format. */
+/** Number of bytes at the start of a backup that are enough to recognize its format. */
 const START_BYTES = LIST_MAGIC.length + 5;
 const LENGTH_BYTES = 4;
 const HEAD_BYTES_MAX = 1024 * 1024;

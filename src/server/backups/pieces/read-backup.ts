@@ -2,7 +2,7 @@ import { type Cancellation, hasCode, StrongroomError } from '../../../lib/index.
 import { type SnapshotPart, snapshotOf } from '../../../store/index.ts';
 import { invalid } from '../../snapshots/snapshot-failure.ts';
 import { fileOf } from '../../snapshots/snapshot-file.ts';
-import type { Depot } from '../depot.ts';
+import type { BackupStorage } from '../backup-storage.ts';
 import { PackReader } from './pack.ts';
 import { isList, LIST_MAGIC, type PieceList, ROW_BYTES, readList, rowAt } from './piece-list.ts';
 
@@ -11,17 +11,17 @@ const BATCH_BYTES = 256 * 1024;
 
 /** Reads a backup as one snapshot file, no matter how it is stored. */
 export function readBackup(
-  depot: Pick<Depot, 'read'>,
+  storage: Pick<BackupStorage, 'read'>,
   name: string,
   signal: Cancellation,
 ): AsyncGenerator<Uint8Array> {
-  return asOneFile(depot.read(name, signal), (pack) => depot.read(pack, signal));
+  return asOneFile(storage.read(name, signal), (pack) => storage.read(pack, signal));
 }
 
 /**
  * Returns `stored` itself if it is a snapshot file. If it is a list, assembles the file from the pieces.
  *
- * @param readPack reads a pack from the same depot.
+ * @param readPack reads a pack from the same storage.
  * @throws StrongroomError `store.snapshot-invalid`, and the errors of the two sources.
  */
 export async function* asOneFile(

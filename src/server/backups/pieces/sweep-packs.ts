@@ -1,6 +1,6 @@
 import { type Cancellation, hasCode } from '../../../lib/index.ts';
 import { parsePackName } from '../backup-name.ts';
-import type { Depot, DepotFile } from '../depot.ts';
+import type { BackupStorage, StoredFile } from '../backup-storage.ts';
 import { backupsAmong } from '../stored-backups.ts';
 import { packsOf } from './piece-list.ts';
 
@@ -12,8 +12,8 @@ const UNNAMED_MS = 86_400_000;
  * their packs any more.
  */
 export async function sweepPacks(
-  depot: Depot,
-  files: readonly DepotFile[],
+  storage: BackupStorage,
+  files: readonly StoredFile[],
   nowMs: number,
   signal: Cancellation,
 ): Promise<void> {
@@ -25,12 +25,12 @@ export async function sweepPacks(
   const needed = new Set<string>();
   for (const { name } of backupsAmong(files)) {
     try {
-      for (const pack of await packsOf(depot.read(name, signal))) needed.add(pack.name);
+      for (const pack of await packsOf(storage.read(name, signal))) needed.add(pack.name);
     } catch (error) {
       signal.throwIfAborted();
       // The packs of a damaged list are useless. A list that cannot be read right now may name any pack.
       if (!hasCode(error, 'store.snapshot-invalid')) return;
     }
   }
-  for (const { name } of old) if (!needed.has(name)) await depot.remove(name, signal);
+  for (const { name } of old) if (!needed.has(name)) await storage.remove(name, signal);
 }

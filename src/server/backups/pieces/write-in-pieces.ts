@@ -3,7 +3,7 @@ import { type Cancellation, hex, utf8Text } from '../../../lib/index.ts';
 import { snapshotParts } from '../../../store/index.ts';
 import { readFrames } from '../../snapshots/snapshot-file.ts';
 import { packName } from '../backup-name.ts';
-import type { Depot } from '../depot.ts';
+import type { BackupStorage } from '../backup-storage.ts';
 import type { Base } from './base.ts';
 import { PACK_MAGIC, packed, packedBytes } from './pack.ts';
 import { digestOf, encodeList, type Pack, ROW_BYTES, type Row, writeRow } from './piece-list.ts';
@@ -21,10 +21,10 @@ const ROWS_A_BLOCK = 4_096;
  */
 export async function writeInPieces(
   file: AsyncIterable<Uint8Array>,
-  to: { readonly depot: Depot; readonly name: string; readonly base: Base },
+  to: { readonly storage: BackupStorage; readonly name: string; readonly base: Base },
   signal: Cancellation,
 ): Promise<number> {
-  const { depot, name, base } = to;
+  const { storage, name, base } = to;
   const frames = readFrames(file);
   const header = await frames.next();
   const own = packName(name, hex(randomBytes(MARK_BYTES)));
@@ -51,18 +51,18 @@ export async function writeInPieces(
       if (unknown.length > 0) yield Buffer.concat(unknown);
     }
   }
-  await depot.write(own, pack(), signal);
+  await storage.write(own, pack(), signal);
   try {
     const list = encodeList({
       ...rows.finish(at),
       ...ends,
       header: utf8Text(header.value ?? new Uint8Array()),
     });
-    await depot.write(name, each(list), signal);
+    await storage.write(name, each(list), signal);
     return at + list.reduce((bytes, part) => bytes + part.length, 0);
   } catch (error) {
     // If this fails, `sweepPacks` removes the pack after a day.
-    await depot.remove(own, AbortSignal.timeout(REMOVING_MS)).catch(() => undefined);
+    await storage.remove(own, AbortSignal.timeout(REMOVING_MS)).catch(() => undefined);
     throw error;
   }
 }

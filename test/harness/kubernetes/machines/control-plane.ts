@@ -96,7 +96,7 @@ export async function startControlPlane(
   });
   const deadline = Date.now() + START_MS;
   const isReady = () =>
-    api.ask('Cannot read the namespace', { method: 'GET', path: '/api/v1/namespaces/default' });
+    api.request('Cannot read the namespace', { method: 'GET', path: '/api/v1/namespaces/default' });
   for (;;) {
     try {
       await isReady();

@@ -39,7 +39,7 @@ writeFileSync(join(folder, 'hosts'), '127.0.0.1 localhost\n');
 layHub();
 const { api, kubeconfig, port } = await startControlPlane(programs, join(folder, 'control'), HUB);
 const list = async (path: string, query = {}): Promise<readonly Thing[]> => {
-  const { items } = await api.ask(`Cannot list ${path}`, { method: 'GET', path, query });
+  const { items } = await api.request(`Cannot list ${path}`, { method: 'GET', path, query });
   return items as readonly Thing[];
 };
 
@@ -49,10 +49,10 @@ for (const name of MACHINES) {
     labels: { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux' },
   };
   const path = '/api/v1/nodes';
-  await api.ask('Cannot add the machine', { method: 'POST', path, body: { metadata } });
+  await api.request('Cannot add the machine', { method: 'POST', path, body: { metadata } });
   const capacity = { cpu: '64', memory: '256Gi', pods: '110' };
   const conditions = [{ type: 'Ready', status: 'True', reason: 'KubeletReady' }];
-  await api.ask('Cannot report the machine', {
+  await api.request('Cannot report the machine', {
     method: 'PATCH',
     path: `${path}/${name}/status`,
     patch: 'merge',
@@ -94,7 +94,7 @@ async function provideDisks(): Promise<void> {
     };
     const path = '/api/v1/persistentvolumes';
     await api
-      .ask('Cannot add the disk', {
+      .request('Cannot add the disk', {
         method: 'POST',
         path,
         body: { metadata: { name: `disk-${uid}` }, spec },

@@ -20,7 +20,7 @@ export async function prepareVolumes(
   const { namespace } = pod.metadata;
   const { fsGroup } = pod.spec.securityContext ?? {};
   const read = (plural: string, name: string) =>
-    api.ask(`Cannot read ${plural} ${name}`, {
+    api.request(`Cannot read ${plural} ${name}`, {
       method: 'GET',
       path: `/api/v1/namespaces/${namespace}/${plural}/${name}`,
     }) as Promise<Thing>;
@@ -36,7 +36,7 @@ export async function prepareVolumes(
     return selected(Object.fromEntries(decoded), items);
   };
   const serviceAccountToken = async ({ path, audience, expirationSeconds }: Thing) => {
-    const { status } = (await api.ask('Cannot create the token', {
+    const { status } = (await api.request('Cannot create the token', {
       method: 'POST',
       path: `/api/v1/namespaces/${namespace}/serviceaccounts/${pod.spec.serviceAccountName}/token`,
       body: {
@@ -80,7 +80,7 @@ export async function prepareVolumes(
     else if (volume.downwardAPI) write(path, downward(source.items));
     else if (volume.persistentVolumeClaim) {
       const { spec } = await read('persistentvolumeclaims', volume.persistentVolumeClaim.claimName);
-      const found = (await api.ask('Cannot read the volume', {
+      const found = (await api.request('Cannot read the volume', {
         method: 'GET',
         path: `/api/v1/persistentvolumes/${spec.volumeName}`,
       })) as Thing;

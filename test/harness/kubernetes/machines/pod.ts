@@ -109,7 +109,7 @@ export class Pod {
     while (isRunning()) await sleep(POLL_MS);
     this.#network?.remove();
     this.#network = undefined;
-    await this.#machine.api.ask('Cannot remove the pod', {
+    await this.#machine.api.request('Cannot remove the pod', {
       method: 'DELETE',
       path: this.#path,
       body: { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } },
@@ -175,7 +175,7 @@ export class Pod {
       if (valueFrom.fieldRef)
         return [name, fieldOf(this.object, valueFrom.fieldRef.fieldPath, this.address ?? '')];
       const { name: secret, key } = valueFrom.secretKeyRef;
-      const { data } = (await api.ask('Cannot read the secret', {
+      const { data } = (await api.request('Cannot read the secret', {
         method: 'GET',
         path: `/api/v1/namespaces/${this.object.metadata.namespace}/secrets/${secret}`,
       })) as Thing;
@@ -226,7 +226,7 @@ export class Pod {
       initContainerStatuses,
     };
     await this.#machine.api
-      .ask('Cannot report the pod', {
+      .request('Cannot report the pod', {
         method: 'PATCH',
         path: `${this.#path}/status`,
         patch: 'merge',

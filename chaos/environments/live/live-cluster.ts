@@ -1,0 +1,181 @@
+import { randomBytes } from 'node:crypto';
+import { copyFile, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { StrongroomClient } from '../../../src/client/index.ts';
+import { hasCode, sleep } from '../../../src/lib/index.ts';
+import type { HealPlan } from '../../heal/heal-plan.ts';
+import type { Cluster, UndoCommands, VaultClient, VaultClientOptions } from '../environment.ts';
+import type { FaultControls } from '../fault-controls.ts';
+import { machineClock } from '../machine-clock.ts';
+import { type Observation, observationOf } from '../observation.ts';
+import { observeNode } from '../observe-node.ts';
+import { clientOf, verifyTarget, withinNamespace } from './live-client.ts';
+import { LiveControls } from './live-controls.ts';
+import { localAuditFile } from './read-target.ts';
+import type { Target } from './target.ts';
+
+const CALL_MS = 10_000;
+const UP_MS = 60_000;
+const POLL_MS = 200;
+const NAME_BYTES = 6;
+const NAMESPACE_STEP = 'namespace';
+
+/**
+ * A cluster that exists before and after the run. Everything that the run writes (secrets, tokens, policies) is in a
+ * separate namespace, which is deleted at the end.
+ */
+export class LiveCluster implements Cluster {
+  readonly clock = machineClock;
+  readonly nodes: Target['nodes'];
+  readonly controls: FaultControls;
+  readonly aftermath: UndoCommands;
+  readonly namespace: string;
+  readonly #target: Target;
+  readonly #healPlan: HealPlan;
+  readonly #controls: LiveControls;
+  readonly #clients: StrongroomClient[] = [];
+  readonly #admin: StrongroomClient;
+  readonly #addresses: ReadonlyMap<string, string>;
+
+  /**
+   * Verifies the cluster's identity and nodes, and creates the namespace.
+   * @throws StrongroomError `cli.usage` if they differ from the target file; other errors come from the cluster.
+   */
+  static async open(target: Target, healPlan: HealPlan): Promise<LiveCluster> {
+    const admin = await clientOf(target);
+    try {
+      const addresses = await verifyTarget(target, admin);
+      const namespace = `chaos-${randomBytes(NAME_BYTES).toString('hex')}`;
+      const cluster = new LiveCluster(target, healPlan, { admin, addresses, namespace });
+      try {
+        await cluster.#makeNamespace();
+      } catch (error) {
+        // The token may not create a namespace, so there is nothing to delete.
+        if (hasCode(error, 'auth.permission-denied')) healPlan.remove(NAMESPACE_STEP);
+        else await cluster.#deleteNamespace().catch(() => undefined);
+        throw error;
+      }
+      return cluster;
+    } catch (error) {
+      await admin.close();
+      throw error;
+    }
+  }
+
+  private constructor(
+    target: Target,
+    healPlan: HealPlan,
+    parts: {
+      readonly admin: StrongroomClient;
+      readonly addresses: ReadonlyMap<string, string>;
+      readonly namespace: string;
+    },
+  ) {
+    this.#target = target;
+    this.#healPlan = healPlan;
+    this.#admin = parts.admin;
+    this.#addresses = parts.addresses;
+    this.namespace = parts.namespace;
+    this.nodes = target.nodes;
+    const untilUp = (node: string) => this.#untilUp(node);
+    this.#controls = new LiveControls({ target, healPlan, untilUp });
+    this.controls = this.#controls.controls;
+    this.aftermath = {
+      plan: (id, what, command) => this.#plan(`fault ${id}`, what, command),
+      done: (id) => healPlan.remove(`fault ${id}`),
+    };
+  }
+
+  async client({ prefer, region, token }: VaultClientOptions = {}): Promise<VaultClient> {
+    const first = prefer === undefined ? undefined : this.#addresses.get(prefer);
+    const client = await clientOf(this.#target, {
+      namespace: this.namespace,
+      ...(first === undefined ? {} : { first }),
+      ...(region === undefined ? {} : { region }),
+      ...(token === undefined ? {} : { token }),
+    });
+    this.#clients.push(client);
+    return withinNamespace(client);
+  }
+
+  async observe(): Promise<Observation> {
+    return observationOf(
+      await Promise.all(
+        this.nodes.map(({ name }) => observeNode(this.#admin, name, this.#addresses.get(name))),
+      ),
+    );
+  }
+
+  auditFiles(node: string): Promise<readonly string[] | undefined> {
+    const { local } = this.#target;
+    return Promise.resolve(local === undefined ? undefined : [localAuditFile(local, node)]);
+  }
+
+  async heal(): Promise<void> {
+    // Failed steps stay in the plan, which the runner checks at the end.
+    await this.#controls.heal().catch(() => undefined);
+  }
+
+  async collect(folder: string): Promise<void> {
+    const { local } = this.#target;
+    if (local === undefined) return;
+    await mkdir(folder, { recursive: true });
+    await Promise.all(
+      local.nodes.map(({ name, logFile }) => copyFile(logFile, join(folder, `${name}.log`))),
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.heal();
+    await Promise.all(this.#clients.map((client) => client.close()));
+    // If the namespace cannot be deleted now, the step stays in the plan.
+    await this.#deleteNamespace().catch(() => undefined);
+    await this.#admin.close();
+  }
+
+  #plan(id: string, what: string, command: Parameters<UndoCommands['plan']>[2]): void {
+    const { addresses, caFile, tokenFile, insecurePlaintext } = this.#target;
+    const { args, ...rest } = command;
+    const connection = [
+      '--address',
+      addresses.join(','),
+      ...(caFile === undefined ? [] : ['--ca-cert', caFile]),
+      ...(insecurePlaintext ? ['--insecure-plaintext'] : []),
+    ];
+    const step = { id, what, kind: 'strongroom', args: [...args, ...connection] } as const;
+    this.#healPlan.add({ ...step, tokenFile, ...rest });
+  }
+
+  async #makeNamespace(): Promise<void> {
+    const path = this.namespace;
+    this.#plan(NAMESPACE_STEP, `delete the namespace ${path}`, {
+      args: ['namespace', 'delete', path, '--yes'],
+      unless: 'namespace.not-found',
+    });
+    await this.#admin.call('namespace.create', { path }, { timeoutMs: CALL_MS });
+    const mount = { path: 'secret', type: 'kv' };
+    const { mounts } = await this.#admin.call('namespace.listMounts', {}, { namespace: path });
+    if (!mounts.some((one) => one.path.replace(/\/$/, '') === mount.path))
+      await this.#admin.call('namespace.mount', mount, { namespace: path, timeoutMs: CALL_MS });
+  }
+
+  async #deleteNamespace(): Promise<void> {
+    try {
+      await this.#admin.call('namespace.delete', { path: this.namespace });
+    } catch (error) {
+      if (!hasCode(error, 'namespace.not-found')) throw error;
+    }
+    this.#healPlan.remove(NAMESPACE_STEP);
+  }
+
+  async #untilUp(node: string): Promise<void> {
+    const deadline = this.clock.monotonicMs() + UP_MS;
+    for (;;) {
+      const { up } = await observeNode(this.#admin, node, this.#addresses.get(node));
+      if (up) return;
+      if (this.clock.monotonicMs() > deadline)
+        throw new Error(`${node} does not answer ${UP_MS / 1_000} s after its heal`);
+      await sleep(this.clock, POLL_MS);
+    }
+  }
+}

@@ -1,0 +1,89 @@
+import type { Socket } from 'node:net';
+import type { Random } from '../../../src/lib/index.ts';
+import type { LinkState } from './link-state.ts';
+import { arrival, corrupted } from './lossy-link.ts';
+
+const HELD_BYTES_MAX = 64 * 1024 * 1024;
+
+/** One direction of one connection. Bytes are forwarded later, but always in order. */
+export class Lane {
+  readonly #to: Socket;
+  readonly #state: () => LinkState;
+  readonly #abort: () => void;
+  readonly #random: Random;
+  readonly #queue: { readonly chunk: Buffer | 'end'; readonly dueAt: number }[] = [];
+  #heldBytes = 0;
+  #lastDueAt = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** @param abort closes the connection, because later bytes could no longer be delivered in order. */
+  constructor(from: Socket, to: Socket, state: () => LinkState, abort: () => void, random: Random) {
+    this.#to = to;
+    this.#state = state;
+    this.#abort = abort;
+    this.#random = random;
+    from.on('data', (chunk) => this.#take(chunk));
+    from.on('end', () => this.#take('end'));
+  }
+
+  /**
+   * Must be called after the link's state has changed. Bytes that were held back may be sent now, and bytes in transit
+   * keep their arrival time.
+   */
+  wake(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (this.#state().kind === 'stall') return;
+    const now = performance.now();
+    for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
+      if (next.dueAt > now) {
+        this.#timer = setTimeout(() => this.wake(), Math.ceil(next.dueAt - now));
+        this.#timer.unref();
+        return;
+      }
+      this.#queue.shift();
+      this.#heldBytes -= next.chunk === 'end' ? 0 : next.chunk.length;
+      pass(this.#to, next.chunk);
+    }
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    this.#queue.length = 0;
+  }
+
+  #take(chunk: Buffer | 'end'): void {
+    const state = this.#state();
+    if (state.kind === 'pass' && this.#queue.length === 0) {
+      pass(this.#to, chunk);
+      return;
+    }
+    const bytes = chunk === 'end' ? 0 : chunk.length;
+    this.#heldBytes += bytes;
+    // A peer that keeps writing into a dead link would otherwise fill this process's memory.
+    if (this.#heldBytes > HELD_BYTES_MAX) {
+      this.#abort();
+      return;
+    }
+    const now = performance.now();
+    const arrives =
+      state.kind === 'shaped' ? arrival(state, now, this.#lastDueAt, bytes, this.#random) : now;
+    if (arrives === undefined) {
+      this.#abort();
+      return;
+    }
+    this.#lastDueAt = Math.max(arrives, this.#lastDueAt);
+    const sent =
+      state.kind === 'shaped' && chunk !== 'end'
+        ? corrupted(chunk, state.corruptRatio, this.#random)
+        : chunk;
+    this.#queue.push({ chunk: sent, dueAt: this.#lastDueAt });
+    if (this.#timer === undefined) this.wake();
+  }
+}
+
+function pass(to: Socket, chunk: Buffer | 'end'): void {
+  if (to.destroyed || !to.writable) return;
+  if (chunk === 'end') to.end();
+  else to.write(chunk);
+}

@@ -1,0 +1,54 @@
+import * as z from 'zod';
+import { type Cancellation, hasCode } from '../../../lib/index.ts';
+import { isDamageNote } from '../backup-name.ts';
+import type { BackupStorage, StoredFile } from '../backup-storage.ts';
+import { packsOf } from './piece-list.ts';
+
+const noteSchema = z.object({ pack: z.string().optional() });
+
+/**
+ * The first of these backups that is complete. A proved backup may need a pack that was removed later, or one that the
+ * proof of a later backup found damaged.
+ */
+export async function firstComplete(
+  storage: BackupStorage,
+  files: readonly StoredFile[],
+  names: readonly string[],
+  signal: Cancellation,
+): Promise<string | undefined> {
+  const sizes = new Map(files.map(({ name, bytes }) => [name, bytes]));
+  for (const pack of await damagedPacks(storage, files, signal)) sizes.delete(pack);
+  for (const name of names) {
+    try {
+      const packs = await packsOf(storage.read(name, signal));
+      if (packs.every((pack) => sizes.get(pack.name) === pack.bytes)) return name;
+    } catch (error) {
+      if (!hasCode(error, 'store.snapshot-invalid')) throw error;
+    }
+  }
+  return undefined;
+}
+
+async function damagedPacks(
+  storage: BackupStorage,
+  files: readonly StoredFile[],
+  signal: Cancellation,
+): Promise<readonly string[]> {
+  const packs: string[] = [];
+  for (const { name } of files.filter((file) => isDamageNote(file.name))) {
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of storage.read(name, signal)) chunks.push(chunk);
+    const { pack } = parseNote(Buffer.concat(chunks).toString('utf8'));
+    if (pack !== undefined) packs.push(pack);
+  }
+  return packs;
+}
+
+/** Parses the note next to a damaged backup. One that cannot be parsed names no pack. */
+function parseNote(text: string): z.infer<typeof noteSchema> {
+  try {
+    return noteSchema.parse(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}

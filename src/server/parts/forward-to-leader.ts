@@ -1,0 +1,31 @@
+import { hasCode } from '../../lib/index.ts';
+import type { Participation } from '../participation/participation.ts';
+
+/**
+ * Forwards a request that only the leader can answer. A node that does not lead any more, or is cut off, has done
+ * nothing, so the request goes on to the next node that may know the leader.
+ * @returns undefined if this node has to answer itself.
+ */
+export async function forwardToLeader<Answer>(
+  { anotherWay }: Pick<Participation, 'anotherWay'>,
+  { first, self }: { readonly first: number; readonly self: number },
+  send: (node: number) => Promise<Answer>,
+): Promise<Answer | undefined> {
+  const tried = new Set<number>();
+  let next = first;
+  while (next !== self) {
+    try {
+      return await send(next);
+    } catch (error) {
+      tried.add(next);
+      const other = wasRefused(error) ? anotherWay(tried) : undefined;
+      if (other === undefined) throw error;
+      next = other;
+    }
+  }
+  return undefined;
+}
+
+function wasRefused(error: unknown): boolean {
+  return hasCode(error, 'raft.no-leader', 'raft.not-leader', 'replication.unreachable');
+}
