@@ -304,7 +304,9 @@ describe('a renewal', () => {
 it('a role says what keeps its certificate from letting anybody in', async () => {
   const ended = await issue({ name: 'CN=Old CA', isCa: true, untilMs: nowMs - 1 }, nowMs);
   const told = await role('ended', { certificate: ended.certificate });
-  expect(warningOf(told)).toBe('The certificate "CN=Old CA" lets nobody in: it has ended');
+  expect(warningOf(told)).toBe(
+    'The certificate "CN=Old CA" cannot be used to log in: it has ended',
+  );
   expect((await role('good', { certificate: ca.certificate })).status).toBe(204);
   for (const name of ['ended', 'good']) await tls.ask(`DELETE auth/cert/certs/${name}`);
 });

@@ -214,7 +214,11 @@ describe('identity tokens', () => {
       { key: 'default', template: '{"a": {{identity.entity.secret}}}' },
       /nothing is known/,
     ],
-    ['role/a', { key: 'default', template: '{"a": "Dr {{identity.entity.name}}"}' }, /no JSON/],
+    [
+      'role/a',
+      { key: 'default', template: '{"a": "Dr {{identity.entity.name}}"}' },
+      /not valid JSON/,
+    ],
     ['role/a', { key: 'default', template: '{"sub": "root"}' }, /top level key "sub" not allowed/],
     ['key/short', { verification_ttl: '1h' }, /token ttl greater than 3600 seconds/],
   ])('refuse at %s the settings %j', async (path, body, why) => {

@@ -215,10 +215,10 @@ describe.each([
     await expect((await depot('elsewhere')).list('', signal)).rejects.toThrow(gone);
     await expect(digestOf((await depot()).read('gone', signal))).rejects.toThrow('it is not there');
     await expect(depot('backups', { endpoint: `https://a:${SECRET}@store` })).rejects.toThrow(
-      /no https:\/\/HOST:PORT\/PATH$/,
+      /not of the form https:\/\/HOST:PORT\/PATH$/,
     );
     await expect(depot('backups', { endpoint: 'http://store.example' })).rejects.toThrow(
-      /no https:\/\/HOST:PORT\/PATH$/,
+      /not of the form https:\/\/HOST:PORT\/PATH$/,
     );
     await expect(depot('UPPER')).rejects.toThrow('it names no');
     expect(store.files.size).toBe(0);

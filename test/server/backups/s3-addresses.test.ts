@@ -76,6 +76,8 @@ it('regions in China have their own domain', async () => {
 it.each(['https://a:b@store', 'ftp://store', 'https://store/?a=b'])(
   'an endpoint such as %s is refused',
   async (endpoint) => {
-    await expect(settingsFor({ endpoint })).rejects.toThrow('no https://HOST:PORT/PATH');
+    await expect(settingsFor({ endpoint })).rejects.toThrow(
+      'not of the form https://HOST:PORT/PATH',
+    );
   },
 );

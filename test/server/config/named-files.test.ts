@@ -20,7 +20,7 @@ describe('a data directory', () => {
 
   it.each([
     ['below a file', () => join(folder, 'file', 'data'), 'EEXIST'],
-    ['that is a file', () => join(folder, 'file'), 'no folder'],
+    ['that is a file', () => join(folder, 'file'), 'not a folder'],
     ['where nobody can make folders', () => '/proc/strongroom-data', 'ENOENT'],
   ])('%s is refused, with the reason', async (_where, path, reason) => {
     await writeFile(join(folder, 'file'), '');

@@ -123,7 +123,7 @@ describe.each<Release>(['this', 'former'])('what is asked of a node of %s releas
     });
     expect(await failureOf(ask(links, 'x'))).toMatchObject({
       code: 'replication.unreachable',
-      cause: { message: expect.stringContaining('not a member') },
+      cause: { message: expect.stringContaining('no member') },
     });
     expect(handled).toBe(1);
   });

@@ -54,7 +54,7 @@ describe('who may write off the rest', () => {
 
   test('of two voters the one that knows more: a later term, then a longer log', () => {
     const answers = { 4: { index: 20, term: 3 }, 5: { index: 12, term: 4 } };
-    expect(look(4, five, answers).refusal).toContain('node 5 (n5, n5:1) knows more');
+    expect(look(4, five, answers).refusal).toContain('node 5 (n5, n5:1) has more data');
     expect(look(5, five, answers).refusal).toBeUndefined();
     expect(look(4, five, { 4: { index: 20 }, 5: { index: 21 } }).refusal).toContain('node 5');
     expect(look(4, five, { 4: { index: 21 }, 5: { index: 21 } }).refusal).toBeUndefined();
