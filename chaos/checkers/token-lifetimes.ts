@@ -48,7 +48,6 @@ type TokenEntry = Entry<TokenInput, TokenOutput>;
 type Creation = Entry<Extract<TokenInput, { readonly kind: 'create' }>, TokenOutput>;
 type Use = Entry<Extract<TokenInput, { readonly kind: 'use' }>, TokenOutput>;
 
-/** A token and all operations on it. */
 interface ItemHistory {
   readonly create: Creation;
   readonly revokes: readonly TokenEntry[];

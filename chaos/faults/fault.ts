@@ -12,7 +12,6 @@ import type { FaultControls } from '../environments/fault-controls.ts';
  */
 export type Danger = 'mild' | 'disruptive' | 'destructive';
 
-/** One injection of a fault. */
 export interface Injection<Parameters = unknown> {
   /** Unique in the run. Names the network layers and undo steps of this injection. */
   readonly id: string;

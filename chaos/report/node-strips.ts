@@ -149,6 +149,5 @@ function cell(look: StateLook['look'], x: string, width: string, y: number): Mar
   return html`${rect}<rect fill="url(#${pattern[look]})" x="${x}" width="${width}" y="${top}" height="${height}"/>`;
 }
 
-/** Patterns of the states. */
 export const stateDefinitions = html`<svg class="definitions" width="0" height="0" aria-hidden="true"><defs><pattern id="cell-busy" width="6" height="6" patternUnits="userSpaceOnUse"><path class="mark busy" d="M3 0V6"/></pattern><pattern id="cell-bad" width="6" height="6" patternUnits="userSpaceOnUse"><path class="mark bad" d="M0 6L6 0M0 0L6 6"/></pattern><pattern id="cell-gone" width="6" height="6" patternUnits="userSpaceOnUse"><path class="mark gone" d="M0 6L6 0"/></pattern></defs></svg>
 `;

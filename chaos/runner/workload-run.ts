@@ -4,7 +4,6 @@ import type { WorkloadRecord } from './record.ts';
 import type { WorkloadHistory } from './recovery.ts';
 import { type HeldUpOver, heldUpOver } from './usual-latency.ts';
 
-/** One workload of a run. */
 export interface WorkloadRun {
   readonly name: string;
   readonly label: string;

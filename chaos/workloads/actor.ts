@@ -12,7 +12,6 @@ export interface ActorBounds {
   readonly timeout: number;
 }
 
-/** Options for each call of an actor. */
 export interface ActorOptions {
   readonly timeoutMs: number;
   readonly correlationId: string;

@@ -199,7 +199,6 @@ function unfit(value: Value, form: Form): string {
   return `%!${form.verb}(${typeName(value)}=${formOf(value, { ...form, verb: 'v' })})`;
 }
 
-/** Returns the name of the type in Go. */
 export function typeName(value: Value): string {
   switch (typeof value) {
     case 'undefined':

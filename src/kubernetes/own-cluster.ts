@@ -5,7 +5,6 @@ import { KubernetesApi } from './api/kubernetes-api.ts';
 
 export interface OwnCluster extends Disposable {
   readonly api: KubernetesApi;
-  /** The namespace of this pod. */
   readonly namespace: string;
 }
 

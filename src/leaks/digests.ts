@@ -1,6 +1,5 @@
 import { createHmac } from 'node:crypto';
 
-/** Length of a digest. */
 export const DIGEST_BYTES = 16;
 
 /**

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 
-/** The source of a text. */
 export interface TextOrigin {
   /** The file's path, with "/" between folders; "-" for standard input. */
   readonly path: string;

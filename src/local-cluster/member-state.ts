@@ -1,4 +1,3 @@
-/** State of one node of a cluster. */
 export interface MemberState {
   readonly node: number;
   readonly name: string;

@@ -2,7 +2,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { NodeConfigInput } from '../server/config/index.ts';
 
-/** The files of a node on this machine. */
 export interface NodeFiles {
   readonly dataDir: string;
   readonly configFile: string;
@@ -10,7 +9,6 @@ export interface NodeFiles {
   readonly tokenFile: string;
 }
 
-/** The addresses in a node's configuration. */
 export type NodeAddresses = Required<Pick<NodeConfigInput, 'api' | 'peer' | 'metrics'>>;
 
 interface NodeOptions {

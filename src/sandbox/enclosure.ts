@@ -1,11 +1,9 @@
 import type { FileView } from './file-view.ts';
 import type { SharedFolder } from './shared-folder.ts';
 
-/** The contents of a sandbox. */
 export interface EnclosureOptions {
   readonly view: FileView;
   readonly home: string;
-  /** The current folder. */
   readonly folder: string;
   readonly shared: SharedFolder;
   /** The CA certificates (PEM) that the program trusts. */

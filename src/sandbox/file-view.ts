@@ -8,7 +8,6 @@ import { secretFilesIn } from './secret-files.ts';
 import { toolchains } from './toolchains.ts';
 
 export interface ViewOptions {
-  /** The current folder. */
   readonly folder: string;
   /** The user's home folder, of which the program only sees what is named. */
   readonly home: string;

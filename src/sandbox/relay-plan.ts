@@ -1,4 +1,3 @@
-/** The work of the relay in the sandbox. */
 export interface RelayPlan {
   readonly ports: readonly {
     /** An address of the sandbox's own loopback. */

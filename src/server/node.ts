@@ -40,7 +40,6 @@ const FAREWELL_MS = 10_000;
 /** How long to wait for the reports of possible leaders. Raft chooses among those that do not answer. */
 const QUERY_MS = 300;
 
-/** A node that is running. */
 export interface RunningNode {
   readonly node: number;
   /** Resolves when the node ends by itself: disk failure, removal, divergence, broken invariant. */

@@ -17,7 +17,6 @@ const WANTED = {
   metrics: 'metricsConnectionsMax',
 } as const;
 
-/** The gates of all ports of a node. */
 export type PortGates = Set<Pick<ConnectionGate, 'crowd'>>;
 
 /**

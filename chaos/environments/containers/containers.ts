@@ -3,7 +3,6 @@ import { removeRun, runLabel } from '../../heal/engine-leftovers.ts';
 import type { Engine } from './engine.ts';
 import { nameInEngine } from './network-plan.ts';
 
-/** Options of one container. */
 export interface ContainerOptions {
   readonly name: string;
   /** A network of the run, or another container whose network is shared. */

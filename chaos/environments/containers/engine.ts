@@ -9,7 +9,6 @@ const scheme = 'unix://';
 
 export type Runtime = ContainerRuntimeClient;
 
-/** A container engine on this machine. */
 export interface Engine extends AsyncDisposable {
   readonly socket: string;
   readonly runtime: Runtime;

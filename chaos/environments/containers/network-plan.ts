@@ -17,5 +17,4 @@ export function networkOf({ region }: PlannedHost): string {
   return region === undefined ? withoutRegion : `region-${region}`;
 }
 
-/** The name that the engine uses for a network or container of a run. */
 export const nameInEngine = (run: string, name: string) => `strongroom-${run}-${name}`;

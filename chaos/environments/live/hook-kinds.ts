@@ -36,7 +36,6 @@ export function wordsOf(name: HookName): readonly string[] {
 
 const placeholder = /\{([^{}]*)\}/g;
 
-/** The placeholders in an argument. */
 export function placeholdersIn(argument: string): readonly string[] {
   return [...argument.matchAll(placeholder)].map(([, word = '']) => word);
 }

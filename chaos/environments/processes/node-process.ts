@@ -21,7 +21,6 @@ const READY_MS = 180_000;
 const ENDING_MS = 20_000;
 const LOG_TAIL = 3_000;
 
-/** Options for starting a node. */
 export interface NodeStart {
   /** The node's main module. The default is that of this build. */
   readonly program?: string | undefined;

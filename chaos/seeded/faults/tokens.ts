@@ -4,7 +4,6 @@ const trials: readonly Trial[] = [
   { scenario: 'tokens', ground: 'processes', by: ['token-lifetimes'] },
 ];
 
-/** Faults in tokens and their permissions. */
 export const tokenFaults: readonly SeededFault[] = [
   {
     name: 'revoked-token-honoured',

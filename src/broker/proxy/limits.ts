@@ -5,9 +5,7 @@ const MIB = 1024 * 1024;
 export const HEADER_BYTES_MAX = 64 * 1024;
 /** Limit for the connections of all programs to one port of the broker. */
 export const CONNECTIONS_MAX = 4_096;
-/** Limit for the connections of one program. */
 export const PROGRAM_CONNECTIONS_MAX = 256;
-/** Limit for the connections to one server. */
 export const SERVER_CONNECTIONS_MAX = 512;
 /** Timeout of a silent connection. Answers of language models can take minutes to begin. */
 export const IDLE_MS = 15 * MINUTE_MS;

@@ -9,7 +9,6 @@ import type { OutsideServers } from './outside-servers.ts';
 import { authorityOf } from './request-address.ts';
 import { isFor, isNamed } from './service-for.ts';
 
-/** A request of a program to a service. */
 export interface ServiceRequest {
   readonly request: IncomingMessage;
   readonly access: BrokerAccess;

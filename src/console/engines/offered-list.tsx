@@ -60,7 +60,6 @@ export function OfferedList(props: {
   );
 }
 
-/** The button of a row. */
 export function OfferedButton(props: {
   readonly text: string;
   readonly name: string;

@@ -13,7 +13,6 @@ export interface FormProps {
   readonly button: string;
   /** Called once, even if the button is pressed several times. Rejects with the reason for a failure. */
   readonly onSubmit: (typed: Typed) => Promise<unknown>;
-  /** Whether the form is complete. */
   readonly isReady?: boolean;
   readonly isDangerous?: boolean;
   /** Converts a failure to an error of a field, if the vault doesn't name one. */

@@ -12,7 +12,6 @@ import type { ListedSecret } from './listed-secrets.ts';
 import { locationOf, type SecretLocation, splitPath } from './location.ts';
 import { about } from './versions.tsx';
 
-/** A selected secret. */
 interface Chosen extends SecretLocation {
   readonly path: string;
   readonly version: number;

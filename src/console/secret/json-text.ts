@@ -1,4 +1,3 @@
-/** A part of a JSON text. */
 export interface JsonPart {
   readonly text: string;
   readonly isValue: boolean;

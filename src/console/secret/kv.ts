@@ -8,7 +8,6 @@ import { type Member, membersOf } from './members.ts';
 export type Metadata = AnswerOf<'kv.getMetadata'>;
 export type Version = Metadata['versions'][number];
 
-/** The user's rights for a secret. */
 export interface Rights {
   readonly read: boolean;
   readonly names: boolean;

@@ -40,7 +40,6 @@ export interface AgentPorts {
   readonly clock?: Clock;
 }
 
-/** Shared by the parts of an agent. */
 interface Shared extends AgentPorts {
   readonly http: VaultHttp;
   readonly clock: Clock;

@@ -5,7 +5,6 @@ import type { ConfigFault } from './config/config-block.ts';
 import { checkTemplate } from './templates/compile-template.ts';
 
 export interface AgentPlan {
-  /** One sentence for each step. */
   readonly steps: readonly string[];
   readonly faults: readonly ConfigFault[];
 }

@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** A process of this machine. */
 export interface ProcessRow {
   readonly pid: number;
   readonly parent: number;

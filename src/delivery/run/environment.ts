@@ -14,7 +14,6 @@ const plain = /^(?:PATH|HOME|USER|LOGNAME|SHELL|TERM|LANG|LC_\w+|TZ|TMPDIR|COLOR
 /** Variables with this process's tokens. They are removed, so that the program can't read further secrets. */
 const ownTokens = ['STRONGROOM_TOKEN', 'STRONGROOM_ID_TOKEN', 'VAULT_ID_TOKEN'];
 
-/** The environment of a program. */
 export function environmentWith(
   secrets: Readonly<Record<string, string>>,
   own: Environment,

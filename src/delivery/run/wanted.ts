@@ -1,4 +1,3 @@
-/** The location of a secret. */
 export interface SecretLocation {
   readonly mount: string;
   readonly path: string;

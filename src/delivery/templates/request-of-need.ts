@@ -1,7 +1,6 @@
 import type { VaultQuestion } from '../../vault-http/index.ts';
 import type { Need } from './need.ts';
 
-/** The mount that a path belongs to. */
 export interface MountOfPath {
   /** The mount's path, such as `kv/`; empty if unknown. */
   readonly path: string;
@@ -23,7 +22,6 @@ export function mountIn(body: unknown): MountOfPath {
   };
 }
 
-/** The request for a need. */
 export function requestOf(
   need: Exclude<Need, { kind: 'file' }>,
   mount: MountOfPath,

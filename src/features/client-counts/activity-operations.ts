@@ -30,7 +30,6 @@ const CLIENTS_IN_PAGE = 500;
 /** The longest retention of client counts, as in Vault. */
 const RETENTION_MONTHS_MAX = 60;
 
-/** Operations that count the clients of each month. */
 export function activityOperations(): readonly Operation[] {
   return [
     defineOperation({

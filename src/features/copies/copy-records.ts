@@ -38,7 +38,6 @@ export interface CopyRecord {
   readonly key?: string;
   /** Keyed digest of the value. */
   readonly digest: string;
-  /** The version of the secret. */
   readonly version: number;
   /** For stores without marks: a value that distinguishes the copy from a later one of the same name. */
   readonly mark?: string | undefined;

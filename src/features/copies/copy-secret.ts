@@ -73,7 +73,7 @@ interface Plan {
  * the next leader knows them if this one fails in between.
  *
  * @returns `ended` if the association doesn't exist any more.
- * @throws StoreFailure, NotYet
+ * @throws StoreFailure, CopyPostponed
  */
 export async function copySecret(parts: CopyParts, c: Copying): Promise<'done' | 'ended'> {
   let plan: Plan | undefined;
@@ -150,7 +150,7 @@ async function currentOf({ engines, clock }: CopyParts, storage: StorageView, c:
   return 'gone';
 }
 
-/** Stores which copies are about to be written. @throws NotYet if something has changed since the plan was made */
+/** Stores which copies are about to be written. @throws CopyPostponed if something has changed since the plan was made */
 async function announce(
   parts: CopyParts,
   c: Copying,

@@ -20,7 +20,6 @@ export interface FoundCopy {
 export interface WantedCopy {
   readonly name: string;
   readonly value: string;
-  /** The version of the secret. */
   readonly version: number;
   /** The fields of the secret, for stores that keep them apart. With one copy for each field, there is only that one. */
   readonly fields: Readonly<Record<string, string>>;

@@ -22,7 +22,6 @@ export interface Objection {
 /** A refused request and its caller. It contains names and paths, but never a value. */
 export interface Refusal {
   readonly operation: string;
-  /** The namespace of the request. */
   readonly namespace: string;
   /** The path and the capabilities that the request needs, as in policies. */
   readonly path: string;

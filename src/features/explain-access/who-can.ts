@@ -31,7 +31,6 @@ interface Holder {
 }
 
 export interface WhoCanParts extends HolderParts {
-  /** The operations at each path. */
   readonly paths: OperationPaths;
 }
 

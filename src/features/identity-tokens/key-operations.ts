@@ -44,7 +44,6 @@ const keys = new NamedRecords<KeySettings, 'namespace'>({
   builtIn: { [DEFAULT_KEY]: USUAL },
 });
 
-/** Operations on signing keys. */
 export function keyOperations(): readonly Operation[] {
   return [
     defineOperation({

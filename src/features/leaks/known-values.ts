@@ -25,7 +25,6 @@ const PUBLIC_NAME =
 interface Area {
   readonly recognised: Recognised;
   readonly table: FingerprintTable;
-  /** Key of the namespace. */
   readonly key: Uint8Array;
 }
 

@@ -1,7 +1,6 @@
 import { partitionPoint } from '../../lib/index.ts';
 import { NAME_END, NameBlock, nameOfLine } from './name-block.ts';
 
-/** A name that was found. */
 export interface FoundName {
   readonly path: string;
   /** Whether the name itself contains the words, without the tags. */

@@ -27,7 +27,6 @@ interface Proof {
 const MOUNT_MS = 90_000;
 const MODE = 0o644;
 
-/** The volumes of all pods on this machine. */
 export class PodVolumes implements AsyncDisposable {
   readonly #options: PodVolumesOptions;
   readonly #sessions: AccountSessions;

@@ -5,7 +5,6 @@ const PREFIX = 'vault.hashicorp.com/';
 /** The annotation that marks pods which have been processed. */
 export const STATUS = `${PREFIX}agent-inject-status`;
 
-/** One file for a pod. */
 export interface WantedFile {
   readonly name: string;
   readonly path: string;

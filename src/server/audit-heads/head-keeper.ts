@@ -77,7 +77,6 @@ export class HeadKeeper {
   }
 }
 
-/** The newest of the heads of one chain. */
 export function newestOf(stored: readonly StoredHead[]): StoredHead | undefined {
   return stored.reduce<StoredHead | undefined>(
     (best, one) => (best === undefined || one.count > best.count ? one : best),

@@ -31,7 +31,6 @@ import {
   watchOwnRemoval,
 } from './own-membership.ts';
 
-/** Starts the background jobs of a node. */
 export async function startBackgroundJobs(
   foundation: Foundation,
   service: Service,

@@ -1,4 +1,3 @@
-/** The parts of a backup's name. */
 export interface BackupName {
   readonly name: string;
   /** The first letters of the cluster's id. */

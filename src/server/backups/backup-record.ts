@@ -61,7 +61,6 @@ export function decodeBackupState(bytes: Uint8Array | undefined): BackupState {
 
 const RETRY_MS = 60_000;
 
-/** Whether the next backup is due. */
 export function isDue(state: BackupState, everyMs: number, nowMs: number): boolean {
   const { last, failures } = state;
   if (last === undefined || state.askedAfterTurn === state.turns) return true;

@@ -37,7 +37,6 @@ export interface StoreAnswer {
   readonly texts: ReadonlyMap<string, readonly string[]>;
 }
 
-/** A request as it is sent. */
 export interface SentRequest {
   readonly origin: URL;
   /** The encoded path, with the query. */

@@ -21,7 +21,6 @@ const BODY_BYTES = 1 + ID_BYTES + SECRET_BYTES + FINGERPRINT_BYTES + 8;
 const TTL_MS_MAX = 30 * 24 * 3600 * 1000;
 const TTL_MS_MIN = 1000;
 
-/** The content of a join token. */
 export interface JoinToken {
   /** The token's id in hex. It identifies the record, and is not secret. */
   readonly id: string;

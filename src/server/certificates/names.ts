@@ -7,7 +7,6 @@ import { StrongroomError, splitAddress } from '../../lib/index.ts';
  */
 export const NODE_SERVER_NAME = 'node.strongroom.internal';
 
-/** The node that a certificate is for. */
 export interface NodeIdentity {
   /** The cluster's id, as 32 hex digits. */
   readonly clusterId: string;

@@ -33,7 +33,6 @@ interface Shown {
   readonly node: X509Certificate;
 }
 
-/** The certificate whose status is requested. */
 export interface RequestedStatus {
   readonly certificate: Shown;
   /** The authority that signed it. */

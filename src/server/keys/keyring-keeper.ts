@@ -45,7 +45,6 @@ export interface Root {
   readonly id: string;
 }
 
-/** The keyring of a snapshot. */
 export interface SnapshotKeyring {
   /** The root key that the keyring is sealed under; the present one if undefined. */
   readonly root?: Root;
@@ -73,7 +72,6 @@ export class KeyringKeeper implements Disposable {
   #adding: Promise<void> | undefined;
   #root: Root | undefined;
   #barrier: Barrier | undefined;
-  /** The epochs in the keyring. */
   #epochs: readonly number[] = [];
   /** The record that the epochs were read from. */
   #record: Uint8Array | undefined;

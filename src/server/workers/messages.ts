@@ -37,7 +37,6 @@ export interface WorkerIdentity {
   readonly aside: AsideIdentity | undefined;
 }
 
-/** The address of a client. */
 export type Address = Pick<Socket, 'remoteAddress' | 'remotePort'>;
 
 export type ToWorker =

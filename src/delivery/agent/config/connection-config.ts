@@ -25,7 +25,6 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const ADDRESS = 'https://127.0.0.1:8200';
 const PEM_FILE = /\.(?:pem|crt|cer)$/i;
 
-/** The connection to the server. */
 export function connectionOf(
   top: ConfigBlock,
   flags: AgentFlags,

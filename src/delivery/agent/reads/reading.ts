@@ -13,7 +13,6 @@ import type { Logger } from '../../../telemetry/index.ts';
 import type { FollowedSecret } from '../changes/followed-changes.ts';
 import { AbsentSecret, type Answer, type Found, type Lease } from './found.ts';
 
-/** The dependencies of a reading. */
 export interface ReadingPorts {
   /**
    * Reads from the server, and retries while it is unavailable.

@@ -6,7 +6,6 @@ const ABSENT = ['ResourceNotFoundException'];
 const CURRENT = 'AWSCURRENT';
 const DELETED = 'deleted';
 
-/** AWS Secrets Manager. */
 export const awsSecrets: StoreKind = {
   ...awsFields,
   granularity: 'secret-path',
