@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { describeProblem, type SignedHead, verifyAuditFiles } from '../../src/audit/index.ts';
 import { sleep } from '../../src/lib/index.ts';
-import type { Cluster, VaultClient } from '../grounds/ground.ts';
+import type { Cluster, VaultClient } from '../environments/environment.ts';
 import type { Entry } from '../history/history.ts';
 import type { Checker, Evidence, Judgement } from './checker.ts';
 import { isAnswered, type Violation, violation } from './entries.ts';
@@ -155,10 +155,10 @@ export async function talliesOf(
           open.set(correlationId, (open.get(correlationId) ?? 0) + 1);
           if (error !== undefined) tally.refused++;
         } else if (type === 'response') {
-          const asked = open.get(correlationId) ?? 0;
-          if (asked === 0) tally.unasked = node;
+          const pending = open.get(correlationId) ?? 0;
+          if (pending === 0) tally.unasked = node;
           else tally.answered++;
-          open.set(correlationId, asked - 1);
+          open.set(correlationId, pending - 1);
         }
       }
   }
@@ -195,7 +195,7 @@ function parseRecord(line: string): ShownRecord {
   try {
     return JSON.parse(line) as ShownRecord;
   } catch {
-    // The verification of the chain reports unreadable lines.
+    // Unreadable lines are skipped here, because the check of the hash chain reports them.
     return {};
   }
 }

@@ -1,5 +1,5 @@
-import type { Cluster } from '../grounds/ground.ts';
-import type { Observation } from '../grounds/observation.ts';
+import type { Cluster } from '../environments/environment.ts';
+import type { Observation } from '../environments/observation.ts';
 import type { Entry } from '../history/history.ts';
 
 /** The history of one use of a workload. */
@@ -11,21 +11,21 @@ export interface JudgedHistory {
 }
 
 /** The part of an injected fault that checkers need. */
-export interface DoneFault {
+export interface InjectedFault {
   readonly id: string;
   readonly nodes: readonly string[];
-  /** Absent if it is unknown. */
+  /** Whether the fault had an effect on a node. Absent if that is unknown. */
   readonly felt?: boolean;
 }
 
 /** Input of a checker: everything that was recorded, and the healed cluster, which still runs. */
 export interface Evidence {
-  /** Only the histories of workloads that the checker judges. */
+  /** The histories of the workloads that this checker judges. */
   readonly histories: readonly JudgedHistory[];
   readonly cluster: Cluster;
   /** Every injection of a fault, ordered by time. */
-  readonly faults: readonly DoneFault[];
-  /** The state after the last heal and the settling time. */
+  readonly faults: readonly InjectedFault[];
+  /** The cluster's state after the last heal and the settling time. */
   readonly final: Observation;
   readonly signal: AbortSignal;
 }
@@ -38,7 +38,7 @@ export type Judgement =
     }
   | {
       readonly kind: 'violation';
-      /** One sentence for the reader of the report. */
+      /** Why the check failed, in one sentence for the report. */
       readonly because: string;
       /** The smallest set of operations that shows the violation. */
       readonly history: readonly Entry[];

@@ -6,7 +6,7 @@ export type DatabaseInput =
   /** Gets the applications' login from the vault and uses it at once. */
   | { readonly kind: 'use'; readonly isFollower?: true }
   | { readonly kind: 'rotate' }
-  /** Checks whether the password that follows the first one has changed, too. */
+  /** Checks whether the chained password, which rotates after the first one, has changed, too. */
   | { readonly kind: 'follow' }
   | { readonly kind: 'make' }
   | { readonly kind: 'revoke'; readonly lease: string }
@@ -44,7 +44,7 @@ export const neverRefused: Checker = checkerOfEach<DatabaseInput, DatabaseOutput
       const meanwhile = changes.filter((one) => mayMeet(one, use, changes));
       if (meanwhile.length < 2)
         return violation(
-          'the database refused a password that the vault had just told',
+          'the database refused a password that the vault had just returned',
           ...meanwhile,
           use,
         );
@@ -59,10 +59,7 @@ export const neverRefused: Checker = checkerOfEach<DatabaseInput, DatabaseOutput
   },
 });
 
-/**
- * Changes of the following password. Each happens between the first password's change and the moment when both are
- * settled.
- */
+/** Checks the chained password. It must change after the first password does, and before both are settled. */
 function followed(all: readonly DatabaseEntry[]): readonly DatabaseEntry[] {
   return all
     .filter(({ input, outcome }) => input.kind === 'rotate' && outcome !== 'no')
@@ -109,7 +106,7 @@ export const loginsMatchLeases: Checker = checkerOfEach<DatabaseInput, DatabaseO
   judge(entries): Judgement {
     const last = entries.findLast(({ output }) => output?.kind === 'compared');
     if (last?.output?.kind !== 'compared')
-      return { kind: 'undecided', because: 'nobody saw in the end which logins there are' };
+      return { kind: 'undecided', because: 'the logins were not listed at the end' };
     const atServer = new Set(last.output.atServer);
     const leases = new Set(last.output.leases);
     if (atServer.size !== leases.size)

@@ -14,7 +14,7 @@ import {
  */
 export type MessageInput =
   | { readonly kind: 'encrypt' | 'sign'; readonly key: string; readonly message: string }
-  /** Only for messages whose ciphertext or signature was returned. */
+  /** Decrypts or verifies a message whose ciphertext or signature was returned. */
   | { readonly kind: 'open' | 'verify'; readonly key: string; readonly message: string }
   | { readonly kind: 'rotate'; readonly key: string };
 
@@ -28,7 +28,7 @@ export type MessageOutput =
 
 type MessageEntry = Entry<MessageInput, MessageOutput>;
 
-/** Takes linear time in the number of operations, except for the search in the key's rotations. */
+/** Checks that ciphertexts still decrypt and signatures still verify. Linear, except for the search in rotations. */
 export const messagesOpen: Checker = checkerOfEach<MessageInput, MessageOutput>({
   name: 'messages-open',
   summary:
@@ -36,7 +36,7 @@ export const messagesOpen: Checker = checkerOfEach<MessageInput, MessageOutput>(
   judges: 'transit',
   judge(entries) {
     for (const own of groupBy(entries, ({ input }) => input.key).values()) {
-      const found = notAsMade(own) ?? rotationLost(own);
+      const found = unexpectedResult(own) ?? rotationLost(own);
       if (found !== undefined) return found;
     }
     return about(entries);
@@ -56,9 +56,9 @@ function about(entries: readonly MessageEntry[]): Judgement {
   };
 }
 
-function notAsMade(entries: readonly MessageEntry[]): Violation | undefined {
-  for (const look of entries) {
-    const { input, output } = look;
+function unexpectedResult(entries: readonly MessageEntry[]): Violation | undefined {
+  for (const read of entries) {
+    const { input, output } = read;
     if (input.kind !== 'open' && input.kind !== 'verify') continue;
     const isWrong = output?.kind === 'refused' || (output?.kind === 'told' && !output.isRight);
     if (!isWrong) continue;
@@ -73,7 +73,7 @@ function notAsMade(entries: readonly MessageEntry[]): Violation | undefined {
         ? 'was encrypted, and does not open'
         : 'was signed, and does not verify';
     const why = output.kind === 'refused' ? ` (${output.code})` : '';
-    return violation(`${input.message} ${what}${why}`, make, look);
+    return violation(`${input.message} ${what}${why}`, make, read);
   }
   return undefined;
 }

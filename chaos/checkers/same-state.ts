@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import type { CallOperation } from '../../src/wire/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import type { Checker, Judgement } from './checker.ts';
 import { violation } from './entries.ts';
 
-/** Everything is read from each node. With more secrets than this, nothing is proved. */
+/** Limit for the comparison, which reads every secret from each node. Above it, the check is undecided. */
 const SECRETS_MAX = 20_000;
 const AT_ONCE = 16;
 const TIMEOUT_MS = 15_000;
@@ -20,7 +20,7 @@ type Contents = ReadonlyMap<string, string>;
  */
 export const sameState: Checker = {
   name: 'same-state',
-  summary: 'at the end, full reads through every node tell the same',
+  summary: 'at the end, full reads through every node return the same',
   judges: [],
   async check({ cluster, signal }): Promise<Judgement> {
     const client = await cluster.client();
@@ -31,7 +31,7 @@ export const sameState: Checker = {
       for (const { name } of cluster.nodes) {
         const address = addresses.get(name);
         if (address === undefined)
-          return { kind: 'undecided', because: `the cluster does not tell where ${name} is` };
+          return { kind: 'undecided', because: `the cluster does not report where ${name} is` };
         const read = await contentsOf(reader(client, address, revision, signal));
         if (read === undefined)
           return { kind: 'undecided', because: `more than ${SECRETS_MAX} secrets to compare` };
@@ -50,9 +50,9 @@ export function compare(contents: ReadonlyMap<string, Contents>): Judgement {
   const [firstName, one] = first;
   if (one.size === 0) return { kind: 'undecided', because: 'there is nothing to compare' };
   for (const [name, other] of others)
-    for (const place of new Set([...one.keys(), ...other.keys()]))
-      if (one.get(place) !== other.get(place))
-        return violation(`${firstName} and ${name} tell different things of ${place}`);
+    for (const key of new Set([...one.keys(), ...other.keys()]))
+      if (one.get(key) !== other.get(key))
+        return violation(`${firstName} and ${name} return different data for ${key}`);
   return { kind: 'ok', about: `${one.size} records, the same through ${contents.size} nodes` };
 }
 
@@ -130,7 +130,7 @@ function codeOf(error: unknown): Readonly<Record<string, unknown>> {
   throw error;
 }
 
-/** Leaves out the revision, because it depends on the time of the read. */
+/** Summarises an answer for comparison. Leaves out the revision, because it depends on the time of the read. */
 function fingerprint(answer: Readonly<Record<string, unknown>>): string {
   const text = JSON.stringify({ ...answer, revision: 0 }, (_key, value: unknown) =>
     value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value,

@@ -28,7 +28,7 @@ export type SetOutput =
 
 type SetEntry = Entry<SetInput, SetOutput>;
 
-/** Takes linear time in the number of operations and the size of the reads. */
+/** Checks that sets lose and invent no elements. Linear in the number of operations and the size of the reads. */
 export const setElements: Checker = checkerOfEach<SetInput, SetOutput>({
   name: 'set-elements',
   summary: 'no element of a set is lost, doubled, resurrected or out of nowhere',
@@ -54,7 +54,7 @@ function about(entries: readonly SetEntry[], sets: number): Judgement {
 }
 
 /** Everything that is known about one element. */
-interface Fate {
+interface ElementFacts {
   add: SetEntry | undefined;
   remove: SetEntry | undefined;
   /** The first read to return that saw the element. */
@@ -70,7 +70,7 @@ interface Read {
 }
 
 function judgeSet(set: string, operations: readonly SetEntry[]): Violation | undefined {
-  const fates = new Map<string, Fate>();
+  const fates = new Map<string, ElementFacts>();
   const reads: Read[] = [];
   for (const entry of operations) {
     if (entry.input.kind === 'read') {
@@ -78,16 +78,16 @@ function judgeSet(set: string, operations: readonly SetEntry[]): Violation | und
       const { elements, revision } = entry.output;
       const distinct = new Set(elements);
       if (distinct.size < elements.length)
-        return violation(`${set}: a read tells an element twice`, entry);
+        return violation(`${set}: a read returns an element twice`, entry);
       reads.push({ entry, elements: distinct, revision });
       continue;
     }
     const { element, kind } = entry.input;
-    const fate = fates.get(element) ?? noFate();
-    fates.set(element, fate);
+    const facts = fates.get(element) ?? noFacts();
+    fates.set(element, facts);
     if (kind === 'add' && entry.output?.kind === 'there')
       return violation(`${set}: ${element} was there before it was added`, entry);
-    fate[kind] = entry;
+    facts[kind] = entry;
   }
   reads.sort((a, b) => a.entry.returnedAt - b.entry.returnedAt);
   const rules = [judgeSeen, judgeMissed, judgeReturned];
@@ -99,22 +99,23 @@ function judgeSet(set: string, operations: readonly SetEntry[]): Violation | und
   return undefined;
 }
 
-const noFate = (): Fate => ({
+const noFacts = (): ElementFacts => ({
   add: undefined,
   remove: undefined,
   seenBy: undefined,
   missedBy: undefined,
 });
 
-type Rule = (set: string, read: Read, fates: Map<string, Fate>) => Violation | undefined;
+type Rule = (set: string, read: Read, fates: Map<string, ElementFacts>) => Violation | undefined;
 
 /** An element in a read must have been added before the read ended, and not removed before it began. */
 const judgeSeen: Rule = (set, read, fates) => {
   for (const element of read.elements) {
-    const fate = fates.get(element);
-    if (fate?.add === undefined) return violation(`${set}: ${element} was never added`, read.entry);
-    fate.seenBy ??= read;
-    const { add, remove } = fate;
+    const facts = fates.get(element);
+    if (facts?.add === undefined)
+      return violation(`${set}: ${element} was never added`, read.entry);
+    facts.seenBy ??= read;
+    const { add, remove } = facts;
     if (!mayPrecede(add, read.entry) || isLater(add, read))
       return violation(`${set}: ${element} was read before it was added`, add, read.entry);
     if (remove !== undefined && isDone(remove, read))
@@ -125,8 +126,8 @@ const judgeSeen: Rule = (set, read, fates) => {
 
 /** An element that existed before a read began must be in it, unless it may have been removed. */
 const judgeMissed: Rule = (set, read, fates) => {
-  for (const [element, fate] of fates) {
-    const { add, remove, seenBy } = fate;
+  for (const [element, facts] of fates) {
+    const { add, remove, seenBy } = facts;
     if (add === undefined || read.elements.has(element)) continue;
     const wasSeen = seenBy !== undefined && isBefore(seenBy.entry, read.entry);
     if (!isDone(add, read) && !wasSeen) continue;
@@ -138,7 +139,7 @@ const judgeMissed: Rule = (set, read, fates) => {
         isAnsweredRemoval(remove) ? remove : undefined,
         read.entry,
       );
-    fate.missedBy ??= read;
+    facts.missedBy ??= read;
   }
   return undefined;
 };
@@ -146,7 +147,7 @@ const judgeMissed: Rule = (set, read, fates) => {
 /** If a removal of unknown outcome took effect, the element must stay away. */
 const judgeReturned: Rule = (set, read, fates) => {
   for (const element of read.elements) {
-    const { add, remove, missedBy } = fates.get(element) ?? noFate();
+    const { add, remove, missedBy } = fates.get(element) ?? noFacts();
     if (missedBy !== undefined && isBefore(missedBy.entry, read.entry))
       return violation(
         `${set}: ${element} was gone and came back`,

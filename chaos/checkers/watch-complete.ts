@@ -29,7 +29,7 @@ export type WatchOutput =
 type WatchEntry = Entry<WatchInput, WatchOutput>;
 
 /** The events that one watcher received without a gap. */
-interface Stretch {
+interface EventRun {
   readonly watcher: number;
   readonly from: number;
   to: number;
@@ -42,24 +42,24 @@ interface Expected {
   readonly because: WatchEntry;
 }
 
-/** Takes linear time, except for sorting. */
+/** Checks that watchers receive every change once and in order. Takes linear time, except for sorting. */
 export const watchComplete: Checker = checkerOfEach<WatchInput, WatchOutput>({
   name: 'watch-complete',
-  summary: 'watchers are told every change in order, each once, over breaks and resumptions',
+  summary: 'watchers receive every change once and in order, even if they reconnect',
   judges: 'watch',
   judge(entries) {
-    const stretches: Stretch[] = [];
+    const stretches: EventRun[] = [];
     for (const watcher of new Set(watching(entries).map((entry) => entry.client))) {
       const own = entries.filter((entry) => entry.client === watcher && isAnswered(entry));
       const found = follow(watcher, own, stretches);
       if (found !== undefined) return found;
     }
     if (stretches.every(({ batches }) => batches.length === 0))
-      return { kind: 'undecided', because: 'no watcher was told anything' };
+      return { kind: 'undecided', because: 'no watcher received anything' };
     const { expected, found } = expectations(entries, stretches);
     return (
       found ??
-      judgeStretches(stretches, expected) ??
+      judgeEventRuns(stretches, expected) ??
       judgeEnds(stretches, expected) ??
       revisionsOutOfOrder(entries.flatMap(stampOf)) ??
       about(entries, stretches, expected.length)
@@ -78,14 +78,14 @@ const watching = (entries: readonly WatchEntry[]) =>
 
 function about(
   entries: readonly WatchEntry[],
-  stretches: readonly Stretch[],
+  stretches: readonly EventRun[],
   changes: number,
 ): Judgement {
   const watchers = new Set(stretches.map((stretch) => stretch.watcher)).size;
   const compacted = entries.filter((entry) => entry.output?.kind === 'compacted').length;
   return {
     kind: 'ok',
-    about: `${changes} changes told to ${watchers} watchers, ${compacted} resumptions compacted`,
+    about: `${changes} changes sent to ${watchers} watchers, ${compacted} resumptions compacted`,
   };
 }
 
@@ -93,9 +93,9 @@ function about(
 function follow(
   watcher: number,
   own: readonly WatchEntry[],
-  stretches: Stretch[],
+  stretches: EventRun[],
 ): Violation | undefined {
-  let current: Stretch | undefined;
+  let current: EventRun | undefined;
   let last: WatchEntry | undefined;
   for (const entry of own) {
     const { input, output } = entry;
@@ -120,7 +120,7 @@ function follow(
 }
 
 function judgeBatch(
-  { watcher, to }: Stretch,
+  { watcher, to }: EventRun,
   entry: WatchEntry,
   { events, revision }: Extract<WatchOutput, { readonly kind: 'told' }>,
   last: WatchEntry | undefined,
@@ -129,7 +129,7 @@ function judgeBatch(
   for (const event of events) {
     if (event.revision <= before)
       return violation(
-        `watcher ${watcher} was told revision ${event.revision} after ${before}: twice, or out of order`,
+        `watcher ${watcher} received revision ${event.revision} after ${before}: twice, or out of order`,
         last,
         entry,
       );
@@ -137,7 +137,7 @@ function judgeBatch(
   }
   if (revision < before)
     return violation(
-      `watcher ${watcher} may resume at ${revision}, before what it was told`,
+      `watcher ${watcher} may resume at ${revision}, before what it received`,
       last,
       entry,
     );
@@ -147,7 +147,7 @@ function judgeBatch(
 /** Every change that watchers must receive, by revision: it was acknowledged, or some watcher received it. */
 function expectations(
   entries: readonly WatchEntry[],
-  stretches: readonly Stretch[],
+  stretches: readonly EventRun[],
 ): { readonly expected: readonly Expected[]; readonly found: Violation | undefined } {
   const byRevision = new Map<number, Expected>();
   const unknown = new Map<string, WatchEntry[]>();
@@ -169,7 +169,7 @@ function expectations(
       const known = byRevision.get(change.revision);
       if (known !== undefined && !isSame(known.change, change))
         found ??= violation(
-          `two tell of revision ${change.revision} differently`,
+          `two watchers report revision ${change.revision} differently`,
           known.because,
           batch,
         );
@@ -178,7 +178,7 @@ function expectations(
       const of = unknown.get(`${change.kind} ${change.path}`) ?? [];
       const at = of.findIndex((one) => mayPrecede(one, batch));
       if (at === -1)
-        found ??= violation(`revision ${change.revision} was told, which nobody made`, batch);
+        found ??= violation(`revision ${change.revision} was reported, but never written`, batch);
       of.splice(at, at === -1 ? 0 : 1);
       byRevision.set(change.revision, { change, because: batch });
     }
@@ -192,8 +192,8 @@ const isSame = (a: ShownChange, b: ShownChange) =>
   a.kind === b.kind && a.path === b.path && a.version === b.version;
 
 /** Each stretch must contain every expected change in its range. */
-function judgeStretches(
-  stretches: readonly Stretch[],
+function judgeEventRuns(
+  stretches: readonly EventRun[],
   expected: readonly Expected[],
 ): Violation | undefined {
   for (const { watcher, from, to, batches } of stretches) {
@@ -207,7 +207,7 @@ function judgeStretches(
         ({ output }) => output?.kind === 'told' && output.revision >= revision,
       );
       return violation(
-        `watcher ${watcher} was not told of the ${kind} of ${path} at revision ${revision}`,
+        `watcher ${watcher} did not receive the ${kind} of ${path} at revision ${revision}`,
         because,
         past,
       );
@@ -218,7 +218,7 @@ function judgeStretches(
 
 /** Every watcher must receive all changes up to the last one. */
 function judgeEnds(
-  stretches: readonly Stretch[],
+  stretches: readonly EventRun[],
   expected: readonly Expected[],
 ): Violation | undefined {
   const last = expected.at(-1);
@@ -226,7 +226,7 @@ function judgeEnds(
   for (const { watcher, to, batches } of ends.values())
     if (last !== undefined && to < last.change.revision)
       return violation(
-        `watcher ${watcher} was told nothing after revision ${to}`,
+        `watcher ${watcher} received nothing after revision ${to}`,
         batches.at(-1),
         last.because,
       );

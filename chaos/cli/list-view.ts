@@ -1,7 +1,7 @@
 import { renderFittedTable, renderSection } from '../../src/cli/index.ts';
 import { checkers } from '../checkers/catalogue.ts';
+import { environments } from '../environments/catalogue.ts';
 import { faults } from '../faults/catalogue.ts';
-import { grounds } from '../grounds/catalogue.ts';
 import { workloads } from '../workloads/catalogue.ts';
 import { findScenario, libraryNames } from './library.ts';
 
@@ -20,12 +20,11 @@ async function listDocument() {
       summary: fault.summary,
       danger: fault.danger,
       lasting: fault.lasting,
-      // Capabilities that the environment or the operator of a running cluster must provide.
       needs: fault.needs({}),
     })),
     workloads: workloads.map(({ name, summary }) => ({ name, summary })),
     checks: checkers.map(({ name, summary }) => ({ name, summary })),
-    grounds: Object.values(grounds).map(({ name, capabilities }) => ({
+    grounds: Object.values(environments).map(({ name, capabilities }) => ({
       name,
       capabilities: [...capabilities].sort(),
     })),

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { control, defineFault } from './fault.ts';
 
-/** A vault that cannot log what it does must refuse to do it. */
+/** Breaks the audit log. A vault that cannot log a request must refuse it. */
 export const auditSink = defineFault({
   name: 'audit-sink',
   summary: 'lets the audit log of nodes be full, or hang',
@@ -13,7 +13,7 @@ export const auditSink = defineFault({
   needs: () => ['audit.sink'],
   async inject({ cluster, id, nodes, parameters, undo }) {
     const audit = control(cluster, 'audit');
-    undo('let the audit log be written', () => audit.lift(id));
-    await audit.lay(id, nodes, { writes: parameters.is });
+    undo('let the audit log be written', () => audit.removeLayer(id));
+    await audit.addLayer(id, nodes, { writes: parameters.is });
   },
 });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { Capability } from '../grounds/capabilities.ts';
+import type { Capability } from '../environments/capabilities.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
 const CALL_MS = 20_000;
@@ -22,16 +22,16 @@ const shared = {
 export const backupStoreAway = defineFault({
   ...shared,
   name: 'backup-store-away',
-  summary: 'takes the place away where backups are kept, as a share that is not mounted',
+  summary: 'makes the backup storage unavailable, like a share that is not mounted',
   async inject(injection) {
     const store = control(injection.cluster, 'backups');
-    injection.undo('bring the place back', () => store.bringBack());
+    injection.undo('restore the backup storage', () => store.bringBack());
     await store.takeAway();
     injection.note(await waitForOutcome(injection));
   },
 });
 
-/** Meanwhile a restore uses the last backup that was proved, which is intact. */
+/** Damages new backups. A restore must then use the last backup that was proved, which is intact. */
 export const backupsDamaged = defineFault({
   ...shared,
   name: 'backups-damaged',
@@ -39,7 +39,7 @@ export const backupsDamaged = defineFault({
   async inject(injection) {
     const store = control(injection.cluster, 'backups');
     injection.undo('let backups be as they were written', () => store.spare());
-    await store.spoil();
+    await store.corrupt();
     const shown = await waitForOutcome(injection);
     injection.note(`${shown}; a restore would take ${await store.inspect()}`);
   },
@@ -57,7 +57,7 @@ async function waitForOutcome({ cluster, signal }: Injection): Promise<string> {
       const { last } = await client.call('cluster.backups', {}, { timeoutMs: CALL_MS });
       if (last?.result === 'failed') return last.reason;
       if (cluster.clock.monotonicMs() > deadline)
-        throw new Error('The status does not tell that backups fail');
+        throw new Error('The status does not report that backups fail');
       await sleep(cluster.clock, AGAIN_MS, signal);
     }
   } finally {

@@ -2,8 +2,8 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { hasCode, sleep } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { newCustodians } from './new-custodians.ts';
 import { type SealView, untilSeal } from './seal.ts';
@@ -60,15 +60,15 @@ export const breakGlass = defineFault<Parameters>({
     const { lost, ...counts } = wanted;
     const { shares } = await client.call('seal.addSlot', { name: SLOT, kind: 'shamir', ...counts });
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
-    undo('let the HSM be reached', () => link.lift(id));
-    await link.lay(id, [...addresses.keys()], { blocked: 'refuse' });
+    undo('let the HSM be reached', () => link.removeLayer(id));
+    await link.addLayer(id, [...addresses.keys()], { blocked: 'refuse' });
     const view = { cluster, client, addresses };
     await reopen(injection, view, shares.slice(lost), [withChangedLetter(shares[0] ?? '')]);
     if (lost === 0) return;
     const next = await newCustodians(client, SLOT, counts);
     await reopen(injection, view, next, shares);
     injection.note(
-      `${lost} of ${counts.shares} custodians were gone; the others opened every node, and all shares of the former set are refused`,
+      `${lost} of ${counts.shares} custodians were gone; the others opened every node, and all shares of the previous set are refused`,
     );
   },
 });
@@ -117,7 +117,7 @@ async function refuses(client: VaultClient, address: string, share: string): Pro
       return undefined;
     throw error;
   });
-  if (answer !== undefined) throw new Error('A share was taken that opens nothing');
+  if (answer !== undefined) throw new Error('An invalid share was accepted');
   const { sharesGiven } = await client.call('seal.status', {}, options);
   if (sharesGiven !== 0) throw new Error('A wrong share counts');
 }

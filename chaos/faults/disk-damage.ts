@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { DiskControl } from '../grounds/fault-controls.ts';
+import type { DiskControl } from '../environments/fault-controls.ts';
 import { duration, formatDuration } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 import { untilHealthy } from './healthy.ts';
 
-/** The node refused its disk, or noticed missing data and caught up. */
+/** Matches the log of a node that refused its disk, or noticed missing data and caught up. */
 const felt =
   /log-corrupt|store\.corrupt|does not vote until|Moved the state aside|Rebuilding the state|last writes of the state were damaged|torn/i;
 const destructive = { danger: 'destructive', targets: 'nodes' } as const;
@@ -30,14 +30,14 @@ async function damage(
       // The disk is restored only if it was damaged and the node has not started since.
       if (stage.isDamaged && !stage.hasStarted) {
         await processes.kill(node);
-        await disk.putBack(node, id);
+        await disk.restoreDisk(node, id);
       }
       await processes.start(node);
       stage.hasStarted = true;
       await disk.forget(node, id);
     });
     await processes.kill(node);
-    await disk.keep(node, id);
+    await disk.copyDisk(node, id);
     stage.isDamaged = true;
     injection.note(await harm(disk, node));
     stage.hasStarted = await processes.start(node).then(
@@ -98,14 +98,14 @@ export const rollBackDisk = defineFault({
         await disk.forget(node, old);
       });
       await processes.kill(node);
-      await disk.keep(node, old);
+      await disk.copyDisk(node, old);
       await processes.start(node);
     }
     await untilHealthy(injection, nodes);
     await sleep(cluster.clock, parameters.by, signal);
     if (signal.aborted) return;
     await damage(injection, async (_, node) => {
-      await disk.putBack(node, old);
+      await disk.restoreDisk(node, old);
       return `${node} has the disk of ${formatDuration(parameters.by)} ago`;
     });
   },

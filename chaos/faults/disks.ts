@@ -2,9 +2,9 @@ import { z } from 'zod';
 import { duration } from '../scenario/units.ts';
 import { control, defineFault } from './fault.ts';
 
-/** A node that cannot store data durably exits and logs the reason. */
+/** Matches the log of a node that exits because it cannot store data durably. */
 const ended = /disk-failed|Raft stopped on this node|ENOSPC|EIO/;
-/** The node stops accepting data before the disk is full. */
+/** Also matches the log of a node that stops accepting data before its disk is full. */
 const full = new RegExp(`${ended.source}|The disk is nearly full`);
 const disks = { targets: 'nodes', lasting: true } as const;
 const FREE_MAX = 1024 ** 3;
@@ -42,8 +42,8 @@ export const failedSync = defineFault({
     const disk = control(cluster, 'disk');
     const processes = control(cluster, 'process');
     for (const node of nodes) undo(`start ${node}`, () => processes.start(node));
-    undo('let fsync work', () => disk.liftSync(id));
-    await disk.laySync(id, nodes, { fails: true });
+    undo('let fsync work', () => disk.removeSyncLayer(id));
+    await disk.addSyncLayer(id, nodes, { fails: true });
   },
 });
 
@@ -56,7 +56,7 @@ export const slowSync = defineFault({
   needs: () => ['disk.sync'],
   async inject({ cluster, id, nodes, parameters, undo }) {
     const disk = control(cluster, 'disk');
-    undo('let fsync be quick', () => disk.liftSync(id));
-    await disk.laySync(id, nodes, { delayMs: parameters.by });
+    undo('let fsync be quick', () => disk.removeSyncLayer(id));
+    await disk.addSyncLayer(id, nodes, { delayMs: parameters.by });
   },
 });

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { LinkShape } from '../grounds/fault-controls.ts';
+import type { LinkShape } from '../environments/fault-controls.ts';
 import { bandwidth, duration, ratio } from '../scenario/units.ts';
 import { control, defineFault, type Injection } from './fault.ts';
 
@@ -13,8 +13,8 @@ async function shapeLinks(injection: Injection, shape: LinkShape): Promise<void>
   const changes = names.flatMap((from) =>
     names.filter((to) => to !== from && touched(from, to)).map((to) => ({ from, to, shape })),
   );
-  undo('make the links as they were', () => network.lift(id));
-  await network.lay(id, changes);
+  undo('make the links as they were', () => network.removeLayer(id));
+  await network.addLayer(id, changes);
 }
 
 const links = { danger: 'mild', targets: 'maybe', lasting: true } as const;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { mountOnce } from '../environments/mount-once.ts';
 import { duration } from '../scenario/units.ts';
 import { defineFault } from './fault.ts';
 
@@ -63,11 +63,11 @@ export const clientStorm = defineFault({
   async inject({ cluster, parameters, undo }) {
     const over = new AbortController();
     const clients: VaultClient[] = [];
-    undo('send the clients home', async () => {
+    undo('close the clients', async () => {
       over.abort();
       await Promise.all(clients.splice(0).map((client) => client.close()));
     });
-    const ask = async (client: VaultClient) => {
+    const flood = async (client: VaultClient) => {
       while (!over.signal.aborted)
         // The cluster refuses requests under overload, as it should. The client retries a little later.
         await client
@@ -77,12 +77,12 @@ export const clientStorm = defineFault({
     for (let count = 0; count < parameters.clients; count++) {
       const client = await cluster.client();
       clients.push(client);
-      void ask(client);
+      void flood(client);
     }
   },
 });
 
-/** A separate key that no other workload uses. It is not deleted afterwards. */
+/** The signing key for the flood. No other workload uses it, and it is not deleted afterwards. */
 const FLOOD = 'chaos-flood';
 
 export const signatureFlood = defineFault({
@@ -97,7 +97,7 @@ export const signatureFlood = defineFault({
   async inject({ cluster, parameters, undo }) {
     const over = new AbortController();
     const clients: VaultClient[] = [];
-    undo('send the clients home', async () => {
+    undo('close the clients', async () => {
       over.abort();
       await Promise.all(clients.splice(0).map((client) => client.close()));
     });
@@ -126,7 +126,7 @@ const VALUE_MAX = 512 * 1024;
 
 export const fillLog = defineFault({
   name: 'fill-log',
-  summary: 'writes so much that the log is compacted, and who is behind needs a snapshot',
+  summary: 'writes so much that the log is compacted, and a node that is behind needs a snapshot',
   danger: 'mild',
   targets: 'none',
   lasting: true,
@@ -142,7 +142,7 @@ export const fillLog = defineFault({
   async inject({ cluster, id, parameters, random, undo }) {
     const over = new AbortController();
     const client = await cluster.client();
-    const place = (key: number) => ({ mount: 'secret', path: `chaos/${id}/${key}` });
+    const secret = (key: number) => ({ mount: 'secret', path: `chaos/${id}/${key}` });
     let filling = Promise.resolve();
     let isClosed = false;
     undo('remove what was written', async () => {
@@ -150,7 +150,7 @@ export const fillLog = defineFault({
       await filling;
       if (isClosed) return;
       for (let key = 0; key < FILLED_KEYS; key++)
-        await client.call('kv.deleteMetadata', place(key)).catch(() => undefined);
+        await client.call('kv.deleteMetadata', secret(key)).catch(() => undefined);
       isClosed = true;
       await client.close();
     });
@@ -159,7 +159,7 @@ export const fillLog = defineFault({
     const data = new TextEncoder().encode(JSON.stringify({ value }));
     const fill = async () => {
       for (let count = 0; !over.signal.aborted; count++) {
-        const request = { ...place(count % FILLED_KEYS), data };
+        const request = { ...secret(count % FILLED_KEYS), data };
         await client.call('kv.put', request, { timeoutMs: CALL_MS }).catch(() => undefined);
         await sleep(cluster.clock, parameters.pause, over.signal);
       }

@@ -13,10 +13,10 @@ import {
   unlockIdentity,
 } from '../../src/ceremony/index.ts';
 import { fromHex, SystemRandom, systemClock, utf8Text } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
+import type { VaultClient } from '../environments/environment.ts';
 
 const PASSPHRASE = 'for this game day alone';
-/** A low cost is safe, because these identities are only used during the run. */
+/** The cost of the custodians' key derivation. It can be low, because their identities only last for the run. */
 const COST = 8;
 
 /**
@@ -47,7 +47,7 @@ export async function newCustodians(
     const { records } = await beginCeremony(
       {
         folder,
-        environment: groundOf(client, slot),
+        environment: environmentOf(client, slot),
         table: answeringTable(players, 'a game day', () => {}),
         clock: systemClock,
         random,
@@ -63,18 +63,18 @@ export async function newCustodians(
 }
 
 /** The cluster as the ceremony's machine sees it. Operations that need access to a node are refused. */
-function groundOf(client: VaultClient, slot: string) {
+function environmentOf(client: VaultClient, slot: string) {
   const refuse = () => Promise.reject(new Error('No custodian is replaced by that'));
   const connection = {
     call: client.call.bind(client),
     // The client belongs to the caller and stays open.
     [Symbol.asyncDispose]: async () => {},
   };
-  const duties = { putPin: refuse, officerPin: refuse, tryBackup: refuse };
+  const custodyActions = { putPin: refuse, officerPin: refuse, tryBackup: refuse };
   return clusterEnvironment(
     { slots: [{ name: slot, kind: 'shamir' }], hsms: [] },
     async () => connection,
-    duties,
+    custodyActions,
   );
 }
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
-import type { VaultClient } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { VaultClient } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import { defineFault, type Injection } from './fault.ts';
 
 const CALL_MS = 20_000;
@@ -14,7 +14,7 @@ const kinds = ['keyring', 'root', 'kek'] as const;
 const rotateParameters = z
   .strictObject({
     what: z.enum(kinds),
-    /** Only for a key-encryption key: the slot that it belongs to. */
+    /** The seal slot whose key-encryption key is rotated. Unused for other rotations. */
     slot: z.string().max(128).optional(),
   })
   .refine(({ what, slot }) => (what === 'kek') === (slot !== undefined), {
@@ -31,7 +31,7 @@ type Rotation = z.output<typeof rotateParameters>;
 export const rotate = defineFault<Rotation>({
   name: 'rotate',
   summary:
-    'begins to rotate the keyring, the root or a KEK; the heal takes it up until it is through',
+    'begins to rotate the keyring, the root or a KEK; the heal repeats it until it completes',
   danger: 'mild',
   targets: 'none',
   lasting: true,
@@ -47,7 +47,7 @@ export const rotate = defineFault<Rotation>({
       const deadline = cluster.clock.monotonicMs() + FINISH_MS;
       for (let failure: unknown; !isThrough; ) {
         if (cluster.clock.monotonicMs() > deadline)
-          throw new Error(`It was not through within ${FINISH_MS} ms: ${textOf(failure)}`);
+          throw new Error(`It did not complete within ${FINISH_MS} ms: ${textOf(failure)}`);
         await begin(client, parameters).then(
           () => {
             isThrough = true;

@@ -38,7 +38,10 @@ export class ResultsFile {
   }
 
   /** Returns how long a scenario has already run, and its next seed. */
-  so(scenario: string, fromSeed: number): { readonly ranMs: number; readonly nextSeed: number } {
+  progressOf(
+    scenario: string,
+    fromSeed: number,
+  ): { readonly ranMs: number; readonly nextSeed: number } {
     const own = this.runs.filter((one) => one.scenario === scenario);
     return {
       ranMs: own.reduce((sum, one) => sum + one.durationMs, 0),
@@ -69,7 +72,7 @@ function parse(path: string, text: string): Stored {
     const stored = JSON.parse(text) as Stored;
     if (stored.version === VERSION && Array.isArray(stored.runs)) return stored;
   } catch {
-    // The error is thrown below.
+    // The error for unreadable results is thrown below.
   }
   throw new StrongroomError(
     'cli.file-exists',

@@ -1,6 +1,6 @@
 import { sleep } from '../../src/lib/index.ts';
+import type { Cluster } from '../environments/environment.ts';
 import type { Fault } from '../faults/fault.ts';
-import type { Cluster } from '../grounds/ground.ts';
 
 const LOOK_MS = 250;
 
@@ -15,11 +15,11 @@ export class FaultTrace {
 
   constructor(cluster: Cluster, { felt }: Fault) {
     this.#cluster = cluster;
-    this.#pattern = cluster.saidSince === undefined ? undefined : felt;
+    this.#pattern = cluster.logSince === undefined ? undefined : felt;
   }
 
   /**
-   * Must be called before the fault is injected.
+   * Marks the current end of the logs. Must be called before the fault is injected.
    * @param nodes the affected nodes; empty for all.
    */
   async begin(nodes: readonly string[]): Promise<void> {
@@ -50,6 +50,6 @@ export class FaultTrace {
   }
 
   async #logSince(node: string, mark: number) {
-    return (await this.#cluster.saidSince?.(node, mark)) ?? { text: '', length: 0 };
+    return (await this.#cluster.logSince?.(node, mark)) ?? { text: '', length: 0 };
   }
 }

@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import { SeededRandom, sleep } from '../../src/lib/index.ts';
+import type { Cluster } from '../environments/environment.ts';
 import { faultNamed } from '../faults/catalogue.ts';
 import { untilHealthy } from '../faults/healthy.ts';
-import type { Cluster } from '../grounds/ground.ts';
 import type { TimelineStep } from '../scenario/scenario.ts';
 import { formatDuration } from '../scenario/units.ts';
 import { chooseNodes } from './choose-nodes.ts';
@@ -121,14 +121,14 @@ export class Injector {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { cluster, now, progress } = this.#parts;
-    const askedAt = now();
+    const startedAt = now();
     try {
       await Promise.all(before);
       await untilHealthy(
         { cluster, signal },
         cluster.nodes.map((node) => node.name),
       );
-      const waitedMs = Math.round(now() - askedAt);
+      const waitedMs = Math.round(now() - startedAt);
       if (waitedMs >= REPORTED_WAIT_MS_MIN)
         progress({
           kind: 'remark',

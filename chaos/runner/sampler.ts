@@ -1,6 +1,6 @@
 import { sleep } from '../../src/lib/index.ts';
-import type { Cluster } from '../grounds/ground.ts';
-import { machineClock } from '../grounds/machine-clock.ts';
+import type { Cluster } from '../environments/environment.ts';
+import { machineClock } from '../environments/machine-clock.ts';
 import type { Entry, History } from '../history/history.ts';
 import { processorTimes } from './busy-machine.ts';
 import type { ProcessorTimes, Sample } from './record.ts';
@@ -17,7 +17,7 @@ export class Sampler {
   /** Number of entries of each history that were already counted. */
   readonly #counted: number[];
   #lastAt: number;
-  /** Undefined in the simulation, whose time doesn't depend on the machine. */
+  /** The runner's processor times. Undefined in the simulation, whose time doesn't depend on the machine. */
   #processorTimes: ProcessorTimes | undefined;
 
   constructor(cluster: Cluster, histories: readonly History[], now: () => number) {

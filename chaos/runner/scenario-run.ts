@@ -2,8 +2,8 @@ import { setMaxListeners } from 'node:events';
 import { type Random, sleep } from '../../src/lib/index.ts';
 import { checkerNamed } from '../checkers/catalogue.ts';
 import type { Judgement } from '../checkers/checker.ts';
-import { differingBuilds } from '../grounds/differing-builds.ts';
-import type { Cluster } from '../grounds/ground.ts';
+import { differingBuilds } from '../environments/differing-builds.ts';
+import type { Cluster } from '../environments/environment.ts';
 import { History } from '../history/history.ts';
 import type { Assertion } from '../scenario/assertion.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -100,7 +100,7 @@ export class ScenarioRun {
         this.#sampler.run(samplingOver.signal, (sample) => this.#sampled(sample)),
         ...this.uses.map(({ workload, work }) => workload.run(work)),
       ]);
-      // It is awaited below. Until then, a rejection must not end the process.
+      // The promise is awaited below. Until then, its rejection must not end the process.
       background.catch(() => this.#timelineOver.abort());
       await this.#phase('steady', () => this.#watchSteadyState());
       if (this.#isSteady()) {
@@ -165,9 +165,9 @@ export class ScenarioRun {
     }
   }
 
-  /** Tries several times, because a new cluster or a busy machine may need a while to become steady. */
+  /** Waits for a steady state. Tries several times, because a new cluster or a busy machine may need a while. */
   async #watchSteadyState(): Promise<void> {
-    for (let look = 1; look <= STEADY_LOOKS; look++) {
+    for (let attempt = 1; attempt <= STEADY_LOOKS; attempt++) {
       const from = this.#now();
       await sleep(this.#cluster.clock, this.#scenario.steadyMs, this.#timelineOver.signal);
       if (this.#interrupted) return;
@@ -248,7 +248,7 @@ export class ScenarioRun {
     });
     const all = Promise.all(reads).finally(() => isOver.abort());
     await Promise.race([all, sleep(clock, CONCLUDE_MS, isOver.signal)]);
-    // It is no longer awaited, so a rejection must not end the process.
+    // The promise is no longer awaited, so its rejection must not end the process.
     all.catch(() => undefined);
     if (open.size === 0) return;
     const result = {

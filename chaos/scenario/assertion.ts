@@ -19,7 +19,7 @@ export interface Assertion {
   readonly measure: MeasureName;
   readonly statistic: Statistic;
   readonly comparison: Comparison;
-  /** In the unit of the measure: milliseconds, a ratio, a rate per second, or a plain number. */
+  /** The limit, in the unit of the measure: milliseconds, a ratio, a rate per second, or a plain number. */
   readonly bound: number;
   /** Restricts the measure to the time after this fault ("any" for every fault), or after its heal. */
   readonly after?: { readonly fault: string; readonly what: 'injection' | 'heal' };
@@ -59,7 +59,7 @@ export function parseAssertion(text: string, faults: readonly string[]): Parsed<
   const bound = parseQuantity(measure.unit, parts['bound'] ?? '');
   if (bound === undefined) {
     const example = quantityExamples[measure.unit];
-    return problem(`"${parts['bound']}" is no value of ${name}: write it like ${example}`);
+    return problem(`"${parts['bound']}" is not a value of ${name}: write it like ${example}`);
   }
   const forMs = duration === undefined ? undefined : parseDurationMs(duration);
   if (duration !== undefined && forMs === undefined)

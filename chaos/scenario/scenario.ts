@@ -1,8 +1,8 @@
 import type { Assertion } from './assertion.ts';
 import type { Selector } from './selector.ts';
 
-export const groundNames = ['simulation', 'processes', 'containers', 'live'] as const;
-export type GroundName = (typeof groundNames)[number];
+export const environmentNames = ['simulation', 'processes', 'containers', 'live'] as const;
+export type EnvironmentName = (typeof environmentNames)[number];
 
 export const sealKinds = ['dev', 'pkcs11', 'shamir'] as const;
 
@@ -23,7 +23,7 @@ export interface PlannedNode {
 export interface ClusterShape {
   readonly nodes: readonly PlannedNode[];
   readonly seal: (typeof sealKinds)[number];
-  /** Applies between any two regions. */
+  /** The normal properties of the link between any two regions. */
   readonly betweenRegions: RegionLink | undefined;
 }
 
@@ -35,13 +35,13 @@ export interface FilePosition {
 
 export interface WorkloadUse {
   readonly workload: string;
-  /** Unique in the scenario, because a workload may be used several times. */
+  /** The workload's name in this scenario. It is unique, even if a workload is used several times. */
   readonly label: string;
   readonly parameters: unknown;
 }
 
 export interface TimelineStep {
-  readonly place: FilePosition;
+  readonly position: FilePosition;
   readonly fault: string;
   readonly on: Selector | undefined;
   readonly parameters: unknown;
@@ -67,7 +67,7 @@ export interface Scenario {
   readonly title: string;
   readonly purpose: string;
   readonly cluster: ClusterShape;
-  readonly grounds: readonly GroundName[];
+  readonly grounds: readonly EnvironmentName[];
   /** How long the steady state is observed before the first fault. */
   readonly steadyMs: number;
   /** Length of the timeline. */

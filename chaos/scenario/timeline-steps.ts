@@ -1,9 +1,9 @@
 import { nearestWord, unknownWord } from '../../src/lib/index.ts';
 import type { FileStep, ScenarioFile } from './file-schema.ts';
 import type { Problems } from './problems.ts';
-import type { GroundName, PlannedNode, TimelineStep } from './scenario.ts';
+import type { EnvironmentName, PlannedNode, TimelineStep } from './scenario.ts';
 import { parseSelector, type Selector, selectorForms } from './selector.ts';
-import type { FaultWords, Vocabulary } from './vocabulary.ts';
+import type { FaultSyntax, Vocabulary } from './vocabulary.ts';
 import { parametersOf } from './zod-issues.ts';
 
 const EVERY_MS_MIN = 100;
@@ -27,10 +27,10 @@ export function readTimeline(
       return [];
     }
     const parameters = parametersOf(fault.parameters, step.with, [...path, 'with'], problems);
-    checkGrounds(step, parameters, raw.grounds, words, path, problems);
+    checkEnvironments(step, parameters, raw.grounds, words, path, problems);
     return [
       {
-        place: problems.placeOf([...path, 'fault']),
+        position: problems.placeOf([...path, 'fault']),
         fault: step.fault,
         on: readTarget(step, fault, nodes, path, problems),
         parameters,
@@ -69,25 +69,25 @@ function checkHeals(
     );
 }
 
-function checkGrounds(
+function checkEnvironments(
   step: FileStep,
   parameters: unknown,
-  grounds: readonly GroundName[],
+  environments: readonly EnvironmentName[],
   words: Vocabulary,
   path: readonly PropertyKey[],
   problems: Problems,
 ): void {
   // Invalid parameters were already reported.
   if (parameters === undefined) return;
-  for (const ground of grounds) {
-    const why = words.impossible(step.fault, parameters, ground);
+  for (const environment of environments) {
+    const why = words.impossible(step.fault, parameters, environment);
     if (why !== undefined) problems.at([...path, 'fault'], why);
   }
 }
 
 function readTarget(
   step: FileStep,
-  fault: FaultWords,
+  fault: FaultSyntax,
   nodes: readonly PlannedNode[],
   path: readonly PropertyKey[],
   problems: Problems,
@@ -155,7 +155,7 @@ export function impossibleNode(
 
 function readTimes(
   step: FileStep,
-  fault: FaultWords,
+  fault: FaultSyntax,
   durationMs: number,
   path: readonly PropertyKey[],
   problems: Problems,
@@ -164,7 +164,7 @@ function readTimes(
   const complain = (field: string, message: string) => problems.at([...path, field], message);
   if (at === undefined && every === undefined) problems.at(path, 'needs "at" or "every"');
   if (at !== undefined && every !== undefined)
-    complain('at', 'cannot stand beside "every": write "from" for the first time');
+    complain('at', 'cannot be combined with "every": write "from" for the first time');
   if (every === undefined && from !== undefined) complain('from', 'needs "every": write "at"');
   if (every === undefined && until !== undefined) complain('until', 'needs "every": write "for"');
   if (every !== undefined && every < EVERY_MS_MIN)

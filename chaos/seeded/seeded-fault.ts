@@ -1,10 +1,10 @@
-import type { GroundName } from '../scenario/scenario.ts';
+import type { EnvironmentName } from '../scenario/scenario.ts';
 
 /** A change of one file of the product. */
 export interface Patch {
   /** Path relative to `src/`, without the extension. */
   readonly file: string;
-  /** Must occur exactly once in the file. */
+  /** The text to replace. It must occur exactly once in the file. */
   readonly search: string;
   readonly replacement: string;
 }
@@ -13,7 +13,7 @@ export interface Patch {
 export interface Trial {
   /** Name of a file in `scenarios/`. */
   readonly scenario: string;
-  readonly ground: Extract<GroundName, 'simulation' | 'processes'>;
+  readonly ground: Extract<EnvironmentName, 'simulation' | 'processes'>;
   /** The checks whose violation counts: those of the scenario, or `PROMISES`. */
   readonly by: readonly string[];
 }
@@ -23,7 +23,7 @@ export const PROMISES = 'promises of Raft';
 
 /** A fault that is patched into a copy of the product's sources. The product itself has no switch for it. */
 export interface SeededFault {
-  /** Lower case with dashes, for `--only`. */
+  /** The fault's name for `--only`, in lower case with dashes. */
   readonly name: string;
   /** The damage that users would suffer. */
   readonly what: string;

@@ -37,7 +37,7 @@ export class Checker {
   readonly #appliedData = new Set<string>();
   /** The votes that each node has sent, from `node/term` to the candidate. */
   readonly #votes = new Map<string, NodeId>();
-  readonly #saidTerm = new Map<NodeId, number>();
+  readonly #reportedTerm = new Map<NodeId, number>();
   #appliedUpTo = 0;
   #ackedUpTo = 0;
   acked = 0;
@@ -66,7 +66,7 @@ export class Checker {
 
   #appliedOnce(data: string, entry: Entry): void {
     if (this.#refused.has(data)) {
-      throw new Violation(`Entry ${entry.index} was applied, but its client was told: refused`);
+      throw new Violation(`Entry ${entry.index} was applied, but its client got a refusal`);
     }
     if (this.#appliedData.has(data)) {
       throw new Violation(`Entry ${entry.index} was applied before, at another index`);
@@ -83,11 +83,11 @@ export class Checker {
     );
   }
 
-  /** A node must remember its votes and its term after every crash. */
+  /** Checks a sent message: a node must remember its votes and its term after every crash. */
   sent(message: Message): void {
     const { from, to, term, kind } = message;
     if (!PROMISES.has(kind)) return;
-    this.#saidTerm.set(from, Math.max(term, this.#saidTerm.get(from) ?? 0));
+    this.#reportedTerm.set(from, Math.max(term, this.#reportedTerm.get(from) ?? 0));
     if (kind !== 'vote-response' || message.reject) return;
     const other = this.#votes.get(`${from}/${term}`);
     if (other !== undefined && other !== to) {
@@ -101,18 +101,18 @@ export class Checker {
    * cluster's guarantees must still hold: one leader per term, and no loss of acknowledged writes.
    */
   forgot(node: NodeId): void {
-    this.#saidTerm.delete(node);
+    this.#reportedTerm.delete(node);
     for (const key of this.#votes.keys()) {
       if (key.startsWith(`${node}/`)) this.#votes.delete(key);
     }
   }
 
   started(status: RaftStatus): void {
-    const said = this.#saidTerm.get(status.node) ?? 0;
+    const lastTerm = this.#reportedTerm.get(status.node) ?? 0;
     this.#termOf.set(status.node, status.term);
-    if (status.term >= said) return;
+    if (status.term >= lastTerm) return;
     throw new Violation(
-      `Node ${status.node} came back in term ${status.term}, it had acted in ${said}`,
+      `Node ${status.node} came back in term ${status.term}, it had acted in ${lastTerm}`,
     );
   }
 
@@ -136,7 +136,7 @@ export class Checker {
     this.#leaderOf.set(term, node);
   }
 
-  /** An acknowledged write must have been applied exactly as it was sent. */
+  /** Checks that an acknowledged write was applied exactly as it was sent. */
   acknowledged(data: Uint8Array, proposed: Proposed): void {
     const applied = this.#applied.get(proposed.index);
     if (applied?.data !== textOf(data) || applied.digest !== proposed.result) {

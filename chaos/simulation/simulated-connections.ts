@@ -47,7 +47,7 @@ interface Connection {
  */
 export class SimulatedConnections {
   readonly #world: ConnectionWorld;
-  readonly #standing = new Set<Connection>();
+  readonly #established = new Set<Connection>();
   /** Pending handshakes of each process. The first one is in progress. */
   readonly #handshakes = new Map<unknown, Handshake[]>();
 
@@ -57,11 +57,11 @@ export class SimulatedConnections {
 
   /** Returns the connections of one process to all others. */
   waysOf(caller: Caller): (to: NodeId) => PeerStream {
-    const ways = new Map<NodeId, PeerStream>();
+    const streams = new Map<NodeId, PeerStream>();
     return (to) => {
-      const known = ways.get(to);
+      const known = streams.get(to);
       if (known !== undefined) return known;
-      const way = new PeerStream({
+      const stream = new PeerStream({
         peer: to,
         addressOf: String,
         open: (_, listener) => this.#open(caller, to, listener),
@@ -72,14 +72,14 @@ export class SimulatedConnections {
         queueBytesMax: QUEUE_BYTES_MAX,
         onLoss: () => caller.time.after(0, () => caller.unreachable(to)),
       });
-      ways.set(to, way);
-      return way;
+      streams.set(to, stream);
+      return stream;
     };
   }
 
   /** Closes all connections at once, as after a pause that exceeded their keep-alive time. */
   loseAll(): void {
-    for (const connection of this.#standing) connection.lose('nothing was heard by it');
+    for (const connection of this.#established) connection.lose('nothing was heard by it');
   }
 
   /** Replaces `Knocks`. A plain connection takes no time, so only a cut link does not respond at once. */
@@ -87,12 +87,12 @@ export class SimulatedConnections {
     const { node, time } = caller;
     if (!this.#isApart(node, to)) return;
     const sinceMs = time.clock.monotonicMs();
-    const look = () => {
+    const check = () => {
       const nowMs = time.clock.monotonicMs();
       if (!this.#isApart(node, to)) onBack(nowMs);
-      else if (nowMs - sinceMs < KNOCKS_MS) time.after(KNOCK_MS, look);
+      else if (nowMs - sinceMs < KNOCKS_MS) time.after(KNOCK_MS, check);
     };
-    look();
+    check();
   }
 
   #isApart(one: NodeId, two: NodeId): boolean {
@@ -106,10 +106,10 @@ export class SimulatedConnections {
     let isClosed = false;
     const close = () => {
       isClosed = true;
-      this.#standing.delete(connection);
+      this.#established.delete(connection);
     };
     const lose = (why: string) => {
-      this.#standing.delete(connection);
+      this.#established.delete(connection);
       time.after(0, () => {
         if (isClosed) return;
         close();
@@ -122,7 +122,7 @@ export class SimulatedConnections {
       if (this.#isApart(node, to) || processOf(to) !== process) return;
       time.after(0, () => {
         if (isClosed) return;
-        this.#standing.add(connection);
+        this.#established.add(connection);
         listener.onAccepted({ accepted: true, reminders: [] });
       });
     };

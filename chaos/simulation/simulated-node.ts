@@ -12,7 +12,7 @@ import {
 import { type Logger, quietLogger, quietMetrics } from '../../src/telemetry/index.ts';
 import { DigestMachine, type DigestState, DigestStorage } from './digest-machine.ts';
 import { ProcessTime, type Scheduler } from './scheduler.ts';
-import { type DiskFate, type DiskFates, SimulatedDisk } from './simulated-disk.ts';
+import { type DiskOutcome, type DiskOutcomes, SimulatedDisk } from './simulated-disk.ts';
 
 export const CLUSTER_ID = '5e'.repeat(16);
 
@@ -21,7 +21,7 @@ export interface NodeWorld {
   readonly random: SeededRandom;
   readonly tuning: Partial<RaftTuning>;
   readonly transportOf: (node: NodeId, time: ProcessTime, incarnation: number) => Transport;
-  readonly diskFate: (operation: Parameters<DiskFates['next']>[0], node: NodeId) => DiskFate;
+  readonly diskFate: (operation: Parameters<DiskOutcomes['next']>[0], node: NodeId) => DiskOutcome;
   /** Time to install a snapshot. */
   readonly installMs?: number;
   readonly skewPercent: number;
@@ -52,14 +52,14 @@ export class SimulatedNode {
   raft: RaftNode | undefined;
   machine: DigestMachine | undefined;
   phase: 'down' | 'starting' | 'up' = 'down';
-  /** Whether its log was damaged and has not caught up since. */
+  /** Whether the node's log was damaged and has not caught up since. */
   isDamaged = false;
   isRemoved = false;
   lastSeenIndex = 0;
-  /** Only set until the node has founded the cluster, which is then recorded next to its identity. */
+  /** The founding members. Only set until the node has founded the cluster and recorded that next to its identity. */
   #bootstrap: Membership | undefined;
   #starts = 0;
-  /** In addition to the random skew of each start. */
+  /** The clock drift that faults add to the random skew of each start. */
   #drift = 0;
   #wallOffsetMs = 0;
 
@@ -91,7 +91,7 @@ export class SimulatedNode {
     });
     // Alternates between idle and busy. A busy leader batches more entries and sends fewer messages.
     const load = (this.id + start) % 2;
-    const fates: DiskFates = {
+    const fates: DiskOutcomes = {
       next: (operation) => this.#world.diskFate(operation, this.id),
       after: (delayMs, then) => time.after(delayMs, then),
     };

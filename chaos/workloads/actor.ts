@@ -1,6 +1,6 @@
 import { hasCode, type Random, SeededRandom, StrongroomError, sleep } from '../../src/lib/index.ts';
-import type { Cluster, VaultClient, VaultClientOptions } from '../grounds/ground.ts';
-import { nodeAddresses } from '../grounds/node-addresses.ts';
+import type { Cluster, VaultClient, VaultClientOptions } from '../environments/environment.ts';
+import { nodeAddresses } from '../environments/node-addresses.ts';
 import type { Effect } from '../history/history.ts';
 import type { Work } from './workload.ts';
 
@@ -12,7 +12,6 @@ export interface ActorBounds {
   readonly timeout: number;
 }
 
-/** Options for each call of an actor. */
 export interface ActorOptions {
   readonly timeoutMs: number;
   readonly correlationId: string;
@@ -47,7 +46,7 @@ export class Actor {
     this.#name = `${work.label}-${work.cluster.clock.wallMs().toString(36)}-${parts.id}`;
   }
 
-  /** Number of operations so far. It is unique for each operation. */
+  /** Number of this client's operations so far, which gives each one a unique number. */
   get count(): number {
     return this.#count;
   }

@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { sleep } from '../../src/lib/index.ts';
 import type { FilesInput, FilesOutput } from '../checkers/agent-files.ts';
-import type { AgentControl } from '../grounds/fault-controls.ts';
-import type { Cluster, VaultClient } from '../grounds/ground.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
+import type { Cluster, VaultClient } from '../environments/environment.ts';
+import type { AgentControl } from '../environments/fault-controls.ts';
+import { mountOnce } from '../environments/mount-once.ts';
 import { duration } from '../scenario/units.ts';
 import {
   type Actor,
@@ -26,9 +26,9 @@ type Parameters = z.output<typeof parameters>;
 
 const methods = 'chaos-agent';
 const database = 'chaos-agent-database';
-/** So many lines that a write in one piece is unlikely. */
+/** Length of each file. With this many lines, it is unlikely to be written in one piece. */
 const BODY_LINES = 10_000;
-/** After the agent was killed, its previous login expires by itself. */
+/** Lifetime of the agent's token. After the agent was killed, its previous login expires by itself. */
 const LOGIN_TTL_MS = 8_000;
 const LOGIN_MAX_MS = 40_000;
 const SETTLE_MS = 60_000;
@@ -49,8 +49,8 @@ export const agentFiles = defineWorkload<Parameters>({
     await connectDatabase(cluster, client);
     for (const id of idsOf(work)) {
       await client.call('kv.put', secretOf(label, id, 0));
-      const place = { mount: 'secret', path: `${label}/${id}` };
-      await client.call('kv.patchMetadata', { ...place, offlineTtlMs: COPY_MS });
+      const secret = { mount: 'secret', path: `${label}/${id}` };
+      await client.call('kv.patchMetadata', { ...secret, offlineTtlMs: COPY_MS });
     }
     const login = await loginOf(client, label);
     await agentOf(cluster).supply(login, [
@@ -149,7 +149,7 @@ function write({ label }: Work<Parameters>, actor: Actor) {
   });
 }
 
-/** Reads only a local file, so it does not count in any rate. */
+/** Reads a program's file. This is local, so it does not count in any rate. */
 function read({ cluster }: Work<Parameters>, actor: Actor) {
   return actor.act<FilesOutput>({
     effect: 'told',
@@ -185,8 +185,8 @@ async function compare({ cluster, label }: Work<Parameters>, actor: Actor): Prom
     effect: 'read',
     input: { kind: 'compare' } satisfies FilesInput,
     async call(options: ActorOptions) {
-      const place = { mount: 'secret', path: `${label}/${actor.id}` };
-      const { data } = await actor.client.call('kv.get', place, options);
+      const secret = { mount: 'secret', path: `${label}/${actor.id}` };
+      const { data } = await actor.client.call('kv.get', secret, options);
       const { number } = decodeJson(data) as { readonly number: number };
       const found = await foundIn(cluster, actor.id);
       return {
@@ -227,7 +227,7 @@ async function compareLogins({ cluster }: Work<Parameters>, actor: Actor): Promi
   return output.atServer === 1 && output.leases === 1;
 }
 
-/** Waits, because changes that could not be delivered at once arrive a little later. */
+/** Waits until files and vault agree, because changes that could not be delivered at once arrive a little later. */
 async function untilSettled(
   { cluster: { clock }, signal }: Work<Parameters>,
   isSettled: () => Promise<boolean>,

@@ -8,7 +8,7 @@ import { defineWorkload, type Work } from './workload.ts';
 
 const parameters = z.strictObject({
   clients: z.int().min(1).max(50).default(2),
-  /** Failed logins are rate-limited for each address. */
+  /** Pause between two logins of a client, because failed logins are rate-limited for each address. */
   pause: duration().default(200),
   timeout: duration().default(10_000),
 });
@@ -54,8 +54,8 @@ class Logins {
       usesMax: USES_MAX,
       async make({ client }, numUses, options) {
         const { roleId } = await client.call('approle.getRoleId', { mount, role }, options);
-        const asked = { mount, role, numUses };
-        const { secretId } = await client.call('approle.createSecretId', asked, options);
+        const request = { mount, role, numUses };
+        const { secretId } = await client.call('approle.createSecretId', request, options);
         return { secretId, roleId };
       },
       use: ({ client }, held, options) =>
@@ -67,9 +67,9 @@ class Logins {
         ),
       end: ({ client }, { secretId }, options) =>
         orAbsent(client.call('approle.destroySecretId', { mount, role, secretId }, options), {}),
-      async look({ client }, { secretId }, options) {
-        const asked = client.call('approle.lookupSecretId', { mount, role, secretId }, options);
-        return (await orAbsent(asked, { secretIdNumUses: 0 })).secretIdNumUses;
+      async inspect({ client }, { secretId }, options) {
+        const pending = client.call('approle.lookupSecretId', { mount, role, secretId }, options);
+        return (await orAbsent(pending, { secretIdNumUses: 0 })).secretIdNumUses;
       },
     });
   }

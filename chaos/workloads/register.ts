@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { CallOptions } from '../../src/client/index.ts';
 import { hasCode, type Random, StrongroomError } from '../../src/lib/index.ts';
+import type { ResponseOf } from '../../src/wire/index.ts';
 import type { SecretInput, SecretOutput } from '../checkers/linearizability/secret-model.ts';
-import type { VaultClient } from '../grounds/ground.ts';
+import type { VaultClient } from '../environments/environment.ts';
 import { duration, ratio } from '../scenario/units.ts';
 import { type Actor, addressesOf, concludeAs, decodeJson, encodeJson, runActors } from './actor.ts';
 import { defineWorkload, type Work } from './workload.ts';
@@ -16,7 +17,7 @@ const parameters = z.strictObject({
   cas: ratio().default(0.25),
   /** Share of the reads that go to one specific node, which may be a replica. */
   anywhere: ratio().default(0),
-  /** Timeout of those reads. */
+  /** Timeout of a read that goes to one specific node. */
   probe: duration().default(1_000),
   /** Pause between two operations of a client. It limits the history, because the check takes more than linear time. */
   pause: duration().default(15),
@@ -92,16 +93,16 @@ async function perform(
   input: SecretInput,
   options: CallOptions,
 ): Promise<SecretOutput> {
-  const place = { mount: 'secret', path: input.key };
+  const secret = { mount: 'secret', path: input.key };
   try {
     if (input.kind === 'put') {
       const data = encodeJson({ value: input.value });
       const cas = input.cas === undefined ? {} : { cas: input.cas };
-      const answer = await client.call('kv.put', { ...place, data, ...cas }, options);
+      const answer = await client.call('kv.put', { ...secret, data, ...cas }, options);
       return { kind: 'put', ...versionIn(answer) };
     }
-    const answer = await client.call('kv.get', place, options);
-    const { value } = decodeJson(answer['data']) as { readonly value: string };
+    const answer = await client.call('kv.get', secret, options);
+    const { value } = decodeJson(answer.data) as { readonly value: string };
     return { kind: 'got', value, ...versionIn(answer) };
   } catch (error) {
     if (hasCode(error, 'kv.check-and-set-mismatch')) return { kind: 'cas-mismatch' };
@@ -111,10 +112,6 @@ async function perform(
   }
 }
 
-function versionIn(answer: object): { readonly version: number; readonly revision: number } {
-  const { version, revision } = answer as {
-    readonly version: { readonly version: number };
-    readonly revision: number;
-  };
-  return { version: version.version, revision: Number(revision) };
+function versionIn({ version, revision }: Pick<ResponseOf<'kv.put'>, 'version' | 'revision'>) {
+  return { version: version?.version ?? 0, revision };
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { StrongroomError, utf8Bytes, utf8Text } from '../../src/lib/index.ts';
 import type { MessageInput, MessageOutput } from '../checkers/messages-open.ts';
-import { mountOnce } from '../grounds/mount-once.ts';
+import { mountOnce } from '../environments/mount-once.ts';
 import { duration } from '../scenario/units.ts';
 import { type Actor, type ActorOptions, concludeAs, runActors } from './actor.ts';
 import { defineWorkload, type Work } from './workload.ts';
@@ -18,7 +18,7 @@ type Parameters = z.output<typeof parameters>;
 
 const mount = 'chaos-transit';
 /** Number of messages that are checked repeatedly. At the end all of them are checked. */
-const KEPT_MAX = 400;
+const SAVED_MAX = 400;
 
 interface Stored {
   readonly kind: 'open' | 'verify';
@@ -50,7 +50,7 @@ export const transit = defineWorkload<Parameters>({
   },
   conclude: (work) =>
     concludeAs(work, async (actor) => {
-      for (const one of storedIn(work)) await look(actor, one);
+      for (const one of storedIn(work)) await inspect(actor, one);
     }),
 });
 
@@ -75,11 +75,11 @@ async function step(
   const key = `${label}-${isCipher ? 'cipher' : 'signer'}`;
   if (random.below(wanted.rotate) === 0) return await rotate(actor, key);
   const known = stored[random.below(Math.max(1, stored.length))];
-  if (known !== undefined && random.below(2) === 0) return await look(actor, known);
+  if (known !== undefined && random.below(2) === 0) return await inspect(actor, known);
   const made = await make(actor, key, `m${id}-${count}`, isCipher);
   // Some old messages stay, so that keys of every age are used.
-  if (made !== undefined && stored.length < KEPT_MAX) stored.push(made);
-  else if (made !== undefined) stored[random.below(KEPT_MAX)] = made;
+  if (made !== undefined && stored.length < SAVED_MAX) stored.push(made);
+  else if (made !== undefined) stored[random.below(SAVED_MAX)] = made;
 }
 
 async function make(
@@ -95,20 +95,25 @@ async function make(
     effect: 'read',
     input: { kind: isCipher ? 'encrypt' : 'sign', key, message } satisfies MessageInput,
     async call(options) {
-      const asked = { mount, name: key };
-      const answer = isCipher
-        ? await client.call('transit.encrypt', { ...asked, plaintext: bytes }, options)
-        : await client.call('transit.sign', { ...asked, input: bytes }, options);
-      made = ('ciphertext' in answer ? answer.ciphertext : signatureIn(answer)) ?? '';
+      const request = { mount, name: key };
+      if (isCipher) {
+        const answer = await client.call(
+          'transit.encrypt',
+          { ...request, plaintext: bytes },
+          options,
+        );
+        made = answer.ciphertext ?? '';
+        return { kind: 'made', version: answer.keyVersion ?? 0 };
+      }
+      const answer = await client.call('transit.sign', { ...request, input: bytes }, options);
+      made = answer.signature ?? '';
       return { kind: 'made', version: answer.keyVersion ?? 0 };
     },
   });
   return made === '' ? undefined : { kind: isCipher ? 'open' : 'verify', key, message, made };
 }
 
-const signatureIn = (answer: object) => (answer as { readonly signature?: string }).signature;
-
-async function look(actor: Actor, { kind, key, message, made }: Stored): Promise<void> {
+async function inspect(actor: Actor, { kind, key, message, made }: Stored): Promise<void> {
   await actor.act<MessageOutput>({
     effect: 'read',
     input: { kind, key, message } satisfies MessageInput,
@@ -126,15 +131,15 @@ async function isAsMade(
   options: ActorOptions,
 ): Promise<boolean> {
   if (kind === 'verify') {
-    const asked = { mount, name, input: utf8Bytes(message), signature: made };
-    return (await client.call('transit.verify', asked, options)).valid === true;
+    const request = { mount, name, input: utf8Bytes(message), signature: made };
+    return (await client.call('transit.verify', request, options)).valid === true;
   }
-  const asked = { mount, name, ciphertext: made };
-  const { plaintext } = await client.call('transit.decrypt', asked, options);
+  const input = { mount, name, ciphertext: made };
+  const { plaintext } = await client.call('transit.decrypt', input, options);
   return plaintext !== undefined && utf8Text(plaintext) === message;
 }
 
-/** A node that is down proves nothing. A node that refuses permanently has lost a key. */
+/** Records a permanent refusal, which means that a node has lost a key. A node that is down proves nothing. */
 async function orFinal(answer: () => Promise<MessageOutput>): Promise<MessageOutput> {
   try {
     return await answer();
@@ -152,8 +157,8 @@ async function rotate(actor: Actor, key: string): Promise<void> {
     effect: 'write',
     input: { kind: 'rotate', key } satisfies MessageInput,
     async call(options) {
-      const asked = { mount, name: key };
-      const { latestVersion } = await actor.client.call('transit.rotateKey', asked, options);
+      const request = { mount, name: key };
+      const { latestVersion } = await actor.client.call('transit.rotateKey', request, options);
       return { kind: 'rotated', version: latestVersion };
     },
   });

@@ -1,14 +1,14 @@
 import type { z } from 'zod';
 import type { Random } from '../../src/lib/index.ts';
-import type { Capability } from '../grounds/capabilities.ts';
-import type { Cluster } from '../grounds/ground.ts';
+import type { Capability } from '../environments/capabilities.ts';
+import type { Cluster } from '../environments/environment.ts';
 import type { History } from '../history/history.ts';
 
 /** The environment of one workload in a run. */
 export interface Work<Parameters = unknown> {
   readonly cluster: Cluster;
   readonly parameters: Parameters;
-  /** Unique in the run. It is the prefix of all paths that the workload writes. */
+  /** The workload's unique name in the run, and the prefix of all paths that it writes. */
   readonly label: string;
   readonly history: History;
   readonly random: Random;

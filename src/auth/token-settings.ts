@@ -17,7 +17,7 @@ export interface TokenSettings {
   readonly tokenExplicitMaxTtlMs: number;
   readonly tokenPeriodMs: number;
   readonly tokenNumUses: number;
-  /** Absent in older records. */
+  /** The networks that may use the issued tokens. Absent in older records. */
   readonly tokenBoundCidrs?: readonly string[];
   readonly tokenNoDefaultPolicy?: boolean;
   readonly tokenType?: string;
@@ -33,7 +33,7 @@ export function policiesOf(value: Uint8Array): readonly string[] {
 
 const TYPES = ['', 'default', 'service', 'batch', 'default-service', 'default-batch'];
 
-/** Settings as they are returned. */
+/** The token settings of a role or user, as responses show them. */
 export const shownTokenSettings = {
   tokenPolicies: { type: { list: 'string' }, about: 'Policies of its tokens' },
   tokenTtlMs: { type: 'uint64', about: 'Lifetime of tokens; 0: the default' },
@@ -52,15 +52,15 @@ export const shownTokenSettings = {
   tokenType: { type: 'string', max: 32, about: '"service", "batch" or "default" (of the mount)' },
 } as const satisfies MessageSpec;
 
-const given = changeOf(shownTokenSettings);
-const { tokenPolicies, ...others } = given;
-const olderName = <Name extends keyof typeof given>(name: Name) => ({
-  ...given[name],
+const changeFields = changeOf(shownTokenSettings);
+const { tokenPolicies, ...others } = changeFields;
+const olderName = <Name extends keyof typeof changeFields>(name: Name) => ({
+  ...changeFields[name],
   olderNameFor: name,
   about: `An older name for ${name}`,
 });
 
-/** Settings in requests. Absent fields stay unchanged. */
+/** The token settings in requests. Absent fields stay unchanged. */
 export const tokenSettings = {
   tokenPolicies,
   policies: olderName('tokenPolicies'),
@@ -76,11 +76,11 @@ export type RequestedSettings = Partial<MessageOf<typeof tokenSettings>>;
 
 /** @throws StrongroomError `request.invalid` for the policy "root", however it is written. */
 export function settingsFrom(
-  asked: RequestedSettings,
+  request: RequestedSettings,
   before: TokenSettings | undefined,
 ): TokenSettings {
-  const { tokenPolicies: policies } = asked;
-  const wanted = { ...asked, tokenPolicies: policies && { items: assignable(policies.items) } };
+  const { tokenPolicies: policies } = request;
+  const wanted = { ...request, tokenPolicies: policies && { items: assignable(policies.items) } };
   const settings = changedFields(shownTokenSettings, wanted, before, { tokenType: 'default' });
   if (!TYPES.includes(settings.tokenType)) {
     throw invalidRequest(`invalid 'token_type' value: it is one of ${TYPES.slice(1).join(', ')}`);

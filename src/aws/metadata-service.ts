@@ -1,4 +1,4 @@
-import type { HttpQuestion } from '../egress/index.ts';
+import type { OutsideRequest } from '../egress/index.ts';
 import { StrongroomError, utf8Text, whyNoAnswer } from '../lib/index.ts';
 import type { AwsCredentials } from './signed-request.ts';
 
@@ -10,13 +10,13 @@ const ANSWER_BYTES_MAX = 64 * 1024;
 /** Requests credentials or a token from a metadata service of this machine or container. @throws StrongroomError */
 export async function callMetadataService(
   url: URL,
-  request: Pick<HttpQuestion, 'method' | 'headers'>,
+  request: Pick<OutsideRequest, 'method' | 'headers'>,
 ): Promise<string> {
   // The HTTP client is loaded on demand, because most serverless functions have their credentials in the environment.
-  const { askOutside } = await import('../egress/index.ts');
+  const { sendOutside } = await import('../egress/index.ts');
   let why: string;
   try {
-    const { status, bytes } = await askOutside(url, {
+    const { status, bytes } = await sendOutside(url, {
       ...request,
       answerBytesMax: ANSWER_BYTES_MAX,
       mayUseProxy: false,

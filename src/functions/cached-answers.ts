@@ -53,7 +53,7 @@ export class CachedAnswers {
     const isUsable = () => copy !== undefined && Date.now() < copy.usableUntilMs;
     try {
       const answer = await this.#read(path);
-      return copy !== undefined && isPassing(answer) && isUsable() ? copy.answer : answer;
+      return copy !== undefined && isTemporary(answer) && isUsable() ? copy.answer : answer;
     } catch (error) {
       if (copy !== undefined && !isRefusal(error) && isUsable()) return copy.answer;
       throw error;
@@ -68,7 +68,7 @@ export class CachedAnswers {
   }
 
   async #readWanted(): Promise<Answers> {
-    // Until everybody who wants something in this turn has said so.
+    // Waits one tick, so that all reads of this tick go into one request.
     await Promise.resolve();
     const due = this.#options.paths.filter((path) => !this.isFresh(path));
     const paths = new Set([...this.#wanted, ...due]);
@@ -77,7 +77,7 @@ export class CachedAnswers {
     const nowMs = Date.now();
     const answers = await this.#session.read([...paths]);
     for (const [path, answer] of answers)
-      if (!isPassing(answer)) this.#copies.set(path, this.#copyOf(answer, nowMs));
+      if (!isTemporary(answer)) this.#copies.set(path, this.#copyOf(answer, nowMs));
     return answers;
   }
 
@@ -99,6 +99,6 @@ export class CachedAnswers {
 }
 
 /** Whether the node can't answer now, which says nothing about the secret. */
-function isPassing({ status }: VaultAnswer): boolean {
+function isTemporary({ status }: VaultAnswer): boolean {
   return status >= 500 || status === 412 || status === 429;
 }

@@ -11,7 +11,7 @@ import {
 
 /** A login of any auth method, as Vault's HTTP API has it. */
 export interface LoginCall {
-  /** Such as "auth/jwt/login". */
+  /** The login's path, such as "auth/jwt/login". */
   readonly path: string;
   readonly data: Readonly<Record<string, unknown>>;
 }
@@ -19,7 +19,7 @@ export interface LoginCall {
 export type FunctionLogin = ClientLogin | (() => LoginCall | Promise<LoginCall>);
 
 export interface SessionOptions extends Omit<VaultHttpOptions, 'token' | 'retriesMax'> {
-  /** Called before each login. */
+  /** Returns the login request. Called before each login. */
   readonly login?: FunctionLogin | undefined;
   readonly token?: string | undefined;
   /** How old the vault's state may be. Default: a node asks the leader first. */
@@ -28,10 +28,10 @@ export interface SessionOptions extends Omit<VaultHttpOptions, 'token' | 'retrie
 
 interface Token {
   readonly value: string;
-  /** Wall times, because the program may have been frozen in the meantime. */
+  /** The token's start and end by the wall clock, because the program may have been frozen in the meantime. */
   readonly sinceMs: number;
   readonly endsAtMs: number;
-  /** Batch tokens are not stored, so they can't be revoked. */
+  /** False for a batch token, which is not stored and so can't be revoked. */
   readonly isStored: boolean;
 }
 
@@ -49,10 +49,10 @@ interface Item {
 
 export type Answers = ReadonlyMap<string, VaultAnswer>;
 
-/** As many as the vault reads at once. */
+/** Maximum number of paths that the vault reads in one request. */
 const PATHS_MAX = 64;
 const TIMEOUT_MS = 5_000;
-/** After this time, a router or server may have dropped a connection without a word. */
+/** Idle time after which a connection is not reused, because a router or server may have dropped it silently. */
 const IDLE_MS_MAX = 30_000;
 /** A request that failed this quickly has met a connection that was just closed. */
 const CLOSED_MS = 500;
@@ -62,13 +62,13 @@ const LOGIN_AGAIN_AFTER_MS = 10_000;
 /** Requests to a vault with a login of its own, for a program that is frozen between them. */
 export class VaultSession implements Disposable {
   readonly #options: SessionOptions;
-  /** In the order of preference. */
+  /** The vault's nodes, in the order of preference. */
   readonly #nodes: readonly VaultHttp[];
   #node = 0;
   #usedAtMs = 0;
   #token: Token | undefined;
   #login: Promise<Answers> | undefined;
-  /** False for other servers, and for older nodes. */
+  /** Whether the server supports batch reads. Vault and older nodes don't. */
   #hasBatches = true;
 
   /** @throws StrongroomError `request.invalid` */
@@ -106,18 +106,18 @@ export class VaultSession implements Disposable {
   }
 
   /** Sends a request of another program, with this session's token if it has none. @throws StrongroomError */
-  async pass(question: VaultQuestion): Promise<VaultAnswer> {
-    if ((question.token ?? '') !== '') return await this.#send(question);
+  async pass(request: VaultQuestion): Promise<VaultAnswer> {
+    if ((request.token ?? '') !== '') return await this.#send(request);
     if (this.#isDue) await this.#read([]);
     const used = this.#token;
-    const answer = await this.#send({ ...question, token: used?.value });
+    const answer = await this.#send({ ...request, token: used?.value });
     if (answer.status !== 403 || !this.#mayBeRevoked(used)) return answer;
     // A refused request did nothing, so it can be repeated.
     await this.#logIn([]);
-    return await this.#send({ ...question, token: this.#token?.value });
+    return await this.#send({ ...request, token: this.#token?.value });
   }
 
-  /** The next request logs in again. */
+  /** Drops the token, so that the next request logs in again. */
   forget(): void {
     if (this.#options.login !== undefined) this.#token = undefined;
   }
@@ -135,7 +135,7 @@ export class VaultSession implements Disposable {
     for (const node of this.#nodes) node[Symbol.dispose]();
   }
 
-  /** Whether there is no token, or it is replaced before its end. */
+  /** Whether a login is needed, because there is no token or it is about to expire. */
   get #isDue(): boolean {
     const { sinceMs, endsAtMs } = this.#token ?? { sinceMs: 0, endsAtMs: 0 };
     return endsAtMs !== Number.POSITIVE_INFINITY && Date.now() >= renewalOf(sinceMs, endsAtMs);
@@ -160,7 +160,7 @@ export class VaultSession implements Disposable {
     return isDenied && this.#mayBeRevoked(used) ? await this.#logIn(paths) : answers;
   }
 
-  /** Concurrent callers share one login. */
+  /** Logs in. Concurrent callers share one login. */
   async #logIn(paths: readonly string[]): Promise<Answers> {
     if (this.#login !== undefined) {
       await this.#login;
@@ -180,7 +180,7 @@ export class VaultSession implements Disposable {
     const login = await loginCall(this.#options.login);
     const sinceMs = Date.now();
     if (this.#hasBatches) {
-      const answer = await this.#ask('sys/batch-read', { login, paths });
+      const answer = await this.#request('sys/batch-read', { login, paths });
       if (!isUnknown(answer)) {
         const { auth } = requireAnswer(answer, 'Cannot log in').body as { readonly auth?: Auth };
         this.#token = tokenIn(auth, sinceMs);
@@ -188,7 +188,7 @@ export class VaultSession implements Disposable {
       }
       this.#hasBatches = false;
     }
-    const answer = requireAnswer(await this.#ask(login.path, login.data), 'Cannot log in');
+    const answer = requireAnswer(await this.#request(login.path, login.data), 'Cannot log in');
     this.#token = tokenIn((answer.body as { readonly auth?: Auth }).auth, sinceMs);
     return await this.#readAll(paths);
   }
@@ -196,7 +196,7 @@ export class VaultSession implements Disposable {
   async #readAll(paths: readonly string[]): Promise<Answers> {
     const token = this.#token?.value;
     if (this.#hasBatches && paths.length > 1) {
-      const answer = await this.#ask('sys/batch-read', { paths }, token);
+      const answer = await this.#request('sys/batch-read', { paths }, token);
       if (!isUnknown(answer)) return answersIn(requireAnswer(answer, 'Cannot read the secrets'));
       this.#hasBatches = false;
     }
@@ -206,28 +206,28 @@ export class VaultSession implements Disposable {
   }
 
   /** Sends a request that can be repeated: a login or a batch. */
-  #ask(path: string, body: unknown, token = ''): Promise<VaultAnswer> {
+  #request(path: string, body: unknown, token = ''): Promise<VaultAnswer> {
     return this.#send({ method: 'POST', path, body, token }, true);
   }
 
   /** Tries each node once, and a single node again if it has just closed the connection. */
-  async #send(question: VaultQuestion, isRead = question.method === 'GET'): Promise<VaultAnswer> {
+  async #send(request: VaultQuestion, isRead = request.method === 'GET'): Promise<VaultAnswer> {
     const { stalenessMs } = this.#options;
     const headers = {
       ...(stalenessMs === undefined
         ? {}
         : { 'x-strongroom-consistency': `bounded:${stalenessMs}` }),
-      ...question.headers,
+      ...request.headers,
     };
     if (Date.now() - this.#usedAtMs > IDLE_MS_MAX) this[Symbol.dispose]();
     for (let left = Math.max(1, this.#nodes.length - 1); ; left--) {
       const startMs = Date.now();
       const http = this.#nodes[this.#node] as VaultHttp;
       try {
-        const answer = await http.ask({ ...question, headers });
+        const answer = await http.ask({ ...request, headers });
         this.#usedAtMs = Date.now();
-        const isPassing = answer.status >= 500 || answer.status === 412;
-        if (left === 0 || !isRead || !isPassing || this.#nodes.length === 1) return answer;
+        const isTemporary = answer.status >= 500 || answer.status === 412;
+        if (left === 0 || !isRead || !isTemporary || this.#nodes.length === 1) return answer;
       } catch (error) {
         const mayRepeat = isRead || hasCode(error, 'client.unreachable');
         const isOver = this.#nodes.length === 1 && Date.now() - startMs > CLOSED_MS;
@@ -238,7 +238,7 @@ export class VaultSession implements Disposable {
   }
 }
 
-/** When two thirds of a life are over, so that there is time to retry. */
+/** Returns when to renew: after two thirds of the lifetime, so that there is time to retry. */
 export function renewalOf(sinceMs: number, endsAtMs: number): number {
   return sinceMs + ((endsAtMs - sinceMs) * 2) / 3;
 }
@@ -286,10 +286,10 @@ function answerOf({ status, code, body }: Item): VaultAnswer {
 
 /** @throws StrongroomError `request.invalid` */
 function targetOf(path: string): Pick<VaultQuestion, 'path' | 'query'> {
-  const [place = '', query = ''] = path.split('?', 2);
+  const [position = '', query = ''] = path.split('?', 2);
   try {
     const fields = Object.fromEntries(new URLSearchParams(query));
-    return { path: decodeURIComponent(place), query: fields };
+    return { path: decodeURIComponent(position), query: fields };
   } catch {
     throw invalidRequest('The path has an invalid % escape');
   }

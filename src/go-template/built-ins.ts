@@ -31,14 +31,14 @@ export const builtIns: Readonly<Record<string, GoFunction>> = {
   urlquery: goFunction(['value...'], (...values) => escapedQuery(evaluated(values))),
 };
 
-/** Empty values, 0 and missing values are false. */
+/** Whether a value counts as true in Go. Empty values, 0 and missing values are false. */
 export function isTrue(value: Value): boolean {
   if (typeof value !== 'object') return Boolean(value) || Number.isNaN(value);
   if (isList(value)) return value.length > 0;
   return value instanceof GoMap ? value.size > 0 : true;
 }
 
-/** Inserts spaces between values if neither is text, as in Go. */
+/** Joins values like Go's `print`, with a space between two that aren't text. */
 function joined(values: readonly Value[]): string {
   return values.reduce<string>((text, one, at) => {
     const needsBlank = at > 0 && !isText(one) && !isText(values[at - 1]);
@@ -56,7 +56,7 @@ function evaluated(values: readonly Value[]): string {
   );
 }
 
-/** In Go, numbers from secrets are text. */
+/** Converts a number from a secret to text, as which Go sees it. */
 function withoutNumeral(value: Value): Value {
   return value instanceof Numeral ? value.text : value;
 }
@@ -81,11 +81,11 @@ function itemOf(whole: Value, at: Value): Value {
     return value.fields.get(at);
   if (!isList(value) && typeof value !== 'string')
     throw new TypeError(`it looks into a list or a map, and got ${kindOf(value)}`);
-  const place = typeof at === 'bigint' ? at : -1n;
+  const index = typeof at === 'bigint' ? at : -1n;
   if (typeof at !== 'bigint') throw new TypeError(`${kindOf(at)} is no place in a list`);
-  if (place < 0n || place >= BigInt(sizeOf(value))) throw new RangeError('index out of range');
-  if (isList(value)) return value[Number(place)];
-  return BigInt(bytesOfText(value)[Number(place)] ?? 0);
+  if (index < 0n || index >= BigInt(sizeOf(value))) throw new RangeError('index out of range');
+  if (isList(value)) return value[Number(index)];
+  return BigInt(bytesOfText(value)[Number(index)] ?? 0);
 }
 
 function sliceOf(whole: Value, from = 0, to?: number): Value {

@@ -11,7 +11,7 @@ const FORM = /%([-+# 0]*)(\[\d+\])?(\*|\d+)?(?:(\.)(\[\d+\])?(\*|\d+)?)?(\[\d+\]
 interface Form {
   readonly verb: string;
   readonly flags: string;
-  /** -1 if not set. The same is true for the precision. */
+  /** The minimum width; -1 if not set, like the precision. */
   readonly width: number;
   readonly precision: number;
 }
@@ -36,8 +36,8 @@ export function formatted(format: string, values: readonly Value[]): string {
     const [flags = '', index, wide, point, pointIndex, precise, lastIndex, verb] = found;
     let isGood = pick(index);
     let fault = '';
-    const size = (given: string | undefined, none: number, name: string): number => {
-      if (given !== '*') return given === undefined ? none : Number(given);
+    const size = (input: string | undefined, none: number, name: string): number => {
+      if (input !== '*') return input === undefined ? none : Number(input);
       const value = values[next++];
       if (typeof value === 'bigint' && value >= -1_000_000n && value <= 1_000_000n)
         return Number(value);
@@ -199,7 +199,6 @@ function unfit(value: Value, form: Form): string {
   return `%!${form.verb}(${typeName(value)}=${formOf(value, { ...form, verb: 'v' })})`;
 }
 
-/** Returns the name of the type in Go. */
 export function typeName(value: Value): string {
   switch (typeof value) {
     case 'undefined':

@@ -15,7 +15,7 @@ export interface HclItem {
 /** A syntax error with its position. The message quotes at most one name from the text. */
 export class HclError extends Error {}
 
-/** Deeper than any policy, and far below the limit of the call stack. */
+/** Limit for nested blocks: deeper than any policy, and far below the limit of the call stack. */
 const DEPTH_MAX = 16;
 
 /**
@@ -33,9 +33,9 @@ export function parseHcl(text: string): HclBlock {
   } catch (error) {
     // Only the position is used, because some messages of V8 quote the text.
     const at = /at position (\d+)/.exec(String(error))?.[1];
-    const place = at === undefined ? '' : `${placeIn(json, Number(at))}: `;
+    const position = at === undefined ? '' : `${positionIn(json, Number(at))}: `;
     throw new HclError(
-      `${place}it begins with "{" but is not JSON, which has no comments and no comma after the last`,
+      `${position}it begins with "{" but is not JSON, which has no comments and no comma after the last`,
     );
   }
   return new Reader(json, true).document();
@@ -192,7 +192,7 @@ class Reader {
   /** Explains typographic quotes, which word processors and chat programs insert. */
   #quoteFault(): string | undefined {
     return /^['`\u2018-\u201f\u00ab\u00bb]/.test(this.#text.slice(this.#at, this.#at + 1))
-      ? 'text stands in straight double quotes ("), and this is another kind'
+      ? 'text needs straight double quotes ("), and this is another kind'
       : undefined;
   }
 
@@ -269,7 +269,7 @@ class Reader {
     return value;
   }
 
-  /** Continues from the last counted position, because a text may have thousands of items. */
+  /** Returns the current line. Continues from the last counted position, because a text may have thousands of items. */
   #lineHere(): number {
     for (; this.#counted < this.#at; this.#counted++)
       if (this.#text[this.#counted] === '\n') this.#line++;
@@ -295,11 +295,11 @@ class Reader {
   }
 
   #wrong(why: string): HclError {
-    return new HclError(`${placeIn(this.#text, this.#at)}: ${why}`);
+    return new HclError(`${positionIn(this.#text, this.#at)}: ${why}`);
   }
 }
 
-function placeIn(text: string, at: number): string {
+function positionIn(text: string, at: number): string {
   const before = text.slice(0, at).split('\n');
   return `line ${before.length}, column ${(before.at(-1) ?? '').length + 1}`;
 }

@@ -25,7 +25,7 @@ export class Baseline {
   }
 }
 
-/** The order does not depend on the search, so that the baselines of two people can be merged. */
+/** Formats a baseline in an order that does not depend on the search, so that those of two people can be merged. */
 export function baselineText(findings: readonly Finding[]): string {
   const known = new Map(findings.map(knownOf).map((one) => [keyOf(one), one]));
   const sorted = [...known]
@@ -54,6 +54,6 @@ function parsed(text: string, name: string): z.infer<typeof baselineFile> {
   if (found.success) return found.data;
   throw new StrongroomError(
     'cli.usage',
-    `Cannot use ${name} as a baseline: it is none that "strongroom scan --write-baseline" wrote`,
+    `Cannot use ${name} as a baseline: it was not written by "strongroom scan --write-baseline"`,
   );
 }

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 
-/** The source of a text. */
 export interface TextOrigin {
-  /** With "/" between folders; "-" for standard input. */
+  /** The file's path, with "/" between folders; "-" for standard input. */
   readonly path: string;
   /** The commit that added the text, and its date. */
   readonly commit?: string;
@@ -13,11 +12,11 @@ export interface TextOrigin {
 export interface Finding extends TextOrigin {
   readonly rule: string;
   readonly about: string;
-  /** Counted from 1, in characters as editors count them. */
+  /** The line and column, counted from 1 and in characters, as editors do. */
   readonly line: number;
   readonly column: number;
   readonly endColumn: number;
-  /** Empty if the file itself is the finding. */
+  /** The secret's text; empty if the file itself is the finding. */
   readonly secret: string;
 }
 

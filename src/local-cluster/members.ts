@@ -11,7 +11,7 @@ export const SHARES = { shares: 3, threshold: 2 };
 /** Secrets that are returned only once. */
 export interface Founded {
   readonly rootToken: string;
-  /** Empty if no slot uses shares. */
+  /** The key shares; empty if no slot uses any. */
   readonly shares: readonly string[];
 }
 
@@ -36,8 +36,8 @@ export async function inviteNode(
   client: StrongroomClient,
   { name, region, kind, tokenFile }: PlannedNode & { readonly tokenFile: string },
 ): Promise<void> {
-  const asked = { kind, region, name, ttlMs: JOIN_TTL_MS };
-  const { joinToken } = await client.call('cluster.createJoinToken', asked);
+  const request = { kind, region, name, ttlMs: JOIN_TTL_MS };
+  const { joinToken } = await client.call('cluster.createJoinToken', request);
   writeSecret(tokenFile, joinToken);
 }
 

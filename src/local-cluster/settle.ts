@@ -16,7 +16,7 @@ interface SettleParts {
   readonly signal?: AbortSignal;
   /** Called from time to time with the reason for the wait. */
   readonly say?: (text: string) => void;
-  /** Called before each check, to fix problems if possible. */
+  /** Called before each check of the nodes, to fix problems if possible. */
   readonly beforeLook?: () => Promise<void>;
   readonly settleMs?: number;
 }
@@ -33,7 +33,7 @@ export async function untilSettled(
 ): Promise<{ readonly roles: ReadonlyMap<number, string>; readonly unsettled: string }> {
   const began = performance.now();
   let members: readonly MemberState[] = [];
-  for (let saidAt = began; ; ) {
+  for (let reportedAt = began; ; ) {
     await beforeLook?.();
     const found = await membersOrReason(read, signal);
     if (typeof found !== 'string') members = found;
@@ -42,9 +42,9 @@ export async function untilSettled(
     if (unsettled === '' || now - began > settleMs) {
       return { roles: new Map(members.map((one) => [one.node, one.role])), unsettled };
     }
-    if (now - saidAt > PROGRESS_EVERY_MS) {
+    if (now - reportedAt > PROGRESS_EVERY_MS) {
       say?.(`Waiting: ${unsettled}`);
-      saidAt = now;
+      reportedAt = now;
     }
     await sleep(waitingClock, LOOK_MS, signal);
     signal?.throwIfAborted();
@@ -72,7 +72,7 @@ function troublesOf(
 ): readonly string[] {
   return nodes.flatMap(({ name, kind }) => {
     const member = members.find((one) => one.name === name);
-    if (member === undefined) return [`${name} is no member`];
+    if (member === undefined) return [`${name} is not a member`];
     if (!member.healthy) return [`${name} is not healthy (${member.reason})`];
     if (member.sealState !== 'unsealed') return [`${name} is ${member.sealState}`];
     const votes = member.role === 'leader' || member.role === 'follower';

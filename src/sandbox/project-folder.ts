@@ -1,7 +1,7 @@
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { StrongroomError } from '../lib/index.ts';
-import { credentialsAt, isBelow } from './credential-places.ts';
+import { credentialsAt, isBelow } from './credential-paths.ts';
 
 /** The folders in which the program works. */
 export interface ProjectFolder {
@@ -35,7 +35,7 @@ export function projectFolder(folder: string, home: string): ProjectFolder {
 }
 
 function isShared(folder: string, home: string): boolean {
-  // Such as ~/.config or ~/.aws. A project can lie deep in such a place, as on macOS in ~/Library.
+  // Folders such as ~/.config or ~/.aws are refused, but a project may lie deep inside one, as in ~/Library.
   const credentials = credentialsAt(folder, home);
   const hasCredentials = credentials !== undefined && isBelow(credentials, folder);
   return common.includes(folder) || isBelow(home, folder) || hasCredentials;

@@ -13,8 +13,8 @@ import type { Foundation } from './foundation.ts';
 export interface AuthorityFollowerParts
   extends Pick<Foundation, 'records' | 'peers' | 'clock' | 'log'> {
   readonly config: Pick<Foundation['config'], 'dataDir' | 'name'>;
-  readonly askLeader: (request: PeerRequest) => Promise<Payload>;
-  /** Shows the new certificate on the API's port, too. */
+  readonly callLeader: (request: PeerRequest) => Promise<Payload>;
+  /** Called with the new certificate, so that the API's port uses it, too. */
   readonly onChange: (tls: NodeTls) => void;
 }
 
@@ -26,7 +26,7 @@ const TLS = 'tls';
  */
 export class AuthorityFollower {
   readonly #parts: AuthorityFollowerParts;
-  readonly #turns = new KeyedMutex();
+  readonly #mutex = new KeyedMutex();
   #isLeftBehind = false;
 
   constructor(parts: AuthorityFollowerParts) {
@@ -35,12 +35,12 @@ export class AuthorityFollower {
 
   /** Trusts the same CAs as the cluster, and gets a certificate of the new CA once that is in use. */
   follow(): Promise<void> {
-    return this.#turns.run(TLS, () => this.#follow());
+    return this.#mutex.run(TLS, () => this.#follow());
   }
 
   /** Gets a new certificate, from the CA that is in use by then. */
   renew(): Promise<void> {
-    return this.#turns.run(TLS, () => this.#renew());
+    return this.#mutex.run(TLS, () => this.#renew());
   }
 
   async #follow(): Promise<void> {
@@ -55,7 +55,7 @@ export class AuthorityFollower {
     if (!isMoved) await this.#renew();
   }
 
-  /** Whether the cluster still accepts the certificate. If a node was off for too long, it does not. */
+  /** Whether a certificate is from a CA that the cluster still accepts, which it isn't after a long absence. */
   #isOf(authority: Authority, { certificatePem }: NodeTls): boolean {
     if (issuerAmong(certificatePem, trustedOf(authority)) !== undefined) return true;
     if (!this.#isLeftBehind) {
@@ -69,9 +69,9 @@ export class AuthorityFollower {
   }
 
   async #renew(): Promise<void> {
-    const { config, peers, askLeader, log } = this.#parts;
+    const { config, peers, callLeader, log } = this.#parts;
     const { csrPem, privateKeyPem } = await createCertificateRequest({ name: config.name });
-    const answer = await askLeader({ kind: 'renew-certificate', csr: csrPem });
+    const answer = await callLeader({ kind: 'renew-certificate', csr: csrPem });
     const certificatePem = String(answer['certificate']);
     const { caPem } = peers.tls();
     if (issuerAmong(certificatePem, caPem) === undefined) {

@@ -20,7 +20,7 @@ import { signatureOf, signingKeyOf } from './signed-webhooks.ts';
 
 type Webhook = NodeConfig['changes']['webhooks'][number];
 
-/** The revision up to which a receiver has all changes, by its name. The next leader continues there. */
+/** Prefix of the records with the revision up to which each receiver has all changes, for the next leader. */
 const MARKS = 'changes/told/';
 const EVENTS_MAX = 100;
 const PAUSE = { minMs: 250, maxMs: 30_000 };
@@ -59,15 +59,15 @@ export async function openChangeWebhooks(
     });
   }
   let lead = new CancelSource();
-  let telling: readonly Promise<void>[] = [];
+  let senders: readonly Promise<void>[] = [];
   const stop = () => lead.abort(new StrongroomError('raft.not-leader', 'Another node sends them'));
   const begin = () => {
     stop();
     const mine = new CancelSource();
     lead = mine;
-    const former = telling;
-    telling = hooks.map(async ({ hook, address }) => {
-      await Promise.all(former);
+    const previous = senders;
+    senders = hooks.map(async ({ hook, address }) => {
+      await Promise.all(previous);
       await runWebhook(parts, hook, address, mine);
     });
   };
@@ -77,12 +77,12 @@ export async function openChangeWebhooks(
     async [Symbol.asyncDispose]() {
       unlisten();
       stop();
-      await Promise.all(telling);
+      await Promise.all(senders);
     },
   };
 }
 
-/** Runs until the signal aborts, and never fails. */
+/** Sends changes to one receiver until the signal aborts. Never fails. */
 async function runWebhook(
   parts: Parts,
   hook: Webhook,
@@ -110,7 +110,7 @@ async function sendChanges(
   hook: Webhook,
   address: ReceiverAddress,
   signal: Cancellation,
-  onTold: () => void,
+  onSent: () => void,
 ): Promise<void> {
   const { namespace, path, name } = hook;
   let noted = markOf(parts.records, name);
@@ -123,8 +123,8 @@ async function sendChanges(
         .map(({ kind, ...event }) => ({ event: kind, ...event }));
       await post(parts, address, { webhook: name, namespace, below: path, changes });
     }
-    if (events.length > 0) onTold();
-    // A new receiver starts here, because earlier changes are not news for it.
+    if (events.length > 0) onSent();
+    // A new receiver starts at the current revision, because it does not need earlier changes.
     const isDue = events.length > 0 || noted === 0 || revision - noted >= QUIET_REVISIONS;
     if (!isDue || revision <= noted) continue;
     await note(parts.records, name, revision);
@@ -133,8 +133,8 @@ async function sendChanges(
 }
 
 /**
- * The receiver was away for longer than changes are stored, so it has to read all secrets that it needs. The revision
- * is found first, because changes during that time are sent afterwards.
+ * Notifies a receiver that it has missed changes, so it has to read all secrets that it needs. The revision is found
+ * first, because changes during that time are sent afterwards.
  */
 async function reportGap(
   parts: Parts,
@@ -150,7 +150,7 @@ async function reportGap(
     await post(parts, address, { webhook: name, namespace, below: path, changes });
     if (!signal.aborted) await note(parts.records, name, revision);
   } catch {
-    // The next attempt sends it.
+    // The next attempt sends the message.
   }
 }
 
@@ -159,7 +159,7 @@ async function revisionNow(
   { namespace, path }: Webhook,
   signal: Cancellation,
 ): Promise<number> {
-  // A watch reports the revision where it begins at once.
+  // A watch reports its starting revision at once.
   for await (const { revision } of changes({ namespace, path, afterRevision: 0, signal }))
     return revision;
   return 0;

@@ -9,7 +9,7 @@ import type { Service } from './service.ts';
 import { signatureOf, signingKeyOf } from './signed-webhooks.ts';
 
 const LOOK_MS = 60_000;
-/** Each run reads the names of all secrets. */
+/** The pause after an inventory, as a multiple of its duration, because each run reads the names of all secrets. */
 const LOOK_REST_FACTOR = 99;
 const ENDINGS_IN_MESSAGE = 100;
 const KINDS = ['secret', 'certificate', 'secret-id', 'token'] as const;
@@ -21,17 +21,17 @@ export async function takeInventory(
   foundation: Foundation,
   service: Pick<Service, 'keyring' | 'inventory'>,
 ): Promise<BackgroundJob> {
-  const look = await inventoryLook(foundation, service);
+  const check = await inventoryRun(foundation, service);
   return new BackgroundJob(foundation, {
     name: 'inventory',
     everyMs: LOOK_MS,
     restFactor: LOOK_REST_FACTOR,
-    run: look,
+    run: check,
   });
 }
 
 /** @returns a function that takes the inventory once, for Prometheus and, in signed messages, for the webhooks. */
-export async function inventoryLook(
+export async function inventoryRun(
   foundation: Foundation,
   { keyring, inventory }: Pick<Service, 'keyring' | 'inventory'>,
 ): Promise<(signal: Cancellation) => Promise<void>> {
@@ -55,12 +55,12 @@ export async function inventoryLook(
     }
     const ahead = await inventory.lookAhead(signal);
     if (ahead === undefined) return;
-    gauges.tell(ahead);
+    gauges.update(ahead);
     for (const { hook, address } of hooks) {
       try {
         await warn(hook, address, ahead.endings, signal);
       } catch (error) {
-        // The next run sends it again, and the other receivers get their messages anyway.
+        // The next run sends the warning again, and the other receivers get theirs anyway.
         posts.add(1, { outcome: 'failed' });
         log.warn({ webhook: hook.name, error: String(error) }, 'Cannot send expiry warnings yet');
       }
@@ -76,14 +76,14 @@ export async function inventoryLook(
     const theirs = all.filter(
       (one) => namespace === '' || `${one.namespace}/`.startsWith(`${namespace}/`),
     );
-    const untold = await inventory.untold(name, theirs);
-    for (let at = 0; at < untold.length; at += ENDINGS_IN_MESSAGE) {
-      const some = untold.slice(at, at + ENDINGS_IN_MESSAGE);
+    const unsent = await inventory.unsent(name, theirs);
+    for (let at = 0; at < unsent.length; at += ENDINGS_IN_MESSAGE) {
+      const some = unsent.slice(at, at + ENDINGS_IN_MESSAGE);
       const endings = some.map(shownOf);
       const message = utf8Bytes(JSON.stringify({ webhook: name, event: 'ending', endings }));
       await sendByPost(address, 'application/json', message);
       posts.add(1, { outcome: 'taken' });
-      await inventory.noteTold(name, some, theirs, signal);
+      await inventory.noteSent(name, some, theirs, signal);
     }
   }
 }
@@ -95,7 +95,7 @@ function shownOf({ kind, namespace, path, name, owner, endsAtMs, within }: Endin
 
 type Webhook = Foundation['config']['inventory']['webhooks'][number];
 
-/** All series exist from the first run on, so that an alert notices the first thing that expires soon. */
+/** Creates the inventory's gauges. All series exist from the start, so that an alert notices the first expiry. */
 function gaugesOf(foundation: Foundation) {
   const secrets = leaderGauge(foundation, {
     name: 'strongroom_secrets',
@@ -116,7 +116,7 @@ function gaugesOf(foundation: Foundation) {
     clear() {
       for (const gauge of [secrets, ending, reach]) gauge.clear();
     },
-    tell(ahead: Ahead) {
+    update(ahead: Ahead) {
       for (const age of secretAges) secrets.set(ahead.ages.get(age) ?? 0, { age });
       for (const kind of KINDS)
         for (const within of WITHIN) {

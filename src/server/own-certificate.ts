@@ -44,7 +44,7 @@ export class OwnCertificate {
     return new OwnCertificate(files, parts, found);
   }
 
-  /** Uses the present content of the files from here on. Open connections are not affected. */
+  /** Reloads the certificate from its files. Open connections are not affected. */
   async follow(): Promise<void> {
     const { log } = this.#parts;
     try {
@@ -57,7 +57,7 @@ export class OwnCertificate {
       log.info({}, 'Shows the new certificate of api.tls to clients');
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;
-      log.error({ error: error.message }, 'Kept the former certificate of api.tls');
+      log.error({ error: error.message }, 'Kept the previous certificate of api.tls');
     }
   }
 
@@ -66,7 +66,7 @@ export class OwnCertificate {
     const endsAtMs = Date.parse(new X509Certificate(certificate).validTo);
     this.#ends.set(endsAtMs / 1000);
     if (endsAtMs > clock.wallMs()) return;
-    log.warn({ file: this.#files.certificateFile }, 'The certificate of api.tls has ended');
+    log.warn({ file: this.#files.certificateFile }, 'The certificate of api.tls has expired');
   }
 }
 

@@ -17,7 +17,6 @@ const WANTED = {
   metrics: 'metricsConnectionsMax',
 } as const;
 
-/** The gates of all ports of a node. */
 export type PortGates = Set<Pick<ConnectionGate, 'crowd'>>;
 
 /**
@@ -57,7 +56,7 @@ export function portGate(
   return gate;
 }
 
-/** Node raises the soft limit to the hard one when it starts. */
+/** Returns the limit of open files. Node raises the soft limit to the hard one when it starts. */
 function openFilesMax(): number {
   try {
     const [, soft] =

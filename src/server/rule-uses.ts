@@ -4,7 +4,7 @@ import { type PeerRequest, RULES_AT_ONCE } from './cluster/peer-request.ts';
 import type { Foundation } from './foundation.ts';
 import type { Service } from './service.ts';
 
-/** A precision of one day is enough. */
+/** Interval of reports about used policy rules. A precision of one day is enough. */
 const REPORT_EVERY_MS = 3_600_000;
 /** Without a leader or keys, the next attempt follows after this time. */
 const LOOK_MS = 60_000;
@@ -14,13 +14,13 @@ type Uses = (PeerRequest & { readonly kind: 'rule-uses' })['uses'];
 /** Reports to the leader which policy rules were used on this node. Parts that it does not accept are sent again. */
 export async function reportRuleUses(
   ruleUses: Pick<RunningVault['ruleUses'], 'take' | 'restore'>,
-  tell: (uses: Uses) => Promise<unknown>,
+  report: (uses: Uses) => Promise<unknown>,
 ): Promise<void> {
   const seen = ruleUses.take();
   // An empty report is sent as well, because the leader records since when uses are counted.
   for (let at = 0; at === 0 || at < seen.length; at += RULES_AT_ONCE) {
     try {
-      await tell(seen.slice(at, at + RULES_AT_ONCE) as Uses);
+      await report(seen.slice(at, at + RULES_AT_ONCE) as Uses);
     } catch (error) {
       ruleUses.restore(seen.slice(at));
       throw error;
@@ -28,7 +28,7 @@ export async function reportRuleUses(
   }
 }
 
-/** If a node fails, only the uses since its last report are lost. */
+/** Reports the uses of policy rules regularly. If a node fails, only those since its last report are lost. */
 export function gatherRuleUses(
   foundation: Foundation,
   { exchange, vault }: Service,
@@ -41,7 +41,7 @@ export function gatherRuleUses(
     async run() {
       if (clock.monotonicMs() < dueMs) return;
       await reportRuleUses(vault.ruleUses, (uses) =>
-        exchange.askLeader({ kind: 'rule-uses', uses }),
+        exchange.callLeader({ kind: 'rule-uses', uses }),
       );
       dueMs = clock.monotonicMs() + REPORT_EVERY_MS;
     },

@@ -27,7 +27,7 @@ export async function secretRotation(
     help: 'Changes of secrets and passwords that were due or asked for, by their result. The node that leads counts them.',
     labels: ['result', 'engine'],
   });
-  // These exist from the start, so that the first change after a restart is an increase.
+  // The counters exist from the start, so that the first event after a restart shows as an increase.
   for (const engine of ['kv', 'database', 'directory'])
     for (const result of ['done', 'failed']) rotations.add(0, { result, engine });
   return {
@@ -41,7 +41,7 @@ export async function secretRotation(
 async function faultOf(path: string): Promise<string | undefined> {
   try {
     const found = await stat(path);
-    if (!found.isFile()) return 'it is no file';
+    if (!found.isFile()) return 'it is not a file';
     if ((found.mode & WRITABLE_BY_OTHERS) !== 0)
       return 'its group or others may write to it: take that right away with chmod go-w';
     await access(path, constants.X_OK);

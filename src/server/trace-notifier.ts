@@ -3,14 +3,14 @@ import { TRACES_AT_ONCE } from './cluster/peer-request.ts';
 
 /** Traces are collected for this long and sent together. The other node still has its parts then. */
 const GATHER_MS = 200;
-/** A node of an earlier release does not know this request. It may be updated by then. */
+/** Pause for a node of an earlier release, which does not know this request. It may be updated by then. */
 const NOT_KNOWN_MS = 10 * 60_000;
 
 export type NotifyNode = (node: number, traceIds: Iterable<string>) => Promise<unknown>;
 
 /** Notifies other nodes of the traces that this one stores, so that no parts are missing. Failures are ignored. */
 export class TraceNotifier implements Disposable {
-  tell: NotifyNode | undefined;
+  notify: NotifyNode | undefined;
   readonly #clock: Clock;
   readonly #waiting = new Map<number, Set<string>>();
   readonly #passedOverUntilMs = new Map<number, number>();
@@ -38,7 +38,7 @@ export class TraceNotifier implements Disposable {
     this.#timer = undefined;
     for (const [node, ids] of this.#waiting) {
       if ((this.#passedOverUntilMs.get(node) ?? 0) > this.#clock.monotonicMs()) continue;
-      this.tell?.(node, ids).catch((error: unknown) => {
+      this.notify?.(node, ids).catch((error: unknown) => {
         if (hasCode(error, 'request.invalid'))
           this.#passedOverUntilMs.set(node, this.#clock.monotonicMs() + NOT_KNOWN_MS);
       });

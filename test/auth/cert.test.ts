@@ -283,7 +283,7 @@ describe('a renewal', () => {
     (await tls.ask('POST auth/token/renew-self', {}, { token, ...(shown ? { shown } : {}) }))
       .status;
 
-  it('wants the same certificate, and that it is still let in', async () => {
+  it('wants the same certificate, and that it is still accepted', async () => {
     const [mine, other] = [await make({}), await make({})];
     const token = (await login(mine, 'all')).json.auth.client_token as string;
     expect(await renew(token, mine)).toBe(200);
@@ -304,7 +304,9 @@ describe('a renewal', () => {
 it('a role says what keeps its certificate from letting anybody in', async () => {
   const ended = await issue({ name: 'CN=Old CA', isCa: true, untilMs: nowMs - 1 }, nowMs);
   const told = await role('ended', { certificate: ended.certificate });
-  expect(warningOf(told)).toBe('The certificate "CN=Old CA" lets nobody in: it has ended');
+  expect(warningOf(told)).toBe(
+    'The certificate "CN=Old CA" cannot be used to log in: it has ended',
+  );
   expect((await role('good', { certificate: ca.certificate })).status).toBe(204);
   for (const name of ['ended', 'good']) await tls.ask(`DELETE auth/cert/certs/${name}`);
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { StrongroomError } from '../../../src/lib/index.ts';
 import { compare, sameState } from '../../checkers/same-state.ts';
-import type { Cluster } from '../../grounds/ground.ts';
-import { observationOf } from '../../grounds/observation.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import { observationOf } from '../../environments/observation.ts';
 
 type Secrets = Readonly<Record<string, string>>;
 
@@ -37,7 +37,7 @@ function clusterOf(nodes: Readonly<Record<string, Secrets>>): Cluster {
     }
   };
   const client = {
-    call: async (...asked: Parameters<typeof call>) => call(...asked),
+    call: async (...args: Parameters<typeof call>) => call(...args),
     close: () => Promise.resolve(),
   };
   return {
@@ -66,10 +66,10 @@ describe('the check that all nodes tell the same', () => {
 
   test('rejects a node that lacks, has more, or tells another value of a secret', async () => {
     const { d: _, ...fewer } = secrets;
-    expect(await judged({ n1: secrets, n2: fewer })).toContain('different things of');
+    expect(await judged({ n1: secrets, n2: fewer })).toContain('different data for');
     expect(await judged({ n1: secrets, n2: { ...secrets, 'a/x': '9' } })).toContain('a/x');
     expect(await judged({ n1: secrets, n2: secrets, n3: { ...secrets, 'a/c': '7' } })).toMatch(
-      /^n1 and n3 tell different things of .* a\/c$/,
+      /^n1 and n3 return different data for .* a\/c$/,
     );
     expect(await judged({ n1: secrets, n2: { ...secrets, e: 'alive' } })).toContain('of e');
   });

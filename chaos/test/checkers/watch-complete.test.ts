@@ -12,7 +12,7 @@ import { Scribe, verdict } from './evidence.ts';
 class Story extends Scribe<WatchInput, WatchOutput> {
   readonly changes: ShownChange[] = [];
   revision = 0;
-  readonly told = new Map<number, number>();
+  readonly positions = new Map<number, number>();
 
   puts(path: string): this {
     const change = this.#make(path);
@@ -27,7 +27,7 @@ class Story extends Scribe<WatchInput, WatchOutput> {
   }
 
   lists(watcher: number): this {
-    this.told.set(watcher, this.revision);
+    this.positions.set(watcher, this.revision);
     return this.ok(watcher, 'read', { kind: 'list' }, { kind: 'listed', revision: this.revision });
   }
 
@@ -36,15 +36,15 @@ class Story extends Scribe<WatchInput, WatchOutput> {
     watcher: number,
     change: (events: readonly ShownChange[]) => readonly ShownChange[] = (all) => all,
   ): this {
-    const after = this.told.get(watcher) ?? 0;
+    const after = this.positions.get(watcher) ?? 0;
     const events = change(this.changes.filter((one) => one.revision > after));
-    this.told.set(watcher, this.revision);
+    this.positions.set(watcher, this.revision);
     const output = { kind: 'told', events, revision: this.revision } as const;
     return this.ok(watcher, 'told', { kind: 'watch', after }, output);
   }
 
   isCompacted(watcher: number, floor: number): this {
-    const after = this.told.get(watcher) ?? 0;
+    const after = this.positions.get(watcher) ?? 0;
     return this.ok(watcher, 'told', { kind: 'watch', after }, { kind: 'compacted', floor });
   }
 
@@ -73,7 +73,7 @@ describe('the checker of watches', () => {
       .puts('c')
       .hears(10, ([a, , c]) => [a, c] as ShownChange[]);
     expect(await judged(shown)).toBe(
-      'tried: watcher 10 was not told of the put of b at revision 2 (2)',
+      'tried: watcher 10 did not receive the put of b at revision 2 (2)',
     );
   });
 
@@ -84,7 +84,7 @@ describe('the checker of watches', () => {
       .makes('a')
       .hears(10)
       .hears(11, () => []);
-    expect(await judged(shown)).toContain('watcher 11 was not told of the put of a');
+    expect(await judged(shown)).toContain('watcher 11 did not receive the put of a');
   });
 
   test('rejects what is told twice, or out of order', async () => {
@@ -113,12 +113,12 @@ describe('the checker of watches', () => {
     const ghost = story().lists(10).puts('a');
     ghost.revision = 2;
     ghost.hears(10, (events) => [...events, { kind: 'put', path: 'x', version: 1, revision: 2 }]);
-    expect(await judged(ghost)).toContain('revision 2 was told, which nobody made');
+    expect(await judged(ghost)).toContain('revision 2 was reported, but never written');
     const changed = story()
       .lists(10)
       .puts('a')
       .hears(10, ([a]) => [{ ...(a as ShownChange), version: 9 }]);
-    expect(await judged(changed)).toContain('two tell of revision 1 differently');
+    expect(await judged(changed)).toContain('two watchers report revision 1 differently');
   });
 
   test('rejects one unknown change that is told as two', async () => {
@@ -128,12 +128,12 @@ describe('the checker of watches', () => {
       .hears(10, ([a]) => [a as ShownChange]);
     shown.revision = 2;
     shown.hears(10, () => [{ kind: 'put', path: 'a', version: 2, revision: 2 }]);
-    expect(await judged(shown)).toContain('which nobody made');
+    expect(await judged(shown)).toContain('but never written');
   });
 
   test('rejects a watcher that hears nothing to the end', async () => {
     const shown = story().lists(10).puts('a').hears(10).puts('b');
-    expect(await judged(shown)).toContain('told nothing after revision 1');
+    expect(await judged(shown)).toContain('received nothing after revision 1');
   });
 
   test('accepts compaction of what was not told, and rejects it of what is kept', async () => {

@@ -1,9 +1,9 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { type Clock, SeededRandom } from '../../../src/lib/index.ts';
+import type { Cluster } from '../../environments/environment.ts';
+import { observationOf } from '../../environments/observation.ts';
 import { faultNamed, faults } from '../../faults/catalogue.ts';
-import type { Cluster } from '../../grounds/ground.ts';
-import { observationOf } from '../../grounds/observation.ts';
 import { FakeControls } from './fake-controls.ts';
 
 const names = ['voter-1', 'voter-2', 'voter-3'];
@@ -108,7 +108,7 @@ test.each(faults.map(({ name }) => name))(
     expect(fake.left.length > 0 || fake.calls.length > 0 || !fault.lasting).toBe(true);
     for (let twice = 0; twice < 2; twice++) for (const step of steps) await step();
     // Anything that still runs in the background would show up within these turns.
-    for (let turns = 0; turns < 50; turns++) await turn();
+    for (let ticks = 0; ticks < 50; ticks++) await turn();
     expect(fake.left).toEqual([]);
     expect(['mild', 'disruptive', 'destructive']).toContain(fault.danger);
   },

@@ -179,7 +179,7 @@ test('aborted, interrupted and empty runs say what they are', () => {
   } as const;
   const stopped = textOf(pageOf(sampleRecord({ faults: [], checks: [] }, interrupted)));
   expect(stopped).toContain('INTERRUPTED Stopped by hand');
-  expect(stopped).toContain('No fault was done.');
+  expect(stopped).toContain('No fault was injected.');
   expect(stopped).not.toMatch(/NaN|Infinity|undefined/);
 });
 
@@ -268,7 +268,7 @@ test('the page says from when on a write of this run was held up, and of an old 
   const now = textOf(sectionOf(pageOf({ ...record, workloads }), 'recovery'));
   expect(now).toContain('more than 412 ms to 735 ms, by client');
   const before = textOf(sectionOf(pageOf(record), 'recovery'));
-  expect(before).toContain('Held up is what took longer than 0.4 s');
+  expect(before).toContain('An operation counts as held up after 0.4 s');
 });
 
 test('a column that would be empty is left out, and parameters are told as a scenario writes them', () => {
@@ -276,14 +276,14 @@ test('a column that would be empty is left out, and parameters are told as a sce
   const [first, second] = record.faults;
   if (first === undefined || second === undefined) throw new Error('The sample has two faults');
   const parameters = { by: 1_500, refuse: false, quick: true, shape: 'isolate' };
-  const untold = (felt?: boolean) => {
+  const withFelt = (felt?: boolean) => {
     const { felt: _, ...rest } = first;
     const faults = [{ ...rest, parameters, ...(felt === undefined ? {} : { felt }) }];
     return textOf(sectionOf(pageOf({ ...record, faults }), 'recovery'));
   };
-  expect(untold()).toContain('by 1.50 s, quick, shape isolate');
-  expect(untold()).not.toContain('Felt');
-  expect(untold(true)).toMatch(/after the heal Felt .* yes/);
+  expect(withFelt()).toContain('by 1.50 s, quick, shape isolate');
+  expect(withFelt()).not.toContain('Felt');
+  expect(withFelt(true)).toMatch(/after the heal Felt .* yes/);
   const year = { ...first, parameters: { after: 31_536_000_000 } };
   const shown = textOf(sectionOf(pageOf({ ...record, faults: [year] }), 'recovery'));
   expect(shown).toContain('after 365 days');

@@ -45,7 +45,7 @@ test('a sound scenario is read, with its nodes named and its times in millisecon
     'west-1 west',
   ]);
   expect(scenario.timeline).toMatchObject([
-    { fault: 'kill', on: { kind: 'leader' }, atMs: 1_000, forMs: 2_000, place: { line: 14 } },
+    { fault: 'kill', on: { kind: 'leader' }, atMs: 1_000, forMs: 2_000, position: { line: 14 } },
   ]);
 });
 
@@ -86,8 +86,8 @@ test('a node that the cluster does not have is refused with those that it has', 
 test('a fault that a named ground cannot do is refused before anything runs', () => {
   const withoutCut = {
     ...vocabulary,
-    impossible: (fault: string, _: unknown, ground: string) =>
-      fault === 'kill' ? `the ground "${ground}" cannot do kill` : undefined,
+    impossible: (fault: string, _: unknown, environment: string) =>
+      fault === 'kill' ? `the ground "${environment}" cannot do kill` : undefined,
   };
   expect(() => parseScenario('sample.yaml', sound, withoutCut)).toThrow(
     'sample.yaml:14:12: the ground "processes" cannot do kill',
@@ -113,7 +113,7 @@ test('sentences about measures are read word for word', () => {
     'sample.yaml:18:5: unknown measure "write-recovry": did you mean write-recovery?',
   ]);
   expect(withObjective('write-rate > fast')).toEqual([
-    'sample.yaml:18:5: "fast" is no value of write-rate: write it like 100/s',
+    'sample.yaml:18:5: "fast" is not a value of write-rate: write it like 100/s',
   ]);
   expect(withObjective('leaders after kill == 1')[0]).toContain('cannot be followed by "after"');
 });

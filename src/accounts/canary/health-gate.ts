@@ -1,4 +1,4 @@
-import { askOutside, isOutsideAddress, lookUpOnly } from '../../egress/index.ts';
+import { isOutsideAddress, lookUpOnly, sendOutside } from '../../egress/index.ts';
 import type { Networks } from '../../lib/index.ts';
 import { isWithin } from './canary-bound.ts';
 import type { CanarySettings } from './canary-fields.ts';
@@ -24,7 +24,7 @@ export function healthGate(
   const get = async (url: URL) => {
     if (!mayConnect(url.hostname.replace(/^\[(.*)\]$/, '$1')))
       throw new Error('this node may not connect to its address');
-    return await askOutside(url, {
+    return await sendOutside(url, {
       ca,
       answerBytesMax: ANSWER_BYTES_MAX,
       lookup: lookUpOnly(mayConnect),

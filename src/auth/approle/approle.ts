@@ -60,9 +60,7 @@ export function approle(): Plugin {
   };
 }
 
-/**
- * Only these survive a restore. An older record of a limited secret id would bring back logins that were already used.
- */
+/** Whether a secret id has unlimited uses. Only those survive a restore, which would bring back used logins. */
 function isUnlimited({ usesLeft }: SecretId): boolean {
   return usesLeft === 0;
 }
@@ -80,9 +78,9 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      handle(c, asked) {
+      handle(c, request) {
         const { storage, mount, nowMs, remoteAddress } = c;
-        const name = nameOfRole(storage, mount, asked.roleId);
+        const name = nameOfRole(storage, mount, request.roleId);
         const role = name === undefined ? undefined : roles.read(c, name);
         if (name === undefined || role === undefined)
           throw wrongCredentials('No role has this role id');
@@ -92,12 +90,12 @@ function login(): Operation {
         let boundCidrs = role.tokenBoundCidrs ?? [];
         let madeBy: string | undefined;
         if (role.bindSecretId) {
-          const at = [name, hashOf(asked.secretId.trim())] as const;
+          const at = [name, hashOf(request.secretId.trim())] as const;
           const stored = readSecretId(storage, mount, ...at);
           // Expired secret ids are rejected even if they have not been deleted yet.
           if (stored === undefined)
             throw wrongCredentials(
-              'The role has no such secret id: it was used up, destroyed or tidied away, or never was',
+              'The role has no such secret id: it was used up, destroyed or deleted after its expiry, or never existed',
             );
           if (stored.expiresAtMs !== 0 && stored.expiresAtMs <= nowMs)
             throw wrongCredentials('The secret id has expired');
@@ -130,7 +128,7 @@ function login(): Operation {
       },
       renew(c, { meta }) {
         if (roles.read(c, meta['role_name'] ?? '') === undefined)
-          throw wrongCredentials('The role is gone');
+          throw wrongCredentials('The role was deleted');
       },
     },
   });

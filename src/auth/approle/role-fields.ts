@@ -11,7 +11,7 @@ type RoleFieldRequest = Readonly<Record<'mount' | 'role' | 'field', string>>;
 /** Two names of one setting, the older one last. */
 const NETWORK_FIELDS = ['secret-id-bound-cidrs', 'bound-cidr-list'] as const;
 
-/** By the last part of the path. */
+/** The settings of a role that have their own path, by the last part of that path. */
 const fields: ReadonlyMap<string, RoleField> = new Map([
   ['policies', 'tokenPolicies'],
   ['bind-secret-id', 'bindSecretId'],
@@ -48,9 +48,9 @@ export function roleFieldOperations(): readonly Operation[] {
       response: messages.roleFieldResponse,
       run: {
         kind: 'read',
-        handle(c, asked) {
-          const field = fieldOf(asked.field);
-          return { [field]: roles.require(c, asked.role)[field] ?? usual[field] };
+        handle(c, request) {
+          const field = fieldOf(request.field);
+          return { [field]: roles.require(c, request.role)[field] ?? usual[field] };
         },
       },
     }),
@@ -63,12 +63,12 @@ export function roleFieldOperations(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const field = fieldOf(asked.field);
-          const before = roles.require(c, asked.role);
-          if (asked[field] === undefined) throw invalidRequest(`missing ${asked.field}`);
-          const change = { [field]: asked[field] };
-          roles.write(c, asked.role, changedRole(change, before, before.roleId));
+        handle(c, request) {
+          const field = fieldOf(request.field);
+          const before = roles.require(c, request.role);
+          if (request[field] === undefined) throw invalidRequest(`missing ${request.field}`);
+          const change = { [field]: request[field] };
+          roles.write(c, request.role, changedRole(change, before, before.roleId));
           return {};
         },
       },
@@ -82,10 +82,10 @@ export function roleFieldOperations(): readonly Operation[] {
       response: messages.change,
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const field = fieldOf(asked.field);
-          const role = { ...roles.require(c, asked.role), [field]: usual[field] };
-          roles.write(c, asked.role, requireBound(role));
+        handle(c, request) {
+          const field = fieldOf(request.field);
+          const role = { ...roles.require(c, request.role), [field]: usual[field] };
+          roles.write(c, request.role, requireBound(role));
           return {};
         },
       },
@@ -97,5 +97,8 @@ export function roleFieldOperations(): readonly Operation[] {
 function fieldOf(name: string): RoleField {
   const found = fields.get(name);
   if (found !== undefined) return found;
-  throw pluginError('approle.not-found', 'Cannot find the setting: a role has none of this name');
+  throw pluginError(
+    'approle.not-found',
+    'Cannot find the setting: roles have no setting of this name',
+  );
 }

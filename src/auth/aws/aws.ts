@@ -57,7 +57,7 @@ export function aws(clock: Clock = systemClock): Plugin {
   };
 }
 
-/** The data for checking a caller again, because the signed request is too old by then. */
+/** The caller's data for the check at each renewal, when the credentials of the login have expired. */
 interface Subject {
   readonly role: string;
   readonly caller: Caller;
@@ -89,13 +89,13 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
-        // A role that doesn't exist costs no request to AWS.
-        if (asked.role !== '') roleOf(c, asked.role);
+      async prove(c, input) {
+        // Fails early for an unknown role, which saves a request to AWS.
+        if (input.role !== '') roleOf(c, input.role);
         const config = clientConfigOf(c.storage, c.mount);
-        const request = callerRequest(config, asked, c.nowMs);
+        const request = callerRequest(config, input, c.nowMs);
         const caller = await callerOf(request, { ...c, retries: retriesOf(config) });
-        const name = (asked.role || caller.name).toLowerCase();
+        const name = (input.role || caller.name).toLowerCase();
         const role = roleOf(c, name);
         const fullArn = await requireBound(c, config, role, caller);
         const alias = aliasOf(identityConfigOf(c.storage, c.mount), caller, role.roleId);
@@ -148,5 +148,5 @@ async function requireBound(
 }
 
 function notBound() {
-  return wrongCredentials('The caller is none of those that bound_iam_principal_arn names');
+  return wrongCredentials('The caller is not in bound_iam_principal_arn');
 }

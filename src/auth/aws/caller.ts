@@ -1,23 +1,26 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import { type AwsQuestion, askAws, unavailable } from './ask-aws.ts';
+import { type AwsCallOptions, callAws, unavailable } from './call-aws.ts';
 import type { CallerRequest } from './caller-request.ts';
 import { type Caller, callerFrom } from './principal.ts';
 
-/** In an answer to another action, these texts may be chosen by somebody else. */
+/** The XML path of the caller's identity. In responses to other actions, an attacker may choose the text. */
 const RESULT = 'GetCallerIdentityResponse/GetCallerIdentityResult';
 
 /**
  * Asks STS who has signed a request.
  * @throws StrongroomError `auth.wrong-credentials`, `aws.unavailable`
  */
-export async function callerOf(request: CallerRequest, asking: AwsQuestion): Promise<Caller> {
-  const { status, textAt, refusal } = await askAws(request.sts.url, request, asking);
+export async function callerOf(
+  request: CallerRequest,
+  callOptions: AwsCallOptions,
+): Promise<Caller> {
+  const { status, textAt, refusal } = await callAws(request.sts.url, request, callOptions);
   if (status !== 200)
     throw wrongCredentials(`STS refuses the signed request: ${refusal || `status ${status}`}`);
   const arn = textAt(`${RESULT}/Arn`);
   const userId = textAt(`${RESULT}/UserId`);
   if (arn === undefined || userId === undefined) {
-    asking.log.warn({ host: new URL(request.sts.url).host }, 'This is not an answer of STS');
+    callOptions.log.warn({ host: new URL(request.sts.url).host }, 'This is not an answer of STS');
     throw unavailable();
   }
   const caller = callerFrom(arn, userId);

@@ -10,7 +10,7 @@ import {
 import { mountConfig } from '../mount-config.ts';
 import { mountField } from '../names.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { client: 1, role: 2, identity: 3, account: 4, key: 5 } as const;
 
 export interface ClientConfig {
@@ -34,7 +34,7 @@ const AWS_SERVER = /^(?:sts|iam)[\w.-]*\.amazonaws\.com(?:\.cn)?$/;
 
 const text = (about: string) => ({ type: 'string', max: 2048, about }) as const;
 export const clientFields = {
-  // Hidden in the audit log, because people mix it up with the secret one.
+  // The access key is hidden in the audit log, because people mix it up with the secret key.
   accessKey: {
     ...text('Access key id of the vault, which looks up roles and users in IAM'),
     sensitive: true,
@@ -79,7 +79,7 @@ export const USUAL: ClientConfig = {
 };
 
 const why = 'the vault uses the key in access_key and secret_key, or node_identity';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   endpoint: { is: '', why: 'there are no logins by the documents of EC2 instances' },
   role_arn: { is: '', why },
@@ -96,17 +96,17 @@ const config = mountConfig<ClientConfig>({
     'Shows that configuration, but never the secret key',
   ],
   fields: clientFields,
-  alsoTold: { accessKey: clientFields.accessKey },
+  responseOnly: { accessKey: clientFields.accessKey },
   http: { fixed },
   usual: USUAL,
-  checked(given, { namespace, caller }) {
-    if (given.nodeIdentity !== '' && namespace.path !== '')
+  checked(input, { namespace, caller }) {
+    if (input.nodeIdentity !== '' && namespace.path !== '')
       throw invalidRequest('Only the root namespace may use the identity of the node');
-    return validConfig(given, { caller });
+    return validConfig(input, { caller });
   },
 });
 
-/** Logins work without a configuration: they then ask the global STS. */
+/** Returns the client configuration or its defaults. Without one, logins use the global STS. */
 export function clientConfigOf(...at: Parameters<typeof config.read>): ClientConfig {
   return config.read(...at) ?? USUAL;
 }
@@ -135,10 +135,10 @@ export const clientOperations = [
 
 /** @throws StrongroomError `request.invalid` */
 export function validConfig(
-  given: ClientConfig,
+  input: ClientConfig,
   { caller }: Pick<WriteContext, 'caller'>,
 ): ClientConfig {
-  const { stsEndpoint, stsRegion, iamEndpoint, accessKey, secretKey, maxRetries } = given;
+  const { stsEndpoint, stsRegion, iamEndpoint, accessKey, secretKey, maxRetries } = input;
   for (const [name, address] of Object.entries({ stsEndpoint, iamEndpoint })) {
     if (address === '') continue;
     const url = safeAddress(address);
@@ -149,16 +149,16 @@ export function validConfig(
       throw invalidRequest(`${name} other than AWS's is only for the root namespace`);
   }
   if (!/^[a-z\d-]*$/.test(stsRegion) || (stsEndpoint === '' && !isKnown(stsRegion)))
-    throw invalidRequest('stsRegion is no region of AWS, such as "eu-west-1"');
+    throw invalidRequest('stsRegion is not an AWS region, such as "eu-west-1"');
   if ((accessKey === '') !== (secretKey === ''))
     throw invalidRequest('accessKey and secretKey are needed together');
-  if (!['', 'environment', 'instance'].includes(given.nodeIdentity))
+  if (!['', 'environment', 'instance'].includes(input.nodeIdentity))
     throw invalidRequest('node_identity is "environment" or "instance"');
-  if (given.nodeIdentity !== '' && accessKey !== '')
+  if (input.nodeIdentity !== '' && accessKey !== '')
     throw invalidRequest('Set access_key or node_identity, and not both');
   if (maxRetries > RETRIES_MAX && maxRetries !== RETRIES_BY_DEFAULT)
     throw invalidRequest(`maxRetries can be ${RETRIES_MAX} at most`);
-  return given;
+  return input;
 }
 
 function isKnown(region: string): boolean {
@@ -169,15 +169,15 @@ export function retriesOf({ maxRetries }: ClientConfig): number {
   return maxRetries === RETRIES_BY_DEFAULT ? RETRIES : maxRetries;
 }
 
-/** The STS that the settings name. */
+/** Returns the STS endpoint and region from the settings. */
 export function configuredSts({ stsEndpoint, stsRegion }: ClientConfig): AwsEndpoint {
   if (stsEndpoint === '') return stsOf(stsRegion) ?? GLOBAL_STS;
   return { url: stsEndpoint, region: stsRegion || GLOBAL_STS.region };
 }
 
 /**
- * The STS that may be asked about a signed request. The client can only choose among AWS's own, and only if the
- * settings allow it. Undefined if it has signed for another server.
+ * Returns the STS that verifies a signed request, or undefined if it was signed for another server. The client can only
+ * choose among AWS's own endpoints, and only if the settings allow it.
  */
 export function stsFor(
   settings: ClientConfig,

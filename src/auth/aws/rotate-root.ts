@@ -35,12 +35,12 @@ import {
 } from './client-config.ts';
 import { iamEndpoint } from './iam.ts';
 
-/** A quota of IAM that AWS does not raise. */
+/** Number of access keys that an IAM user can have. AWS does not raise this quota. */
 const KEYS_MAX = 2;
 const ONLY = 'key';
 const UNKNOWN_KEY = ['InvalidClientTokenId', 'SignatureDoesNotMatch', 'InvalidAccessKeyId'];
 
-/** The progress of a change. The key itself is in the configuration of the method. */
+/** The progress of a key rotation. The key itself is in the configuration of the auth method. */
 interface Progress extends Omit<RotatingKey, 'key'> {
   /** The id of the key that is being replaced. Somebody may have configured another one since. */
   readonly keyId: string;
@@ -153,9 +153,9 @@ function credentialsOf({ id, secret }: IssuedKey): AwsCredentials {
   return { accessKey: id, secretKey: secret };
 }
 
-/** The keys of the user to whom the credentials belong. */
+/** Manages the access keys of the IAM user that the credentials belong to. */
 function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clock): KeyServer {
-  const ask = async (
+  const send = async (
     service: 'iam' | 'sts',
     action: string,
     fields: Readonly<Record<string, string>>,
@@ -183,24 +183,24 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
   return {
     keysMax: KEYS_MAX,
     async list(signal) {
-      const answer = await ask('iam', 'ListAccessKeys', {}, signal);
+      const answer = await send('iam', 'ListAccessKeys', {}, signal);
       const result = 'ListAccessKeysResponse/ListAccessKeysResult';
       return answer.textsAt(`${result}/AccessKeyMetadata/member/AccessKeyId`);
     },
     async create(signal) {
-      const answer = await ask('iam', 'CreateAccessKey', {}, signal);
+      const answer = await send('iam', 'CreateAccessKey', {}, signal);
       const at = 'CreateAccessKeyResponse/CreateAccessKeyResult/AccessKey';
       const [id, secret] = [
         answer.textAt(`${at}/AccessKeyId`),
         answer.textAt(`${at}/SecretAccessKey`),
       ];
       if (id === undefined || secret === undefined)
-        throw serverUnreachable('Cannot use the answer to CreateAccessKey', 'it is none of AWS');
+        throw serverUnreachable('Cannot use the answer to CreateAccessKey', 'it is not from AWS');
       return { id, secret };
     },
     async isAccepted(key, signal) {
       try {
-        await ask('sts', 'GetCallerIdentity', {}, signal, credentialsOf(key));
+        await send('sts', 'GetCallerIdentity', {}, signal, credentialsOf(key));
         return true;
       } catch (error) {
         if (UNKNOWN_KEY.includes(codeOf(error))) return false;
@@ -209,7 +209,7 @@ function keyServer(config: ClientConfig, credentials: AwsCredentials, clock: Clo
     },
     async remove(id, signal) {
       try {
-        await ask('iam', 'DeleteAccessKey', { AccessKeyId: id }, signal);
+        await send('iam', 'DeleteAccessKey', { AccessKeyId: id }, signal);
       } catch (error) {
         if (!codeOf(error).startsWith('NoSuchEntity')) throw error;
       }

@@ -1,5 +1,5 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import type { AskAzure } from './ask-azure.ts';
+import type { AzureClient } from './azure-client.ts';
 import type { Caller, Resource } from './caller.ts';
 import { type AzureRole, isForAll } from './roles.ts';
 
@@ -10,17 +10,17 @@ const API_VERSION = '2022-03-01';
 /**
  * Checks a caller against a role. A bound that can't be checked refuses the caller.
  *
- * @param ask undefined if the vault has no identity of its own. Then only the facts in the token are known.
+ * @param azure undefined if the vault has no identity of its own. Then only the facts in the token are known.
  * @returns the name of the caller's scale set, if it is in one.
  * @throws StrongroomError `auth.wrong-credentials`, `azure.unavailable`
  */
 export async function admit(
   role: AzureRole,
   { objectId, groups, resource }: Caller,
-  ask: AskAzure | undefined,
+  azure: AzureClient | undefined,
 ): Promise<{ readonly scaleSet: string | undefined }> {
   if (!isIn(role.boundServicePrincipalIds, objectId))
-    throw wrongCredentials('The caller is none of bound_service_principal_ids');
+    throw wrongCredentials('The caller is not in bound_service_principal_ids');
   if (!isForAll(role.boundGroupIds) && !groups?.some((one) => isIn(role.boundGroupIds, one)))
     throw wrongCredentials(
       groups === undefined
@@ -39,7 +39,8 @@ export async function admit(
   if (!isIn(boundResourceGroups, resource.group))
     throw wrongCredentials('The resource is in none of bound_resource_groups');
   const isCompute = [MACHINE, SCALE_SET].includes(resource.type);
-  const known = ask !== undefined && isCompute ? await look(ask, resource, objectId) : undefined;
+  const known =
+    azure !== undefined && isCompute ? await readMachine(azure, resource, objectId) : undefined;
   const scaleSet = known?.scaleSet ?? setIn(resource);
   if (!isForAll(boundLocations) && !isIn(boundLocations, known?.location))
     throw wrongCredentials(
@@ -58,7 +59,7 @@ function unknown(bound: string): string {
   return `Cannot check ${bound}: it is for virtual machines and scale sets, and the method's configuration needs client_secret or use_managed_identity`;
 }
 
-/** Azure's names and ids are the same in upper and lower case. */
+/** Whether a list contains a name or id, ignoring case as Azure does. */
 function isIn(bound: readonly string[], value: string | undefined): boolean {
   if (isForAll(bound)) return true;
   return value !== undefined && bound.some((one) => one.toLowerCase() === value.toLowerCase());
@@ -69,9 +70,9 @@ function setIn(resource: Resource | undefined): string | undefined {
   return resource?.type === SCALE_SET ? resource.name : undefined;
 }
 
-/** The machine or scale set as it is now. It may be gone, or have lost the identity, since it got its token. */
-async function look(ask: AskAzure, { id, type, name }: Resource, objectId: string) {
-  const found = await ask(
+/** Reads the machine or scale set from Azure. It may be gone, or have lost the identity, since it got its token. */
+async function readMachine(azure: AzureClient, { id, type, name }: Resource, objectId: string) {
+  const found = await azure(
     `${encodeURI(id)}?api-version=${API_VERSION}`,
     type === MACHINE
       ? 'Microsoft.Compute/virtualMachines/read'

@@ -1,28 +1,28 @@
 import type { JWTPayload } from 'jose';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
-import { areGroupsElsewhere } from '../jwt/claims.ts';
+import { hasExternalGroups } from '../jwt/claims.ts';
 import { USUAL } from '../jwt/config.ts';
 import type { KeyRing } from '../jwt/keys.ts';
-import { provenClaims } from '../jwt/verify.ts';
+import { verifiedClaims } from '../jwt/verify.ts';
 import { type AzureConfig, cloudOf } from './config.ts';
 import { unavailable } from './unavailable.ts';
 
 /** The resource that uses a managed identity, such as a virtual machine. */
 export interface Resource {
-  /** As Azure spells it. */
+  /** The resource id, as Azure spells it. */
   readonly id: string;
   readonly subscription: string;
   readonly group: string;
-  /** In lower case, such as "microsoft.compute/virtualmachines". */
+  /** The resource type in lower case, such as "microsoft.compute/virtualmachines". */
   readonly type: string;
   readonly name: string;
 }
 
 export interface Caller {
-  /** The service principal. */
+  /** Id of the service principal. */
   readonly objectId: string;
   readonly applicationId: string;
-  /** Undefined if the token doesn't list them. */
+  /** The caller's groups; undefined if the token doesn't list them. */
   readonly groups?: readonly string[] | undefined;
   readonly resource?: Resource | undefined;
 }
@@ -49,9 +49,9 @@ export async function callerOf(
   try {
     version = decodeJwt(jwt)['ver'];
   } catch {
-    throw wrongCredentials('It is no signed token that can be read');
+    throw wrongCredentials('The token is not a valid JWT');
   }
-  // The addresses in the issuer's metadata, which has a document for each version.
+  // The issuer has a separate metadata document for each token version.
   const isNew = version === '2.0';
   const path = isNew ? 'discovery/v2.0/keys' : 'discovery/keys';
   const source = { ...USUAL, jwksUrl: `${authority}/${tenantId}/${path}` };
@@ -60,7 +60,7 @@ export async function callerOf(
       log.warn({ mount: mount.path, error: String(error) }, 'Azure publishes no usable keys');
       throw unavailable();
     });
-  const { claims } = await provenClaims(jwt, keysOf, () => ({
+  const { claims } = await verifiedClaims(jwt, keysOf, () => ({
     algorithms: ['RS256'],
     requiredClaims: ['exp'],
     currentDate: new Date(nowMs),
@@ -74,7 +74,7 @@ export async function callerOf(
   const objectId = claims['oid'];
   if (typeof objectId !== 'string' || objectId === '')
     throw wrongCredentials('The token names no service principal (oid)');
-  if (areGroupsElsewhere({ groupsClaim: 'groups' }, claims))
+  if (hasExternalGroups({ groupsClaim: 'groups' }, claims))
     throw wrongCredentials('The caller is in more groups than fit into the token');
   const { groups } = claims;
   return {

@@ -10,7 +10,7 @@ import {
 import { mountConfig } from '../mount-config.ts';
 import { mountField } from '../names.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
 export interface AzureConfig {
@@ -44,7 +44,7 @@ const fields = {
 } as const satisfies MessageSpec;
 
 const why = 'the vault uses client_secret, or the managed identity of its node';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   identity_token_audience: { is: '', why },
   identity_token_ttl: { is: 0, or: ['0s'], why },
@@ -69,7 +69,7 @@ const config = mountConfig<AzureConfig>({
     customEndpoint: {},
   },
   checked: validConfig,
-  doubts: ({ resource, environment }) =>
+  warnings: ({ resource, environment }) =>
     resource.replace(/\/$/, '') === azureCloud(environment)?.management ? [FOR_AZURE] : [],
 });
 
@@ -112,10 +112,10 @@ export function cloudOf({ environment, customEndpoint }: AzureConfig): AzureClou
 
 /** @throws StrongroomError `request.invalid` */
 function validConfig(
-  given: AzureConfig,
+  input: AzureConfig,
   { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
 ): AzureConfig {
-  const { tenantId, resource, clientId, clientSecret, useManagedIdentity, customEndpoint } = given;
+  const { tenantId, resource, clientId, clientSecret, useManagedIdentity, customEndpoint } = input;
   if (!/^[\w.-]{1,128}$/.test(tenantId)) throw invalidRequest('tenant_id is the id of a tenant');
   if (resource === '') throw invalidRequest('resource is required');
   if (clientSecret !== '' && useManagedIdentity)
@@ -126,16 +126,16 @@ function validConfig(
   // A tenant of the vault has no rights on the node, so its settings must not lead to the node's machine.
   if (caller.namespace.path !== '' && Object.keys(customEndpoint).length > 0)
     throw invalidRequest('custom_endpoint is only for the root namespace');
-  const usual = cloudOf({ ...given, customEndpoint: {} });
+  const usual = cloudOf({ ...input, customEndpoint: {} });
   for (const [name, address] of Object.entries(customEndpoint)) {
     if (!SERVERS.includes(name))
       throw invalidRequest(`custom_endpoint has ${SERVERS.join(' and ')}`);
     const url = safeAddress(address);
     if (url === undefined)
       throw invalidRequest(`custom_endpoint: ${name} begins with https://, or is on this machine`);
-    // Otherwise an administrator of this mount could have the node's access token sent to a server of their own.
+    // The server must be the cloud's own, or an administrator of this mount could steal the node's access token.
     if (useManagedIdentity && url.protocol === 'https:' && url.origin !== usual.management)
       throw invalidRequest('custom_endpoint cannot be another server with use_managed_identity');
   }
-  return given;
+  return input;
 }

@@ -17,7 +17,7 @@ import {
 } from '../token-settings.ts';
 import { kinds } from './config.ts';
 
-/** A role can name this many of each. */
+/** Maximum length of each list of bounds in a role. */
 const BOUNDS_MAX = 100;
 
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
@@ -46,8 +46,8 @@ export function roleOperations(): readonly Operation[] {
   const put = roles.put({
     summary: 'Creates a role for callers from Azure, or changes the given settings',
     requestFields: { ...changeOf(fields), ...tokenSettings },
-    changed(_, asked, before) {
-      const own = changedFields(fields, asked, before);
+    changed(_, request, before) {
+      const own = changedFields(fields, request, before);
       const bounds = Object.values(own);
       if (bounds.some((one) => one.length > BOUNDS_MAX))
         throw invalidRequest(`A role can name ${BOUNDS_MAX} of each at most`);
@@ -55,10 +55,10 @@ export function roleOperations(): readonly Operation[] {
         throw invalidRequest(
           'must have at least one bound constraint when creating/updating a role',
         );
-      // Otherwise every identity of the tenant could log in.
+      // A role needs at least one bound, or every identity of the tenant could log in.
       if (bounds.every(isForAll))
         throw invalidRequest('"*" names nobody: set another bound, or name the service principals');
-      return { ...settingsFrom(asked, before), ...own };
+      return { ...settingsFrom(request, before), ...own };
     },
   });
   return [put, ...roles.others()];

@@ -14,13 +14,13 @@ import { mountConfig } from '../mount-config.ts';
 import { mountField, nameField } from '../names.ts';
 import { requireSamePolicies } from '../renewal.ts';
 import { grantOf, policiesOf } from '../token-settings.ts';
+import { BundleCache } from './bundle-cache.ts';
 import type { Certificate, CertificateReader } from './certificate.ts';
 import { chainTo } from './chain.ts';
 import { matchesRole, metadataOf } from './match-role.ts';
-import { ReadBundles } from './read-bundles.ts';
 import { RevokedCertificates } from './revocations.ts';
 import { type CertRole, kinds, roleOperations, roles } from './roles.ts';
-import { type ResponderRules, StatusQuestions } from './status.ts';
+import { OcspQueries, type ResponderRules } from './status.ts';
 
 const auth = 'cert';
 /** Maximum number of roles that are tried if a login names none. */
@@ -33,7 +33,7 @@ interface CertConfig {
 
 /**
  * Logs clients in with their TLS certificate.
- * @param mayAskHere whether certificates may name OCSP responders on this machine, where no real responder runs.
+ * @param mayAskHere whether certificates may name OCSP responders on this machine, which real ones never do.
  */
 export function cert(
   reader: CertificateReader,
@@ -46,7 +46,7 @@ export function cert(
     type: auth,
     about: 'Logs clients in with their TLS certificate.',
     operations: [
-      login(new CertificateJudge(reader, revoked, { mayAskHere, outside })),
+      login(new CertificateChecker(reader, revoked, { mayAskHere, outside })),
       ...roleOperations(reader),
       ...revoked.operations(),
       ...config.operations,
@@ -64,22 +64,22 @@ export function cert(
 }
 
 /** Checks certificates, both for logins and for renewals. */
-class CertificateJudge {
+class CertificateChecker {
   readonly #reader: CertificateReader;
-  readonly #bundles: ReadBundles;
+  readonly #bundles: BundleCache;
   readonly #revoked: RevokedCertificates;
   readonly #responders: ResponderRules;
 
   constructor(reader: CertificateReader, revoked: RevokedCertificates, responders: ResponderRules) {
     this.#reader = reader;
-    this.#bundles = new ReadBundles(reader);
+    this.#bundles = new BundleCache(reader);
     this.#revoked = revoked;
     this.#responders = responders;
   }
 
   /** The OCSP queries of one login. */
-  questions(c: ProofContext): StatusQuestions {
-    return new StatusQuestions(this.#reader, c, this.#responders);
+  questions(c: ProofContext): OcspQueries {
+    return new OcspQueries(this.#reader, c, this.#responders);
   }
 
   /**
@@ -98,7 +98,7 @@ class CertificateJudge {
     } catch {
       // An unreadable certificate is treated like a missing one.
     }
-    throw wrongCredentials('The client has shown no certificate that can be read');
+    throw wrongCredentials('The client did not present a readable certificate');
   }
 
   /** Why the role rejects a certificate; undefined if it accepts it. */
@@ -106,7 +106,7 @@ class CertificateJudge {
     { storage, mount, nowMs }: ProofContext,
     role: CertRole,
     [client, ...others]: readonly [Certificate, ...Certificate[]],
-    questions: StatusQuestions,
+    questions: OcspQueries,
   ): Promise<string | undefined> {
     const trusted = await this.#bundles.read(role.certificate);
     const [first] = trusted;
@@ -119,18 +119,17 @@ class CertificateJudge {
         ? [client]
         : undefined;
     if (chain === undefined)
-      return 'The certificate does not come from that of the role, or is not good now';
-    if (!matchesRole(role, client))
-      return 'The names in the certificate are none that the role lets in';
+      return 'The certificate does not chain to the CA of the role, or is not valid now';
+    if (!matchesRole(role, client)) return 'The role does not allow the names in the certificate';
     if (!(await this.#revoked.allow(storage, mount, chain, nowMs)))
-      return 'The certificate is on a list of revoked ones, or such a list has run out';
+      return 'The certificate is on a revocation list, or such a list has expired';
     return (await questions.allow(role, client, chain[1]))
       ? undefined
-      : 'Its OCSP responder does not say that the certificate is good';
+      : 'The OCSP responder does not confirm the certificate';
   }
 }
 
-function login(door: CertificateJudge): Operation {
+function login(checker: CertificateChecker): Operation {
   return defineOperation({
     name: 'cert.login',
     summary: 'Exchanges the client certificate of the connection for a token',
@@ -145,27 +144,27 @@ function login(door: CertificateJudge): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
-        const shown = await door.shown(c);
-        const questions = door.questions(c);
+      async prove(c, request) {
+        const shown = await checker.shown(c);
+        const questions = checker.questions(c);
         const area = c.mount.area(kinds.role);
         const names =
-          asked.name === ''
+          request.name === ''
             ? (await c.storage.list(area, [], { limit: ROLES_TRIED_MAX })).names
-            : [asked.name.toLowerCase()];
+            : [request.name.toLowerCase()];
         const faults = new Set<string>();
         for (const name of names) {
           const role = roles.read(c, name);
-          const fault = role && (await door.faultFor(c, role, shown, questions));
+          const fault = role && (await checker.faultFor(c, role, shown, questions));
           if (fault !== undefined) faults.add(fault);
           if (role === undefined || fault !== undefined) continue;
           const [{ commonName, der }] = shown;
-          const told = metadataOf(role, shown[0]);
+          const certificateMetadata = metadataOf(role, shown[0]);
           const { enableIdentityAliasMetadata = false } = config.read(c.storage, c.mount) ?? {};
-          const metadata = enableIdentityAliasMetadata ? told : {};
+          const metadata = enableIdentityAliasMetadata ? certificateMetadata : {};
           const grant: TokenGrant = {
             ...grantOf(role),
-            meta: { ...told, cert_name: name },
+            meta: { ...certificateMetadata, cert_name: name },
             displayName: role.displayName,
             subject: fingerprint(der),
             ...(commonName === '' ? {} : { alias: { name: commonName, metadata } }),
@@ -175,14 +174,14 @@ function login(door: CertificateJudge): Operation {
         throw wrongCredentials([...faults].join('. ') || 'There is no such role');
       },
       async renew(c, { meta, policies, subject }) {
-        const shown = await door.shown(c);
+        const shown = await checker.shown(c);
         const role = roles.read(c, meta['cert_name'] ?? '');
-        if (role === undefined) throw wrongCredentials('The role is gone');
-        const fault = await door.faultFor(c, role, shown, door.questions(c));
+        if (role === undefined) throw wrongCredentials('The role was deleted');
+        const fault = await checker.faultFor(c, role, shown, checker.questions(c));
         if (fault !== undefined) throw wrongCredentials(fault);
         const isSame = fingerprint(shown[0].der) === subject;
         if (!isSame && !(config.read(c.storage, c.mount)?.disableBinding ?? false))
-          throw wrongCredentials('It is another certificate than that of the login');
+          throw wrongCredentials('The certificate differs from the one used to log in');
         requireSamePolicies(role, policies);
       },
     },
@@ -208,6 +207,6 @@ const config = mountConfig<CertConfig>({
     },
   },
   usual: { disableBinding: false, enableIdentityAliasMetadata: false },
-  isToldAtFirst: true,
+  showsDefaults: true,
   checked: (stored) => stored,
 });

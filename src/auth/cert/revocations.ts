@@ -35,7 +35,7 @@ interface StoredList {
   /** Address from which newer lists are downloaded. */
   readonly url?: string;
   readonly fetchedAtMs?: number;
-  /** Written by a tenant's administrator, so the address must not be one of the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly?: boolean;
 }
 
@@ -90,18 +90,19 @@ export class RevokedCertificates {
         response: { revision },
         run: {
           kind: 'procedure',
-          handle: async (c, asked) => {
+          handle: async (c, request) => {
             const { mount, nowMs } = c;
-            const name = lists.spelled(asked.name);
-            if ((asked.url === '') === (asked.crl === ''))
+            const name = lists.spelled(request.name);
+            if ((request.url === '') === (request.crl === ''))
               throw refused('give either its text (crl) or its address (url)');
             const isOutsideOnly = c.caller.namespace.path !== '';
             const stored: StoredList =
-              asked.url === ''
-                ? { crl: asked.crl }
-                : await this.#fetch(asked.url, isOutsideOnly, nowMs);
-            const keep = (storage: StorageTransaction) => this.#keep(storage, mount, name, stored);
-            await c.transact(keep, { answer: () => ({}) });
+              request.url === ''
+                ? { crl: request.crl }
+                : await this.#fetch(request.url, isOutsideOnly, nowMs);
+            const storeIn = (storage: StorageTransaction) =>
+              this.#store(storage, mount, name, stored);
+            await c.transact(storeIn, { answer: () => ({}) });
             return {};
           },
         },
@@ -115,7 +116,7 @@ export class RevokedCertificates {
     const { url: from, isOutsideOnly = false } = decodeRecord<StoredList>(value);
     if (from === undefined) return;
     const stored = await this.#fetch(from, isOutsideOnly, nowMs);
-    await transact((storage) => this.#keep(storage, mount, name, stored));
+    await transact((storage) => this.#store(storage, mount, name, stored));
   }
 
   async #fetch(from: string, isOutsideOnly: boolean, nowMs: number): Promise<StoredList> {
@@ -123,7 +124,7 @@ export class RevokedCertificates {
     return { crl: text, url: from, fetchedAtMs: nowMs, isOutsideOnly };
   }
 
-  async #keep(
+  async #store(
     storage: StorageTransaction,
     mount: MountRef,
     name: string,
@@ -131,7 +132,7 @@ export class RevokedCertificates {
   ): Promise<void> {
     const area = mount.area(kinds.crl);
     const revoked = await this.#reader.revocations(stored.crl).catch(() => {
-      throw refused('it is no list of revoked certificates in PEM');
+      throw refused('it is not a revocation list in PEM');
     });
     const { names } = await storage.list(area, [], { limit: LISTS_MAX });
     if (names.length >= LISTS_MAX && !names.includes(name))
@@ -141,16 +142,15 @@ export class RevokedCertificates {
       storage.put(area, [name], encodeRecord(stored));
       return;
     }
-    // Otherwise an attacker on the network could send any list, or an old one, and make revoked certificates valid
-    // again.
+    // A trusted CA must have signed the list, or an attacker on the network could make revoked certificates valid.
     if (!(await this.#isOfRole(storage, mount, revoked)))
-      throw refused('no role trusts who has signed it: name the authority in a role first');
+      throw refused('no role trusts its issuer: add the CA to a role first');
     const before = lists.read({ storage, mount }, name);
     const isOlder =
       before?.url === stored.url &&
       before !== undefined &&
       (await this.#open(before.crl)).thisUpdateMs > revoked.thisUpdateMs;
-    if (isOlder) throw refused('it is older than the one that is there');
+    if (isOlder) throw refused('it is older than the stored one');
     const expiresAtMs = nextFetchMs(fetchedAtMs, revoked.nextUpdateMs);
     storage.put(area, [name], encodeRecord(stored), { expiresAtMs });
   }
@@ -210,10 +210,10 @@ async function fetched(from: string, reach: Reach | undefined): Promise<string> 
     return await fetchList(from, (LIST_BYTES_MAX * 3) / 4, reach);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw refused(`${JSON.stringify(from)} gives none: ${why}`);
+    throw refused(`${JSON.stringify(from)} returns none: ${why}`);
   }
 }
 
 function refused(why: string): StrongroomError {
-  return invalidRequest(`Cannot take the list: ${why}`);
+  return invalidRequest(`Cannot use the revocation list: ${why}`);
 }

@@ -16,9 +16,9 @@ import {
   tokenSettings,
 } from '../token-settings.ts';
 import { type Certificate, type CertificateReader, readBundle } from './certificate.ts';
-import { hasIssued, responderAt, type StatusWish } from './status.ts';
+import { hasIssued, type OcspSettings, responderAt } from './status.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { role: 1, crl: 2, config: 3 } as const;
 
 const pem = (about: string) => ({ type: 'string', max: 64 * 1024, about }) as const;
@@ -26,7 +26,7 @@ const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
 const patterns = (of: string) =>
   texts(`${of}. "*" matches any text, and one pattern must match; none: any`);
 
-/** Lists that restrict the accepted certificates unless they are empty, and the extensions for the metadata. */
+/** The role's list settings: restrictions on certificates (empty: none), and the extensions to copy into metadata. */
 const lists = {
   allowedNames: patterns('Allowed common names, DNS names or e-mail addresses'),
   allowedCommonNames: patterns('Allowed common names'),
@@ -52,7 +52,9 @@ const fields = {
   ocspCaCertificates: pem('Additional CAs that may sign OCSP answers, in PEM'),
 } as const satisfies MessageSpec;
 
-export type CertRole = TokenSettings & MessageOf<typeof fields> & Pick<StatusWish, 'isOutsideOnly'>;
+export type CertRole = TokenSettings &
+  MessageOf<typeof fields> &
+  Pick<OcspSettings, 'isOutsideOnly'>;
 
 export const roles = new NamedRecords<CertRole>({
   type: 'cert',
@@ -71,12 +73,12 @@ export function roleOperations(reader: CertificateReader): readonly Operation[] 
     roles.put({
       summary: 'Creates a role for certificates, or changes the given settings',
       requestFields: { ...changeOf(fields), ...tokenSettings },
-      async changed({ caller }, asked, before, name) {
-        const own = changedFields(fields, asked, before);
-        await requireAskable(reader, own.certificate, own);
+      async changed({ caller }, request, before, name) {
+        const own = changedFields(fields, request, before);
+        await requireReachable(reader, own.certificate, own);
         // Clients send every setting back, with "" for a display name that they did not set.
         return {
-          ...settingsFrom(asked, before),
+          ...settingsFrom(request, before),
           ...own,
           displayName: own.displayName || name,
           isOutsideOnly: caller.namespace.path !== '',
@@ -93,17 +95,17 @@ export function roleOperations(reader: CertificateReader): readonly Operation[] 
 function warningOf({ node, fault, notAfterMs }: Certificate, nowMs: number): readonly string[] {
   const why = fault ?? (notAfterMs <= nowMs ? 'it has ended' : undefined);
   const name = node.subject.replaceAll('\n', ', ');
-  return why === undefined ? [] : [`The certificate "${name}" lets nobody in: ${why}`];
+  return why === undefined ? [] : [`The certificate "${name}" cannot be used to log in: ${why}`];
 }
 
 /** @throws StrongroomError `request.invalid` if no OCSP query could succeed, because every login would be rejected. */
-async function requireAskable(
+async function requireReachable(
   reader: CertificateReader,
   pem: string,
-  wish: StatusWish,
+  ocsp: OcspSettings,
 ): Promise<void> {
   const [trusted] = await readBundle(reader, pem);
-  const { ocspServersOverride = [], ocspCaCertificates = '' } = wish;
+  const { ocspServersOverride = [], ocspCaCertificates = '' } = ocsp;
   const others = ocspCaCertificates === '' ? [] : await readBundle(reader, ocspCaCertificates);
   const odd = ocspServersOverride.find((address) => responderAt(address) === undefined);
   if (odd !== undefined)
@@ -111,8 +113,8 @@ async function requireAskable(
       `Cannot ask ${JSON.stringify(odd)}: an OCSP responder has an address such as "http://ocsp.example"`,
     );
   const isPinned = trusted !== undefined && trusted.authoritiesBelowMax === undefined;
-  if (wish.ocspEnabled === true && isPinned && !others.some((one) => hasIssued(one, trusted)))
+  if (ocsp.ocspEnabled === true && isPinned && !others.some((one) => hasIssued(one, trusted)))
     throw invalidRequest(
-      'Cannot ask whether this certificate was revoked: give that of who signed it as ocsp_ca_certificates',
+      'Cannot check whether this certificate was revoked: put the certificate of its issuer into ocsp_ca_certificates',
     );
 }

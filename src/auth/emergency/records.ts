@@ -16,7 +16,7 @@ import {
 } from '../../vault/index.ts';
 import type { roleFields } from './messages.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { role: 1, request: 2, step: 3, notice: 4 } as const;
 
 /** Policies for an emergency, and the number of people who must approve their use. */
@@ -32,8 +32,8 @@ export interface EmergencyRequest extends ApprovableRequest {
 /** Returns the current id of an entity; undefined if it is disabled or deleted. */
 export type FindActive = (namespace: NamespaceRef['uuid'], entityId: string) => string | undefined;
 
-/** The namespace of somebody's entity. If the record lacks it, this is the mount's namespace or the root. */
-export function homeOf(
+/** Returns the namespace of a person's entity. If the record lacks it, this is the mount's namespace or the root. */
+export function namespaceOf(
   { entityId, namespaceId }: Participant,
   { uuid: here }: Pick<NamespaceRef, 'uuid'>,
   find: FindActive,
@@ -51,7 +51,7 @@ export function stateOf(
   here: Pick<NamespaceRef, 'uuid'>,
   find: FindActive,
 ): RequestState {
-  const idOf = (person: Participant) => find(homeOf(person, here, find), person.entityId);
+  const idOf = (person: Participant) => find(namespaceOf(person, here, find), person.entityId);
   const requester = idOf(request.asked);
   const others = new Set(request.approved.map(idOf));
   others.delete(undefined);
@@ -59,7 +59,7 @@ export function stateOf(
   return stateOfRequest(request, requester !== undefined && others.size >= request.role.approvals);
 }
 
-/** Whether it can still be approved or used. */
+/** Whether an emergency request can still be approved or used. */
 export function isOpen(request: EmergencyRequest): boolean {
   return ['waiting', 'approved'].includes(stateOfRequest(request, false));
 }

@@ -31,16 +31,16 @@ import { roles } from './roles.ts';
 
 const auth = 'emergency';
 const NOT_FOUND = 'emergency.not-found';
-/** Used to look up the people's current entities. */
+/** The parts of a request's context that are needed to look up people's current entities. */
 type IdentityView = Pick<ReadContext, 'storage' | 'namespace'>;
 
 const reason = { type: 'string', max: 1024, about: 'The reason that was given' } as const;
 
 export function requestOperations(): readonly Operation[] {
-  return [ask(), get(), list(), ...steps()];
+  return [createOperation(), get(), list(), ...steps()];
 }
 
-function ask(): Operation {
+function createOperation(): Operation {
   return defineOperation({
     name: 'emergency.ask',
     summary: 'Requests a role and gives a reason; others must approve it',
@@ -58,20 +58,20 @@ function ask(): Operation {
     },
     run: {
       kind: 'write',
-      handle(c, asked) {
+      handle(c, input) {
         const { storage, mount, caller, nowMs, random } = c;
-        const name = roles.spelled(asked.role);
+        const name = roles.spelled(input.role);
         const found = roles.read(c, name);
         if (found === undefined)
-          throw pluginError(NOT_FOUND, 'Cannot ask for the role: there is none such');
-        if (asked.reason.trim() === '')
-          throw invalidRequest('Cannot ask for the role: say the reason');
+          throw pluginError(NOT_FOUND, 'Cannot request the role: it does not exist');
+        if (input.reason.trim() === '')
+          throw invalidRequest('Cannot request the role: a reason is required');
         const requestId = newUuid(random);
         const shown = Buffer.from(random.bytes(32)).toString('base64url');
         const endsAtMs = nowMs + found.waitMs;
         const request: EmergencyRequest = {
           role: { ...found, name },
-          reason: asked.reason,
+          reason: input.reason,
           asked: participantOf(auth, caller, nowMs),
           keyHash: hashOfKey(shown),
           approved: [],
@@ -93,12 +93,15 @@ function steps(): readonly Operation[] {
     paths: { approve: at('approve'), refuse: at('refuse'), review: at('review') },
     request: { mount: mountField, role, id },
     response: { revision, ...shownRequest },
-    find(c, asked) {
+    find(c, input) {
       const { storage, mount, nowMs } = c;
-      const requestId = String(asked['id']);
+      const requestId = String(input['id']);
       const request = readRequest(storage, mount, requestId);
-      if (request === undefined || request.role.name !== String(asked['role']).toLowerCase())
-        throw pluginError(NOT_FOUND, 'Cannot find the request: the role has none of this id');
+      if (request === undefined || request.role.name !== String(input['role']).toLowerCase())
+        throw pluginError(
+          NOT_FOUND,
+          'Cannot find the request: the role has no request with this id',
+        );
       return {
         request,
         state: stateNow(c, request),
@@ -107,10 +110,10 @@ function steps(): readonly Operation[] {
           writeRequest(storage, mount, requestId, next, endsAtMs);
           noteStep({ storage, mount }, step, requestId, next, nowMs);
         },
-        response: (next) => told(c, requestId, next),
+        response: (next) => toResponse(c, requestId, next),
         objection(step) {
           const hasEnded = nowMs >= (request.usedAtMs ?? 0) + request.role.ttlMs;
-          return step === 'approve' || hasEnded ? undefined : 'its token still lives';
+          return step === 'approve' || hasEnded ? undefined : 'its token is still valid';
         },
       };
     },
@@ -128,11 +131,11 @@ function get(): Operation {
     response: { revision, ...shownRequest },
     run: {
       kind: 'read',
-      handle(c, asked) {
+      handle(c, request) {
         const { storage, mount } = c;
-        const found = readRequest(storage, mount, asked.id);
-        if (found !== undefined) return told(c, asked.id, found);
-        throw pluginError(NOT_FOUND, 'Cannot find the request: there is none such');
+        const found = readRequest(storage, mount, request.id);
+        if (found !== undefined) return toResponse(c, request.id, found);
+        throw pluginError(NOT_FOUND, 'Cannot find the request: it does not exist');
       },
     },
   });
@@ -156,16 +159,16 @@ function list(): Operation {
     },
     run: {
       kind: 'read',
-      async handle(c, asked) {
+      async handle(c, request) {
         const { storage, mount, nowMs } = c;
         const { items, more } = await pageOfItems(
           storage,
           mount.area(kinds.request),
-          asked,
+          request,
           (name) => {
             const found = readRequest(storage, mount, name);
             const isOver = found !== undefined && isOpen(found) && endOf(found) <= nowMs;
-            return found === undefined || isOver ? undefined : told(c, name, found);
+            return found === undefined || isOver ? undefined : toResponse(c, name, found);
           },
         );
         return { keys: items.map((one) => one.id), requests: items, more };
@@ -183,7 +186,7 @@ function stateNow({ storage, namespace }: IdentityView, request: EmergencyReques
   return stateOf(request, namespace, (home, id) => activePerson(storage, home, id)?.id);
 }
 
-function told(c: IdentityView, requestId: string, request: EmergencyRequest) {
+function toResponse(c: IdentityView, requestId: string, request: EmergencyRequest) {
   return {
     id: requestId,
     role: request.role.name,

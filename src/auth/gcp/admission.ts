@@ -1,6 +1,6 @@
 import { wrongCredentials } from '../../vault/index.ts';
-import type { AskGoogle } from './ask-google.ts';
 import type { Caller, Instance } from './caller.ts';
+import type { GoogleClient } from './google-client.ts';
 import type { GcpRole } from './roles.ts';
 
 /** The facts about a caller that a role accepts. */
@@ -9,40 +9,43 @@ export interface Admitted {
   readonly uniqueId?: string | undefined;
   readonly projectId: string | undefined;
   readonly instance: Instance | undefined;
-  /** The names of its project, folders and organisation, if the role wants them. */
+  /** The names of the caller's project, folders and organisation, if the role uses them as groups. */
   readonly groups: readonly string[];
 }
 
 /**
  * Checks a caller against a role. A bound that can't be checked refuses the caller.
  *
- * @param ask undefined if the vault has no account of its own. Then only the facts in the token are known.
+ * @param google undefined if the vault has no account of its own. Then only the facts in the token are known.
  * @throws StrongroomError `auth.wrong-credentials`, `gcp.unavailable`
  */
 export async function admit(
   role: GcpRole,
   caller: Caller,
-  ask: AskGoogle | undefined,
+  google: GoogleClient | undefined,
 ): Promise<Admitted> {
   const found =
     role.type === 'gce'
-      ? await admitInstance(role, caller, ask)
-      : await admitAccount(role, caller, ask);
+      ? await admitInstance(role, caller, google)
+      : await admitAccount(role, caller, google);
   if (!role.addGroupAliases) return { ...found, groups: [] };
-  return { ...found, groups: await groupsOf(found.projectId, required(ask, 'add_group_aliases')) };
+  return {
+    ...found,
+    groups: await groupsOf(found.projectId, required(google, 'add_group_aliases')),
+  };
 }
 
-async function admitAccount(role: GcpRole, caller: Caller, ask: AskGoogle | undefined) {
+async function admitAccount(role: GcpRole, caller: Caller, google: GoogleClient | undefined) {
   if (caller.instance !== undefined && !role.allowGceInference)
     throw wrongCredentials('The role does not let instances log in (allow_gce_inference)');
-  const account = ask === undefined ? caller : await accountFrom(ask, caller);
+  const account = google === undefined ? caller : await accountFrom(google, caller);
   const projectId = 'projectId' in account ? account.projectId : projectIn(caller.email);
   requireAccount(role, account);
   requireProject(role, projectId);
   return { ...account, projectId, instance: caller.instance };
 }
 
-async function admitInstance(role: GcpRole, caller: Caller, ask: AskGoogle | undefined) {
+async function admitInstance(role: GcpRole, caller: Caller, google: GoogleClient | undefined) {
   const { instance } = caller;
   if (instance === undefined)
     throw wrongCredentials('The token is not that of an instance, in the format "full"');
@@ -56,15 +59,16 @@ async function admitInstance(role: GcpRole, caller: Caller, ask: AskGoogle | und
       : regions.length === 0 || regions.some((one) => lastPart(one) === region);
   if (!isThere) throw wrongCredentials('The instance is in another zone or region');
   const labels = Object.entries(role.boundLabels);
-  if (ask !== undefined) {
-    const own = await instanceFrom(ask, instance);
+  if (google !== undefined) {
+    const own = await instanceFrom(google, instance);
     if (
       !labels.every(([key, value]) => Object.hasOwn(own.labels, key) && own.labels[key] === value)
     )
       throw wrongCredentials('The instance lacks one of bound_labels');
-    if (role.boundInstanceGroups.length > 0) await requireGroup(ask, role, instance, own.selfLink);
+    if (role.boundInstanceGroups.length > 0)
+      await requireGroup(google, role, instance, own.selfLink);
   } else if (labels.length > 0 || role.boundInstanceGroups.length > 0) {
-    required(ask, 'bound_labels and bound_instance_groups');
+    required(google, 'bound_labels and bound_instance_groups');
   }
   return { ...caller, projectId: instance.projectId, instance };
 }
@@ -84,14 +88,14 @@ function requireAccount({ boundServiceAccounts: bound }: GcpRole, { email, uniqu
   if (isBound) return;
   throw wrongCredentials(
     email === undefined || uniqueId === undefined
-      ? 'The service account is none of bound_service_accounts, as far as its token names it'
-      : 'The service account is none of bound_service_accounts',
+      ? 'The service account is not in bound_service_accounts, as far as its token names it'
+      : 'The service account is not in bound_service_accounts',
   );
 }
 
-/** The account as IAM knows it now. It may have been deleted or disabled since it got its token. */
-async function accountFrom(ask: AskGoogle, { email, uniqueId }: Caller) {
-  const found = await ask({
+/** Reads the service account from IAM. It may have been deleted or disabled since it got its token. */
+async function accountFrom(google: GoogleClient, { email, uniqueId }: Caller) {
+  const found = await google({
     server: 'iam',
     path: `/v1/projects/-/serviceAccounts/${encodeURIComponent(uniqueId ?? email ?? '')}`,
     permission: 'iam.serviceAccounts.get',
@@ -109,14 +113,14 @@ async function accountFrom(ask: AskGoogle, { email, uniqueId }: Caller) {
   return account;
 }
 
-async function instanceFrom(ask: AskGoogle, { id, name, projectId, zone }: Instance) {
-  const [project, place, own] = [projectId, zone, name].map(encodeURIComponent);
-  const found = await ask({
+async function instanceFrom(google: GoogleClient, { id, name, projectId, zone }: Instance) {
+  const [project, zoneName, own] = [projectId, zone, name].map(encodeURIComponent);
+  const found = await google({
     server: 'compute',
-    path: `/compute/v1/projects/${project}/zones/${place}/instances/${own}`,
+    path: `/compute/v1/projects/${project}/zones/${zoneName}/instances/${own}`,
     permission: 'compute.instances.get',
   });
-  // Another instance can get the same name.
+  // The id is compared, because a new instance can get the name of a deleted one.
   if (found === undefined || String(found['id']) !== id)
     throw wrongCredentials('The instance does not exist any more');
   return {
@@ -125,19 +129,19 @@ async function instanceFrom(ask: AskGoogle, { id, name, projectId, zone }: Insta
   };
 }
 
-/** A group is in the zone of its instances, or in their region. */
+/** Requires that the instance is in a bound instance group, which may be in its zone or in its region. */
 async function requireGroup(
-  ask: AskGoogle,
+  google: GoogleClient,
   role: GcpRole,
   { projectId, zone }: Instance,
   selfLink: string,
 ): Promise<void> {
-  const places = [`zones/${zone}`, `regions/${regionOf(zone)}`];
+  const locations = [`zones/${zone}`, `regions/${regionOf(zone)}`];
   for (const group of role.boundInstanceGroups)
-    for (const place of places) {
-      const path = `/compute/v1/projects/${encodeURIComponent(projectId)}/${place}/instanceGroups/${encodeURIComponent(group)}/listInstances`;
+    for (const zoneOrRegion of locations) {
+      const path = `/compute/v1/projects/${encodeURIComponent(projectId)}/${zoneOrRegion}/instanceGroups/${encodeURIComponent(group)}/listInstances`;
       const filter = new URLSearchParams({ filter: `instance eq ${selfLink}` });
-      const found = await ask({
+      const found = await google({
         server: 'compute',
         path: `${path}?${filter.toString()}`,
         body: {},
@@ -149,8 +153,11 @@ async function requireGroup(
   throw wrongCredentials('The instance is in none of bound_instance_groups');
 }
 
-async function groupsOf(projectId: string | undefined, ask: AskGoogle): Promise<readonly string[]> {
-  const found = await ask({
+async function groupsOf(
+  projectId: string | undefined,
+  google: GoogleClient,
+): Promise<readonly string[]> {
+  const found = await google({
     server: 'crm',
     path: `/v1/projects/${encodeURIComponent(projectId ?? '')}:getAncestry`,
     body: {},
@@ -163,24 +170,24 @@ async function groupsOf(projectId: string | undefined, ask: AskGoogle): Promise<
   return ancestors.map(({ resourceId }) => `${String(resourceId?.type)}-${String(resourceId?.id)}`);
 }
 
-function required(ask: AskGoogle | undefined, what: string): AskGoogle {
-  if (ask !== undefined) return ask;
+function required(google: GoogleClient | undefined, what: string): GoogleClient {
+  if (google !== undefined) return google;
   throw wrongCredentials(
     `Cannot check ${what} of the role: the method's configuration has neither credentials nor use_instance_identity`,
   );
 }
 
-/** The project in the address of an account that people have created. Ids of projects are never used again. */
+/** Returns the project in the e-mail address of a user-created service account. Project ids are never reused. */
 function projectIn(email = ''): string | undefined {
   return /@([a-z][a-z\d-]{4,28}[a-z\d])\.iam\.gserviceaccount\.com$/.exec(email)?.[1];
 }
 
-/** "us-east1-b" is in "us-east1". */
+/** Returns the region of a zone: "us-east1" for "us-east1-b". */
 function regionOf(zone: string): string {
   return zone.replace(/-[a-z\d]+$/, '');
 }
 
-/** Zones and regions can also be named by their URL. */
+/** Returns the name of a zone or region, which may be written as a URL. */
 function lastPart(text: string): string {
   return text.slice(text.lastIndexOf('/') + 1);
 }

@@ -1,8 +1,8 @@
 import type { JWTPayload } from 'jose';
 import { type ProofContext, wrongCredentials } from '../../vault/index.ts';
 import { USUAL } from '../jwt/config.ts';
-import { type KeyRing, WrongAnswer } from '../jwt/keys.ts';
-import { provenClaims } from '../jwt/verify.ts';
+import { type KeyRing, UnexpectedResponse } from '../jwt/keys.ts';
+import { verifiedClaims } from '../jwt/verify.ts';
 import { type GcpConfig, serverOf } from './config.ts';
 import { JWT_MS_MAX } from './roles.ts';
 import { unavailable } from './unavailable.ts';
@@ -25,7 +25,7 @@ export interface Caller {
 }
 
 const ISSUERS = ['https://accounts.google.com', 'accounts.google.com'];
-/** Every service account has such an address, and no person. */
+/** Matches the e-mail address of every service account, and of no person. */
 const EMAIL = /^[\w.-]{1,128}@[\w.-]{1,128}\.gserviceaccount\.com$/;
 const UNIQUE_ID = /^\d{1,32}$/;
 const SKEW_SECONDS = 60;
@@ -48,7 +48,7 @@ export async function callerOf(
   },
 ): Promise<Caller> {
   const { config, jwt } = options;
-  const { iss, sub = '' } = await unproven(jwt);
+  const { iss, sub = '' } = await decodeUnverified(jwt);
   const isOfGoogle = ISSUERS.includes(iss ?? '');
   if (!isOfGoogle && !EMAIL.test(sub) && !UNIQUE_ID.test(sub))
     throw wrongCredentials('The token is neither from Google nor from a service account');
@@ -58,12 +58,12 @@ export async function callerOf(
     (isOfGoogle ? rings.google : rings.accounts)
       .keysOf(source, nowMs, isMissing)
       .catch((error: unknown) => {
-        if (!isOfGoogle && error instanceof WrongAnswer && error.status === 404)
+        if (!isOfGoogle && error instanceof UnexpectedResponse && error.status === 404)
           throw wrongCredentials('Google has no keys of this service account');
         log.warn({ mount: mount.path, error: String(error) }, 'Google publishes no usable keys');
         throw unavailable();
       });
-  const { claims } = await provenClaims(jwt, keysOf, () => ({
+  const { claims } = await verifiedClaims(jwt, keysOf, () => ({
     algorithms: ['RS256'],
     requiredClaims: ['aud', 'exp', 'sub'],
     currentDate: new Date(nowMs),
@@ -83,13 +83,13 @@ export async function callerOf(
   return { email, uniqueId: sub, instance: instanceIn(claims) };
 }
 
-/** Only used to choose the keys that verify the token. */
-async function unproven(jwt: string): Promise<JWTPayload> {
+/** Decodes a token without verifying it. Only used to choose the keys that verify it. */
+async function decodeUnverified(jwt: string): Promise<JWTPayload> {
   const { decodeJwt } = await import('jose');
   try {
     return decodeJwt(jwt);
   } catch {
-    throw wrongCredentials('It is no signed token that can be read');
+    throw wrongCredentials('The token is not a valid JWT');
   }
 }
 

@@ -4,7 +4,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import type { MessageSpec, WriteContext } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
 export interface GcpConfig {
@@ -80,7 +80,7 @@ const ofCredentials = {
 
 const why = 'the vault uses the key in credentials, or the identity of its node';
 const noRotation = 'the vault does not replace the key in credentials';
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   service_account_email: { is: '', why },
   identity_token_audience: { is: '', why },
@@ -109,10 +109,10 @@ const config = mountConfig<GcpConfig>({
     'Shows the configuration, but never the key',
   ],
   fields,
-  alsoTold: ofCredentials,
+  responseOnly: ofCredentials,
   http: { fixed },
   usual: USUAL,
-  isToldAtFirst: true,
+  showsDefaults: true,
   checked: validConfig,
   shown({ credentials }) {
     if (credentials === '') return {};
@@ -123,7 +123,7 @@ const config = mountConfig<GcpConfig>({
 
 export const configOperations = config.operations;
 
-/** Logins work without a configuration, because Google publishes the keys that verify its tokens. */
+/** Returns the configuration or its defaults. Logins need none, because Google publishes the keys for its tokens. */
 export function configOf(...at: Parameters<typeof config.read>): GcpConfig {
   return config.read(...at) ?? USUAL;
 }
@@ -135,10 +135,10 @@ export function serverOf({ customEndpoint }: GcpConfig, name: keyof typeof SERVE
 
 /** @throws StrongroomError `request.invalid` */
 function validConfig(
-  given: GcpConfig,
+  input: GcpConfig,
   { namespace, caller }: Pick<WriteContext, 'namespace' | 'caller'>,
 ): GcpConfig {
-  const { credentials, useInstanceIdentity, customEndpoint, iamAlias, gceAlias } = given;
+  const { credentials, useInstanceIdentity, customEndpoint, iamAlias, gceAlias } = input;
   const key = credentials === '' ? undefined : googleKeyIn(credentials);
   // A tenant has no rights on the node, so its settings must not lead to the node's machine.
   if (caller.namespace.path !== '') requireGoogleAlone(key, customEndpoint);
@@ -156,7 +156,7 @@ function validConfig(
     const url = safeAddress(serverAddress(address));
     if (url === undefined)
       throw invalidRequest(`custom_endpoint: ${name} begins with https://, or is on this machine`);
-    // Otherwise an administrator of this mount could have the node's access token sent to a server of their own.
+    // The server must be the cloud's own, or an administrator of this mount could steal the node's access token.
     if (
       useInstanceIdentity &&
       url.protocol === 'https:' &&
@@ -167,18 +167,18 @@ function validConfig(
       );
   }
   return {
-    ...given,
-    iamMetadata: chosen('iam_metadata', given.iamMetadata, OF_ACCOUNTS),
-    gceMetadata: chosen('gce_metadata', given.gceMetadata, OF_INSTANCES),
+    ...input,
+    iamMetadata: chosen('iam_metadata', input.iamMetadata, OF_ACCOUNTS),
+    gceMetadata: chosen('gce_metadata', input.gceMetadata, OF_INSTANCES),
   };
 }
 
 function chosen(
   name: string,
-  given: readonly string[],
+  input: readonly string[],
   known: readonly string[],
 ): readonly string[] {
-  if (given.join() === 'default') return known;
-  if (given.every((one) => known.includes(one))) return given;
+  if (input.join() === 'default') return known;
+  if (input.every((one) => known.includes(one))) return input;
   throw invalidRequest(`${name} has some of ${known.join(', ')}, or only "default"`);
 }

@@ -29,14 +29,14 @@ export function gcp(): Plugin {
   };
 }
 
-/** The data for checking a caller again, because the token has ended by then. */
+/** The caller's data for the check at each renewal, when the credentials of the login have expired. */
 interface Subject {
   readonly role: string;
   readonly caller: Caller;
 }
 
 function login(): Operation {
-  // Each service account that signs tokens itself has keys of its own, so these must not displace Google's.
+  // Self-signed tokens have separate keys for each account, and these must not push Google's out of the cache.
   const rings = { google: new KeyRing(), accounts: new KeyRing() };
   return defineOperation({
     name: 'gcp.login',
@@ -53,14 +53,14 @@ function login(): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
-        const name = asked.role.toLowerCase();
+      async prove(c, request) {
+        const name = request.role.toLowerCase();
         const role = roleOf(c, name);
         const config = configOf(c.storage, c.mount);
         // Imported on demand, so a node starts without the library for signed tokens.
         const { callerOf } = await import('./caller.ts');
         const selfSignedMsMax = role.maxJwtExpMs;
-        const options = { config, role: name, jwt: asked.jwt.trim(), selfSignedMsMax };
+        const options = { config, role: name, jwt: request.jwt.trim(), selfSignedMsMax };
         const caller = await callerOf(rings, c, options);
         const { uniqueId, ...identity } = await identityOf(c, { role: name, caller });
         // An account that is created again has another id.
@@ -90,8 +90,8 @@ async function identityOf(c: ProofContext, { role: name, caller }: Subject) {
   const role = roleOf(c, name);
   const config = configOf(c.storage, c.mount);
   const { admit } = await import('./admission.ts');
-  const { askingGoogle } = await import('./ask-google.ts');
-  const found = await admit(role, caller, askingGoogle(config, c));
+  const { googleClient } = await import('./google-client.ts');
+  const found = await admit(role, caller, googleClient(config, c));
   return {
     uniqueId: found.uniqueId,
     displayName: `gcp-${found.instance?.name || found.email || found.uniqueId}`,

@@ -22,7 +22,7 @@ import { sentLabels } from './sent-labels.ts';
 
 const JWT_MS = 15 * 60_000;
 export const JWT_MS_MAX = 60 * 60_000;
-/** A role can name this many of each. */
+/** Maximum length of each list of bounds in a role. */
 const BOUNDS_MAX = 100;
 
 const texts = (about: string) => ({ type: { list: 'string' }, about }) as const;
@@ -86,13 +86,13 @@ export function roleOperations(): readonly Operation[] {
   const put = roles.put({
     summary: 'Creates a role for callers from Google Cloud, or changes the given settings',
     requestFields: requested,
-    changed({ random }, asked, before) {
+    changed({ random }, request, before) {
       const usual = { maxJwtExpMs: JWT_MS, allowGceInference: true };
-      const own = changedFields(fields, asked, before, usual);
+      const own = changedFields(fields, request, before, usual);
       if (before !== undefined && own.type !== before.type)
         throw invalidRequest('role type cannot be changed for an existing role');
       const role = {
-        ...settingsFrom(asked, before),
+        ...settingsFrom(request, before),
         ...own,
         roleId: before?.roleId ?? newUuid(random),
       };
@@ -114,9 +114,11 @@ function check(role: GcpRole): void {
   if (type !== 'iam' && type !== 'gce') throw invalidRequest('type is "iam" or "gce"');
   const isForAll = accounts.includes('*');
   if (isForAll && accounts.length > 1)
-    throw invalidRequest('"*" in bound_service_accounts is for all, so it stands alone');
+    throw invalidRequest(
+      '"*" in bound_service_accounts matches all accounts, so it must be the only entry',
+    );
   if (type === 'gce') {
-    // Google signs the tokens of all instances, also of those that belong to others.
+    // A project or account must be bound, because Google also signs tokens for other people's instances.
     if (projects.length === 0 && (accounts.length === 0 || isForAll))
       throw invalidRequest(
         'Name bound_projects or bound_service_accounts, or anybody could log in',
@@ -135,7 +137,7 @@ function check(role: GcpRole): void {
     throw invalidRequest('Zones, regions, instance groups and labels are for the type "gce"');
 }
 
-/** A part of a role has a path of its own, so that a policy can allow its change alone. */
+/** Builds the operation that edits one list of a role. It has its own path, so a policy can allow it alone. */
 function editOperation(
   part: { readonly name: string; readonly path: string; readonly summary: string },
   changed: (role: GcpRole, add: readonly string[], remove: readonly string[]) => GcpRole,

@@ -24,15 +24,17 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
   if (isForAnybody(role) && listOf(claims['aud']).length > 0)
     throw wrongCredentials('The token is for an audience, and the role has no bound_audiences');
   if (!fitsAudience(role.boundAudiences, claims['aud']))
-    throw wrongCredentials('The audience is none of bound_audiences of the role');
+    throw wrongCredentials('The audience is not in bound_audiences of the role');
   for (const [name, wanted] of Object.entries(parsed(role.boundClaims)))
     if (!isBound(role, claimAt(claims, name), wanted))
-      throw wrongCredentials(`The claim ${name} is not what bound_claims of the role says`);
+      throw wrongCredentials(`The claim ${name} does not match bound_claims of the role`);
   const name = plain(claimAt(claims, role.userClaim));
   if (name === undefined || name === '')
     throw wrongCredentials(`The token has no claim ${role.userClaim}, the user_claim of the role`);
-  if (areGroupsElsewhere(role, claims))
-    throw wrongCredentials('The token does not list the groups, but says where to ask for them');
+  if (hasExternalGroups(role, claims))
+    throw wrongCredentials(
+      'The token does not list the groups, but only names an address for them',
+    );
   const metadata = Object.entries(parsed(role.claimMappings)).flatMap(([claim, to]) => {
     const value = plain(claimAt(claims, claim));
     return value === undefined ? [] : [[to, value]];
@@ -49,7 +51,7 @@ export function identityOf(role: JwtRole, claims: Claims): ClaimedIdentity {
  * Some issuers replace a long list of groups with the address where it can be queried (OpenID Connect Core 1.0, 5.6.2;
  * Entra from 200 groups on). A login without the groups would lose rights, but also escape policies that deny access.
  */
-export function areGroupsElsewhere(
+export function hasExternalGroups(
   { groupsClaim }: Pick<JwtRole, 'groupsClaim'>,
   claims: Claims,
 ): boolean {
@@ -57,19 +59,19 @@ export function areGroupsElsewhere(
   return own(claims['_claim_names'], groupsClaim) !== undefined || claims['hasgroups'] === true;
 }
 
-/** Roles without a list are safe, because the caller has checked the audience or the token has none. */
-function fitsAudience(wanted: readonly string[], given: unknown): boolean {
-  return wanted.length === 0 || listOf(given).some((one) => wanted.includes(String(one)));
+/** Whether the token's audience fits the role. An empty list is safe: the caller checks tokens that have one. */
+function fitsAudience(wanted: readonly string[], input: unknown): boolean {
+  return wanted.length === 0 || listOf(input).some((one) => wanted.includes(String(one)));
 }
 
-/** The JSON was validated when the role was written. */
+/** Parses JSON from a role, which was validated when the role was written. */
 function parsed(text: string): Claims {
   return text === '' ? {} : (JSON.parse(text) as Claims);
 }
 
-function isBound(role: JwtRole, given: unknown, wanted: unknown): boolean {
+function isBound(role: JwtRole, input: unknown, wanted: unknown): boolean {
   const isGlob = role.boundClaimsType === 'glob';
-  const values = listOf(given).flatMap((one) => plain(one) ?? []);
+  const values = listOf(input).flatMap((one) => plain(one) ?? []);
   return listOf(wanted).some((pattern) =>
     values.some((value) => (isGlob ? isLike(String(pattern), value) : value === String(pattern))),
   );

@@ -4,12 +4,10 @@ import { invalidRequest } from '../../lib/index.ts';
 import type { MessageSpec, Operation } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2, spent: 3 } as const;
 
-/**
- * Only asymmetric signatures, because anybody who can verify a shared secret could also sign with it (RFC 8725 3.2).
- */
+/** The accepted algorithms. All are asymmetric, as anybody who verifies a shared secret could sign (RFC 8725 3.2). */
 export const ALGORITHMS: readonly string[] =
   'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA Ed25519'.split(' ');
 
@@ -26,9 +24,9 @@ export interface JwtConfig {
   readonly defaultRole: string;
   readonly oidcResponseMode: string;
   readonly oidcResponseTypes: readonly string[];
-  /** Encrypts the login state that the browser carries. */
+  /** The key that encrypts the login state, which the browser carries. */
   readonly stateKey: string;
-  /** Written by a tenant's administrator, so it must not lead to the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -51,13 +49,13 @@ export const fields = {
   jwtSupportedAlgs: { type: { list: 'string' }, about: 'Accepted algorithms; none: all secure' },
 } as const satisfies MessageSpec;
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   provider_config: {
     is: {},
     why: 'what browsers are sent to the issuer with is the same for all issuers',
   },
-  namespace_in_state: { is: true, why: 'the state tells the namespace' },
+  namespace_in_state: { is: true, why: 'the namespace is always part of the state' },
   override_allowed_server_names: {
     is: [],
     why: 'the issuer has to have a certificate for its own name',
@@ -139,7 +137,7 @@ export function requireValid(config: JwtConfig): void {
     try {
       createPublicKey(pem);
     } catch {
-      throw invalidRequest('error parsing public key: it is no public key in PEM');
+      throw invalidRequest('error parsing public key: it is not a public key in PEM');
     }
   }
 }

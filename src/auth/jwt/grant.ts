@@ -10,7 +10,7 @@ import { type Claims, identityOf } from './claims.ts';
 import { configOf } from './config.ts';
 import type { JwtRole, JwtRoles } from './roles.ts';
 
-/** Longer claims are rejected, because each token stores its claims. */
+/** Limit for the claims of a login, because each token stores them. */
 const CLAIMS_BYTES_MAX = 16 * 1024;
 
 /** @throws StrongroomError `auth.wrong-credentials` if the role rejects the claims. */
@@ -42,12 +42,12 @@ export function renewal(roles: JwtRoles) {
   return (c: ProofContext, token: IssuedToken) => {
     const role = roles.forLogin(c, token.meta['role'] ?? '');
     if (role === undefined || configOf(c.storage, c.mount) === undefined)
-      throw wrongCredentials('The role is gone');
+      throw wrongCredentials('The role was deleted');
     identityOf(role, JSON.parse(token.subject || '{}') as Claims);
     const isOld = c.nowMs >= token.createdAtMs + lifeTimes(c.mount.tuning ?? {}).maxMs;
     if (isOld && role.groupsClaim !== '')
       throw wrongCredentials(
-        'Its groups were told longer ago than the auth method lets tokens live',
+        'Its groups are older than the maximum token lifetime of the auth method',
       );
   };
 }

@@ -1,9 +1,9 @@
-import type { HttpQuestion } from '../../egress/index.ts';
-import { addressNamedBy, askHttps, type JsonAnswer } from '../outside/ask-https.ts';
+import type { OutsideRequest } from '../../egress/index.ts';
+import { addressNamedBy, type JsonAnswer, requestJson } from '../outside/request-json.ts';
 import type { JwtConfig } from './config.ts';
 import type { Issuer } from './keys.ts';
 
-/** The code with which a browser came back, and what was sent along when it left. */
+/** The authorization code from the browser's redirect, with the values that were sent in the authorization request. */
 interface BrowserCode {
   readonly code: string;
   readonly redirectUri: string;
@@ -15,7 +15,7 @@ export async function redeemCode(
   issuer: Issuer,
   config: JwtConfig,
   { code, redirectUri, verifier }: BrowserCode,
-  limits: Pick<HttpQuestion, 'reach' | 'signal'>,
+  limits: Pick<OutsideRequest, 'reach' | 'signal'>,
 ): Promise<JsonAnswer> {
   const address = addressNamedBy(config.oidcDiscoveryUrl, issuer.token_endpoint);
   if (address === undefined) throw new Error('The issuer names no address for tokens');
@@ -26,7 +26,7 @@ export async function redeemCode(
     redirect_uri: redirectUri,
     code_verifier: verifier,
   });
-  const ask = async (isBasic: boolean) => {
+  const send = async (isBasic: boolean) => {
     const body = new URLSearchParams(form);
     const both = `${encodeURIComponent(id)}:${encodeURIComponent(secret)}`;
     if (!isBasic) {
@@ -37,7 +37,7 @@ export async function redeemCode(
       'content-type': 'application/x-www-form-urlencoded',
       ...(isBasic ? { authorization: `Basic ${Buffer.from(both).toString('base64')}` } : {}),
     };
-    return await askHttps(address, {
+    return await requestJson(address, {
       method: 'POST',
       headers,
       body: body.toString(),
@@ -45,10 +45,10 @@ export async function redeemCode(
       ...limits,
     });
   };
-  // The header is the default (OpenID Connect Discovery 1.0, 3).
-  const ways = issuer.token_endpoint_auth_methods_supported ?? ['client_secret_basic'];
-  const isBasic = ways.includes('client_secret_basic');
-  const answer = await ask(isBasic);
+  // The client secret is sent in the Authorization header by default (OpenID Connect Discovery 1.0, 3).
+  const methods = issuer.token_endpoint_auth_methods_supported ?? ['client_secret_basic'];
+  const isBasic = methods.includes('client_secret_basic');
+  const answer = await send(isBasic);
   // An issuer may support both methods, but accept only one of them from this client.
-  return answer.json?.['error'] === 'invalid_client' ? await ask(!isBasic) : answer;
+  return answer.json?.['error'] === 'invalid_client' ? await send(!isBasic) : answer;
 }

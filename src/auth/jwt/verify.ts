@@ -32,10 +32,10 @@ export async function claimsOf(
 ): Promise<{ readonly claims: Claims; readonly keys: Keys }> {
   const keysOf = (isMissing: boolean) =>
     ring.keysOf(config, nowMs, isMissing).catch((error: unknown) => {
-      log.warn({ mount: mount.path, error: String(error) }, 'The keys of an issuer cannot be had');
+      log.warn({ mount: mount.path, error: String(error) }, 'Cannot fetch the keys of an issuer');
       throw unavailable(mount.type);
     });
-  const { claims, keys } = await provenClaims(jwt, keysOf, (found) => {
+  const { claims, keys } = await verifiedClaims(jwt, keysOf, (found) => {
     const issuer = config.boundIssuer || found.issuer?.issuer;
     const leewayMs = Math.max(role.expirationLeewayMs, role.notBeforeLeewayMs);
     return {
@@ -50,10 +50,10 @@ export async function claimsOf(
     };
   });
   if (isTimely(claims, role, nowMs)) return { claims, keys };
-  throw wrongCredentials('The signed token has ended, or is not good yet');
+  throw wrongCredentials('The signed token has expired, or is not valid yet');
 }
 
-/** By default, all secure ones. */
+/** Returns the accepted signature algorithms: by default, all secure ones. */
 export function algorithmsOf(chosen: readonly string[]): string[] {
   return [...(chosen.length > 0 ? chosen : ALGORITHMS)];
 }
@@ -63,7 +63,7 @@ export function algorithmsOf(chosen: readonly string[]): string[] {
  * @param keysOf fetches them again if the token names a missing one.
  * @throws StrongroomError `auth.wrong-credentials`, and what `keysOf` throws.
  */
-export async function provenClaims(
+export async function verifiedClaims(
   jwt: string,
   keysOf: (isMissing: boolean) => Promise<Keys>,
   optionsFor: (keys: Keys) => JWTVerifyOptions,
@@ -71,17 +71,17 @@ export async function provenClaims(
   let keys = await keysOf(false);
   const options = optionsFor(keys);
   try {
-    let proven: JWTVerifyResult;
+    let verifyWithKeys: JWTVerifyResult;
     try {
-      proven = await verify(jwt, keys, options);
+      verifyWithKeys = await verify(jwt, keys, options);
     } catch (error) {
       if (!isJoseError(error, 'ERR_JWKS_NO_MATCHING_KEY')) throw error;
       const newer = await keysOf(true);
       if (newer === keys) throw error;
       keys = newer;
-      proven = await verify(jwt, keys, options);
+      verifyWithKeys = await verify(jwt, keys, options);
     }
-    const { payload, protectedHeader } = proven;
+    const { payload, protectedHeader } = verifyWithKeys;
     const isForThis = protectedHeader.typ === undefined || TYPES.test(protectedHeader.typ);
     if (!isForThis) throw wrongCredentials('The signed token is of another kind (typ)');
     return { claims: payload, keys };
@@ -91,18 +91,18 @@ export async function provenClaims(
   }
 }
 
-/** Leaves out the library's message, because it may contain input. */
+/** Describes why a token was rejected. Leaves out the library's message, because it may contain input. */
 function faultOf(error: unknown): string {
-  if (isJoseError(error, 'ERR_JWT_EXPIRED')) return 'The signed token has ended';
+  if (isJoseError(error, 'ERR_JWT_EXPIRED')) return 'The signed token has expired';
   if (isJoseError(error, 'ERR_JWT_CLAIM_VALIDATION_FAILED'))
-    return `The claim ${error.claim} of the signed token is missing, or not what it has to be`;
+    return `The claim ${error.claim} of the signed token is missing, or has a wrong value`;
   if (isJoseError(error, 'ERR_JWKS_NO_MATCHING_KEY'))
     return 'The issuer has no key for the signed token';
   if (isJoseError(error, WRONG_SIGNATURE)) return 'The signature of the token is wrong';
-  return 'It is no signed token that can be read, or its algorithm is not taken';
+  return 'The token is not a valid JWT, or its algorithm is not accepted';
 }
 
-/** Several keys may fit a token that names none. */
+/** Verifies the signature. If the token names no key, every key that fits is tried. */
 async function verify(
   jwt: string,
   { find }: Keys,
@@ -128,8 +128,8 @@ async function verify(
 }
 
 /**
- * The expiry and the start have separate leeways, which the library does not support. As in Vault, a token without an
- * expiry is accepted for its leeway after it was issued.
+ * Whether a token is valid now. Expiry and start have separate leeways, which the library does not support. As in
+ * Vault, a token without an expiry is accepted for its leeway after it was issued.
  */
 function isTimely({ exp, nbf = 0, iat = 0 }: JWTPayload, role: JwtRole, nowMs: number) {
   const { expirationLeewayMs, notBeforeLeewayMs } = role;

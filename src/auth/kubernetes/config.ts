@@ -4,7 +4,7 @@ import { invalidRequest } from '../../lib/index.ts';
 import { type MessageSpec, pluginError, type WriteContext } from '../../vault/index.ts';
 import { mountConfig } from '../mount-config.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, role: 2 } as const;
 
 export interface KubernetesConfig {
@@ -15,7 +15,7 @@ export interface KubernetesConfig {
   readonly issuer: string;
   readonly disableLocalCaJwt: boolean;
   readonly disableIssValidation: boolean;
-  /** Written by a tenant's administrator, so it must not lead to the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -33,7 +33,7 @@ export const fields = {
   pemKeys: { type: { list: 'string' }, about: 'Public keys that verify its tokens, in PEM' },
 } as const satisfies MessageSpec;
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   use_annotations_as_alias_metadata: { is: false, why: 'annotations are not read' },
 };
@@ -57,7 +57,7 @@ export const { read: configOf, operations: configOperations } = mountConfig<Kube
     'Shows the configuration, but never the token',
   ],
   fields,
-  alsoTold: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
+  responseOnly: { tokenReviewerJwtSet: { type: 'bool', about: 'Whether it is set' } },
   http: { fixed },
   usual: USUAL,
   checked: validConfig,
@@ -66,20 +66,20 @@ export const { read: configOf, operations: configOperations } = mountConfig<Kube
 
 /** @throws StrongroomError `request.invalid`, `kubernetes.bad-reviewer` */
 export function validConfig(
-  given: KubernetesConfig,
+  input: KubernetesConfig,
   { caller }: Pick<WriteContext, 'caller'>,
 ): KubernetesConfig {
   const config = {
-    ...given,
-    kubernetesHost: withScheme(given.kubernetesHost),
-    tokenReviewerJwt: given.tokenReviewerJwt.trim(),
+    ...input,
+    kubernetesHost: withScheme(input.kubernetesHost),
+    tokenReviewerJwt: input.tokenReviewerJwt.trim(),
     isOutsideOnly: caller.namespace.path !== '',
   };
   check(config);
   return config;
 }
 
-/** Clients may send a host without a scheme. */
+/** Adds "https://" to a host, because clients may leave out the scheme. */
 function withScheme(host: string): string {
   return host === '' || /^https?:/.test(host) ? host : `https://${host}`;
 }
@@ -95,7 +95,7 @@ function check(config: KubernetesConfig): void {
   if (tokenReviewerJwt !== '' && tokenReviewerJwt.split('.').length !== 3) {
     throw pluginError(
       'kubernetes.bad-reviewer',
-      'compact JWS format must have three parts: token_reviewer_jwt is none',
+      'compact JWS format must have three parts: token_reviewer_jwt is not a JWT',
     );
   }
   try {

@@ -49,7 +49,7 @@ interface LoginRules {
   readonly outside: Reach;
 }
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   bound_service_account_namespace_selector: {
     is: '',
@@ -96,7 +96,7 @@ export function kubernetes(isLenient = false, allowAddresses = new Networks([]))
 }
 
 /** @throws StrongroomError `auth.wrong-credentials` */
-async function letIn(
+async function admit(
   c: ProofContext,
   name: string,
   token: string,
@@ -107,7 +107,7 @@ async function letIn(
   if (role === undefined || config === undefined || token === '')
     throw wrongCredentials('There is no such role, or no token was sent');
   if (isOpenToAll(role))
-    throw wrongCredentials('The role is open to all service accounts, which is not taken');
+    throw wrongCredentials('The role is open to all service accounts, which is not allowed');
   // Imported on demand, so a node starts without the library for signed tokens.
   const { accountOf, audiencesOf } = await import('./service-account.ts');
   const isForAny = role.audience === '' && isLenient;
@@ -116,8 +116,7 @@ async function letIn(
   const isBound =
     role.boundServiceAccountNames.some((one) => isLike(one, account.name)) &&
     role.boundServiceAccountNamespaces.some((one) => isLike(one, account.namespace));
-  if (!isBound)
-    throw wrongCredentials('The service account is none of those that the role lets in');
+  if (!isBound) throw wrongCredentials('The role does not allow this service account');
   return { role, account };
 }
 
@@ -137,12 +136,12 @@ function login(rules: LoginRules): Operation {
     run: {
       kind: 'login',
       onAnyNode: true,
-      async prove(c, asked) {
-        const token = asked.jwt.trim();
-        const { role, account } = await letIn(c, asked.role, token, rules);
+      async prove(c, request) {
+        const token = request.jwt.trim();
+        const { role, account } = await admit(c, request.role, token, rules);
         const { namespace, name, uid } = account;
         const meta = {
-          role: asked.role.toLowerCase(),
+          role: request.role.toLowerCase(),
           service_account_uid: uid,
           service_account_name: name,
           service_account_namespace: namespace,
@@ -153,16 +152,16 @@ function login(rules: LoginRules): Operation {
             ...grantOf(role),
             meta,
             displayName: `kubernetes-${namespace}-${name}`,
-            // Sent to the cluster with each renewal, because the cluster knows whether the account and the pod still
+            // The pod's token is sent to the cluster at each renewal, to check that the account and the pod still
             // exist.
             subject: token,
             alias: { name: alias, metadata: meta },
           });
       },
       async renew(c, { meta, subject }) {
-        const { account } = await letIn(c, meta['role'] ?? '', subject, rules);
+        const { account } = await admit(c, meta['role'] ?? '', subject, rules);
         if (account.uid !== meta['service_account_uid'])
-          throw wrongCredentials('The service account was made anew since');
+          throw wrongCredentials('The service account was deleted and created again');
       },
     },
   });
@@ -172,12 +171,12 @@ function putRole(isLenient: boolean): Operation {
   return roles.put({
     summary: 'Creates a role for service accounts, or changes the given settings',
     requestFields: { ...changeOf(fields), ...tokenSettings },
-    changed(_, asked, before) {
+    changed(_, request, before) {
       // Clients send "" for a field that they don't set.
-      const given = { ...asked, aliasNameSource: asked.aliasNameSource || undefined };
+      const input = { ...request, aliasNameSource: request.aliasNameSource || undefined };
       const usual = { aliasNameSource: 'serviceaccount_uid' };
-      const own = changedFields(fields, given, before, usual);
-      const role = { ...settingsFrom(asked, before), ...own };
+      const own = changedFields(fields, input, before, usual);
+      const role = { ...settingsFrom(request, before), ...own };
       check(role);
       return role;
     },
@@ -192,7 +191,7 @@ const ANY_AUDIENCE =
   'audience is empty: tokens that pods send to other services can be used to log in here too';
 
 const OPEN_TO_ALL =
-  'This role lets nobody in: "*" for both accounts and namespaces means every pod of the cluster. Name the accounts or the namespaces';
+  'Nobody can log in with this role: "*" for both accounts and namespaces means every pod of the cluster. Name the accounts or the namespaces';
 
 /**
  * Whether a role accepts every service account. Anybody who can start a pod could log in, so no login with it succeeds.

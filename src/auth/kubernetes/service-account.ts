@@ -2,21 +2,19 @@ import { decodeJwt, jwtVerify } from 'jose';
 import { isOwnCluster, ofPod, safeAddress } from '../../egress/index.ts';
 import type { Payload, Reach } from '../../lib/index.ts';
 import { type ProofContext, pluginError, wrongCredentials } from '../../vault/index.ts';
-import { askHttps, type JsonAnswer } from '../outside/ask-https.ts';
 import { isJoseError } from '../outside/jose-errors.ts';
 import { keysOfPem } from '../outside/pem-keys.ts';
+import { type JsonAnswer, requestJson } from '../outside/request-json.ts';
 import type { KubernetesConfig } from './config.ts';
 
 const SKEW_SECONDS = 60;
-/**
- * Only asymmetric signatures, because anybody who can verify a shared secret could also sign with it (RFC 8725 3.2).
- */
+/** The accepted algorithms. All are asymmetric, as anybody who verifies a shared secret could sign (RFC 8725 3.2). */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512'];
 
 export interface ServiceAccount {
   readonly name: string;
   readonly namespace: string;
-  /** Changes if the account is deleted and created again. */
+  /** An id that changes if the account is deleted and created again. */
   readonly uid: string;
 }
 
@@ -36,7 +34,7 @@ export async function accountOf(
   audiences: readonly string[],
 ): Promise<ServiceAccount> {
   const signed =
-    config.pemKeys.length === 0 ? undefined : await proven(c, config, token, audiences);
+    config.pemKeys.length === 0 ? undefined : await verifyWithKeys(c, config, token, audiences);
   if (config.kubernetesHost === '') {
     if (signed !== undefined) return signed;
     throw wrongCredentials(
@@ -45,7 +43,7 @@ export async function accountOf(
   }
   const account = await reviewed(c, outside, config, token, audiences);
   if (signed !== undefined && signed.uid !== account.uid)
-    throw wrongCredentials('The account was made anew since the token was signed');
+    throw wrongCredentials('The account was created again after the token was signed');
   return account;
 }
 
@@ -58,7 +56,7 @@ export function audiencesOf(token: string): readonly string[] {
   }
 }
 
-/** Helps operators whose pods are rejected. Most often, the role lacks the audience of their tokens. */
+/** Builds the error for a token whose audience the role lacks, the most common reason why pods are rejected. */
 function wrongAudience(token: string, audiences: readonly string[]): string {
   const wanted = audiences.length === 0 ? 'the API server' : audiences.join();
   const named = audiencesOf(token).join().slice(0, 256);
@@ -68,7 +66,7 @@ function wrongAudience(token: string, audiences: readonly string[]): string {
 }
 
 /** Verifies a token with the cluster's public keys. */
-async function proven(
+async function verifyWithKeys(
   { nowMs }: Pick<ProofContext, 'nowMs'>,
   { pemKeys, issuer, disableIssValidation, kubernetesHost }: KubernetesConfig,
   token: string,
@@ -76,7 +74,9 @@ async function proven(
 ): Promise<ServiceAccount> {
   // Without an API server, nothing else would notice that the token is for another service.
   if (audiences.length === 0 && kubernetesHost === '')
-    throw wrongCredentials('The role names no audience, which the keys alone cannot do without');
+    throw wrongCredentials(
+      'The role names no audience, which is required if only keys are configured',
+    );
   const options = {
     algorithms: ALGORITHMS,
     currentDate: new Date(nowMs),
@@ -109,7 +109,7 @@ async function proven(
  * @returns the answer, and whether the token itself had to authenticate the request.
  * @throws Error without an answer
  */
-export async function askReview(
+export async function requestReview(
   outside: Reach,
   config: KubernetesConfig,
   token: string,
@@ -118,20 +118,20 @@ export async function askReview(
 ): Promise<{ readonly answer: JsonAnswer; readonly isOwnReviewer: boolean }> {
   const host = config.kubernetesHost.replace(/\/$/, '');
   const address = safeAddress(`${host}/apis/authentication.k8s.io/v1/tokenreviews`);
-  if (address === undefined) throw new Error('The address is not one over TLS');
-  // Otherwise somebody who can write the configuration could send the pod's own token to another server.
+  if (address === undefined) throw new Error('The address does not use TLS');
+  // The node's own token only goes to its own cluster, or whoever writes the configuration could steal it.
   const isOwn = !config.disableLocalCaJwt && isOwnCluster(address.hostname);
   const [ca, own] = isOwn ? await Promise.all(['ca.crt', 'token'].map((file) => ofPod(file))) : [];
   const reviewer = config.tokenReviewerJwt || own || token;
-  const asked = {
+  const request = {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
     spec: { token, ...(audiences.length === 0 ? {} : { audiences }) },
   };
-  const answer = await askHttps(address, {
+  const answer = await requestJson(address, {
     method: 'POST',
     headers: { authorization: `Bearer ${reviewer}`, 'content-type': 'application/json' },
-    body: JSON.stringify(asked),
+    body: JSON.stringify(request),
     ca: config.kubernetesCaCert || ca,
     reach: config.isOutsideOnly ? outside : undefined,
     signal,
@@ -147,7 +147,7 @@ async function reviewed(
   token: string,
   audiences: readonly string[],
 ): Promise<ServiceAccount> {
-  const { answer, isOwnReviewer } = await askReview(
+  const { answer, isOwnReviewer } = await requestReview(
     outside,
     config,
     token,
@@ -161,7 +161,10 @@ async function reviewed(
   if (answer.status === 401 && isOwnReviewer)
     throw wrongCredentials('The API server does not know the token');
   if (answer.status !== 200 && answer.status !== 201) {
-    c.log.warn({ mount: c.mount.path, status: answer.status }, 'The API server reviews no token');
+    c.log.warn(
+      { mount: c.mount.path, status: answer.status },
+      'The API server does not review tokens',
+    );
     throw unavailable();
   }
   const { authenticated, error, user, audiences: accepted } = objectIn(answer.json?.['status']);
@@ -194,6 +197,6 @@ function objectIn(value: unknown): Payload {
 function unavailable() {
   return pluginError(
     'kubernetes.unavailable',
-    'Cannot tell who asks: the API server of the cluster reviews no tokens for this vault',
+    'Cannot verify the login: the cluster API server does not review tokens for this vault',
   );
 }

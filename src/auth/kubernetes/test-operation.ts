@@ -10,7 +10,7 @@ import { noServerAt, wrongSetting } from '../outside/wrong-setting.ts';
 import { fields, USUAL, validConfig } from './config.ts';
 
 const ANSWER_MS_MAX = 10_000;
-/** Not the token of any account. */
+/** A made-up token for the test, which belongs to no account. */
 const NO_TOKEN = 'strongroom-tests-its-settings';
 
 /** `kubernetes.test`: a form can try its settings before it saves them. Nothing is stored. */
@@ -28,18 +28,18 @@ export function testOperation(outside: Reach): Operation {
     },
     run: {
       kind: 'procedure',
-      async handle(c, asked) {
+      async handle(c, request) {
         const config = validConfig(
-          { ...USUAL, ...changedFields(fields, asked, undefined, USUAL) },
+          { ...USUAL, ...changedFields(fields, request, undefined, USUAL) },
           c,
         );
         const { kubernetesHost: host } = config;
         if (host === '') return { reviews: false };
-        // Loaded on demand, like for logins.
-        const { askReview } = await import('./service-account.ts');
+        // Imported on demand, so a node starts without this library.
+        const { requestReview } = await import('./service-account.ts');
         const signal = AbortSignal.timeout(ANSWER_MS_MAX);
-        const asking = askReview(outside, config, NO_TOKEN, [], signal);
-        const { answer, isOwnReviewer } = await asking.catch((error: unknown) => {
+        const review = requestReview(outside, config, NO_TOKEN, [], signal);
+        const { answer, isOwnReviewer } = await review.catch((error: unknown) => {
           throw noServerAt('kubernetesHost', host, error);
         });
         const { status } = answer;

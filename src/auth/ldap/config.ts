@@ -20,7 +20,7 @@ import {
   tokenSettings,
 } from '../token-settings.ts';
 
-/** On disk: never renumber. */
+/** The kinds of records. They are stored on disk, so never renumber them. */
 export const kinds = { config: 1, user: 2, group: 3 } as const;
 
 const text = (about: string, max = 4096) => ({ type: 'string', max, about }) as const;
@@ -66,7 +66,7 @@ export interface LdapConfig extends Texts, Flags, DirectorySettings, TokenSettin
   readonly writtenBindpass: string;
   /** The next password while the vault changes it. It may already be valid. */
   readonly nextBindpass: string;
-  /** A tenant's administrator wrote it, so it may not lead to the node's own machine. */
+  /** Set if a tenant's administrator wrote this record. Its addresses must then not lead to the node's own machine. */
   readonly isOutsideOnly: boolean;
 }
 
@@ -102,20 +102,20 @@ export const USUAL: LdapConfig = {
   ...settingsFrom({}, undefined),
 };
 
-/** Stored with a `bindpass` that the vault has not changed. */
+/** The values that mark a `bindpass` as not rotated by the vault. */
 const UNCHANGED = { writtenBindpass: '', nextBindpass: '' };
 
-/** Settings that tools write with each request, read back and compare. */
+/** Vault's settings that are accepted only for compatibility, because tools write, read back and compare them. */
 const fixed = {
   anonymous_group_search: {
     is: false,
-    why: 'who looks people up also looks for their groups',
+    why: 'the account that looks people up also searches for their groups',
   },
   use_pre111_group_cn_behavior: {
     is: false,
     why: 'groups are called as the directory calls them',
   },
-  dereference_aliases: { is: 'never', why: 'an alias could stand for somebody else' },
+  dereference_aliases: { is: 'never', why: 'an alias could refer to somebody else' },
   max_page_size: { is: -1, or: [0], why: 'answers come in one piece' },
 };
 
@@ -136,7 +136,7 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
       'Shows the configuration, but never the password',
     ],
     fields,
-    alsoGiven: {
+    requestOnly: {
       ...tokenSettings,
       clientTlsCert: {
         ...text('PEM: the certificate that the directory is shown', 65_536),
@@ -144,15 +144,18 @@ const configFor = ({ isLenient, outside }: DirectoryRules) =>
       },
       clientTlsKey: { ...text('PEM: its private key', 65_536), sensitive: true, optional: true },
     },
-    alsoTold: shownTokenSettings,
-    doubts: (config, asked) => [...warningsOf(config, asked), ...reachWarnings(config, outside)],
+    responseOnly: shownTokenSettings,
+    warnings: (config, request) => [
+      ...warningsOf(config, request),
+      ...reachWarnings(config, outside),
+    ],
     http: { fixed },
     usual: USUAL,
-    isToldAtFirst: true,
-    async checked(wanted, c, asked, before) {
+    showsDefaults: true,
+    async checked(wanted, c, request, before) {
       const stored = {
-        ...withHoldingPassword(wanted, before),
-        ...settingsFrom(asked as RequestedSettings, before),
+        ...withRotatedPassword(wanted, before),
+        ...settingsFrom(request as RequestedSettings, before),
         // Attributes have no letter case, and clients compare what they read back with Vault's spelling.
         userattr: wanted.userattr.toLowerCase(),
         isOutsideOnly: c.caller.namespace.path !== '',
@@ -169,11 +172,11 @@ export async function requireValid(config: LdapConfig, isLenient: boolean): Prom
   const { isFilter } = await import('./filter.ts');
   for (const name of ['userfilter', 'groupfilter'] as const)
     if (config[name] !== '' && !isFilter(config[name]))
-      throw invalidRequest(`${name} is no filter such as ${USUAL[name]}`);
+      throw invalidRequest(`${name} is not a filter such as ${USUAL[name]}`);
 }
 
-/** Tools write the original password again. If the vault has changed it since, the vault's password stays in use. */
-function withHoldingPassword(wanted: LdapConfig, before: LdapConfig | undefined): LdapConfig {
+/** Keeps the password that the vault has rotated, if a tool writes the original one again. */
+function withRotatedPassword(wanted: LdapConfig, before: LdapConfig | undefined): LdapConfig {
   const { binddn, bindpass } = wanted;
   if (before === undefined || before.binddn !== binddn) return { ...wanted, ...UNCHANGED };
   const isAsWritten =
@@ -209,11 +212,9 @@ function warningsOf(config: LdapConfig, { bindpass }: Payload): readonly string[
   const isOld = typeof bindpass === 'string' && !isSameSecret(bindpass, config.bindpass);
   return [
     ...(isOld
-      ? ['bindpass does not hold any more: the one that the vault has set since is kept']
+      ? ['bindpass is outdated: the password that the vault has set since stays in use']
       : []),
     ...warningsOfSettings(config),
-    ...(config.denyNullBind
-      ? []
-      : ['deny_null_bind: an empty password lets nobody in all the same']),
+    ...(config.denyNullBind ? [] : ['deny_null_bind: an empty password is refused anyway']),
   ];
 }

@@ -25,9 +25,9 @@ import {
 } from '../token-settings.ts';
 
 const auth = 'scep';
-/** On disk: never renumber. */
+/** The record kind of roles. On disk: never renumber. */
 const ROLE = 1;
-/** Roles that a login without a role tries. */
+/** Maximum number of roles that are tried if a login names none. */
 const ROLES_TRIED_MAX = 100;
 const CHALLENGE_MIN = 16;
 
@@ -60,7 +60,7 @@ const roles = new NamedRecords<Role>({
   shownFields: { ...fields, name: nameField, ...shownTokenSettings },
 });
 
-/** Lets devices in by a challenge that they share. The PKI engine logs them in when they send it by SCEP. */
+/** Logs devices in with a shared challenge password, which they send to the PKI engine by SCEP. */
 export function scep(): Plugin {
   return {
     kind: 'auth',
@@ -90,15 +90,15 @@ const login: Operation = defineOperation({
   response: authAnswer,
   run: {
     kind: 'login',
-    async handle(c, asked) {
+    async handle(c, request) {
       const area = c.mount.area(ROLE);
       const names =
-        asked.role === ''
+        request.role === ''
           ? (await c.storage.list(area, [], { limit: ROLES_TRIED_MAX })).names
-          : [asked.role.toLowerCase()];
+          : [request.role.toLowerCase()];
       for (const name of names) {
         const role = roles.read(c, name);
-        if (role === undefined || !isSame(asked.challenge, role.challenge)) continue;
+        if (role === undefined || !isSame(request.challenge, role.challenge)) continue;
         return c.issueToken({
           ...grantOf(role),
           meta: { role: name },
@@ -110,16 +110,16 @@ const login: Operation = defineOperation({
     },
     renew(c, { meta, policies }) {
       const role = roles.read(c, meta['role'] ?? '');
-      if (role === undefined) throw wrongCredentials('The role is gone');
+      if (role === undefined) throw wrongCredentials('The role was deleted');
       requireSamePolicies(role, policies);
     },
   },
 });
 
-/** Compares hashes, so that the time says nothing about the challenge. */
-function isSame(given: string, stored: string): boolean {
+/** Compares hashes, so that the duration reveals nothing about the challenge. */
+function isSame(input: string, stored: string): boolean {
   const hash = (text: string) => createHash('sha256').update(text).digest();
-  return stored !== '' && timingSafeEqual(hash(given), hash(stored));
+  return stored !== '' && timingSafeEqual(hash(input), hash(stored));
 }
 
 const own = { ...fields, challenge } as const;
@@ -131,8 +131,8 @@ const putRole: Operation = roles.put({
     challenge: { ...challenge, optional: true },
     ...tokenSettings,
   },
-  changed(_, asked, before) {
-    const { authType, displayName, ...changed } = changedFields(own, asked, before, {
+  changed(_, request, before) {
+    const { authType, displayName, ...changed } = changedFields(own, request, before, {
       authType: '',
       displayName: '',
       challenge: '',
@@ -145,6 +145,6 @@ const putRole: Operation = roles.put({
       throw invalidRequest(
         `challenge needs ${CHALLENGE_MIN} characters, because it can be guessed`,
       );
-    return { ...changed, authType, displayName, ...settingsFrom(asked, before) };
+    return { ...changed, authType, displayName, ...settingsFrom(request, before) };
   },
 });

@@ -9,13 +9,12 @@ import type { OutsideServers } from './outside-servers.ts';
 import { authorityOf } from './request-address.ts';
 import { isFor, isNamed } from './service-for.ts';
 
-/** A request of a program to a service. */
 export interface ServiceRequest {
   readonly request: IncomingMessage;
   readonly access: BrokerAccess;
   readonly service: BrokeredService;
   readonly target: RequestTarget;
-  /** Empty, or begins with "?". */
+  /** The query string with its "?", or empty. */
   readonly query: string;
   readonly servers: OutsideServers;
   readonly placeholders: Placeholders;
@@ -28,11 +27,11 @@ export interface ServiceUse extends Disposable {
 }
 
 /**
- * Asks whether the program may send the request, and then reads the credentials for it.
+ * Checks that the program may send the request, and then reads the credentials for it.
  * @throws Refusal, and StrongroomError from the vault.
  */
-export async function useService(asked: ServiceRequest, signal: AbortSignal): Promise<ServiceUse> {
-  const { request, access, service, target, query } = asked;
+export async function useService(input: ServiceRequest, signal: AbortSignal): Promise<ServiceUse> {
+  const { request, access, service, target, query } = input;
   if (service.rules.length > 0) requireNoOverride(headersIn(request.rawHeaders), query);
   const id = await access.use(
     {
@@ -49,7 +48,7 @@ export async function useService(asked: ServiceRequest, signal: AbortSignal): Pr
     isFinished = true;
   };
   try {
-    const credentials = await credentialsFor(asked);
+    const credentials = await credentialsFor(input);
     return { credentials, answered, [Symbol.dispose]: () => answered(0) };
   } catch (error) {
     answered(0);

@@ -15,7 +15,7 @@ export const ESTABLISHED = 'HTTP/1.1 200 Connection Established\r\n\r\n';
 /** The first byte of a TLS connection (RFC 8446 5.1). */
 const TLS_HANDSHAKE = 0x16;
 
-/** Connects a program to a server of no service, without looking at what they send. */
+/** Connects a program to a host that belongs to no service, without inspecting the traffic. */
 export async function passThrough(
   servers: OutsideServers,
   origin: Origin,
@@ -47,9 +47,9 @@ export async function openTunnel(
     isServer: true,
     ALPNProtocols: ['http/1.1'],
     secureContext: await certificates.contextFor(name),
-    // A client that asks for another name gets its certificate, and then an answer that it can read.
-    SNICallback: (asked, done) => {
-      const other = originOf(asked, true)?.host;
+    // A client that names another host in SNI gets a certificate for it, so that it can read the refusal.
+    SNICallback: (serverName, done) => {
+      const other = originOf(serverName, true)?.host;
       if (other === undefined || isIP(other) !== 0) done(new Error('Not the name of a host'));
       else
         certificates.contextFor(other).then(
@@ -69,14 +69,14 @@ export async function openTunnel(
     program.destroy();
     throw error;
   }
-  const asked = socket.servername;
-  const isSame = !asked || originOf(asked, true)?.host === host;
+  const requestedName = socket.servername;
+  const isSame = !requestedName || originOf(requestedName, true)?.host === host;
   return {
     origin,
     socket,
     refusal: isSame
       ? undefined
-      : ambiguous(`The TLS connection is for ${String(asked)}, but CONNECT named ${host}`),
+      : ambiguous(`The TLS connection is for ${String(requestedName)}, but CONNECT named ${host}`),
   };
 }
 

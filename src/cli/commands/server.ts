@@ -72,10 +72,10 @@ export async function runServer(
   const stopSignal = io.signal;
   // The server's code is imported here, so that every other command starts without loading a whole node.
   const {
-    beginsAgain,
+    shouldRestart,
     RetainedRoot,
     KindChange,
-    letHeapGrow,
+    tuneHeapGrowth,
     LiveConfig,
     removeAbandoned,
     startNode,
@@ -112,7 +112,7 @@ export async function runServer(
         log,
         metrics,
         signal: stopSignal,
-        kept: retainedRoot,
+        retainedRoot,
         askPin: (question) => askPin(io, question),
         firstRootToken: purpose?.firstRootToken,
         setUp: purpose?.setUp,
@@ -120,7 +120,7 @@ export async function runServer(
       await purpose?.greet();
       // The heap setting changes only after all code is loaded, because V8 rejects cached code that was compiled with
       // another.
-      letHeapGrow();
+      tuneHeapGrowth();
       const ended = await Promise.race([stopping, node.stopped]);
       if (ended === 'requested') {
         await node.stop();
@@ -130,7 +130,7 @@ export async function runServer(
         log.info({ kind: ended.because.kind }, 'Restarting the node, because its kind was changed');
       else log.error({ error: describe(ended.because) }, 'The node has stopped by itself');
       // The restart with empty state is recorded first, because a crash from here on must not restore the old state.
-      const isRestarting = await beginsAgain(config.dataDir, ended.because, systemClock);
+      const isRestarting = await shouldRestart(config.dataDir, ended.because, systemClock);
       await node.stop(isRestarting ? 'begin-again' : undefined);
       if (!isRestarting) return exitCodeOf(ended.because);
     }

@@ -1,5 +1,5 @@
 import { KeptLogin, likelyLogin, type SecretChanges } from '../../client/index.ts';
-import type { KnownSecret, SecretPlace } from '../../delivery/run/index.ts';
+import type { KnownSecret, SecretLocation } from '../../delivery/run/index.ts';
 import { SystemRandom, systemClock } from '../../lib/index.ts';
 import type { ProgramSession } from './program-session.ts';
 
@@ -23,7 +23,7 @@ export class ProgramLogins implements AsyncDisposable {
   }
 
   /** Reads a login from the vault. @returns undefined if the path is that of a KV secret. @throws StrongroomError */
-  async read(secret: SecretPlace): Promise<KnownSecret | undefined> {
+  async read(secret: SecretLocation): Promise<KnownSecret | undefined> {
     const path = `${secret.mount}/${secret.path}`;
     if (likelyLogin(path) === undefined || this.#secrets.has(path)) return undefined;
     const login = this.#logins.get(path) ?? this.#loginAt(path);

@@ -2,17 +2,17 @@ import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { likelyLogin } from '../../client/index.ts';
 import {
+  drainOutput,
   endAlike,
   environmentWith,
   isReadByRunner,
   type KnownSecrets,
   keyInFile,
   keyInMemory,
-  lastWords,
+  locationsOf,
   maskOutput,
   masksForGitHub,
   passSignals,
-  placesOf,
   readSecrets,
   SealedCopies,
   type SecretSource,
@@ -113,7 +113,7 @@ export async function runProgram(cli: Cli, words: readonly string[]): Promise<nu
   // The token is revoked right after the start, because no more secrets will be read.
   else if (!options.flag('passToken')) void session.logOut();
   const ending = await program.ended;
-  await lastWords(masked, last);
+  await drainOutput(masked, last);
   endAlike(ending);
   return statusOf(ending);
 }
@@ -126,7 +126,7 @@ function hideInLog(io: CliIo, values: Values): void {
 
 /** Makes the reads of `run` without starting the program, for `--show-policy`. */
 async function rehearseReads(cli: Cli, { wanted }: RunPlan): Promise<number> {
-  const locations = placesOf(wanted);
+  const locations = locationsOf(wanted);
   const assumed = { data: utf8Bytes('{}'), version: {} };
   for (const location of locations) {
     const login = likelyLogin(`${location.mount}/${location.path}`);
@@ -185,7 +185,7 @@ async function firstSecrets(
     old === undefined ? target.deadlineMs : Math.min(AWAY_AFTER_MS, target.deadlineMs);
   const options = { signal: io.signal, timeoutMs };
   try {
-    const read = await readSecrets(sourceOf(sources, options), placesOf(wanted));
+    const read = await readSecrets(sourceOf(sources, options), locationsOf(wanted));
     storeCopies(io, copies, read);
     return read;
   } catch (error) {
@@ -214,14 +214,14 @@ function copiesFor(io: CliIo, plan: RunPlan): SealedCopies | undefined {
     say(io, `Copies for when the vault is away can't be kept: there is ${why}`);
     return undefined;
   }
-  const locations = placesOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
+  const locations = locationsOf(wanted).map(({ mount, path }) => `${mount}/${path}`);
   const identity = [...target.addresses, target.namespace, ...locations];
   return new SealedCopies(join(cache, 'strongroom'), identity, key, offlineMs);
 }
 
 function storeCopies(io: CliIo, copies: SealedCopies | undefined, read: KnownSecrets): void {
   try {
-    const forbidden = copies?.keep(read, io.nowMs()) ?? [];
+    const forbidden = copies?.store(read, io.nowMs()) ?? [];
     if (forbidden.length === 0) return;
     const logins = forbidden.filter((name) => read.get(name)?.isLogin);
     if (logins.length > 0)
@@ -256,7 +256,7 @@ function follow(
     onChange,
     onTrouble: troubleOf(io),
     async read() {
-      const read = await readSecrets(sourceOf(sources), placesOf(plan.wanted));
+      const read = await readSecrets(sourceOf(sources), locationsOf(plan.wanted));
       const { values } = variablesIn(plan, read);
       // A failure to store the copies is not printed again, because it was reported at the start.
       storeCopies({ ...io, err: () => {} }, start.copies, read);
@@ -269,10 +269,12 @@ function follow(
       `Changes in ${mount} can't be watched, and are looked for each minute: ${error.message}`,
     ),
   );
-  sources.logins.onReplaced(() => watch.look());
+  sources.logins.onReplaced(() => watch.refresh());
   for (const { place, revision, isLogin } of start.known.values())
     if (isLogin !== true)
-      changes.follow(place.mount, place.path, () => watch.look(), { afterRevision: revision });
+      changes.follow(place.mount, place.path, () => watch.refresh(), {
+        afterRevision: revision,
+      });
   return {
     [Symbol.dispose]() {
       changes.close();

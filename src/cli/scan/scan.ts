@@ -4,7 +4,7 @@ import {
   Baseline,
   baselineText,
   type Finding,
-  IgnoredPlaces,
+  IgnoredLines,
   type LeftOut,
   openTeamRules,
   repositoryOf,
@@ -76,9 +76,9 @@ async function findAll(cli: Cli, paths: readonly string[], top: string, leftOut:
   const findings = new Map<string, Finding>();
   let bytes = 0;
   for await (const text of requestedTexts(cli, paths, { top, isPassedOver, leftOut })) {
-    if (isPassedOver(text.place.path)) continue;
+    if (isPassedOver(text.origin.path)) continue;
     bytes += text.bytes.length;
-    for (const found of scanner.scan(text.bytes, text.place, text.lineOf))
+    for (const found of scanner.scan(text.bytes, text.origin, text.lineOf))
       if (!findings.has(keyOf(found)) && findings.size < FOUND_MAX)
         findings.set(keyOf(found), found);
     await stored?.look(text);
@@ -119,10 +119,10 @@ function baselineOf(cli: Cli, top: string): Baseline | undefined {
   return path === undefined ? undefined : new Baseline(readTextFile(path), path);
 }
 
-function ignoredOf(cli: Cli, top: string): IgnoredPlaces | undefined {
+function ignoredOf(cli: Cli, top: string): IgnoredLines | undefined {
   const path = fileAt(top, IGNORED);
   if (path === undefined) return undefined;
-  const ignored = new IgnoredPlaces(readTextFile(path));
+  const ignored = new IgnoredLines(readTextFile(path));
   const [first] = ignored.unknown;
   if (first !== undefined)
     cli.warn({

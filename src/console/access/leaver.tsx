@@ -2,23 +2,14 @@ import { useState } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Form } from '../parts/form.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 
-interface Held {
-  readonly tokens: number;
-  readonly leases: number;
-  readonly requests: number;
-  readonly secretIds: number;
-  readonly factors: number;
-  readonly namesakes: readonly string[];
-}
-interface Ended extends Held {
-  readonly shutOutMs: number;
-  readonly leasesLeft: number;
-}
+type Held = Omit<AnswerOf<'leaver.get'>, 'disabled'>;
+type Ended = AnswerOf<'leaver.end'>;
 
-/** Shows what would end with somebody, then ends it, and shows what has ended. */
+/** Offboards a person: previews what would be revoked, revokes it, and shows the result. */
 export function Leaver(props: {
   readonly id: string;
   readonly name: string;
@@ -26,7 +17,7 @@ export function Leaver(props: {
   readonly onDone: () => void;
 }) {
   const { id, name, onClose, onDone } = props;
-  const [asked] = useAnswer(() => call('leaver.get', { name: id }), []);
+  const [loaded] = useAnswer(() => call('leaver.get', { name: id }), []);
   const [ended, setEnded] = useState<Ended | undefined>(undefined);
   if (ended !== undefined)
     return (
@@ -55,8 +46,8 @@ export function Leaver(props: {
     );
   return (
     <Dialog title={`Remove ${name}?`} onClose={onClose}>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind === 'here' && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind === 'here' && (
         <Form
           button={`Remove ${name}`}
           isDangerous
@@ -67,8 +58,8 @@ export function Leaver(props: {
           }}
         >
           <p>{name} cannot log in any more, and this ends at once:</p>
-          <What held={asked.value} />
-          <Namesakes held={asked.value} />
+          <What held={loaded.value} />
+          <Namesakes held={loaded.value} />
         </Form>
       )}
     </Dialog>

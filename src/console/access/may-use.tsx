@@ -4,9 +4,9 @@ import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
-import type { Mount } from '../secret/place.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
+import type { Mount } from '../secret/location.ts';
 import { type FolderAccess, foldersIn, policyFor } from './folder-policy.ts';
 import { FolderRows } from './folder-rows.tsx';
 import { type HeldPolicy, policyText, type Reached, reachOf } from './policies.ts';
@@ -16,27 +16,27 @@ import { secretEngines } from './suggest.ts';
 /** The policy that belongs to one person, team or program alone. */
 export interface OwnPolicy {
   readonly name: string;
-  /** Gives the holder exactly these policies. */
+  /** Replaces the holder's policies with these. */
   readonly hold: (names: readonly string[]) => Promise<unknown>;
 }
 
 /** What somebody may use and why, with a way to change it. */
 export function MayUse(props: {
   readonly policies: readonly HeldPolicy[];
-  /** Undefined if the reader may not change it. */
+  /** The holder's own policy; undefined if the user may not change it. */
   readonly own: OwnPolicy | undefined;
   readonly onChange: () => void;
 }) {
   const { policies, own, onChange } = props;
-  const [asked, again] = useAnswer(async () => {
+  const [loaded, again] = useAnswer(async () => {
     const mounts = await secretEngines();
     return { mounts, reach: await reachOf(policies, mounts) };
   }, [JSON.stringify(policies)]);
   const [work, setWork] = useState<Work | undefined>(undefined);
-  const { error, run } = useDoing();
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { mounts, reach } = asked.value;
+  const { error, run } = useAction();
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { mounts, reach } = loaded.value;
   const change = (name: string) =>
     run(async () => {
       const text = (await policyText(name)) ?? '';
@@ -56,7 +56,7 @@ export function MayUse(props: {
       <Problem error={error} />
       <Table
         caption="May use"
-        rows={reach.places}
+        rows={reach.folders}
         keyOf={keyOf}
         empty="No secrets."
         columns={[
@@ -97,7 +97,7 @@ export function MayUse(props: {
           work={work}
           onClose={() => setWork(undefined)}
           onDone={() => {
-            say('Changed. It applies at once');
+            showToast('Changed. It applies at once');
             onChange();
             again();
           }}
@@ -127,7 +127,7 @@ function Because({ why: { name, team, login } }: Reached) {
 
 interface Work {
   readonly text: string;
-  /** Undefined if the text was changed by hand. */
+  /** The folders that the policy grants; undefined if its text was edited by hand. */
   readonly folders?: readonly FolderAccess[];
   readonly passwordAt?: string;
 }
@@ -177,7 +177,7 @@ function ChangeAccess(props: {
   );
 }
 
-/** The text that results from the chosen folders. */
+/** Shows the policy text that results from the chosen folders. */
 export function PolicyDetails(props: {
   readonly name: string;
   readonly text: string;

@@ -1,22 +1,14 @@
 import { useId } from 'preact/hooks';
 import { call } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { useSettled } from '../parts/use-settled.ts';
+import { useDebounced } from '../parts/use-debounced.ts';
 
 const PAUSE_MS = 250;
 
-export interface Tested {
-  readonly rules: readonly { readonly path: string; readonly capabilities: readonly string[] }[];
-  readonly results: readonly {
-    readonly line: number;
-    readonly text: string;
-    readonly passed: boolean;
-    readonly reason: string;
-  }[];
-  readonly warnings: readonly string[];
-}
+export type Tested = AnswerOf<'policy.test'>;
 
 /** The text of a policy, which is checked during typing, together with the tests in its comments. */
 export function PolicyText(props: {
@@ -28,16 +20,16 @@ export function PolicyText(props: {
 }) {
   const { name, text, onText, coming } = props;
   const id = useId();
-  const settled = useSettled(text, PAUSE_MS);
-  const [asked] = useAnswer<Tested | undefined>(
+  const settled = useDebounced(text, PAUSE_MS);
+  const [loaded] = useAnswer<Tested | undefined>(
     () =>
       settled.trim() === ''
         ? Promise.resolve(undefined)
         : call('policy.test', { name: name || 'new', policy: settled }),
     [name, settled],
   );
-  const isUnknown = asked.kind === 'failed' && asked.error.code === 'auth.permission-denied';
-  const tested = asked.kind === 'failed' ? undefined : asked.value;
+  const isUnknown = loaded.kind === 'failed' && loaded.error.code === 'auth.permission-denied';
+  const tested = loaded.kind === 'failed' ? undefined : loaded.value;
   const warnings =
     tested?.warnings.filter((one) => coming === undefined || !one.includes(`"${coming}/`)) ?? [];
   return (
@@ -55,7 +47,7 @@ export function PolicyText(props: {
           onInput={(event) => onText?.(event.currentTarget.value)}
         />
       </div>
-      {asked.kind === 'failed' && !isUnknown && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && !isUnknown && <Problem error={loaded.error} />}
       {tested !== undefined && tested.results.length + warnings.length > 0 && (
         <ul class="tests" aria-label="Tests">
           {tested.results.map(({ line, text: test, passed, reason }) => (

@@ -4,7 +4,7 @@ import { call } from '../parts/call.ts';
 import type { Suggestion } from '../parts/combo-field.tsx';
 import { FormDialog } from '../parts/dialog.tsx';
 import { SameAction } from '../parts/same-action.tsx';
-import { placeOf } from '../secret/place.ts';
+import { locationOf } from '../secret/location.ts';
 
 const SHOWN_MAX = 12;
 
@@ -13,7 +13,7 @@ export function CopySecrets(props: {
   readonly type: string;
   readonly name: string;
   readonly onClose: () => void;
-  /** Also called if only some of them could be added. */
+  /** Called after secrets were added, even if only some of them could be. */
   readonly onChange: () => void;
 }) {
   const { type, name, onClose, onChange } = props;
@@ -26,7 +26,7 @@ export function CopySecrets(props: {
     let left = paths;
     try {
       for (const one of paths) {
-        const { mount, inside } = await placeOf(one);
+        const { mount, inside } = await locationOf(one);
         await call('sync.setAssociation', { type, name, mount: mount.path, secretName: inside });
         left = left.filter((other) => other !== one);
       }
@@ -62,7 +62,7 @@ export function CopySecrets(props: {
   );
 }
 
-/** Also suggests the typed path, because people may read secrets that they can't list. */
+/** Suggests secrets, including the typed path, because people may read secrets that they can't list. */
 async function suggestSecrets(text: string): Promise<readonly Suggestion[]> {
   if (text === '') return [];
   const { found } = await call('search.find', { text, limit: SHOWN_MAX });

@@ -3,7 +3,7 @@ import { call } from '../parts/call.ts';
 import { FormDialog } from '../parts/dialog.tsx';
 import { CheckField } from '../parts/field.tsx';
 import { SameAction } from '../parts/same-action.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import type { CopiedSecret } from './copied-secret.ts';
 
 interface Answers {
@@ -13,7 +13,7 @@ interface Answers {
 
 const KEEP = 'Leave the copies there. The vault forgets them';
 
-/** Ends the copies of one secret. */
+/** A dialog that stops copying one secret. */
 export function EndCopies({ secret, ...answers }: Answers & { readonly secret: CopiedSecret }) {
   const { storeType: type, storeName: name, mount, secretName, names } = secret;
   const [keepCopies, setKeep] = useState(false);
@@ -27,7 +27,7 @@ export function EndCopies({ secret, ...answers }: Answers & { readonly secret: C
       {...answers}
       onSubmit={async () => {
         await call('sync.removeAssociation', { type, name, mount, secretName, keepCopies });
-        say(`${mount}/${secretName} is no longer copied`);
+        showToast(`${mount}/${secretName} is no longer copied`);
       }}
     >
       <p>
@@ -44,7 +44,7 @@ export function EndCopies({ secret, ...answers }: Answers & { readonly secret: C
   );
 }
 
-/** Replaces what somebody else has created at the store under the same name. */
+/** A dialog that overwrites what somebody else has created at the store under the same name. */
 export function TakeOver({ secret, ...answers }: Answers & { readonly secret: CopiedSecret }) {
   const { storeType: type, storeName: name, mount, secretName, troubled } = secret;
   const path = `sys/sync/destinations/${type}/${name}/associations/set`;
@@ -57,7 +57,7 @@ export function TakeOver({ secret, ...answers }: Answers & { readonly secret: Co
       {...answers}
       onSubmit={async () => {
         await call('sync.setAssociation', { type, name, mount, secretName, takeOver: true });
-        say(`${name} has the vault’s value now`);
+        showToast(`${name} has the vault’s value now`);
       }}
     >
       <p>Somebody else created it at {name}. Their value is lost.</p>
@@ -69,7 +69,7 @@ export function TakeOver({ secret, ...answers }: Answers & { readonly secret: Co
   );
 }
 
-/** Removes a destination. Without its copies, this takes as long as the store needs. */
+/** A dialog that removes a destination. If its copies are deleted, too, this takes as long as the store needs. */
 export function RemoveStore(
   props: Answers & { readonly type: string; readonly name: string; readonly count: number },
 ) {

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { AnswerOf } from '../parts/messages.ts';
 import { STORE_FORMS } from './store-forms.ts';
 
-/** Stands for a credential in answers. */
+/** The text that replaces a credential in responses. */
 const HIDDEN = '*****';
 
 /** Where the copies of a destination are, and how they are named. Credentials are never shown. */
@@ -18,7 +18,7 @@ export function Settings(props: {
       .filter(({ as }) => as === undefined || as === 'list')
       .map(({ name, label }) => [name, label]),
   );
-  const places = Object.entries(connectionDetails ?? {}).flatMap(([name, value]) => {
+  const locations = Object.entries(connectionDetails ?? {}).flatMap(([name, value]) => {
     const label = fields.get(name);
     const text = Array.isArray(value) ? value.join(', ') : String(value);
     return label === undefined || text === '' || text === HIDDEN ? [] : [[label, text] as const];
@@ -28,7 +28,7 @@ export function Settings(props: {
     <section class="panel">
       <h2>Settings</h2>
       <dl>
-        {places.map(([label, text]) => (
+        {locations.map(([label, text]) => (
           <>
             <dt key={label}>{label}</dt>
             <dd>{text}</dd>

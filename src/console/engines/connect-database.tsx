@@ -5,14 +5,14 @@ import { FormDialog } from '../parts/dialog.tsx';
 import { CheckField, TextField } from '../parts/field.tsx';
 import { CallError } from '../parts/post.ts';
 import { atMount, httpName, SameAction } from '../parts/same-action.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { mountEngine } from './offered.ts';
 
 const HOUR_MS = 3_600_000;
 
 /** Connects a database with two roles: one for reading, and one that also writes. */
 export function ConnectDatabase(props: {
-  /** Undefined: there is no engine for databases yet. */
+  /** The database engine; undefined if none is mounted yet. */
   readonly mount: string | undefined;
   readonly onClose: () => void;
   readonly onDone: () => void;
@@ -54,7 +54,7 @@ export function ConnectDatabase(props: {
         maxTtlMs: 24 * HOUR_MS,
       });
     if (!isShared) await call('database.rotateRoot', { mount, name: shown });
-    say(`${shown} is connected`);
+    showToast(`${shown} is connected`);
   };
   return (
     <FormDialog
@@ -111,7 +111,7 @@ export function ConnectDatabase(props: {
   );
 }
 
-/** The connection in the HTTP API, without the password. */
+/** Returns the connection as a body for the HTTP API, without the password. */
 function connectionBody({
   settings,
   username,

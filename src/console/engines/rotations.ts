@@ -1,6 +1,5 @@
 import { call, capabilitiesAt, may } from '../parts/call.ts';
-import type { AnswerOf } from '../parts/messages.ts';
-import { type Mount, reachableMounts } from '../secret/place.ts';
+import { type Mount, reachableMounts } from '../secret/location.ts';
 
 /** A secret or an account whose value the vault changes. */
 export interface Rotating {
@@ -16,13 +15,13 @@ export interface Rotating {
   readonly remedy?: string;
 }
 
-/** The folder of each engine in which policies allow to list what rotates. */
+/** For each type of engine, the folder whose `list` capability shows what rotates. */
 const FOLDERS = {
   kv: 'rotation',
   database: 'static-roles',
   directory: 'static-role',
 } as const;
-/** More folders than a person looks through. */
+/** Limit for the folders that are searched, which is more than a person would look through. */
 const FOLDERS_MAX = 100;
 const ROLES_MAX = 100;
 
@@ -41,7 +40,8 @@ export async function rotations(): Promise<readonly Rotating[]> {
     .flat()
     .sort(
       (one, other) =>
-        Number(isIll(other)) - Number(isIll(one)) || one.nextRotationAtMs - other.nextRotationAtMs,
+        Number(hasProblem(other)) - Number(hasProblem(one)) ||
+        one.nextRotationAtMs - other.nextRotationAtMs,
     );
 }
 
@@ -49,7 +49,7 @@ function rotates(mount: Mount): mount is Mount & { readonly type: Rotating['kind
   return mount.type in FOLDERS;
 }
 
-export function isIll({ phase, why }: Rotating): boolean {
+export function hasProblem({ phase, why }: Rotating): boolean {
   return phase === 'failed' || (why !== '' && phase !== 'waiting');
 }
 
@@ -72,7 +72,7 @@ async function rolesIn(
   mount: string,
   kind: 'database' | 'directory',
 ): Promise<readonly Rotating[]> {
-  const { keys } = await call<AnswerOf<'database.listStaticRoles'>>(`${kind}.listStaticRoles`, {
+  const { keys } = await call(`${kind}.listStaticRoles` as const, {
     mount,
     limit: ROLES_MAX,
   });
@@ -81,7 +81,7 @@ async function rolesIn(
       kind,
       mount,
       name,
-      ...(await call<AnswerOf<'database.getStaticRole'>>(`${kind}.getStaticRole`, { mount, name })),
+      ...(await call(`${kind}.getStaticRole` as const, { mount, name })),
     })),
   );
 }
@@ -91,14 +91,14 @@ export function pathOf({ kind, mount, name }: Rotating): string {
   return kind === 'kv' ? `${mount}/${name}` : `${mount}/${FOLDERS[kind]}/${name}`;
 }
 
-/** Gives it a new value now. */
-export async function changeNow({ kind, mount, name }: Rotating): Promise<void> {
+/** Rotates a secret or account now. */
+export async function rotateNow({ kind, mount, name }: Rotating): Promise<void> {
   if (kind === 'kv') await call('kv.runRotation', { mount, path: name });
   else await call(`${kind}.rotateRole`, { mount, name });
 }
 
 /** Withdraws a new value that only some consumers have. */
-export async function takeBack({ kind, mount, name }: Rotating): Promise<void> {
+export async function withdraw({ kind, mount, name }: Rotating): Promise<void> {
   if (kind === 'kv') await call('kv.takeBackRotation', { mount, path: name });
   else await call(`${kind}.takeBackRole`, { mount, name });
 }

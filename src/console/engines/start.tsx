@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact';
-import { WhomToAsk } from '../parts/whom-to-ask.tsx';
+import { PolicyManagers } from '../parts/policy-managers.tsx';
 
-/** Shown while an engine has nothing yet: what it is good for, and how to begin. */
+/** The empty state of an engine's page: what the engine is for, and how to begin. */
 export function Start(props: {
   readonly title: string;
   readonly children: ComponentChildren;
-  /** Undefined if the user may not set it up. */
+  /** The label of the set-up button; undefined if the user may not set the engine up. */
   readonly button: string | undefined;
   readonly onStart: () => void;
 }) {
@@ -16,7 +16,7 @@ export function Start(props: {
       <p>{children}</p>
       {button === undefined ? (
         <p class="soft">
-          There is nothing here that you may use. <WhomToAsk />
+          There is nothing here that you may use. <PolicyManagers />
         </p>
       ) : (
         <div class="answers">

@@ -3,11 +3,11 @@ import { addressOf } from '../parts/address.ts';
 import { call } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { holdsSecrets } from '../secret/place.ts';
+import { holdsSecrets } from '../secret/location.ts';
 
 /** Leads an operator through a new vault. It disappears when there is a secret and a way to log in. */
 export function FirstSteps() {
-  const [asked] = useAnswer(
+  const [loaded] = useAnswer(
     () =>
       Promise.all([
         call('namespace.reachableMounts'),
@@ -15,8 +15,8 @@ export function FirstSteps() {
       ]),
     [],
   );
-  if (asked.kind === 'failed' || asked.value === undefined) return null;
-  const [{ secrets, auth }, listed] = asked.value;
+  if (loaded.kind === 'failed' || loaded.value === undefined) return null;
+  const [{ secrets, auth }, listed] = loaded.value;
   const store = secrets.find(holdsSecrets);
   const hasSecret = listed.secrets.length > 0;
   const hasLogin = auth.some(({ type }) => type !== 'token');

@@ -5,7 +5,7 @@ import { allowedOf, call } from '../parts/call.ts';
 import { Icon, type IconName } from '../parts/icon.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
-import { splitPath } from '../secret/place.ts';
+import { splitPath } from '../secret/location.ts';
 import { pageOf } from '../secret/search-box.tsx';
 import { Advice } from './advice.tsx';
 import { FirstSteps } from './first-steps.tsx';
@@ -13,7 +13,7 @@ import { FirstSteps } from './first-steps.tsx';
 const WEEK_MS = 7 * 86_400_000;
 const SHOWN = 6;
 
-/** What the user may want to do next. Each part only shows if there is something in it. */
+/** The start page's suggestions. Empty cards are hidden. */
 export function Home() {
   const [rights] = useAnswer(
     () => allowedOf(['approval.list', 'cluster.status', 'namespace.enableAuth']),
@@ -38,8 +38,8 @@ export function Home() {
 }
 
 function Marked() {
-  const [asked] = useAnswer(readBookmarks, []);
-  const { recent = [], favourites = [] } = asked.kind === 'failed' ? {} : (asked.value ?? {});
+  const [loaded] = useAnswer(readBookmarks, []);
+  const { recent = [], favourites = [] } = loaded.kind === 'failed' ? {} : (loaded.value ?? {});
   return (
     <>
       <Card title="Favourites" rows={favourites.map(rowOf)} />
@@ -58,8 +58,8 @@ function iconOf(path: string): IconName {
 }
 
 function Waiting() {
-  const [asked] = useAnswer(() => call('approval.list'), []);
-  const requests = asked.kind === 'failed' ? [] : (asked.value?.requests ?? []);
+  const [loaded] = useAnswer(() => call('approval.list'), []);
+  const requests = loaded.kind === 'failed' ? [] : (loaded.value?.requests ?? []);
   return (
     <Card
       title="Waiting for approval"
@@ -79,8 +79,8 @@ function Waiting() {
 }
 
 function Ending() {
-  const [asked] = useAnswer(() => call('inventory.listEnding'), []);
-  const endings = asked.kind === 'failed' ? [] : (asked.value?.endings ?? []);
+  const [loaded] = useAnswer(() => call('inventory.listEnding'), []);
+  const endings = loaded.kind === 'failed' ? [] : (loaded.value?.endings ?? []);
   return (
     <Card
       title="Ends this week"

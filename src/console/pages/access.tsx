@@ -1,33 +1,26 @@
 import { useState } from 'preact/hooks';
-import { GiveAccess } from '../access/give.tsx';
+import { GrantAccess } from '../access/grant-access.tsx';
 import { FOR_PROGRAMS, type LoginMethod, loginMethods } from '../access/logins.ts';
 import { CopiesOf, hasCopies } from '../copies/copies-of.tsx';
 import { addressOf } from '../parts/address.ts';
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
+import { showToast } from '../parts/toast.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { placeOf, splitPath } from '../secret/place.ts';
+import { locationOf, splitPath } from '../secret/location.ts';
 
-interface Holder {
-  readonly kind: string;
-  readonly id: string;
-  readonly name: string;
-  readonly policies: readonly string[];
-}
-interface Answer {
-  readonly holders: readonly Holder[];
-  readonly next: string;
-}
+type Holder = AnswerOf<'why.whoCan'>['holders'][number];
+type Answer = Pick<AnswerOf<'why.whoCan'>, 'holders' | 'next'>;
 
 interface Row {
   readonly holder: Holder;
   readonly may: string;
-  /** Those of its policies that allow it. */
+  /** The holder's policies that allow the access. */
   readonly because: readonly string[];
 }
 
@@ -38,19 +31,19 @@ const KINDS: Readonly<Record<string, readonly [title: string, page: string]>> = 
   login: ['Logins', ''],
   token: ['Tokens', ''],
 };
-/** Each answer covers about a thousand people, roles and tokens. */
+/** Limit for the pages to fetch. Each covers about a thousand people, roles and tokens. */
 const ANSWERS_MAX = 20;
 
 /** Who may use a folder or secret, and why. */
 export function AccessPage({ path }: PageProps) {
-  const [asked, again] = useAnswer(() => look(path), []);
+  const [loaded, again] = useAnswer(() => load(path), []);
   const [isGiving, setGiving] = useState(false);
   const [rights] = useAnswer(() => capabilitiesAt([PEOPLE, POLICIES]), []);
   const mayAdd =
     rights.kind === 'here' &&
     may(rights.value, PEOPLE, 'update') &&
     may(rights.value, POLICIES, 'update');
-  const found = asked.kind === 'failed' ? undefined : asked.value;
+  const found = loaded.kind === 'failed' ? undefined : loaded.value;
   const [within, name] = path.endsWith('/') ? [path, ''] : splitPath(path);
   return (
     <>
@@ -65,21 +58,21 @@ export function AccessPage({ path }: PageProps) {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {found === undefined && asked.kind === 'waiting' && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {found === undefined && loaded.kind === 'waiting' && (
         <p class="soft">Looking at all policies</p>
       )}
       {found !== undefined && <Rows rows={found.rows} />}
       {found?.isPartial === true && (
         <p class="soft">There are more tokens and roles than this page goes through.</p>
       )}
-      {!path.endsWith('/') && <ReadersElsewhere path={path} />}
+      {!path.endsWith('/') && <ExternalReaders path={path} />}
       {isGiving && (
-        <GiveAccess
+        <GrantAccess
           path={path}
           onClose={() => setGiving(false)}
           onDone={() => {
-            say('Done. It applies at once');
+            showToast('Done. It applies at once');
             again();
           }}
         />
@@ -88,20 +81,20 @@ export function AccessPage({ path }: PageProps) {
   );
 }
 
-/** Whoever reads the secrets of another store can read the copies there, whatever the policies say. */
-function ReadersElsewhere({ path }: { readonly path: string }) {
-  const [asked] = useAnswer(async () => {
-    const place = await placeOf(path);
+/** Lists the other stores that have copies, where people can read them whatever the vault's policies say. */
+function ExternalReaders({ path }: { readonly path: string }) {
+  const [loaded] = useAnswer(async () => {
+    const location = await locationOf(path);
     const isCopied =
-      may(await capabilitiesAt([COPIES]), COPIES, 'read') && (await hasCopies(place));
-    return isCopied ? place : undefined;
+      may(await capabilitiesAt([COPIES]), COPIES, 'read') && (await hasCopies(location));
+    return isCopied ? location : undefined;
   }, []);
-  if (asked.kind !== 'here' || asked.value === undefined) return null;
+  if (loaded.kind !== 'here' || loaded.value === undefined) return null;
   return (
     <section>
       <h2>Other stores</h2>
       <p>These have a copy. Whoever can read their secrets can read this one, too.</p>
-      <CopiesOf place={asked.value} />
+      <CopiesOf location={loaded.value} />
     </section>
   );
 }
@@ -180,7 +173,7 @@ function pathOf({ kind, id, name }: Holder): string {
   return kind === 'group' ? name : id;
 }
 
-async function look(
+async function load(
   path: string,
 ): Promise<{ readonly rows: readonly Row[]; readonly isPartial: boolean }> {
   const [methods, using, reading, changing] = await Promise.all([
@@ -211,7 +204,7 @@ async function look(
   return { rows, isPartial: answers.some(({ next }) => next !== '') };
 }
 
-/** To the vault, a user with a password or a group of a directory is a role, too. Those are no programs. */
+/** Returns how a holder is labelled. The vault also calls password users and directory groups "roles". */
 function shownAs(holder: Holder, methods: readonly LoginMethod[]): Holder {
   if (holder.kind !== 'role') return holder;
   const mount = holder.id.replace(/^auth\//, '');

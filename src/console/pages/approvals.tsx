@@ -1,32 +1,19 @@
 import { addressOf, go } from '../parts/address.ts';
 import { TextField } from '../parts/field.tsx';
 import { Form } from '../parts/form.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import type { CallError } from '../parts/post.ts';
 import { useLiveAnswer } from '../parts/use-live-answer.ts';
 import { exactly } from '../parts/when.tsx';
-import type { Request } from '../requests/request.tsx';
 import { RequestLists } from '../requests/request-lists.tsx';
 import { RequestPage } from '../requests/request-page.tsx';
 
-interface Factor {
-  readonly name: string;
-  readonly groups: readonly string[];
-  readonly approvals: number;
-  readonly isMet: boolean;
-}
+type Factor = Approval['factors'][number];
 
-interface Approval extends Request {
-  readonly accessor: string;
-  readonly operation: string;
-  readonly capability: string;
-  readonly path: string;
-  readonly details: string;
-  readonly factors: readonly Factor[];
-  readonly endsAtMs: number;
-}
+type Approval = AnswerOf<'approval.list'>['requests'][number];
 
 /** Requests that need the approval of others; with an accessor, only that one. */
 export function ApprovalsPage({ path }: PageProps) {
@@ -34,14 +21,14 @@ export function ApprovalsPage({ path }: PageProps) {
 }
 
 function All() {
-  const [asked] = useLiveAnswer('approval.list');
+  const [loaded] = useLiveAnswer('approval.list');
   return (
     <>
       <PageHead title="Approvals" />
-      {asked.kind === 'failed' && <NotListed error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind === 'failed' && <NotListed error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <RequestLists
-          requests={asked.value.requests}
+          requests={loaded.value.requests}
           empty="Nothing waits for an answer. When somebody needs approval, the request appears here at once."
           keyOf={({ accessor }) => accessor}
           addressOf={({ accessor }) => addressOf('approvals', accessor)}
@@ -56,7 +43,7 @@ function sentenceOf({ asked, capability, path }: Approval): string {
   return `${asked?.name || 'Somebody'} wants to ${capability} ${path}`;
 }
 
-/** Users who may not list the requests can still open one whose reference they have. */
+/** Shown to users who may not list the requests. They can still open one whose reference they have. */
 function NotListed({ error }: { readonly error: CallError }) {
   if (error.code !== 'auth.permission-denied') return <Problem error={error} />;
   return (

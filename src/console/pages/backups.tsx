@@ -1,22 +1,13 @@
 import { useNodeNames } from '../operation/node-names.ts';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { call } from '../parts/call.ts';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { exactly, fromNow, When } from '../parts/when.tsx';
 
-interface Backup {
-  /** "" if there was none. */
-  readonly result: string;
-  readonly reason: string;
-  readonly node: number;
-  readonly name: string;
-  readonly takenAtMs: number;
-  readonly endedAtMs: number;
-  readonly records: number;
-  readonly bytes: number;
-}
+type Backup = NonNullable<AnswerOf<'cluster.backups'>['last']>;
 
 /** Shows whether there is a backup that was proved to work, and its age. */
 export function BackupsPage() {
@@ -29,11 +20,11 @@ export function BackupsPage() {
 }
 
 function LastBackups() {
-  const [asked] = useAnswer(() => call('cluster.backups'), []);
+  const [loaded] = useAnswer(() => call('cluster.backups'), []);
   const nameOf = useNodeNames();
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { isConfigured, isOverdue, last, proved, makingNode, makingSinceMs } = asked.value;
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { isConfigured, isOverdue, last, proved, makingNode, makingSinceMs } = loaded.value;
   const has = (one: Backup | undefined): one is Backup => one !== undefined && one.result !== '';
   if (!isConfigured && !has(last))
     return (

@@ -3,11 +3,12 @@ import { useNodeNames } from '../operation/node-names.ts';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { call } from '../parts/call.ts';
 import { SelectField } from '../parts/field.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { lengthOf, When } from '../parts/when.tsx';
 
 /** Shows the clients with the most requests, their limits, and locked-out users. */
@@ -53,34 +54,34 @@ const ROWS = 15;
 function Traffic() {
   const [by, setBy] = useState<string>('identity');
   const nameOf = useNodeNames();
-  const ask = () =>
+  const load = () =>
     call('cluster.top', {
       by,
       limit: ROWS,
     });
-  const [asked] = useAnswer(ask, [by], EVERY_MS);
+  const [loaded] = useAnswer(load, [by], EVERY_MS);
   const title = GROUPS.find(([one]) => one === by)?.[1] ?? '';
   return (
     <section>
       <h2>Busiest clients now</h2>
-      {asked.kind === 'failed' ? (
-        <Problem error={asked.error} />
+      {loaded.kind === 'failed' ? (
+        <Problem error={loaded.error} />
       ) : (
         <>
           <div class="filters">
             <SelectField label="Group by" value={by} options={GROUPS} onValue={setBy} />
           </div>
-          {asked.value !== undefined && (
+          {loaded.value !== undefined && (
             <>
-              {asked.value.silentNodes.length > 0 && (
+              {loaded.value.silentNodes.length > 0 && (
                 <Notice kind="warning">
                   Nodes that did not answer are missing:{' '}
-                  {asked.value.silentNodes.map(nameOf).join(', ')}
+                  {loaded.value.silentNodes.map(nameOf).join(', ')}
                 </Notice>
               )}
               <Table
                 caption="Busiest clients now"
-                rows={asked.value.rows}
+                rows={loaded.value.rows}
                 keyOf={(row) =>
                   JSON.stringify([
                     row.entityId,
@@ -132,21 +133,21 @@ function groupOf(row: Row, by: string): string {
 const QUOTAS_MAX = 50;
 
 function Quotas() {
-  const ask = async () => {
+  const load = async () => {
     const { names } = await call('cluster.listRateQuotas', {
       limit: QUOTAS_MAX,
     });
     return await Promise.all(names.map((name) => call('cluster.getRateQuota', { name })));
   };
-  const [asked] = useAnswer(ask, []);
+  const [loaded] = useAnswer(load, []);
   return (
     <section>
       <h2>Limits on requests</h2>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <Table
           caption="Limits on requests"
-          rows={asked.value}
+          rows={loaded.value}
           keyOf={({ name }) => name}
           empty={
             <>
@@ -182,31 +183,26 @@ function Quotas() {
   );
 }
 
-interface LockedName {
-  readonly name: string;
-  readonly method: string;
-  readonly accessor: string;
-  readonly untilMs: number;
-}
+type LockedName = AnswerOf<'cluster.lockedNames'>['names'][number];
 
 function Locked() {
-  const [asked, again] = useAnswer(() => call('cluster.lockedNames'), []);
-  const { isDoing, error, run } = useDoing();
+  const [loaded, again] = useAnswer(() => call('cluster.lockedNames'), []);
+  const { isDoing, error, run } = useAction();
   const unlock = ({ accessor, name }: LockedName) =>
     run(async () => {
       await call('cluster.unlockName', { method: accessor, name });
-      say(`${name} can log in again`);
+      showToast(`${name} can log in again`);
       again();
     });
   return (
     <section>
       <h2>Locked out</h2>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       <Problem error={error} />
-      {asked.kind !== 'failed' && asked.value !== undefined && (
+      {loaded.kind !== 'failed' && loaded.value !== undefined && (
         <Table
           caption="Locked out"
-          rows={asked.value.names}
+          rows={loaded.value.names}
           keyOf={({ name, accessor }) => `${accessor} ${name}`}
           empty="Nobody. Whoever types a wrong password too often appears here."
           columns={[

@@ -1,6 +1,7 @@
 import { Numbers } from '../operation/numbers.tsx';
 import { isRootNow, RootOnly } from '../operation/root-only.tsx';
 import { call } from '../parts/call.ts';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { State } from '../parts/state.tsx';
@@ -8,24 +9,10 @@ import { Table } from '../parts/table.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
-interface Member {
-  readonly node: number;
-  readonly name: string;
-  readonly region: string;
-  readonly kind: string;
-  readonly role: string;
-  readonly apiAddress: string;
-  readonly lagEntries: number;
-  readonly lagMs: number;
-  readonly sealState: string;
-  readonly healthy: boolean;
-  readonly reason: string;
-  readonly version: string;
-  readonly certificateEndsMs: number;
-}
+type Member = AnswerOf<'cluster.status'>['members'][number];
 
 const EVERY_MS = 5_000;
-/** From this delay on, people notice that a change is missing. */
+/** A node counts as late from this replication delay on, because people then notice that a change is missing. */
 const LATE_MS = 2_000;
 
 const names = new Intl.ListFormat('en');
@@ -41,10 +28,10 @@ export function NodesPage() {
 }
 
 function Nodes() {
-  const [asked] = useAnswer(() => call('cluster.status'), [], EVERY_MS);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { members, node } = asked.value;
+  const [loaded] = useAnswer(() => call('cluster.status'), [], EVERY_MS);
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { members, node } = loaded.value;
   // A read replica knows the leader only from the other nodes.
   const isLed = members.some(({ role }) => role === 'leader');
   const ill = members.filter(({ healthy }) => !healthy);

@@ -7,12 +7,12 @@ import { Icon, type IconName } from '../parts/icon.tsx';
 import { Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
-import { useSettled } from '../parts/use-settled.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
+import { useDebounced } from '../parts/use-debounced.ts';
 
 const PAUSE_MS = 150;
 const PAGE = 50;
-/** Names that are found by their beginning. */
+/** Limit for the results of a search by name prefix. */
 const FOUND_MAX = 100;
 
 interface Row {
@@ -26,8 +26,8 @@ interface Rows {
   readonly next?: string;
 }
 
-interface Asked {
-  /** The beginning of the names; "": all. */
+interface ListQuery {
+  /** The name prefix to search for; "": all. */
   readonly text: string;
   readonly after: string;
 }
@@ -37,13 +37,8 @@ interface Kind {
   readonly icon: IconName;
   /** What the button adds, and the operation that it needs. */
   readonly adds: readonly [kind: string, label: string, operation: string];
-  readonly list: (asked: Asked) => Promise<Rows>;
+  readonly list: (request: ListQuery) => Promise<Rows>;
   readonly empty: string;
-}
-
-interface Items {
-  readonly items: readonly Holder[];
-  readonly more: boolean;
 }
 
 const KINDS: Readonly<Record<string, Kind>> = {
@@ -51,14 +46,14 @@ const KINDS: Readonly<Record<string, Kind>> = {
     title: 'People',
     icon: 'person',
     adds: ['person', 'Add somebody', 'identity.putEntity'],
-    list: (asked) => holders('identity.listEntities', 'person', asked),
+    list: (request) => holders('identity.listEntities', 'person', request),
     empty: 'Nobody yet.',
   },
   teams: {
     title: 'Teams',
     icon: 'people',
     adds: ['team', 'Add a team', 'identity.putGroup'],
-    list: (asked) => holders('identity.listGroups', 'team', asked),
+    list: (request) => holders('identity.listGroups', 'team', request),
     empty: 'No team yet. What a team may use, all its members may.',
   },
   programs: {
@@ -77,7 +72,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
 };
 
-/** Everybody who may use something here. */
+/** Lists people, teams, programs and policies. */
 export function PeoplePage({ query }: PageProps) {
   const chosen = query.get('show') ?? 'people';
   const [name, kind] =
@@ -104,11 +99,11 @@ export function PeoplePage({ query }: PageProps) {
   );
 }
 
-/** Only shown to those who may use it. */
+/** The button that adds an item. Only shown to users who may do that. */
 function Add({ kind: { adds } }: { readonly kind: Kind }) {
   const [what, label, operation] = adds;
-  const [asked] = useAnswer(() => allowedOf([operation]), [operation]);
-  if (asked.kind !== 'here' || asked.value.length === 0) return null;
+  const [loaded] = useAnswer(() => allowedOf([operation]), [operation]);
+  if (loaded.kind !== 'here' || loaded.value.length === 0) return null;
   return (
     <a
       class="button strong"
@@ -122,13 +117,13 @@ function Add({ kind: { adds } }: { readonly kind: Kind }) {
 
 function List({ kind }: { readonly kind: Kind }) {
   const [text, setText] = useState('');
-  const wanted = useSettled(text.trim().toLowerCase(), PAUSE_MS);
+  const wanted = useDebounced(text.trim().toLowerCase(), PAUSE_MS);
   const [first] = useAnswer(() => kind.list({ text: wanted, after: '' }), [wanted]);
   const [further, setFurther] = useState<{ readonly of: string; readonly pages: readonly Rows[] }>({
     of: '',
     pages: [],
   });
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   if (first.kind === 'failed') return <Problem error={first.error} />;
   if (first.value === undefined) return null;
   const pages = [first.value, ...(further.of === wanted ? further.pages : [])];
@@ -188,7 +183,7 @@ function List({ kind }: { readonly kind: Kind }) {
 async function holders(
   operation: 'identity.listEntities' | 'identity.listGroups',
   page: string,
-  { text, after }: Asked,
+  { text, after }: ListQuery,
 ): Promise<Rows> {
   const rowOf = (one: Holder) => ({
     name: nameOfHolder(one),
@@ -198,14 +193,14 @@ async function holders(
     ),
   });
   if (text !== '') return { rows: (await findHolders(operation, text, FOUND_MAX)).map(rowOf) };
-  const { items, more } = await call<Items>(operation, { byName: true, after, limit: PAGE });
+  const { items, more } = await call(operation, { byName: true, after, limit: PAGE });
   // The vault sorts by the stored name, which is generated for people who simply logged in.
   const rows = items.map(rowOf).sort((a, b) => a.name.localeCompare(b.name));
   return { rows, ...(more ? { next: items.at(-1)?.name ?? '' } : {}) };
 }
 
 /** The roles of programs, of all auth methods together. */
-async function programs({ text }: Asked): Promise<Rows> {
+async function programs({ text }: ListQuery): Promise<Rows> {
   const methods = (await loginMethods()).filter(({ type }) => FOR_PROGRAMS.includes(type));
   const rolesOf = ({ path }: LoginMethod) => `auth/${path}/role/`;
   const rights = methods.length === 0 ? new Map() : await capabilitiesAt(methods.map(rolesOf));
@@ -226,13 +221,13 @@ async function programs({ text }: Asked): Promise<Rows> {
   return { rows: rows.sort((a, b) => (a.name < b.name ? -1 : 1)) };
 }
 
-async function policies({ text, after }: Asked): Promise<Rows> {
+async function policies({ text, after }: ListQuery): Promise<Rows> {
   const { names, more } = await call('policy.list', {
     after: after || justBefore(text),
     limit: PAGE,
   });
   const fitting = names.filter((name) => name.startsWith(text));
-  // It allows everything, and has no text.
+  // The root policy allows everything, and has no text.
   const written = fitting.filter((name) => name !== 'root');
   return {
     rows: written.map((name) => ({ name, href: addressOf('policy', name), about: '' })),

@@ -9,29 +9,17 @@ import { type HeldPolicy, ownPolicyName } from '../access/policies.ts';
 import { nameOfHolder, suggestHolders } from '../access/suggest.ts';
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import { Dialog } from '../parts/dialog.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import type { PageProps } from '../parts/page-props.ts';
 import { CallError } from '../parts/post.ts';
 import { Table } from '../parts/table.tsx';
-import { say } from '../parts/toast.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 
-interface Alias {
-  readonly id: string;
-  readonly name: string;
-  readonly mountPath: string;
-  readonly mountType: string;
-}
-interface Entity {
-  readonly id: string;
-  readonly name: string;
-  readonly policies: readonly string[];
-  readonly disabled: boolean;
-  readonly aliases: readonly Alias[];
-  readonly directGroupIds: readonly string[];
-  readonly inheritedGroupIds: readonly string[];
-}
+type Alias = Entity['aliases'][number];
+type Entity = AnswerOf<'identity.getEntity'>;
 
 interface Shown {
   readonly person: Entity;
@@ -40,18 +28,18 @@ interface Shown {
   readonly ofLogins: readonly HeldPolicy[];
   readonly rights: {
     readonly change: boolean;
-    /** Lets a removed person in again. */
+    /** Whether the user may enable a disabled person again. */
     readonly enable: boolean;
     readonly remove: boolean;
     readonly invite: (alias: Alias) => boolean;
   };
 }
 
-/** Somebody, with what they may use and why. */
+/** The page of a person, with what they may use and why. */
 export function PersonPage({ path: id }: PageProps) {
-  const [asked, again] = useAnswer(() => look(id), []);
+  const [loaded, again] = useAnswer(() => load(id), []);
   const [isLeaving, setLeaving] = useState(false);
-  const shown = asked.kind === 'failed' ? undefined : asked.value;
+  const shown = loaded.kind === 'failed' ? undefined : loaded.value;
   const name = shown === undefined ? '' : nameOfHolder(shown.person);
   return (
     <>
@@ -62,7 +50,7 @@ export function PersonPage({ path: id }: PageProps) {
           </button>
         )}
       </PageHead>
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
       {shown !== undefined && <Opened {...shown} onChange={again} />}
       {isLeaving && <Leaver id={id} name={name} onClose={() => setLeaving(false)} onDone={again} />}
     </>
@@ -78,7 +66,7 @@ function Opened({
   onChange,
 }: Shown & { readonly onChange: () => void }) {
   const [link, setLink] = useState<string | undefined>(undefined);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const name = nameOfHolder(person);
   const teams = groups.filter(({ id }) => person.directGroupIds.includes(id));
   const policies = [
@@ -103,7 +91,7 @@ function Opened({
         await changeMembers(team, (ids) => [...ids, person.id]);
       for (const team of had.filter((one) => !names.includes(one)))
         await changeMembers(team, (ids) => ids.filter((one) => one !== person.id));
-      say('Changed. It applies at once');
+      showToast('Changed. It applies at once');
       onChange();
     });
   return (
@@ -179,7 +167,7 @@ function Opened({
   );
 }
 
-async function look(id: string): Promise<Shown> {
+async function load(id: string): Promise<Shown> {
   const person = await call('identity.getEntity', { id });
   const ids = [...new Set([...person.directGroupIds, ...person.inheritedGroupIds])];
   const passwords = person.aliases.map(passwordPath);
@@ -201,7 +189,7 @@ async function look(id: string): Promise<Shown> {
   return {
     person,
     ofLogins: ofLogins.flat(),
-    groups: groups.flat() as readonly Group[],
+    groups: groups.flat(),
     methods,
     rights: {
       change: !person.disabled && may(found, entity, 'update') && may(found, policy, 'update'),
@@ -235,7 +223,7 @@ function passwordPath(alias: Alias): string {
   return `${userPath(alias)}/password`;
 }
 
-/** Some answers name it as "auth/userpass/". */
+/** Strips "auth/" and the slash from a mount path, because some answers write it as "auth/userpass/". */
 function bare(mountPath: string): string {
   return mountPath.replace(/^auth\/|\/$/g, '');
 }

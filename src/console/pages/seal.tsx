@@ -1,6 +1,7 @@
 import { useNodeNames } from '../operation/node-names.ts';
 import { Numbers } from '../operation/numbers.tsx';
 import { call } from '../parts/call.ts';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Notice, Problem } from '../parts/notice.tsx';
 import { PageHead } from '../parts/page-head.tsx';
 import { State } from '../parts/state.tsx';
@@ -8,35 +9,9 @@ import { Table } from '../parts/table.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
-interface Slot {
-  readonly name: string;
-  readonly kind: string;
-  readonly health: string;
-  readonly kekGeneration: number;
-  readonly reason: string;
-}
+type Slot = Status['slots'][number];
 
-interface SealNode {
-  readonly node: number;
-  readonly state: string;
-  readonly restartReady: boolean;
-  readonly reason: string;
-  readonly lastProofAtMs: number;
-}
-
-interface Status {
-  readonly sealed: boolean;
-  readonly state: string;
-  readonly reason: string;
-  readonly slots: readonly Slot[];
-  readonly nodes: readonly SealNode[];
-  readonly sharesNeeded: number;
-  readonly sharesMade: number;
-  readonly sharesMadeAtMs: number;
-  readonly hasShares: boolean;
-  readonly keyringEpoch: number;
-  readonly caKey: string;
-}
+type Status = AnswerOf<'seal.status'>;
 
 const STATES: Readonly<Record<string, string>> = {
   uninitialized: 'Without keys',
@@ -54,12 +29,12 @@ const KINDS: Readonly<Record<string, string>> = {
 
 /** Shows how the vault is unsealed, and whether each node could do so after a restart. */
 export function SealPage() {
-  const [asked] = useAnswer(() => call('seal.status'), []);
+  const [loaded] = useAnswer(() => call('seal.status'), []);
   return (
     <>
       <PageHead title="Seal and HSM" />
-      {asked.kind === 'failed' && <Problem error={asked.error} />}
-      {asked.kind !== 'failed' && asked.value !== undefined && <Seal status={asked.value} />}
+      {loaded.kind === 'failed' && <Problem error={loaded.error} />}
+      {loaded.kind !== 'failed' && loaded.value !== undefined && <Seal status={loaded.value} />}
     </>
   );
 }
@@ -122,7 +97,7 @@ function Seal({ status }: { readonly status: Status }) {
           caption="Nodes after a restart"
           rows={nodes}
           keyOf={({ node }) => node}
-          empty="No node has told yet."
+          empty="No node has reported yet."
           columns={[
             { title: 'Node', isName: true, show: ({ node }) => nameOf(node) },
             { title: 'Now', show: ({ state }) => STATES[state] ?? state },

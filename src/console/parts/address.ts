@@ -39,7 +39,7 @@ export function addressOf(
   return addressIn(namespaceNow(), page, path, query);
 }
 
-/** The same address in another namespace. */
+/** Returns the current address in another namespace. */
 export function addressIn(
   namespace: string,
   page: string,
@@ -50,8 +50,8 @@ export function addressIn(
   const all = new URLSearchParams(
     Object.entries({ ...query, namespace }).filter(([, value]) => value !== ''),
   );
-  const asked = all.toString();
-  return `${TOP}${page}${path === '' ? '' : `/${names}`}${asked === '' ? '' : `?${asked}`}`;
+  const search = all.toString();
+  return `${TOP}${page}${path === '' ? '' : `/${names}`}${search === '' ? '' : `?${search}`}`;
 }
 
 /** The current namespace. It is part of the address, so shared links contain it. */
@@ -122,7 +122,7 @@ export function followAddress(): void {
   });
 }
 
-/** Users may type an address with an invalid encoding. */
+/** Decodes a part of an address without throwing, because users may type an invalid encoding. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text);

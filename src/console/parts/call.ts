@@ -1,14 +1,14 @@
 import type { KnownName } from '../../wire/operations.ts';
 import type { AnswerOf, MessageOf } from './messages.ts';
+import { namespaceHeaders } from './namespace-headers.ts';
 import { untilNodeAnswers } from './other-node.ts';
-import { placeHeaders } from './place-headers.ts';
 import { CallError, post } from './post.ts';
 import { endSession, session, whenOpen } from './session.ts';
 
 export interface CallOptions {
-  /** For this time, the vault stores the answer, and returns a token that opens it once. */
+  /** Wraps the answer: the vault stores it for this time, and returns a token that opens it once. */
   readonly wrapMs?: number;
-  /** The revision of an earlier answer: the next one comes when it may have changed. 0: at once. */
+  /** Long polling: the vault answers when the result may have changed since this revision. 0: at once. */
   readonly afterRevision?: number;
 }
 
@@ -43,7 +43,7 @@ export async function call(
   const headers = {
     // The vault runs a repeated request with the same id only once.
     'x-strongroom-request-id': crypto.randomUUID().replaceAll('-', ''),
-    ...placeHeaders(),
+    ...namespaceHeaders(),
     ...(afterRevision === 0 ? {} : { 'x-strongroom-after': `${afterRevision}` }),
     ...(wrapMs === undefined ? {} : { 'x-vault-wrap-ttl': `${Math.ceil(wrapMs / 1000)}` }),
   };
@@ -66,9 +66,9 @@ export async function call(
   }
 }
 
-/** These have no request ids. */
+/** Operations that are never retried, because they have no request ids. */
 const UNREPEATABLE = /^seal\.|^cluster\.stepDown$/;
-/** Other nodes behind the same name usually answer at once. */
+/** How long a call waits for a lost node before it fails. Others behind the same name usually answer at once. */
 const BACK_MS = 5_000;
 
 async function isBackSoon(): Promise<boolean> {
@@ -84,12 +84,12 @@ export async function capabilitiesAt(
   return new Map(shown.map(({ path, capabilities }) => [path, new Set(capabilities)]));
 }
 
-/** Those of the operations that the session may use here. */
+/** Returns which of these operations the session may use in this namespace. */
 export async function allowedOf(operations: readonly string[]): Promise<readonly string[]> {
   const { allowed } = await post<{ readonly allowed: readonly string[] }>(
     'rights',
     { operations },
-    placeHeaders(),
+    namespaceHeaders(),
   );
   return allowed;
 }

@@ -3,13 +3,13 @@ import { useId, useState } from 'preact/hooks';
 import { useAutofocus } from './field.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { useAnswer } from './use-answer.ts';
-import { useSettled } from './use-settled.ts';
+import { useDebounced } from './use-debounced.ts';
 
 const PAUSE_MS = 100;
 
 export interface Suggestion {
   readonly value: string;
-  /** Shown instead of the value. */
+  /** The text that is shown instead of the suggestion's value. */
   readonly label?: string;
   readonly icon: IconName;
   /** A short remark beside the value. */
@@ -30,12 +30,12 @@ export function ComboField(props: {
   const [text, setText] = useState('');
   const [isOpen, setOpen] = useState(false);
   const [chosen, setChosen] = useState(0);
-  const wanted = useSettled(text.trim(), PAUSE_MS);
-  const [asked] = useAnswer(
+  const wanted = useDebounced(text.trim(), PAUSE_MS);
+  const [loaded] = useAnswer(
     () => (isOpen ? suggest(wanted) : Promise.resolve([])),
     [wanted, isOpen],
   );
-  const found = asked.kind === 'failed' ? [] : (asked.value ?? []);
+  const found = loaded.kind === 'failed' ? [] : (loaded.value ?? []);
   const at = Math.min(chosen, found.length - 1);
   const line = useAutofocus<HTMLInputElement>(autofocus);
   const pick = (one: Suggestion) => {

@@ -7,11 +7,11 @@ export function Command({ words }: { readonly words: readonly string[] }) {
 
 export function commandText(words: readonly string[]): string {
   const namespace = namespaceNow();
-  const place = namespace === '' ? [] : ['--namespace', namespace];
-  return ['strongroom', ...place, ...words].map(quoted).join(' ');
+  const namespaceArgs = namespace === '' ? [] : ['--namespace', namespace];
+  return ['strongroom', ...namespaceArgs, ...words].map(quoted).join(' ');
 }
 
-/** A word for a shell. */
+/** Quotes a word for a shell. */
 export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

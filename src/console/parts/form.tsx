@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { type Fault, FaultyField } from './field.tsx';
 import { Problem } from './notice.tsx';
 import type { CallError } from './post.ts';
-import { useDoing } from './use-answer.ts';
+import { useAction } from './use-answer.ts';
 
 /** Returns the value of the field with this name, without surrounding blanks. */
 export type Typed = (name: string) => string;
@@ -13,7 +13,6 @@ export interface FormProps {
   readonly button: string;
   /** Called once, even if the button is pressed several times. Rejects with the reason for a failure. */
   readonly onSubmit: (typed: Typed) => Promise<unknown>;
-  /** Whether the form is complete. */
   readonly isReady?: boolean;
   readonly isDangerous?: boolean;
   /** Converts a failure to an error of a field, if the vault doesn't name one. */
@@ -31,7 +30,7 @@ export function Form(
   },
 ) {
   const { button, onSubmit, isReady = true, isDangerous, explain, onCancel, children } = props;
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const form = useRef<HTMLFormElement>(null);
   const fault = error && (explain?.(error) ?? faultIn(error));
   const field = fault && form.current?.elements.namedItem(fault.field);

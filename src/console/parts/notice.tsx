@@ -1,8 +1,8 @@
 import type { ComponentChildren } from 'preact';
 import { Icon } from './icon.tsx';
+import { PolicyManagers } from './policy-managers.tsx';
 import type { CallError } from './post.ts';
 import { Store } from './store.ts';
-import { WhomToAsk } from './whom-to-ask.tsx';
 
 /** A message for the user. Screen readers announce a `problem` at once. */
 export function Notice(props: {
@@ -19,10 +19,10 @@ export function Notice(props: {
   );
 }
 
-/** A request that the user wants others to approve. `app/ask-approval.tsx` shows the form for it. */
+/** A request that the user wants others to approve. `app/approval-request.tsx` shows the form for it. */
 export const wantedApproval = new Store<CallError['asked']>(undefined);
 
-/** The reason for a failure, in the vault's own words. For a refusal, it includes who can lift it. */
+/** Shows an error in the vault's own words. For a refusal, it also names who can grant access. */
 export function Problem({ error }: { readonly error: CallError | undefined }) {
   if (error === undefined) return null;
   const { message, details, asked } = error;
@@ -47,7 +47,7 @@ export function Problem({ error }: { readonly error: CallError | undefined }) {
           This needs <code>{needsCapabilities}</code> on <code>{needsPath}</code>.
         </>
       )}{' '}
-      <WhomToAsk /> This tells them what is missing: <code>strongroom why {refusal}</code>
+      <PolicyManagers /> This tells them what is missing: <code>strongroom why {refusal}</code>
     </Notice>
   );
 }

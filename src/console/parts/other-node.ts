@@ -11,10 +11,10 @@ export const lostNode = new Store<LostNode | undefined>(undefined);
 
 const PAUSE_MS = 1_000;
 const ANSWERS_WITHIN_MS = 3_000;
-/** What the user would lose if the page was loaded again: text in a form, or something that is shown only once. */
+/** Selects elements whose content a reload would lose: open forms, and values that are shown only once. */
 const LOSABLE = 'dialog[open], [data-once]';
 
-let looking: Promise<boolean> | undefined;
+let searching: Promise<boolean> | undefined;
 
 /**
  * Called when a request got no answer. If the nodes share a host name, another one serves the session as well, so the
@@ -23,14 +23,14 @@ let looking: Promise<boolean> | undefined;
  * @returns when this node answers again, whether it was away. That may be another one behind the same name.
  */
 export function untilNodeAnswers(): Promise<boolean> {
-  looking ??= look().finally(() => {
-    looking = undefined;
+  searching ??= findNode().finally(() => {
+    searching = undefined;
     lostNode.set(undefined);
   });
-  return looking;
+  return searching;
 }
 
-async function look(): Promise<boolean> {
+async function findNode(): Promise<boolean> {
   let tries = 1;
   for (; !(await serves(location.origin)); tries++) {
     const other = await Promise.any(othersInPage().map(requireServing)).catch(() => undefined);
@@ -43,12 +43,12 @@ async function look(): Promise<boolean> {
   return tries > 1;
 }
 
-/** The same page on another node. */
+/** Returns the address of the current page on another node. */
 export function there(origin: string): string {
   return origin + location.pathname + location.search;
 }
 
-/** The node has put the others into the page, because nobody can be asked for them when it is gone. */
+/** Reads the other nodes' addresses, which the node has embedded in the page for the time when it is gone. */
 function othersInPage(): readonly string[] {
   const meta = document.querySelector<HTMLMetaElement>('meta[name="other-nodes"]');
   return meta === null ? [] : meta.content.split(' ');

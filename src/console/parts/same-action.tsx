@@ -4,13 +4,13 @@ import { commandText, quoted } from './command.tsx';
 
 export interface ApiCall {
   readonly method: 'GET' | 'LIST' | 'POST' | 'DELETE';
-  /** Behind "/v1/", such as "database/creds/shop-read". */
+  /** The API path after "/v1/", such as "database/creds/shop-read". */
   readonly path: string;
   readonly body?: Readonly<Record<string, unknown>>;
   readonly query?: Readonly<Record<string, string>>;
 }
 
-/** The words that name an engine, unless the command uses this one by itself. */
+/** Returns the command-line arguments that select an engine; none if it is the command's default. */
 export function atMount(mount: string, usual: string): readonly string[] {
   return mount === usual ? [] : ['--mount', mount];
 }
@@ -38,14 +38,14 @@ export function writeStep(
 /** Shows how programs do what the page does: as commands, and as calls of the HTTP API. */
 export function SameAction(props: Step | { readonly steps: readonly Step[] }) {
   const steps = 'steps' in props ? props.steps : [props];
-  const ways = [
+  const forms = [
     ['Command', steps.map(({ words }) => commandText(words)).join('\n\n')],
     ['API call', steps.map(({ api }) => curl(api)).join('\n\n')],
   ] as const;
   return (
     <details class="same-action">
       <summary>As a command or API call</summary>
-      {ways.map(([name, text]) => (
+      {forms.map(([name, text]) => (
         <div key={name} class="once">
           <code class="value">{text}</code>
           <button
@@ -64,8 +64,8 @@ export function SameAction(props: Step | { readonly steps: readonly Step[] }) {
 
 function curl({ method, path, body, query = {} }: ApiCall): string {
   const namespace = namespaceNow();
-  const given = Object.entries(query).filter(([, value]) => value !== '');
-  const asked = given.length === 0 ? '' : `?${new URLSearchParams(given)}`;
+  const params = Object.entries(query).filter(([, value]) => value !== '');
+  const search = params.length === 0 ? '' : `?${new URLSearchParams(params)}`;
   const names = path.split('/').map(encodeURIComponent).join('/');
   return [
     'curl',
@@ -74,6 +74,6 @@ function curl({ method, path, body, query = {} }: ApiCall): string {
     '-H "X-Vault-Token: $STRONGROOM_TOKEN"',
     ...(namespace === '' ? [] : [`-H ${quoted(`X-Vault-Namespace: ${namespace}`)}`]),
     ...(method === 'POST' ? [`-d ${quoted(JSON.stringify(body ?? {}))}`] : []),
-    quoted(`${location.origin}/v1/${names}${asked}`),
+    quoted(`${location.origin}/v1/${names}${search}`),
   ].join(' ');
 }

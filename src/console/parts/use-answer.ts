@@ -2,8 +2,8 @@ import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { CallError } from './post.ts';
 import { Store } from './store.ts';
 
-export type Asked<Value> =
-  /** With the previous value, and the reason why it can't be updated right now. */
+export type Loaded<Value> =
+  /** Loading, with the previous value and the reason why it can't be updated right now. */
   | { readonly kind: 'waiting'; readonly value?: Value; readonly problem?: CallError }
   | { readonly kind: 'failed'; readonly error: CallError }
   | { readonly kind: 'here'; readonly value: Value };
@@ -23,25 +23,25 @@ const RETRY_MS_MAX = 15_000;
  * @returns the data, and a function that reloads it.
  */
 export function useAnswer<Value>(
-  ask: () => Promise<Value>,
+  load: () => Promise<Value>,
   of: readonly unknown[],
   everyMs?: number,
-): readonly [asked: Asked<Value>, again: () => void] {
-  const [asked, setAsked] = useState<Asked<Value>>({ kind: 'waiting' });
+): readonly [asked: Loaded<Value>, again: () => void] {
+  const [loaded, setLoaded] = useState<Loaded<Value>>({ kind: 'waiting' });
   const [times, setTimes] = useState(0);
   const latest = useRef(0);
   const isUnderWay = useRef(false);
   const failures = useRef(0);
   useEffect(() => {
-    const turn = ++latest.current;
-    const settle = (next: (now: Asked<Value>) => Asked<Value>) => {
-      if (turn !== latest.current) return;
+    const sequence = ++latest.current;
+    const settle = (next: (now: Loaded<Value>) => Loaded<Value>) => {
+      if (sequence !== latest.current) return;
       isUnderWay.current = false;
-      setAsked(next);
+      setLoaded(next);
     };
     isUnderWay.current = true;
-    setAsked((now) => (now.kind === 'here' ? { kind: 'waiting', value: now.value } : now));
-    ask().then(
+    setLoaded((now) => (now.kind === 'here' ? { kind: 'waiting', value: now.value } : now));
+    load().then(
       (value) => {
         failures.current = 0;
         settle(() => ({ kind: 'here', value }));
@@ -59,17 +59,17 @@ export function useAnswer<Value>(
     return () => {
       latest.current++;
     };
-    // `ask` only depends on the values in `of`.
+    // `load` only depends on the values in `of`.
   }, [...of, times]);
   const again = useCallback(() => setTimes((was) => was + 1), []);
-  const problem = asked.kind === 'waiting' ? asked.problem : undefined;
-  const failure = asked.kind === 'failed' ? asked.error : problem;
+  const problem = loaded.kind === 'waiting' ? loaded.problem : undefined;
+  const failure = loaded.kind === 'failed' ? loaded.error : problem;
   const pauseMs = failure === undefined ? everyMs : failure.isFinal ? undefined : retryMs(failures);
   useEffect(() => {
     if (pauseMs === undefined) return;
-    // A slow answer must have enough time to arrive.
-    const ask = () => !document.hidden && !isUnderWay.current && again();
-    const timer = setInterval(ask, pauseMs);
+    // No new request is sent while one is running, so that a slow answer can arrive.
+    const reload = () => !document.hidden && !isUnderWay.current && again();
+    const timer = setInterval(reload, pauseMs);
     return () => clearInterval(timer);
   }, [pauseMs, failure]);
   useEffect(() => {
@@ -78,15 +78,15 @@ export function useAnswer<Value>(
     outdated.set(new Map([...outdated.value, [part, problem]]));
     return () => outdated.set(new Map([...outdated.value].filter(([one]) => one !== part)));
   }, [problem]);
-  return [asked, again];
+  return [loaded, again];
 }
 
 function retryMs({ current }: { readonly current: number }): number {
   return Math.min(RETRY_MS * 2 ** (current - 1), RETRY_MS_MAX);
 }
 
-/** For a button with an action: whether it is running, and why it failed. */
-export function useDoing(): {
+/** Runs a button's action, and tracks whether it is running and why it failed. */
+export function useAction(): {
   readonly isDoing: boolean;
   readonly error: CallError | undefined;
   readonly run: (work: () => Promise<unknown>) => void;
@@ -112,13 +112,13 @@ export function useDoing(): {
   return { isDoing: state.isDoing, error: state.error, run };
 }
 
-/** A bug in the page must not look like a refusal, or reveal any data. */
+/** Converts any error for display. A bug in the page must not look like a refusal, or reveal any data. */
 export function asCallError(error: unknown): CallError {
   if (error instanceof CallError) return error;
   console.error(error);
   return new CallError({
     code: 'console.fault',
-    message: 'This page has a fault. Load it again; if it stays, tell whoever runs the vault',
+    message: 'This page has a fault. Load it again; if it stays, contact an operator',
     isFinal: true,
   });
 }

@@ -7,8 +7,8 @@ import { Notice, Problem } from '../parts/notice.tsx';
 import { type Person, session } from '../parts/session.ts';
 import { State } from '../parts/state.tsx';
 import { useStore } from '../parts/store.ts';
-import { say } from '../parts/toast.tsx';
-import { useDoing } from '../parts/use-answer.ts';
+import { showToast } from '../parts/toast.tsx';
+import { useAction } from '../parts/use-answer.ts';
 import { When } from '../parts/when.tsx';
 
 /** The common fields of requests for a secret and for emergency rights. */
@@ -31,12 +31,12 @@ export function RequestState({ state }: { readonly state: string }) {
   return <State kind={kind}>{text}</State>;
 }
 
-/** Whether somebody still has to act on it. Open requests come first. */
+/** Whether somebody still has to act on a request. Open requests are listed first. */
 export function isOpen({ state }: Pick<Request, 'state'>): boolean {
   return state === 'waiting' || state === 'approved' || state === 'to-review';
 }
 
-/** "Ana, 3 minutes ago" */
+/** Shows who did something and when: "Ana, 3 minutes ago". */
 export function By({ person }: { readonly person: Request['asked'] }) {
   if (person === undefined || person.name === '') return <>Nobody known</>;
   return (
@@ -60,13 +60,13 @@ export function Answers(props: {
   const { request, approve, refuse, review, onChange } = props;
   const me = useMe();
   const [isRefusing, setRefusing] = useState(false);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const { state, asked, approved } = request;
   const isMine = me !== '' && asked?.entityId === me;
   const hasAgreed = me !== '' && approved.some(({ entityId }) => entityId === me);
   const act = async (work: () => Promise<unknown>, sentence: string) => {
     await work();
-    say(sentence);
+    showToast(sentence);
     onChange();
   };
   if (state === 'to-review' && me !== '')
@@ -141,7 +141,7 @@ export function useMe(): string {
   return person?.entityId ?? '';
 }
 
-/** Only users with an entity can send, approve and review requests. */
+/** Explains that only users with an entity can send, approve and review requests. */
 export function UnknownPerson() {
   return useMe() === '' ? (
     <Notice kind="warning">

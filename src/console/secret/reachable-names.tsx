@@ -1,36 +1,31 @@
 import type { ComponentChildren } from 'preact';
 import { call, capabilitiesAt, may } from '../parts/call.ts';
 import { Icon } from '../parts/icon.tsx';
+import type { AnswerOf } from '../parts/messages.ts';
 import { Problem } from '../parts/notice.tsx';
 import { useAnswer } from '../parts/use-answer.ts';
-import { holdsSecrets, type Mount, reachableMounts } from './place.ts';
+import { holdsSecrets, type Mount, reachableMounts } from './location.ts';
 import { pageOf } from './search-box.tsx';
 
-export interface Browsed {
-  /** Folders end with "/". */
-  readonly names: readonly string[];
-  readonly more: boolean;
-  /** Whether the user may create secrets here or in a folder below. */
-  readonly mayCreate: boolean;
-}
+export type Browsed = AnswerOf<'search.browse'>;
 
-/** What in this folder leads to something that the user may use, even if they may not list the folder. */
+/** Returns the names in a folder that lead to something the user may use, even if they may not list the folder. */
 export function browse(path: string): Promise<Browsed> {
   return call('search.browse', { path });
 }
 
-export interface StartingPlace {
+export interface StartFolder {
   /** An engine or a folder, with a "/" at its end. */
   readonly path: string;
   readonly description: string;
 }
 
 /** Where users begin to browse: the engines, or their own folders in those that they may not list. */
-export async function startingPlaces(): Promise<readonly StartingPlace[]> {
+export async function startFolders(): Promise<readonly StartFolder[]> {
   const mounts = (await reachableMounts()).filter(holdsSecrets);
   const listedAt = ({ path, type }: Mount) => (type === 'kv' ? `${path}/metadata/` : `${path}/`);
   const rights = mounts.length === 0 ? new Map() : await capabilitiesAt(mounts.map(listedAt));
-  const places = await Promise.all(
+  const starts = await Promise.all(
     mounts.map(async (mount) => {
       const { path, description } = mount;
       const engine = { path: `${path}/`, description };
@@ -40,7 +35,7 @@ export async function startingPlaces(): Promise<readonly StartingPlace[]> {
       return own.length === 0 ? [engine] : own;
     }),
   );
-  return places.flat();
+  return starts.flat();
 }
 
 /**
@@ -52,10 +47,10 @@ export function ReachableNames(props: {
   readonly children: ComponentChildren;
 }) {
   const { path, children } = props;
-  const [asked] = useAnswer(() => browse(path), [path]);
-  if (asked.kind === 'failed') return <Problem error={asked.error} />;
-  if (asked.value === undefined) return null;
-  const { names } = asked.value;
+  const [loaded] = useAnswer(() => browse(path), [path]);
+  if (loaded.kind === 'failed') return <Problem error={loaded.error} />;
+  if (loaded.value === undefined) return null;
+  const { names } = loaded.value;
   if (names.length === 0) return <>{children}</>;
   return (
     <>

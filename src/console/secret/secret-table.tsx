@@ -6,19 +6,19 @@ import type { CallError } from '../parts/post.ts';
 import { useSelection } from '../parts/selection.tsx';
 import { State } from '../parts/state.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { useAnswer, useDoing } from '../parts/use-answer.ts';
+import { useAction, useAnswer } from '../parts/use-answer.ts';
 import { exactly, When } from '../parts/when.tsx';
+import { BulkActions } from './bulk-actions.tsx';
 import type { ListedPage, ListedSecret } from './listed-secrets.ts';
-import { splitPath } from './place.ts';
+import { splitPath } from './location.ts';
 import { pageOf } from './search-box.tsx';
-import { Several } from './several.tsx';
 
 const PAGE = 100;
-/** The vault's limit. */
+/** The largest page that the vault returns. */
 const PAGE_MAX = 1000;
 const DAY_MS = 86_400_000;
 
-/** Sorts by a column, and the other way round when its title is pressed again. */
+/** The sort orders of each column: at the first click on its title, and at the second. */
 const SORTS: Readonly<Record<string, readonly [first: string, second?: string]>> = {
   Name: ['path'],
   Changed: ['newest', 'oldest'],
@@ -42,14 +42,14 @@ export function SecretTable(props: {
   readonly list: (after: string, limit: number) => Promise<ListedPage>;
   readonly empty: string;
   readonly isDeleted: boolean;
-  /** Shown if the list is refused. */
+  /** Renders what is shown if the user may not list the secrets. */
   readonly refused?: (error: CallError) => ComponentChildren;
 }) {
   const { caption, below, order, onOrder, list, empty, isDeleted, refused } = props;
   const [further, setFurther] = useState<readonly ListedPage[]>([]);
   const [count, setCount] = useState(PAGE);
   const [first, again] = useAnswer(() => list('', count), []);
-  const { isDoing, error, run } = useDoing();
+  const { isDoing, error, run } = useAction();
   const pages =
     first.kind === 'failed' || first.value === undefined ? [] : [first.value, ...further];
   const secrets = pages.flatMap((page) => page.secrets);
@@ -70,7 +70,7 @@ export function SecretTable(props: {
     again();
   };
   const hasDetails = secrets.some(({ changedAtMs = 0 }) => changedAtMs !== 0);
-  // Few secrets end.
+  // The expiry column is hidden unless it is needed, because few secrets expire.
   const isEnding = order === 'end' || secrets.some(({ endsAtMs = 0 }) => endsAtMs !== 0);
   const isUsed = secrets.some(({ users = [] }) => users.length > 0);
   const columns = COLUMNS.map((column) => column(below)).filter(({ title, isName }) => {
@@ -116,7 +116,7 @@ export function SecretTable(props: {
         <p class="hint">Readers are known since {exactly(readsKnownSinceMs)}.</p>
       )}
       {selection.rows.length > 0 && (
-        <Several
+        <BulkActions
           secrets={selection.rows}
           isDeleted={isDeleted}
           onClear={() => selection.selectAll(false)}
@@ -150,7 +150,7 @@ const COLUMNS: readonly ((below: string) => Column<ListedSecret>)[] = [
   () => ({ title: 'Problems', show: (one) => <Problems secret={one} /> }),
 ];
 
-/** The login of a static role, which has no page here. */
+/** Matches the credentials path of a static role, which has no page in the console. */
 const LOGIN = /\/static-creds?\//;
 
 function Name({ path, below }: { readonly path: string; readonly below: string }) {

@@ -1,23 +1,20 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { placeHeaders } from '../parts/place-headers.ts';
+import { namespaceHeaders } from '../parts/namespace-headers.ts';
 import { CallError, send } from '../parts/post.ts';
 import { endSession, whenOpen } from '../parts/session.ts';
 import { openSecret } from './kv.ts';
-import type { Place } from './place.ts';
+import type { SecretLocation } from './location.ts';
 
 /** One line of the vault's answer: changes, or the error that ends it. */
 type Line =
   | { readonly events: readonly { readonly version: number }[]; readonly revision: number }
   | ConstructorParameters<typeof CallError>[0];
 
-/** The node doesn't know the changes since then, because it has restarted, or was restored from a backup. */
+/** Errors of a node that no longer has the missed changes, because it has restarted or was restored from a backup. */
 const LOST = new Set(['store.compacted', 'replication.unknown-revision']);
 const PAUSE_MS = 1_000;
 const PAUSE_MS_MAX = 15_000;
-/**
- * The vault sends something every two seconds. A node that is cut off sends nothing, but doesn't close the
- * connection either.
- */
+/** Timeout of a watch. The vault sends something every two seconds, but a node that is cut off just falls silent. */
 const SILENCE_MS = 10_000;
 
 /**
@@ -29,7 +26,7 @@ const SILENCE_MS = 10_000;
  * version.
  */
 export function useChanges(
-  { mount, inside }: Place,
+  { mount, inside }: SecretLocation,
   afterRevision: number,
   onChange: (version: number) => void,
 ): void {
@@ -39,17 +36,17 @@ export function useChanges(
     // Engines without versions don't report changes.
     if (mount.type !== 'kv') return;
     const shown = { mount: mount.path, path: inside, afterRevision };
-    let looking: AbortController | undefined;
-    const look = () => {
-      looking?.abort();
-      looking = new AbortController();
-      if (!document.hidden) void follow(shown, (some) => latest.current(some), looking.signal);
+    let watching: AbortController | undefined;
+    const load = () => {
+      watching?.abort();
+      watching = new AbortController();
+      if (!document.hidden) void follow(shown, (some) => latest.current(some), watching.signal);
     };
-    look();
-    document.addEventListener('visibilitychange', look);
+    load();
+    document.addEventListener('visibilitychange', load);
     return () => {
-      document.removeEventListener('visibilitychange', look);
-      looking?.abort();
+      document.removeEventListener('visibilitychange', load);
+      watching?.abort();
     };
   }, [mount.path, inside]);
 }
@@ -85,7 +82,7 @@ async function follow(
         await whenOpen();
       } else if (LOST.has(error.code)) isLost = true;
       else if (error.isFinal) {
-        // The missed change may be its deletion.
+        // The missed change may be the secret's deletion.
         if (isLost) onChange(0);
         return;
       }
@@ -101,7 +98,7 @@ async function* lines(shown: object, signal: AbortSignal): AsyncGenerator<Line> 
   signal.addEventListener('abort', end, { once: true });
   let silence = setTimeout(end, SILENCE_MS);
   try {
-    const { body } = await send('changes', shown, placeHeaders(), call.signal);
+    const { body } = await send('changes', shown, namespaceHeaders(), call.signal);
     const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
     for (;;) {

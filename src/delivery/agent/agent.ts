@@ -29,7 +29,7 @@ import { variableRenderings } from './templates/variable-renderings.ts';
 import { TokenSink } from './token-sink.ts';
 
 const WELL: Ending = { code: 0, signal: null };
-/** The agent waits for this request before it ends, and the token would expire anyway. */
+/** Timeout for revoking the token at exit. It is short, because the token would expire anyway. */
 const REVOKE_MS = 5_000;
 
 export interface AgentPorts {
@@ -37,11 +37,9 @@ export interface AgentPorts {
   readonly log: Logger;
   /** Stops the agent. */
   readonly signal: AbortSignal;
-  /** By default, the clock of the machine. */
   readonly clock?: Clock;
 }
 
-/** Shared by the parts of an agent. */
 interface Shared extends AgentPorts {
   readonly http: VaultHttp;
   readonly clock: Clock;
@@ -68,7 +66,7 @@ export async function runAgent(config: AgentConfig, ports: AgentPorts): Promise<
   const shared = { ...ports, signal, http, clock, random: new SystemRandom() };
   try {
     if (config.pidFile !== undefined) writeFileSync(config.pidFile, `${process.pid}`);
-    // It may be left from an earlier run.
+    // A ready file may be left from an earlier run.
     if (config.readyFile !== undefined) rmSync(config.readyFile, { force: true });
     return await work(config, shared, () => ending.abort(new Error('somebody has asked it to')));
   } catch (error) {
@@ -90,8 +88,8 @@ async function work(config: AgentConfig, shared: Shared, quit: () => void): Prom
     if (signal.aborted) resolve();
   });
   const { login } = config;
-  using kept = await openAgentCache(config, shared);
-  const memory = kept && cachedLogin(kept, shared.clock);
+  using cache = await openAgentCache(config, shared);
+  const memory = cache && cachedLogin(cache, shared.clock);
   const session =
     login === undefined ? undefined : new LoginSession({ ...login, ...shared, memory });
   using changes =
@@ -103,12 +101,18 @@ async function work(config: AgentConfig, shared: Shared, quit: () => void): Prom
           token: () => session.current?.token,
           everyMs: config.reads.everyMs,
         });
-  await using _ = await startListeners(config, { ...shared, session, changes, kept, quit });
+  await using _ = await startListeners(config, {
+    ...shared,
+    session,
+    changes,
+    diskCache: cache,
+    quit,
+  });
   if (session === undefined || changes === undefined) {
     await over;
     return WELL;
   }
-  return await supply(config, shared, { session, changes, kept, over });
+  return await supply(config, shared, { session, changes, cache, over });
 }
 
 /** Provides files and programs with their secrets. */
@@ -118,12 +122,12 @@ async function supply(
   {
     session,
     changes,
-    kept,
+    cache,
     over,
   }: {
     readonly session: LoginSession;
     readonly changes: FollowedChanges;
-    readonly kept: AgentCache | undefined;
+    readonly cache: AgentCache | undefined;
     readonly over: Promise<void>;
   },
 ): Promise<Ending> {
@@ -136,7 +140,7 @@ async function supply(
     ...shared,
     session,
     follow: changes.follow,
-    kept: kept && new CachedReads(kept),
+    diskCache: cache && new CachedReads(cache),
     gate: new ReadGate({ ...config.reads, ...shared, failuresMax }),
     everyMs,
     broken: broke.reject,
@@ -164,11 +168,11 @@ async function supply(
     return WELL;
   }
   // The program has received the signal as well, and may take its time to end.
-  const wasTold = ((signal.reason as Error | undefined)?.message ?? '').startsWith('SIG');
-  const ending = how ?? (await program.stop(wasTold));
-  // Nobody else has the token, so its leases are no longer needed.
+  const wasSignalled = ((signal.reason as Error | undefined)?.message ?? '').startsWith('SIG');
+  const ending = how ?? (await program.stop(wasSignalled));
+  // The token is only revoked if no other program uses it, because its leases end with it.
   const isOwn = config.login?.method.isGiven !== true;
-  const isAlone = ending !== undefined && isOwn && sinks.length === 0 && kept === undefined;
+  const isAlone = ending !== undefined && isOwn && sinks.length === 0 && cache === undefined;
   if (isAlone || revokes) await revoke(shared, session.current?.token);
   return ending ?? WELL;
 }
@@ -185,8 +189,8 @@ function programOf(
 async function revoke({ http, log }: Shared, token: string | undefined): Promise<void> {
   if (token === undefined) return;
   try {
-    const asked = { method: 'POST', path: 'auth/token/revoke-self', body: {}, token } as const;
-    await http.ask({ ...asked, timeoutMs: REVOKE_MS, retriesMax: 0 });
+    const request = { method: 'POST', path: 'auth/token/revoke-self', body: {}, token } as const;
+    await http.ask({ ...request, timeoutMs: REVOKE_MS, retriesMax: 0 });
   } catch (error) {
     // The token will soon expire anyway.
     log.debug({ error: (error as Error).message }, 'The token was not revoked');

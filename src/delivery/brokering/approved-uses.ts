@@ -2,13 +2,13 @@ import type { BrokeredRequest } from '../../brokering/index.ts';
 import { type Clock, StrongroomError, sleep } from '../../lib/index.ts';
 import type { AccessCall } from './access-call.ts';
 
-/** Below the time after which Node's `fetch` and most other clients give up. */
+/** How long a request waits for approval: less than the timeout of Node's `fetch` and most other clients. */
 const WAIT_MS = 240_000;
 const [FIRST_LOOK_MS, LOOKS_APART_MAX_MS] = [500, 3_000];
 const ABANDONED_MAX = 100;
 
-interface Asked {
-  /** Opens the answer once the request is approved. */
+interface PendingApproval {
+  /** The wrapping token that opens the answer once the request is approved. */
   readonly token: string;
   readonly accessor: string;
   readonly endsAtMs: number;
@@ -20,7 +20,7 @@ export class ApprovedUses {
   readonly #clock: Clock;
   readonly #waitMs: number;
   /** Requests for which a program has stopped waiting. If it tries again, the same approval counts. */
-  readonly #abandoned = new Map<string, Asked>();
+  readonly #abandoned = new Map<string, PendingApproval>();
 
   constructor(call: AccessCall, clock: Clock, waitMs = WAIT_MS) {
     this.#call = call;
@@ -29,28 +29,28 @@ export class ApprovedUses {
   }
 
   /**
-   * Returns the id of the use, which is allowed once.
+   * Waits for the approval, and returns the id of the one use that it allows.
    * @throws StrongroomError `auth.approval-needed`, `auth.permission-denied`
    */
   async wait(request: BrokeredRequest, signal: AbortSignal): Promise<string> {
     const { service, method, host, path } = request;
     const key = JSON.stringify([service, method, host, path]);
-    const asked = this.#takeAbandoned(key) ?? (await this.#ask(request));
+    const approval = this.#takeAbandoned(key) ?? (await this.#requestApproval(request));
     const untilMs = this.#clock.wallMs() + this.#waitMs;
     for (let pauseMs = FIRST_LOOK_MS; !signal.aborted && this.#clock.wallMs() < untilMs; ) {
-      const useId = await this.#open(asked);
+      const useId = await this.#open(approval);
       if (useId !== undefined) return useId;
       await sleep(this.#clock, pauseMs, signal);
       pauseMs = Math.min(pauseMs * 1.5, LOOKS_APART_MAX_MS);
     }
-    if (this.#abandoned.size < ABANDONED_MAX) this.#abandoned.set(key, asked);
+    if (this.#abandoned.size < ABANDONED_MAX) this.#abandoned.set(key, approval);
     throw new StrongroomError(
       'auth.approval-needed',
-      `Others have to approve this request first (${asked.accessor}). Send it again once they have`,
+      `Others have to approve this request first (${approval.accessor}). Send it again once they have`,
     );
   }
 
-  #takeAbandoned(key: string): Asked | undefined {
+  #takeAbandoned(key: string): PendingApproval | undefined {
     const nowMs = this.#clock.wallMs();
     for (const [other, { endsAtMs }] of this.#abandoned)
       if (endsAtMs <= nowMs) this.#abandoned.delete(other);
@@ -59,7 +59,7 @@ export class ApprovedUses {
     return found;
   }
 
-  async #ask(request: BrokeredRequest): Promise<Asked> {
+  async #requestApproval(request: BrokeredRequest): Promise<PendingApproval> {
     const { token, accessor, ttlMs } = await this.#call('approval.ask', {
       operation: 'broker.use',
       request: JSON.stringify(request),
@@ -68,8 +68,8 @@ export class ApprovedUses {
     return { token, accessor, endsAtMs: this.#clock.wallMs() + ttlMs };
   }
 
-  /** Returns undefined while others still have to approve it. */
-  async #open({ token }: Asked): Promise<string | undefined> {
+  /** Unwraps the answer. Returns undefined while others still have to approve the request. */
+  async #open({ token }: PendingApproval): Promise<string | undefined> {
     try {
       const { body } = await this.#call('wrapping.unwrap', { token });
       const { data } = JSON.parse(body) as { readonly data: { readonly useId: string } };

@@ -18,11 +18,11 @@ import type { LoginMethod, Proof } from './login-method.ts';
 import { isSameToken } from './same-token.ts';
 
 export interface Login {
-  /** Empty if the server has wrapped it. */
+  /** The token; empty if the server has wrapped it. */
   readonly token: string;
   /** JSON with the wrapping token, which can open the token once. */
   readonly wrapped?: string;
-  /** Undefined if it never expires. */
+  /** The token's lifetime; undefined if it never expires. */
   readonly ttlMs: number | undefined;
   readonly isRenewable: boolean;
 }
@@ -30,8 +30,8 @@ export interface Login {
 /** Stores a login for the next run of the program. */
 export interface LoginMemory {
   /** The login of the previous run, with its remaining lifetime. */
-  readonly former: Login | undefined;
-  keep(login: Login): void;
+  readonly previous: Login | undefined;
+  store(login: Login): void;
   forget(): void;
 }
 
@@ -39,7 +39,7 @@ export interface LoginSessionOptions {
   readonly http: VaultHttp;
   readonly method: LoginMethod;
   readonly backoff: { readonly minMs: number; readonly maxMs: number };
-  /** A failed login ends the session instead of being retried. */
+  /** Whether a failed login ends the session instead of being retried. */
   readonly endsOnFailure?: boolean | undefined;
   /** How long the server keeps the token wrapped, for the first program that opens it. */
   readonly wrapTtlMs?: number | undefined;
@@ -51,12 +51,12 @@ export interface LoginSessionOptions {
   readonly log: Logger;
 }
 
-type OnLogin = (login: Login, former: Login | undefined) => void;
+type OnLogin = (login: Login, previous: Login | undefined) => void;
 
 /** Timers stop while the machine sleeps, so the wall clock is checked this often. */
 const LOOK_MS = 2_000;
 const TOKEN_CHECKS_APART_MS = 5_000;
-/** Limits for checking a token from before, because it can be used even if the server is unavailable. */
+/** Short limits for checking a cached token, which is used anyway if the server is unavailable. */
 const QUICK_CHECK = { timeoutMs: 3_000, retriesMax: 0 };
 
 /**
@@ -73,7 +73,7 @@ export class LoginSession {
 
   constructor(options: LoginSessionOptions) {
     this.#options = options;
-    this.#current = options.memory?.former;
+    this.#current = options.memory?.previous;
   }
 
   get current(): Login | undefined {
@@ -93,19 +93,19 @@ export class LoginSession {
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       login ??= await this.#logIn(signal);
       if (login === undefined) return;
-      const former = isFirst ? undefined : this.#current;
+      const previous = isFirst ? undefined : this.#current;
       this.#current = login;
       this.#isOver = false;
-      this.#options.memory?.keep(login);
-      if (!isSameToken(login.token, former?.token) || login.wrapped !== undefined)
-        for (const listener of this.#listeners) listener(login, former);
-      await this.#keep(login, signal);
+      this.#options.memory?.store(login);
+      if (!isSameToken(login.token, previous?.token) || login.wrapped !== undefined)
+        for (const listener of this.#listeners) listener(login, previous);
+      await this.#renewUntilDue(login, signal);
       login = undefined;
     }
   }
 
   /** Checks the token after a server has rejected it, because it may have been revoked. */
-  async doubt(token: string): Promise<void> {
+  async recheck(token: string): Promise<void> {
     const { clock, http } = this.#options;
     const nowMs = clock.monotonicMs();
     if (!isSameToken(token, this.#current?.token)) return;
@@ -116,7 +116,7 @@ export class LoginSession {
       // By default, every valid token has the right to look itself up.
       if (answer.status !== 403 || !isSameToken(token, this.#current?.token)) return;
       this.#isOver = true;
-      this.#waiting?.abort('the token is over');
+      this.#waiting?.abort('the token has expired');
     } catch {
       // Without an answer, the token may still be valid.
     }
@@ -125,24 +125,24 @@ export class LoginSession {
   /** Reuses the login of the previous run, unless the server rejects it. */
   async #takeOver(signal: AbortSignal): Promise<Login | undefined> {
     const { http, log, memory } = this.#options;
-    const former = this.#current;
-    if (former === undefined) return undefined;
+    const previous = this.#current;
+    if (previous === undefined) return undefined;
     try {
-      const login = former.isRenewable
-        ? await renewed(http, former.token, signal, QUICK_CHECK)
-        : await lookUp(http, former.token, signal, QUICK_CHECK);
-      log.info({ ttlSeconds: secondsOf(login.ttlMs) }, 'Going on with the token from before');
+      const login = previous.isRenewable
+        ? await renewed(http, previous.token, signal, QUICK_CHECK)
+        : await lookUp(http, previous.token, signal, QUICK_CHECK);
+      log.info({ ttlSeconds: secondsOf(login.ttlMs) }, 'Continuing with the previous token');
       return login;
     } catch (error) {
       if (signal.aborted) return undefined;
       if (!(error instanceof StrongroomError)) throw error;
       if (isRefusal(error)) {
-        log.info({ error: error.message }, 'The token from before has ended');
+        log.info({ error: error.message }, 'The previous token is no longer valid');
         memory?.forget();
         return undefined;
       }
-      log.warn({ error: error.message }, 'The server is away: the token from before counts');
-      return former;
+      log.warn({ error: error.message }, 'The server is unavailable: using the previous token');
+      return previous;
     }
   }
 
@@ -158,7 +158,7 @@ export class LoginSession {
         if (signal.aborted) return undefined;
         if (!(error instanceof StrongroomError) || endsOnFailure === true) throw error;
         this.#options.failed?.(error);
-        // Up to a quarter less, so that the clients of a failed server don't all return at once.
+        // The pause is up to a quarter shorter, so that the clients of a failed server don't all return at once.
         const waitMs = Math.round(pauseMs * (1 - random.below(250) / 1_000));
         const next = `trying again in ${(waitMs / 1_000).toFixed(1)} s`;
         log.error({ method: method.type, error: error.message }, `Cannot log in, ${next}`);
@@ -175,13 +175,13 @@ export class LoginSession {
     const login =
       proof.kind === 'token'
         ? await lookUp(http, proof.token, signal)
-        : await askToLogIn(http, proof, wrapTtlMs, signal);
+        : await sendLogin(http, proof, wrapTtlMs, signal);
     await method.accepted?.();
     return login;
   }
 
-  /** Resolves when a new login is due. */
-  async #keep({ token, ttlMs, isRenewable }: Login, signal: AbortSignal): Promise<void> {
+  /** Renews the token, and resolves when a new login is due. */
+  async #renewUntilDue({ token, ttlMs, isRenewable }: Login, signal: AbortSignal): Promise<void> {
     const { clock, random, log } = this.#options;
     if (ttlMs === undefined || token === '') {
       await this.#wait(undefined, signal);
@@ -214,7 +214,7 @@ export class LoginSession {
       const login = await renewed(http, token, signal);
       const { ttlMs = 0, isRenewable } = login;
       log.debug({ ttlSeconds: secondsOf(ttlMs) }, 'Renewed the token');
-      memory?.keep(login);
+      memory?.store(login);
       return { ttlMs, isRenewable };
     } catch (error) {
       if (signal.aborted || !(error instanceof StrongroomError) || isRefusal(error)) throw error;
@@ -238,7 +238,7 @@ export class LoginSession {
   }
 }
 
-async function askToLogIn(
+async function sendLogin(
   usual: VaultHttp,
   { path, body, http = usual }: Proof & { readonly kind: 'login' },
   wrapTtlMs: number | undefined,
@@ -257,7 +257,7 @@ async function askToLogIn(
   if (login.token !== '' || login.wrapped !== undefined) return login;
   throw new StrongroomError(
     'auth.wrong-credentials',
-    'The server has answered the login without a token: a second factor may be asked for, which a program cannot give',
+    'The server has answered the login without a token: it may require a second factor, which a program cannot provide',
   );
 }
 
@@ -269,8 +269,8 @@ async function renewed(
   signal: AbortSignal,
   limits: RequestLimits = {},
 ): Promise<Login> {
-  const asked = { method: 'POST', path: 'auth/token/renew-self', body: {}, token } as const;
-  const answer = await http.ask({ ...asked, ...limits, signal });
+  const request = { method: 'POST', path: 'auth/token/renew-self', body: {}, token } as const;
+  const answer = await http.ask({ ...request, ...limits, signal });
   // The response may lack the token.
   return { ...loginIn(requireAnswer(answer, 'Cannot renew the token')), token };
 }
@@ -281,8 +281,8 @@ async function lookUp(
   signal: AbortSignal,
   limits: RequestLimits = {},
 ): Promise<Login> {
-  const asked = { method: 'GET', path: 'auth/token/lookup-self', token } as const;
-  const answer = await http.ask({ ...asked, ...limits, signal });
+  const request = { method: 'GET', path: 'auth/token/lookup-self', token } as const;
+  const answer = await http.ask({ ...request, ...limits, signal });
   const { body } = requireAnswer(answer, 'Cannot use the token');
   const { data = {} } = body as { readonly data?: Readonly<Record<string, unknown>> };
   const seconds = Number(data['ttl'] ?? 0);

@@ -16,7 +16,7 @@ export class OwnProcesses {
     this.#hasOwnGroup = hasOwnGroup;
   }
 
-  /** Called before all of them are ended. It records them, because they can't be found once their parent has ended. */
+  /** Records the program's descendants before they are ended, because they can't be found once their parent is gone. */
   note(): void {
     this.#isToEnd = true;
     if (this.#hasOwnGroup) return;
@@ -24,22 +24,22 @@ export class OwnProcesses {
   }
 
   /** Signals the program, but not the processes below it. */
-  tell(signal: NodeJS.Signals): void {
+  signalProgram(signal: NodeJS.Signals): void {
     send(this.#pid, signal);
   }
 
   /** Signals the processes that the program has left behind. */
-  tellRest(signal: NodeJS.Signals): void {
+  signalRest(signal: NodeJS.Signals): void {
     for (const { pid } of this.rest()) send(pid, signal);
   }
 
-  /** Kills all at once, so that none can escape by starting another. */
+  /** Kills the program and its descendants at once, so that none can escape by starting another. */
   kill(): void {
     if (this.#hasOwnGroup) send(-this.#pid, 'SIGKILL');
     else {
       this.note();
       send(this.#pid, 'SIGKILL');
-      this.tellRest('SIGKILL');
+      this.signalRest('SIGKILL');
     }
   }
 
@@ -65,6 +65,6 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended, or now runs as another user (`sudo`), who has to end it.
+    // The process has ended, or now runs as another user (`sudo`), who has to end it.
   }
 }

@@ -25,11 +25,11 @@ export function passSignals(
   program: Pick<SupervisedProgram, 'sharesTerminal' | 'signal'>,
 ): Disposable {
   const heard = passed
-    // Without a listener, it stops this process.
+    // SIGTSTP gets no listener, so that it stops this process, too.
     .filter((name) => !(program.sharesTerminal && name === 'SIGTSTP'))
     .map((name) => {
       const pass = () =>
-        program.signal(name, { isHeard: program.sharesTerminal && wasForAll(name) });
+        program.signal(name, { isHeard: program.sharesTerminal && reachedWholeGroup(name) });
       process.on(name, pass);
       return () => process.off(name, pass);
     });
@@ -40,10 +40,8 @@ export function passSignals(
   };
 }
 
-/**
- * A terminal that closes sends SIGHUP to everybody. If the terminal is still there, only this process has received it.
- */
-function wasForAll(name: NodeJS.Signals): boolean {
+/** Whether the whole group got a SIGHUP, as when the terminal closes. Otherwise only this process has received it. */
+function reachedWholeGroup(name: NodeJS.Signals): boolean {
   if (name !== 'SIGHUP') return ofTerminal.has(name);
   try {
     closeSync(openSync('/dev/tty', 'r'));

@@ -14,10 +14,10 @@ export interface ProgramOptions {
   /** A path, or a name to look up in `PATH` of `env`. */
   readonly command: string;
   readonly args?: readonly string[];
-  /** Its whole environment. Nothing is added. */
+  /** The program's whole environment. Nothing is added. */
   readonly env: Readonly<Record<string, string>>;
   readonly cwd?: string | undefined;
-  /** As for `spawn`; by default, those of this process. */
+  /** The program's standard streams, as for `spawn`; by default, those of this process. */
   readonly stdio?: StdioOptions;
   readonly stopSignal?: NodeJS.Signals;
   /** Time after `stopSignal` until the remaining processes are killed. */
@@ -31,7 +31,7 @@ export interface ProgramOptions {
   readonly clock?: Clock;
 }
 
-/** How a program has ended. One of the two is null. */
+/** How a program has ended: by an exit code or by a signal. The other field is null. */
 export interface Ending {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -42,12 +42,12 @@ interface Run {
   readonly processes: OwnProcesses;
   /** Resolves when the program and everything that had to end with it are gone. */
   readonly gone: Promise<Ending>;
-  wasTold: boolean;
+  wasSignalled: boolean;
 }
 
 const KILL_AFTER_MS = 10_000;
 const GATHER_MS = 1_000;
-/** There is no event for the end of a grandchild, so it is checked this often. */
+/** Polling interval for the end of grandchildren, for which there is no event. */
 const LOOK_MS = 20;
 /** The status that shells report for a command that could not be started. */
 const NOT_STARTED: Ending = { code: 127, signal: null };
@@ -59,7 +59,7 @@ const ends: ReadonlySet<string> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQU
  * Ctrl-Z, and the shell notices if it is stopped.
  */
 export class SupervisedProgram {
-  /** Resolves when it has ended and will not be restarted. */
+  /** Resolves when the program has ended and will not be restarted. */
   readonly ended: Promise<Ending>;
   /** Whether keys of the terminal reach the program without this process. */
   readonly sharesTerminal: boolean;
@@ -118,10 +118,10 @@ export class SupervisedProgram {
     if (ends.has(name) && (this.#next !== undefined || name === 'SIGTERM')) this.#stopping.abort();
     if (isHeard) return;
     if (ends.has(name)) this.#run?.processes.note();
-    this.#run?.processes.tell(name);
+    this.#run?.processes.signalProgram(name);
   }
 
-  /** Ends it without a restart. */
+  /** Ends the program without a restart. */
   stop(): Promise<Ending> {
     this.#stopping.abort();
     this.#signalStop();
@@ -151,7 +151,7 @@ export class SupervisedProgram {
       await this.#endRest(processes);
       return ending;
     });
-    this.#run = { child, processes, gone, wasTold: false };
+    this.#run = { child, processes, gone, wasSignalled: false };
     return this.#run;
   }
 
@@ -159,14 +159,14 @@ export class SupervisedProgram {
     for (let run = first; ; ) {
       const ending = await run.gone;
       const next = this.#next;
-      // It may have ended because of the very change that causes the restart.
-      const isWanted = run.wasTold || ending.code !== 0;
+      // The program may have failed because of the very change that causes the restart.
+      const isWanted = run.wasSignalled || ending.code !== 0;
       if (next !== undefined && isWanted) await next.gathered;
       if (next === undefined || !isWanted || this.#stopping.signal.aborted) {
         next?.resolve(false);
         return this.#end.resolve(ending);
       }
-      // If it has failed, it may have left processes that would disturb the next run.
+      // A failed program may have left processes that would disturb the next run.
       run.processes.note();
       await this.#endRest(run.processes);
       // Later changes need another restart.
@@ -183,13 +183,13 @@ export class SupervisedProgram {
 
   #signalStop(): void {
     const run = this.#run;
-    if (run === undefined || run.wasTold) return;
-    run.wasTold = true;
+    if (run === undefined || run.wasSignalled) return;
+    run.wasSignalled = true;
     const { stopSignal = 'SIGTERM', killAfterMs = KILL_AFTER_MS } = this.#options;
     run.processes.note();
-    run.processes.tell(stopSignal);
+    run.processes.signalProgram(stopSignal);
     // A stopped process handles no other signal.
-    run.processes.tell('SIGCONT');
+    run.processes.signalProgram('SIGCONT');
     const timer = this.#clock.after(killAfterMs, () => run.processes.kill());
     void run.gone.then(() => timer.cancel());
   }
@@ -197,17 +197,17 @@ export class SupervisedProgram {
   async #endRest(processes: OwnProcesses): Promise<void> {
     if (processes.rest().length === 0) return;
     const { stopSignal = 'SIGTERM', killAfterMs = KILL_AFTER_MS } = this.#options;
-    processes.tellRest(stopSignal);
-    processes.tellRest('SIGCONT');
+    processes.signalRest(stopSignal);
+    processes.signalRest('SIGCONT');
     const untilMs = this.#clock.monotonicMs() + killAfterMs;
     while (processes.rest().length > 0) {
-      if (this.#clock.monotonicMs() >= untilMs) return processes.tellRest('SIGKILL');
+      if (this.#clock.monotonicMs() >= untilMs) return processes.signalRest('SIGKILL');
       await sleep(this.#clock, LOOK_MS);
     }
   }
 }
 
-/** Also true if input and output are redirected, because programs ask for passwords on the terminal itself. */
+/** Whether there is a controlling terminal, even with redirected streams: programs ask for passwords on it. */
 export function hasTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', 'r+'));
@@ -219,10 +219,10 @@ export function hasTerminal(): boolean {
 
 function notStarted({ command, cwd }: ProgramOptions, cause: Error): StrongroomError {
   const code = 'code' in cause ? String(cause.code) : '';
-  const elsewhere = cwd === undefined ? '' : `, or no folder ${cwd}`;
+  const orFolder = cwd === undefined ? '' : `, or no folder ${cwd}`;
   const why: Readonly<Record<string, string>> = {
-    ENOENT: `there is no such program${elsewhere}${/\s/.test(command) ? `; a line for the shell goes after "sh -c"` : ''}`,
-    EACCES: 'it is no program that this user may run',
+    ENOENT: `there is no such program${orFolder}${/\s/.test(command) ? `; a line for the shell goes after "sh -c"` : ''}`,
+    EACCES: 'it is not a program that this user may run',
     E2BIG: 'its arguments and variables are too long for this system',
   };
   return new StrongroomError(

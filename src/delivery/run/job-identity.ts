@@ -1,4 +1,4 @@
-import { askOutside } from '../../egress/index.ts';
+import { sendOutside } from '../../egress/index.ts';
 import { StrongroomError, sleep, waitingClock } from '../../lib/index.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -34,7 +34,7 @@ export async function jobIdentity(
   if (env['GITHUB_ACTIONS'] !== 'true') return undefined;
   throw new StrongroomError(
     'cli.usage',
-    'Cannot show who this job is: GitHub gives it no identity; add "id-token: write" to its permissions',
+    'Cannot identify this job: GitHub provides no identity token; add "id-token: write" to its permissions',
   );
 }
 
@@ -46,14 +46,14 @@ async function fromGitHub(env: Environment, audience: string): Promise<string> {
   const text = env['ACTIONS_ID_TOKEN_REQUEST_URL'] ?? '';
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !isConfidential(url))
-    throw refused('ACTIONS_ID_TOKEN_REQUEST_URL is no https:// address');
+    throw refused('ACTIONS_ID_TOKEN_REQUEST_URL is not an https:// address');
   url.searchParams.set('audience', audience);
   const authorization = `Bearer ${env['ACTIONS_ID_TOKEN_REQUEST_TOKEN'] ?? ''}`;
   let why = '';
   for (let tries = 0; tries < TRIES; tries++) {
     await sleep(waitingClock, tries * PAUSE_MS);
     try {
-      const { status, bytes } = await askOutside(url, {
+      const { status, bytes } = await sendOutside(url, {
         headers: { authorization, accept: 'application/json' },
         signal: AbortSignal.timeout(ANSWER_MS),
       });
@@ -69,7 +69,7 @@ async function fromGitHub(env: Environment, audience: string): Promise<string> {
   throw refused(why);
 }
 
-/** Self-hosted runners may have a helper on the same machine. */
+/** Whether a URL is safe for a token: HTTPS, or this machine, where self-hosted runners may have a helper. */
 function isConfidential({ protocol, hostname }: URL): boolean {
   return (
     protocol === 'https:' ||
@@ -82,7 +82,7 @@ function tokenIn(bytes: Uint8Array): string {
     const { value } = JSON.parse(Buffer.from(bytes).toString()) as { readonly value?: unknown };
     if (typeof value === 'string' && value !== '') return value;
   } catch {
-    // Reported below.
+    // Invalid JSON is reported below.
   }
   throw refused('the answer has no token');
 }

@@ -3,10 +3,10 @@ import { type Document, isMap, isNode, isScalar, LineCounter, parseDocument } fr
 import { homePath, StrongroomError, unknownWord } from '../../lib/index.ts';
 import type { RunFile } from './run-file.ts';
 import {
-  type FieldPlace,
+  type FieldLocation,
   isVariableName,
-  parseFieldPlace,
-  parseFieldsPlace,
+  parseFieldLocation,
+  parseSecretFields,
   type SecretFields,
   type WantedSecrets,
 } from './wanted.ts';
@@ -14,7 +14,7 @@ import {
 /** How to log in if there is no token. */
 export interface LoginSettings {
   readonly method: string;
-  /** Below `auth/`. */
+  /** The auth method's path below `auth/`. */
   readonly path: string;
   /** Parameters of the method, such as `role=shop`. */
   readonly given: readonly string[];
@@ -23,12 +23,12 @@ export interface LoginSettings {
 /** The settings in `.strongroom.yaml` for one environment. */
 export interface RunSettings extends WantedSecrets {
   readonly address?: string;
-  /** Absolute. */
+  /** Absolute path of the CA certificate. */
   readonly caCert?: string;
   readonly namespace?: string;
-  /** A text is run by the shell. */
+  /** The program to run. A single text is run by the shell. */
   readonly command?: string | readonly string[];
-  /** A duration. */
+  /** How long copies may be used while the vault is unavailable, as a duration. */
   readonly offline?: string;
   readonly login?: LoginSettings;
 }
@@ -49,31 +49,31 @@ const perEnvironment = [
 ];
 /** Secret parameters of logins. */
 const HIDDEN: ReadonlySet<string> = new Set(['jwt', 'secret_id', 'password', 'token']);
-const PLACE = 'write MOUNT/PATH, such as secret/shop/db';
+const PLACEHOLDER = 'write MOUNT/PATH, such as secret/shop/db';
 
 /**
  * Reads the file of a project.
  *
- * @param asked the environment that the user has named; by default, the one in the file.
+ * @param requested the environment that the user has named; by default, the one in the file.
  * @throws StrongroomError `config.invalid` with the line. It contains no value, because that may be a misplaced secret.
  */
-export function runSettings({ path, text }: RunFile, asked: string | undefined): RunSettings {
+export function runSettings({ path, text }: RunFile, requested: string | undefined): RunSettings {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines });
   const [broken] = document.errors;
   if (broken !== undefined) {
     const [start] = broken.linePos ?? [];
     const why = broken.code.toLowerCase().replaceAll('_', ' ');
-    throw invalid(path, start?.line, `this is no YAML (${why})`);
+    throw invalid(path, start?.line, `this is not valid YAML (${why})`);
   }
   const fault: Fault = (at, why) => {
-    const offset = placeIn(document, at);
+    const offset = positionIn(document, at);
     return invalid(path, offset === undefined ? undefined : lines.linePos(offset).line, why);
   };
   const raw = (document.toJS({ maxAliasCount: 100 }) ?? {}) as unknown;
   const file = fieldsIn(raw, [], [...perEnvironment, 'environment', 'environments'], fault);
   const named = optionalText(file['environment'], ['environment'], fault);
-  const environment = asked ?? named;
+  const environment = requested ?? named;
   const all = mapping(file['environments'], ['environments'], fault);
   const isKnown = environment === undefined || Object.hasOwn(all, environment);
   if (!isKnown && Object.keys(all).length > 0)
@@ -95,13 +95,13 @@ export function runSettings({ path, text }: RunFile, asked: string | undefined):
 }
 
 /** Position of a name in the document. If it is missing, this is the position of the nearest part above it. */
-function placeIn(document: Document, at: Path): number | undefined {
+function positionIn(document: Document, at: Path): number | undefined {
   if (at.length === 0) return undefined;
   const above = document.getIn(at.slice(0, -1), true);
   const pairs = isMap(above) ? above.items : [];
   const name = pairs.find(({ key }) => isScalar(key) && String(key.value) === at.at(-1))?.key;
   const node = name ?? document.getIn(at, true);
-  return isNode(node) ? node.range?.[0] : placeIn(document, at.slice(0, -1));
+  return isNode(node) ? node.range?.[0] : positionIn(document, at.slice(0, -1));
 }
 
 type Fill = (text: string, at: Path) => string;
@@ -153,12 +153,12 @@ function secretFields(value: unknown, at: Path, fill: Fill, fault: Fault): Secre
     : fieldsIn(value, at, ['path', 'mount', 'prefix', 'upperCase'], fault);
   const path = fill(requiredText(fields['path'], isPlain ? at : [...at, 'path'], fault), at);
   const mount = optionalText(fields['mount'], [...at, 'mount'], fault);
-  const place = parseFieldsPlace(path, mount === undefined ? undefined : fill(mount, at));
-  if (place === undefined) throw fault(at, `this is no secret: ${PLACE}`);
+  const location = parseSecretFields(path, mount === undefined ? undefined : fill(mount, at));
+  if (location === undefined) throw fault(at, `this is not the path of a secret: ${PLACEHOLDER}`);
   const isUpperCase = fields['upperCase'] ?? false;
   if (typeof isUpperCase !== 'boolean')
     throw fault([...at, 'upperCase'], '"upperCase" is true or false');
-  return { ...place, prefix: optionalText(fields['prefix'], at, fault) ?? '', isUpperCase };
+  return { ...location, prefix: optionalText(fields['prefix'], at, fault) ?? '', isUpperCase };
 }
 
 function variablesIn(
@@ -166,27 +166,27 @@ function variablesIn(
   at: Path,
   fill: Fill,
   fault: Fault,
-): Readonly<Record<string, FieldPlace>> {
+): Readonly<Record<string, FieldLocation>> {
   const entries = Object.entries(mapping(value, at, fault)).map(([name, text]) => {
     const here = [...at, name];
     if (!isVariableName(name)) throw fault(here, 'variables have names of letters, digits and "_"');
-    const place = typeof text === 'string' ? parseFieldPlace(fill(text, here)) : undefined;
+    const location = typeof text === 'string' ? parseFieldLocation(fill(text, here)) : undefined;
     // The text is not repeated, because it may be the secret itself.
-    if (place === undefined)
+    if (location === undefined)
       throw fault(
         here,
         `"${name}" names no field of a secret: write MOUNT/PATH#FIELD, and no values`,
       );
-    return [name, place] as const;
+    return [name, location] as const;
   });
   return Object.fromEntries(entries);
 }
 
 function loginIn(value: unknown, at: Path, fill: Fill, fault: Fault): Pick<RunSettings, 'login'> {
   if (value === undefined || value === null) return {};
-  const { method: named, path, ...given } = mapping(value, at, fault);
+  const { method: named, path, ...input } = mapping(value, at, fault);
   const method = requiredText(named, [...at, 'method'], fault);
-  const words = Object.entries(given).map(([name, text]) => {
+  const words = Object.entries(input).map(([name, text]) => {
     const here = [...at, name];
     const written = requiredText(text, here, fault);
     if (HIDDEN.has(name) && !/^(?:@|env:)./.test(written))
@@ -222,7 +222,7 @@ function fieldsIn(value: unknown, at: Path, known: readonly string[], fault: Fau
     if (name === 'token')
       throw fault(
         here,
-        'a token has no place in a file that others read; use "strongroom login", or "login" here',
+        'a token does not belong in a file that others read; use "strongroom login", or "login" here',
       );
     throw fault(here, unknownWord('field', name, known));
   }
@@ -251,8 +251,8 @@ function nameOf(at: Path): string {
 }
 
 function invalid(path: string, line: number | undefined, why: string): StrongroomError {
-  const place = line === undefined ? '' : ` line ${line}:`;
-  return new StrongroomError('config.invalid', `Cannot use ${path}:${place} ${why}`, {
+  const position = line === undefined ? '' : ` line ${line}:`;
+  return new StrongroomError('config.invalid', `Cannot use ${path}:${position} ${why}`, {
     details: { next: 'fix the file; docs/run.md lists its fields' },
   });
 }

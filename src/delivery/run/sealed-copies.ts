@@ -15,7 +15,7 @@ interface Stored {
 interface OldSecrets {
   readonly secrets: KnownSecrets;
   readonly ageMs: number;
-  /** Time until the first of them may no longer be used. */
+  /** Time until the first of the copies expires. */
   readonly leftMs: number;
 }
 
@@ -42,7 +42,7 @@ export class SealedCopies {
    * secrets.
    * @returns the names of the secrets that must not be copied.
    */
-  keep(secrets: KnownSecrets, readAtMs: number): readonly string[] {
+  store(secrets: KnownSecrets, readAtMs: number): readonly string[] {
     const forbidden = [...secrets].flatMap(([name, { copyMs }]) => (copyMs > 0 ? [] : [name]));
     if (forbidden.length > 0) this.forget();
     else {
@@ -59,7 +59,7 @@ export class SealedCopies {
     const { readAtMs, secrets } = parseExactly(text.toString()) as Stored;
     const ageMs = nowMs - readAtMs;
     const mayMs = Math.min(this.#maxMs, ...secrets.map(([, { copyMs }]) => copyMs));
-    // Otherwise the copies would never expire after the clock was set back.
+    // Copies from the future are rejected, or they would never expire after the clock was set back.
     if (ageMs < 0 || ageMs > mayMs) return undefined;
     return { secrets: new Map(secrets), ageMs, leftMs: mayMs - ageMs };
   }

@@ -16,7 +16,7 @@ export interface ValueWatchOptions {
   readonly known: Readonly<Record<string, string>>;
   /** Called with all values and the names of those that have changed. */
   readonly onChange: (values: Readonly<Record<string, string>>, names: readonly string[]) => void;
-  /** Called if they can't be read and a retry would not help. The next change is still read. */
+  /** Called if the values can't be read and a retry would not help. The next change is still read. */
   readonly onTrouble: (because: StrongroomError) => void;
   readonly clock?: Clock;
   readonly random?: Random;
@@ -28,16 +28,16 @@ export class ValueWatch implements Disposable {
   readonly #over = new AbortController();
   #known: Readonly<Record<string, string>>;
   #isReading = false;
-  #isAsked = false;
+  #isRequested = false;
 
   constructor(options: ValueWatchOptions) {
     this.#options = options;
     this.#known = options.known;
   }
 
-  /** Can be called at any time. Calls during a read cause one more read. */
-  look(): void {
-    this.#isAsked = true;
+  /** Reads the values again. Calls during a read cause one more read. */
+  refresh(): void {
+    this.#isRequested = true;
     if (!this.#isReading) void this.#read();
   }
 
@@ -49,8 +49,8 @@ export class ValueWatch implements Disposable {
     const { clock = waitingClock, random = new SystemRandom() } = this.#options;
     const { signal } = this.#over;
     this.#isReading = true;
-    for (let failures = 0; this.#isAsked && !signal.aborted; ) {
-      this.#isAsked = false;
+    for (let failures = 0; this.#isRequested && !signal.aborted; ) {
+      this.#isRequested = false;
       try {
         const found = await this.#options.read();
         failures = 0;
@@ -60,7 +60,7 @@ export class ValueWatch implements Disposable {
         if (!(error instanceof StrongroomError)) throw error;
         if (error.traits.retry === 'never') this.#options.onTrouble(error);
         else {
-          this.#isAsked = true;
+          this.#isRequested = true;
           await sleep(clock, spreadBackoffMs(PAUSE, ++failures, random), signal);
         }
       }

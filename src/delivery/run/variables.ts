@@ -1,6 +1,11 @@
 import { plainNumber, StrongroomError, stringifyExactly } from '../../lib/index.ts';
 import { isRiskyName } from './risky-names.ts';
-import { placeText, type SecretFields, type SecretPlace, type WantedSecrets } from './wanted.ts';
+import {
+  locationText,
+  type SecretFields,
+  type SecretLocation,
+  type WantedSecrets,
+} from './wanted.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -16,7 +21,7 @@ const VARIABLE_BYTES_MAX = 128 * 1024;
 /**
  * The variables for a program.
  *
- * @param fieldsOf the fields of each secret, by `placeText`.
+ * @param fieldsOf the fields of each secret, by `locationText`.
  * @throws StrongroomError `cli.no-such-field`, `cli.usage`, `delivery.unfit-value`. The messages contain no values.
  */
 export function variablesOf(
@@ -26,16 +31,16 @@ export function variablesOf(
   const values: Record<string, string> = {};
   const refused: string[] = [];
   for (const secret of secrets) {
-    for (const [name, field] of namesIn(secret, fieldsOf.get(placeText(secret)) ?? {})) {
-      const value = fieldsOf.get(placeText(secret))?.[field];
+    for (const [name, field] of namesIn(secret, fieldsOf.get(locationText(secret)) ?? {})) {
+      const value = fieldsOf.get(locationText(secret))?.[field];
       if (isRiskyName(name)) refused.push(name);
-      else values[name] = fitting(name, value, secret, field);
+      else values[name] = toVariableValue(name, value, secret, field);
     }
   }
-  for (const [name, place] of Object.entries(variables)) {
-    const fields = fieldsOf.get(placeText(place)) ?? {};
-    if (!Object.hasOwn(fields, place.field)) throw noSuchField(place, place.field, fields);
-    values[name] = fitting(name, fields[place.field], place, place.field);
+  for (const [name, location] of Object.entries(variables)) {
+    const fields = fieldsOf.get(locationText(location)) ?? {};
+    if (!Object.hasOwn(fields, location.field)) throw noSuchField(location, location.field, fields);
+    values[name] = toVariableValue(name, fields[location.field], location, location.field);
   }
   return { values, refused: [...new Set(refused)].filter((name) => !Object.hasOwn(values, name)) };
 }
@@ -52,7 +57,7 @@ function namesIn(secret: SecretFields, fields: Fields): ReadonlyMap<string, stri
     if (other !== undefined) {
       throw new StrongroomError(
         'cli.usage',
-        `Cannot name the fields of ${placeText(secret)}: ${JSON.stringify(other)} and ${JSON.stringify(field)} would both be ${name}; name them one by one`,
+        `Cannot name the fields of ${locationText(secret)}: ${JSON.stringify(other)} and ${JSON.stringify(field)} would both be ${name}; name them one by one`,
       );
     }
     names.set(name, field);
@@ -60,16 +65,21 @@ function namesIn(secret: SecretFields, fields: Fields): ReadonlyMap<string, stri
   return names;
 }
 
-function noSuchField(place: SecretPlace, field: string, fields: Fields): StrongroomError {
+function noSuchField(location: SecretLocation, field: string, fields: Fields): StrongroomError {
   const there = Object.keys(fields).join(', ') || 'no fields';
   return new StrongroomError(
     'cli.no-such-field',
-    `Cannot find the field ${JSON.stringify(field)} in ${placeText(place)}: it has ${there}`,
+    `Cannot find the field ${JSON.stringify(field)} in ${locationText(location)}: it has ${there}`,
   );
 }
 
-/** Text stays as it is, and everything else becomes JSON. */
-function fitting(name: string, value: unknown, place: SecretPlace, field: string): string {
+/** Converts a field to a variable's value: text stays as it is, and everything else becomes JSON. */
+function toVariableValue(
+  name: string,
+  value: unknown,
+  location: SecretLocation,
+  field: string,
+): string {
   const plain = plainNumber(value);
   const text = typeof plain === 'string' ? plain : plain === null ? '' : stringifyExactly(plain);
   const bytes = Buffer.byteLength(text) + Buffer.byteLength(name) + 2;
@@ -80,6 +90,6 @@ function fitting(name: string, value: unknown, place: SecretPlace, field: string
     : 'it contains a zero byte, which ends a variable';
   throw new StrongroomError(
     'delivery.unfit-value',
-    `Cannot pass the field ${JSON.stringify(field)} of ${placeText(place)} as a variable: ${why}`,
+    `Cannot pass the field ${JSON.stringify(field)} of ${locationText(location)} as a variable: ${why}`,
   );
 }

@@ -8,6 +8,7 @@ import {
   type Value,
 } from '../../go-template/index.ts';
 import { certificateOf, namesOf, secretOf, textOfFile } from './answers.ts';
+import { certainNeeds } from './certain-needs.ts';
 import { absent } from './functions/absent.ts';
 import { type Environment, environmentFunctions } from './functions/environment.ts';
 import { helpers } from './functions/helpers.ts';
@@ -16,7 +17,6 @@ import { scratch } from './functions/scratch.ts';
 import { type WrittenFile, writeToFile } from './functions/written-file.ts';
 import { keyOfNeed, type Need } from './need.ts';
 import { needOfCall, type Reader } from './need-of-call.ts';
-import { sureNeeds } from './sure-needs.ts';
 
 export interface ConsulTemplateOptions {
   /** Delimiters instead of `{{` and `}}`. */
@@ -82,10 +82,10 @@ export class ConsulTemplate {
         explained: absent,
       },
     );
-    this.#sure = sureNeeds(this.#template);
+    this.#sure = certainNeeds(this.#template);
   }
 
-  /** Files that it always reads, whatever the responses are. */
+  /** The files that the template always reads, whatever the responses are. */
   get files(): readonly string[] {
     return this.#sure.flatMap((need) => (need.kind === 'file' ? need.path : []));
   }
@@ -112,7 +112,7 @@ export class ConsulTemplate {
     }
   }
 
-  /** Functions that store something during a rendering. */
+  /** Returns the template functions that have state during one rendering. */
   #functionsOf(reading: Reading): Functions {
     return {
       secret: this.#reader('secret', reading),

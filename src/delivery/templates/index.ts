@@ -10,6 +10,6 @@ export { keyOfNeed, type Need } from './need.ts';
 export {
   type MountOfPath,
   mountIn,
-  mountQuestion,
-  questionOf,
-} from './question-of-need.ts';
+  mountRequest,
+  requestOf,
+} from './request-of-need.ts';

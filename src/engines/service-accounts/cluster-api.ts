@@ -1,5 +1,5 @@
 import { serverRefused, serverUnreachable } from '../../accounts/index.ts';
-import { askOutside, isOwnCluster, ofPod } from '../../egress/index.ts';
+import { isOwnCluster, ofPod, sendOutside } from '../../egress/index.ts';
 import {
   invalidRequest,
   type Payload,
@@ -105,7 +105,7 @@ export class ClusterApi {
       reach: this.#reach,
       signal,
     };
-    const found = await askOutside(new URL(`${this.#host}${path}`), request).catch(
+    const found = await sendOutside(new URL(`${this.#host}${path}`), request).catch(
       (error: unknown) => {
         throw serverUnreachable(what, whyNoAnswer(error));
       },

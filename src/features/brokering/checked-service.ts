@@ -22,23 +22,23 @@ import type { serviceFields } from './service-messages.ts';
 
 export type StoredService = Omit<BrokeredService, 'name'>;
 
-type Given = MessageOf<typeof serviceFields> & {
+type ServiceInput = MessageOf<typeof serviceFields> & {
   readonly template: string;
   readonly secret: string;
 };
 
 /**
  * Returns the service to store, with all defaults filled in.
- * @param given `secret` is for the credentials that name none.
+ * @param input its `secret` is for the credentials that name none.
  * @throws StrongroomError `request.invalid`
  */
-export function checkedService(name: string, given: Given): StoredService {
-  const { secret } = given;
-  const ready = readyMade(name, given);
-  const kind = oneOf<ServiceKind>(serviceKinds, given.kind || 'http', 'kind');
+export function checkedService(name: string, input: ServiceInput): StoredService {
+  const { secret } = input;
+  const ready = readyMade(name, input);
+  const kind = oneOf<ServiceKind>(serviceKinds, input.kind || 'http', 'kind');
   const usual = kind === 'http' ? 'header' : 'login';
-  const hosts = (given.hosts.length > 0 ? given.hosts : (ready?.hosts ?? [])).map(checkedHost);
-  const credentials = sentCredentials(given, ready, hosts).map((one) =>
+  const hosts = (input.hosts.length > 0 ? input.hosts : (ready?.hosts ?? [])).map(checkedHost);
+  const credentials = sentCredentials(input, ready, hosts).map((one) =>
     checkedCredential(one, { secret, insertion: usual }),
   );
   if (hosts.length === 0) {
@@ -48,13 +48,13 @@ export function checkedService(name: string, given: Given): StoredService {
   }
   if (credentials.length === 0)
     throw invalidRequest('Name the secret with the credential: secret=secret/github#token');
-  const { readOnly, database, caCert } = given;
+  const { readOnly, database, caCert } = input;
   const service = { kind, hosts, credentials, readOnly, database, caCert };
   if (kind !== 'http') requireDatabase(service);
-  return { ...service, rules: given.rules.map(checkedRule) };
+  return { ...service, rules: input.rules.map(checkedRule) };
 }
 
-function readyMade(name: string, { template, hosts }: Given): ReadyMadeService | undefined {
+function readyMade(name: string, { template, hosts }: ServiceInput): ReadyMadeService | undefined {
   const wanted = template || (hosts.length === 0 ? name : '');
   const found = Object.hasOwn(readyMadeServices, wanted) ? readyMadeServices[wanted] : undefined;
   if (found === undefined && template !== '')
@@ -62,9 +62,9 @@ function readyMade(name: string, { template, hosts }: Given): ReadyMadeService |
   return found;
 }
 
-/** Those of the request, or else of the ready-made service. A request that only names a variable changes no more than that. */
+/** Returns the request's credentials, or else the ready-made service's. A request may override just the variable. */
 function sentCredentials(
-  { credentials, secret }: Given,
+  { credentials, secret }: ServiceInput,
   ready: ReadyMadeService | undefined,
   hosts: readonly string[],
 ): readonly SentCredential[] {
@@ -84,11 +84,11 @@ function sentCredentials(
 }
 
 function checkedHost(text: string): string {
-  // Only the path distinguishes letter case.
+  // Scheme and host are converted to lower case; only the path is case-sensitive.
   const host = text.trim().replace(/^(?:https?:\/\/)?[^/]*/i, (name) => name.toLowerCase());
   if (parseHostPattern(host) !== undefined) return host;
   throw invalidRequest(
-    `${JSON.stringify(text)} is no host: write "api.example.com", "*.example.com" or "example.com:8443/api/"`,
+    `${JSON.stringify(text)} is not a host: write "api.example.com", "*.example.com" or "example.com:8443/api/"`,
   );
 }
 
@@ -100,17 +100,17 @@ type SentCredential = {
 };
 
 function checkedCredential(
-  given: SentCredential,
+  input: SentCredential,
   usual: { readonly secret: string; readonly insertion: Insertion },
 ): ServiceCredential {
-  const { username = '', variable = '', parts = [], hosts = [] } = given;
-  const insertion = oneOf<Insertion>(insertions, given.insertion || usual.insertion, 'insertion');
+  const { username = '', variable = '', parts = [], hosts = [] } = input;
+  const insertion = oneOf<Insertion>(insertions, input.insertion || usual.insertion, 'insertion');
   const isHeader = insertion === 'header';
   const credential: ServiceCredential = {
-    secret: (given.secret || usual.secret).trim().replace(/^\/+/, ''),
+    secret: (input.secret || usual.secret).trim().replace(/^\/+/, ''),
     insertion,
-    header: isHeader ? given.header || 'Authorization' : '',
-    format: isHeader ? given.format || 'Bearer {value}' : '',
+    header: isHeader ? input.header || 'Authorization' : '',
+    format: isHeader ? input.format || 'Bearer {value}' : '',
     username,
     variable,
     parts: partsOf(insertion, parts),
@@ -119,34 +119,36 @@ function checkedCredential(
   if (!/^[^/#]+\/[^#]+(?:#[^#]+)?$/.test(credential.secret))
     throw invalidRequest('Name the secret of each credential as MOUNT/PATH#FIELD');
   if (isHeader && !/^[\w!#$%&'*+.^`|~-]+$/.test(credential.header))
-    throw invalidRequest(`${JSON.stringify(credential.header)} is no name of a header`);
+    throw invalidRequest(`${JSON.stringify(credential.header)} is not a valid header name`);
   if (isHeader && !credential.format.includes('{value}'))
     throw invalidRequest('The format of a header needs "{value}" in the place of the credential');
-  // These characters would end the header.
+  // Control characters are refused, because they would end the header.
   if (/\p{Cc}/u.test(credential.format + username))
     throw invalidRequest('A header can have no line breaks or control characters');
   if (variable !== '' && !/^[A-Za-z_]\w*$/.test(variable))
-    throw invalidRequest(`${JSON.stringify(variable)} is no name of an environment variable`);
+    throw invalidRequest(
+      `${JSON.stringify(variable)} is not a valid name for an environment variable`,
+    );
   if (insertion === 'placeholder' && variable === '')
     throw invalidRequest('A placeholder needs the environment variable in which programs find it');
   return credential;
 }
 
-function partsOf(insertion: Insertion, given: readonly string[]): readonly PlaceholderPart[] {
+function partsOf(insertion: Insertion, input: readonly string[]): readonly PlaceholderPart[] {
   if (insertion !== 'placeholder') return [];
-  if (given.length === 0) return ['path', 'query', 'header'];
-  return given.map((one) => oneOf<PlaceholderPart>(placeholderParts, one, 'parts'));
+  if (input.length === 0) return ['path', 'query', 'header'];
+  return input.map((one) => oneOf<PlaceholderPart>(placeholderParts, one, 'parts'));
 }
 
-function checkedRule(given: Given['rules'][number]): ServiceRule {
-  const { methods, paths, groups, approvals } = given;
-  const effect = oneOf<RuleEffect>(ruleEffects, given.effect || 'allow', 'effect');
+function checkedRule(input: ServiceInput['rules'][number]): ServiceRule {
+  const { methods, paths, groups, approvals } = input;
+  const effect = oneOf<RuleEffect>(ruleEffects, input.effect || 'allow', 'effect');
   if (effect === 'approve' && groups.length === 0)
     throw invalidRequest('Name the groups whose members can approve a request');
   return {
     methods: methods.map((method) => {
       if (/^[A-Za-z-]+$/.test(method)) return method.toUpperCase();
-      throw invalidRequest(`${JSON.stringify(method)} is no method`);
+      throw invalidRequest(`${JSON.stringify(method)} is not an HTTP method`);
     }),
     paths: paths.map(checkedPath),
     effect,
@@ -155,12 +157,14 @@ function checkedRule(given: Given['rules'][number]): ServiceRule {
   };
 }
 
-/** Rules have the same spelling as the paths that they are compared with. */
+/** Normalises a rule's path to the spelling of the request paths that it is compared with. */
 function checkedPath(text: string): string {
   const isPrefix = text.endsWith('*');
   const path = canonicalPath(encodeURI(isPrefix ? text.slice(0, -1) : text).replace(/%25/g, '%'));
   if (path !== undefined && !path.includes('*')) return isPrefix ? `${path}*` : path;
-  throw invalidRequest(`${JSON.stringify(text)} is no path: write "/repos/+/issues" or "/repos/*"`);
+  throw invalidRequest(
+    `${JSON.stringify(text)} is not a path: write "/repos/+/issues" or "/repos/*"`,
+  );
 }
 
 function requireDatabase({ hosts, credentials }: Pick<StoredService, 'hosts' | 'credentials'>) {
@@ -170,8 +174,8 @@ function requireDatabase({ hosts, credentials }: Pick<StoredService, 'hosts' | '
     throw invalidRequest('A database needs one host with its port, such as "db.example.com:5432"');
 }
 
-function oneOf<Word extends string>(words: readonly Word[], given: string, field: string): Word {
-  const found = words.find((word) => word === given.toLowerCase());
+function oneOf<Word extends string>(words: readonly Word[], input: string, field: string): Word {
+  const found = words.find((word) => word === input.toLowerCase());
   if (found !== undefined) return found;
-  throw invalidRequest(unknownWord(field, given, words));
+  throw invalidRequest(unknownWord(field, input, words));
 }

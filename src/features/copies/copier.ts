@@ -23,7 +23,7 @@ import {
   type Destination,
   destinationAt,
   destinationsIn,
-  type SecretPlace,
+  type SecretLocation,
   type SyncStatus,
   settledStatuses,
 } from './copy-records.ts';
@@ -33,23 +33,23 @@ import { type Attempt, DestinationQueue } from './destination-queue.ts';
 import { openStore } from './open-store.ts';
 
 const ROUND_MS = 1_000;
-/** Finds what no change of a record shows, such as a version that has expired. */
+/** Interval of the full scan, which finds what no record change shows, such as a version that has expired. */
 const LOOK_MS = 30_000;
-/** While nothing is copied. */
+/** Interval of the full scan while no secrets are copied. */
 const CALM_MS = 10 * 60_000;
 /** How often a copy is compared with the store. */
 const CHECK_MS = 10 * 60_000;
-/** Checks per destination and look, because stores limit the rate of requests. */
+/** Limit for the checks of one destination in one scan, because stores limit the rate of requests. */
 const CHECKS_MAX = 10;
 const UNTROUBLED: ReadonlySet<SyncStatus> = new Set(['SYNCED', 'UNSYNCED', 'PENDING']);
-/** Changed records that wait to be looked at. Beyond it, everything is looked at again. */
+/** Limit for changed records that wait. Beyond it, a full scan runs instead. */
 const PENDING_MAX = 10_000;
 
 interface Leadership {
   readonly id: string;
   /** Aborted when another node leads, or when this one is sealed. */
   readonly stop: AbortController;
-  /** By namespace and destination. */
+  /** The copy queues, by namespace and destination. */
   readonly queues: Map<string, DestinationQueue>;
 }
 
@@ -63,7 +63,7 @@ export class Copier implements Disposable {
   readonly #metrics: { readonly attempts: Counter; readonly troubled: Gauge };
   readonly #unsubscribe: () => void;
   #job: BackgroundJob | undefined;
-  /** Undefined while another node leads. */
+  /** The state of this node's leadership; undefined while another node leads. */
   #lead: Leadership | undefined;
   /** Prefixes of the store keys of records that belong to copied secrets. */
   #followed = new Set<string>();
@@ -95,35 +95,35 @@ export class Copier implements Disposable {
   /** Call this on the leader after a person has changed a destination. */
   changed(namespace: Uuid, destination: string): void {
     this.#lead?.queues.get(queueId(namespace, destination))?.hurry();
-    this.#lookSoon();
+    this.#scanSoon();
   }
 
   /** Call this on the leader after a person has stopped all copies, or let them continue. */
   settingsChanged(): void {
     for (const queue of this.#lead?.queues.values() ?? []) queue.hurry();
-    this.#lookSoon();
+    this.#scanSoon();
   }
 
-  #lookSoon(): void {
+  #scanSoon(): void {
     this.#nextLookMs = 0;
     this.#job?.wake();
   }
 
   /** Copies a secret now. Resolves after the first attempt, or when the time is up. */
   async copyNow(
-    place: SecretPlace,
+    location: SecretLocation,
     destination: string,
     { kinds: [copiedKind = 0] }: Pick<Copied, 'kinds'>,
     timeoutMs: number,
   ): Promise<void> {
     if (this.#job === undefined) return;
-    if (copySettings(this.#core.records).isDisabled) return this.#lookSoon();
-    const isFollowed = this.#followed.has(areaText(place, copiedKind));
-    // Looking at everything would take long if a program sets up thousands of associations.
+    if (copySettings(this.#core.records).isDisabled) return this.#scanSoon();
+    const isFollowed = this.#followed.has(areaText(location, copiedKind));
+    // A full scan would take long if a program sets up thousands of associations.
     if (this.#lead !== undefined && isFollowed)
-      this.#queueOf(destination, place).offer(place, { isChanged: true });
-    else this.#lookSoon();
-    const key = keyOf(destination, place);
+      this.#queueOf(destination, location).offer(location, { isChanged: true });
+    else this.#scanSoon();
+    const key = keyOf(destination, location);
     const { promise, resolve } = deferred<void>();
     const waiting = this.#waiting.get(key) ?? new Set();
     this.#waiting.set(key, waiting.add(resolve));
@@ -172,9 +172,9 @@ export class Copier implements Disposable {
     this.#pending = new Map();
     this.#takeUp([...changed.values()]);
     if (clock.monotonicMs() < this.#nextLookMs) return;
-    // A change during the look sets it to 0 again.
+    // A change during the scan sets the time to 0 again.
     this.#nextLookMs = clock.monotonicMs() + LOOK_MS;
-    const isCalm = !(await this.#lookAtAll());
+    const isCalm = !(await this.#scanAll());
     if (isCalm && this.#nextLookMs > 0) this.#nextLookMs = clock.monotonicMs() + CALM_MS;
   }
 
@@ -187,14 +187,14 @@ export class Copier implements Disposable {
       const found = opened(() => storage.locationOf(key));
       if (found === undefined) continue;
       const { namespace, mount, path } = found;
-      const place = { namespace, mountId: hex(mount), path: path.join('/') };
-      for (const destination of Object.keys(copiesOf(view, place)))
-        this.#queueOf(destination, place).offer(place, { isChanged: true });
+      const location = { namespace, mountId: hex(mount), path: path.join('/') };
+      for (const destination of Object.keys(copiesOf(view, location)))
+        this.#queueOf(destination, location).offer(location, { isChanged: true });
     }
   }
 
   /** Compares all associations with their secrets. @returns whether there are any. */
-  async #lookAtAll(): Promise<boolean> {
+  async #scanAll(): Promise<boolean> {
     const { storage } = this.#core;
     const followed = new Set<string>();
     const checks = new Map<string, number>();
@@ -204,29 +204,29 @@ export class Copier implements Disposable {
       const ending = await endingIn(view, namespace);
       const empty = new Set(ending);
       let mounts: ReadonlyMap<string, MountRef> | undefined;
-      for await (const { place, copies } of copiedIn(view, namespace)) {
+      for await (const { location, copies } of copiedIn(view, namespace)) {
         mounts ??= await mountsById(view, namespace);
-        const mount = mounts.get(place.mountId);
+        const mount = mounts.get(location.mountId);
         const copied = mount && this.engineOf(mount);
-        for (const kind of copied?.kinds ?? []) followed.add(areaText(place, kind));
-        troubled += this.#lookAt(view, place, copies, mount, { checks, ending });
+        for (const kind of copied?.kinds ?? []) followed.add(areaText(location, kind));
+        troubled += this.#scanSecret(view, location, copies, mount, { checks, ending });
         for (const destination of Object.keys(copies)) empty.delete(destination);
       }
       for (const destination of empty) await this.#end(namespace, destination);
     }
     for (const [id, queue] of this.#leading.queues)
       if (queue.isIdle) this.#leading.queues.delete(id);
-    // Changes that were applied during this look were not noticed for these.
-    if ([...followed].some((area) => !this.#followed.has(area))) this.#lookSoon();
+    // Changes during this scan were missed for newly followed mounts, so another scan follows.
+    if ([...followed].some((area) => !this.#followed.has(area))) this.#scanSoon();
     this.#followed = followed;
     this.#metrics.troubled.set(troubled);
     return followed.size > 0 || troubled > 0;
   }
 
   /** @returns the number of associations that aren't as they should be. */
-  #lookAt(
+  #scanSecret(
     view: StorageView,
-    place: SecretPlace,
+    location: SecretLocation,
     copies: CopiedSecret,
     mount: MountRef | undefined,
     { checks, ending }: { checks: Map<string, number>; ending: ReadonlySet<string> },
@@ -234,7 +234,7 @@ export class Copier implements Disposable {
     const nowMs = this.#core.clock.monotonicMs();
     let troubled = 0;
     for (const [destination, association] of Object.entries(copies)) {
-      const key = keyOf(destination, place);
+      const key = keyOf(destination, location);
       if (!this.#checkedMs.has(key)) this.#checkedMs.set(key, nowMs);
       const checkedMs = this.#checkedMs.get(key) ?? nowMs;
       const count = checks.get(destination) ?? 0;
@@ -245,15 +245,15 @@ export class Copier implements Disposable {
       }
       if (!UNTROUBLED.has(association.status)) troubled++;
       const isEnding = ending.has(destination) || association.ending !== undefined;
-      if (isCheck || isEnding || this.#isDue(view, place, destination, association, mount))
-        this.#queueOf(destination, place).offer(place, { isCheck });
+      if (isCheck || isEnding || this.#isDue(view, location, destination, association, mount))
+        this.#queueOf(destination, location).offer(location, { isCheck });
     }
     return troubled;
   }
 
   #isDue(
     storage: StorageView,
-    { path }: SecretPlace,
+    { path }: SecretLocation,
     consumer: string,
     { status, version }: Association,
     mount: MountRef | undefined,
@@ -271,7 +271,7 @@ export class Copier implements Disposable {
     throw anotherLeads();
   }
 
-  #queueOf(destination: string, { namespace }: SecretPlace): DestinationQueue {
+  #queueOf(destination: string, { namespace }: SecretLocation): DestinationQueue {
     const lead = this.#leading;
     const id = queueId(namespace, destination);
     const known = lead.queues.get(id);
@@ -283,7 +283,7 @@ export class Copier implements Disposable {
         settings: () => copySettings(this.#core.records),
         leadership: lead.id,
         signal: lead.stop.signal,
-        attempted: (place, result) => this.#attempted(destination, place, result),
+        attempted: (location, result) => this.#attempted(destination, location, result),
       },
       destination,
     );
@@ -291,20 +291,20 @@ export class Copier implements Disposable {
     return queue;
   }
 
-  #attempted(destination: string, place: SecretPlace, result: Attempt): void {
+  #attempted(destination: string, location: SecretLocation, result: Attempt): void {
     const [type = ''] = destination.split('/');
     this.#metrics.attempts.add(1, { type, result });
-    const waiting = this.#waiting.get(keyOf(destination, place));
-    if (waiting !== undefined && !this.#isPending(destination, place))
+    const waiting = this.#waiting.get(keyOf(destination, location));
+    if (waiting !== undefined && !this.#isPending(destination, location))
       for (const done of waiting) done();
     // The secret may have been moved with its copies, or these were the last of an ending destination.
-    if (result === 'ended') this.#lookSoon();
+    if (result === 'ended') this.#scanSoon();
   }
 
-  /** Whether the last change by a person was not tried yet. */
-  #isPending(destination: string, place: SecretPlace): boolean {
+  /** Whether a person's last change of a copy has not been attempted yet. */
+  #isPending(destination: string, location: SecretLocation): boolean {
     using view = this.#core.storage.view();
-    const association = copiesOf(view, place)[destination];
+    const association = copiesOf(view, location)[destination];
     return association?.status === 'PENDING' && association.reason === '';
   }
 
@@ -344,11 +344,11 @@ function queueId(namespace: Uuid, destination: string): string {
 }
 
 /** The beginning of the store keys of all records of a kind in the mount of a secret. */
-function areaText({ namespace, mountId }: SecretPlace, kind: number): string {
+function areaText({ namespace, mountId }: SecretLocation, kind: number): string {
   return latin1Text(sealedRange(namespace, fromHex(mountId), kind).start);
 }
 
-function keyOf(destination: string, { namespace, mountId, path }: SecretPlace): string {
+function keyOf(destination: string, { namespace, mountId, path }: SecretLocation): string {
   return `${destination} ${hex(namespace)}/${mountId}/${path}`;
 }
 

@@ -12,14 +12,14 @@ import type { Connection, Granularity } from './copy-store.ts';
 
 /** Kinds of the vault's own records. They are on disk, so never renumber them. */
 export const copyKinds = {
-  /** By type and name. */
+  /** Destinations, by type and name. */
   destination: 61,
-  /** By the id of a mount and the path of a secret. */
+  /** Copied secrets, by mount id and path. */
   copiedSecret: 62,
 } as const;
 
 export interface Destination extends Connection {
-  /** For digests of the values that were copied there. */
+  /** The key for the digests of the values that were copied to this destination. */
   readonly digestKey: string;
   readonly secretNameTemplate: string;
   readonly granularity: Granularity;
@@ -29,7 +29,7 @@ export interface Destination extends Connection {
   readonly ending?: Ending;
 }
 
-/** It is deleted after its copies, or its copies stay at the store. */
+/** How a destination is deleted: after its copies, or leaving them at the store. */
 export type Ending = 'after-copies' | 'without-copies';
 
 /** A copy that the vault has written to a store. */
@@ -38,17 +38,16 @@ export interface CopyRecord {
   readonly key?: string;
   /** Keyed digest of the value. */
   readonly digest: string;
-  /** The version of the secret. */
   readonly version: number;
-  /** For stores without marks: what distinguishes it from a later copy of the same name. */
+  /** For stores without marks: a value that distinguishes the copy from a later one of the same name. */
   readonly mark?: string | undefined;
-  /** Absent before it is written. After a crash, nobody knows whether it was. */
+  /** The copy's revision at the store. Absent before the write; after a crash, the write may have happened anyway. */
   readonly revision?: string;
   readonly atMs: number;
   readonly trouble?: CopyTrouble;
 }
 
-/** `foreign`: somebody else created it. The others: somebody has changed the vault's copy. */
+/** Why a copy is not in sync. `foreign`: somebody else created it. Otherwise somebody changed the vault's copy. */
 export type CopyTrouble = 'foreign' | 'changed' | 'deleted';
 
 /** Vault's words for the state of copies, and two more. */
@@ -71,11 +70,11 @@ export const settledStatuses: ReadonlySet<SyncStatus> = new Set([
 
 /** The copies of one secret in one destination. */
 export interface Association {
-  /** The mark of its copies. */
+  /** The association's id, with which its copies are marked at the store. */
   readonly id: string;
   /** Grows when a person changes the association, so that work in progress notices it. */
   readonly edition: number;
-  /** How its copies are named. It stays when the secret is moved or the destination changes. */
+  /** How the copies are named. This stays the same when the secret is moved or the destination changes. */
   readonly naming: {
     readonly template: string;
     readonly granularity: Granularity;
@@ -85,15 +84,15 @@ export interface Association {
     readonly mountAccessor: string;
     readonly secretPath: string;
   };
-  /** By the name at the store. */
+  /** The copies, by their names at the store. */
   readonly copies: Readonly<Record<string, CopyRecord>>;
   readonly status: SyncStatus;
-  /** Why it isn't `SYNCED`. */
+  /** Why the status isn't `SYNCED`. */
   readonly reason: string;
   readonly updatedAtMs: number;
   /** The version for which the status holds; 0: the secret has no value, or nothing was copied yet. */
   readonly version: number;
-  /** Copies of others may be replaced once. */
+  /** Whether copies that others created may be replaced, once. */
   readonly takesOver?: true;
   readonly ending?: Ending;
   /** The process that is writing copies, and when it will have stopped at the latest. */
@@ -112,9 +111,9 @@ type Reads = Pick<StorageView, 'get'>;
 export function destinationAt(
   storage: Reads,
   namespace: Uuid,
-  place: string,
+  destinationId: string,
 ): Destination | undefined {
-  const bytes = storage.get(areaOf(namespace, 'destination'), place.split('/'));
+  const bytes = storage.get(areaOf(namespace, 'destination'), destinationId.split('/'));
   return bytes && decodeRecord<Destination>(bytes);
 }
 
@@ -122,7 +121,7 @@ export function destinationAt(
 export async function* destinationsIn(
   storage: StorageView,
   namespace: Uuid,
-): AsyncIterable<readonly [place: string, destination: Destination]> {
+): AsyncIterable<readonly [id: string, destination: Destination]> {
   for await (const { path, value } of storage.walk(areaOf(namespace, 'destination'), []))
     yield [path.join('/'), decodeRecord<Destination>(value)];
 }
@@ -130,25 +129,32 @@ export async function* destinationsIn(
 export function putDestination(
   storage: StorageTransaction,
   namespace: Uuid,
-  place: string,
+  destinationId: string,
   destination: Destination,
 ): void {
-  storage.put(areaOf(namespace, 'destination'), place.split('/'), encodeRecord(destination));
+  storage.put(
+    areaOf(namespace, 'destination'),
+    destinationId.split('/'),
+    encodeRecord(destination),
+  );
 }
 
 /** Where a secret is. Its mount is named by its id, which stays if the mount is moved. */
-export interface SecretPlace {
+export interface SecretLocation {
   readonly namespace: Uuid;
-  /** Hex. */
+  /** The mount's id in hex. */
   readonly mountId: string;
   readonly path: string;
 }
 
-export function placeOf(mount: MountRef, path: string): SecretPlace {
+export function locationOf(mount: MountRef, path: string): SecretLocation {
   return { namespace: mount.area(0).namespace as Uuid, mountId: hex(mount.uuid), path };
 }
 
-export function copiesOf(storage: Reads, { namespace, mountId, path }: SecretPlace): CopiedSecret {
+export function copiesOf(
+  storage: Reads,
+  { namespace, mountId, path }: SecretLocation,
+): CopiedSecret {
   const at = [mountId, ...pathSegments(path, 'path')];
   const bytes = storage.get(areaOf(namespace, 'copiedSecret'), at);
   return bytes === undefined ? {} : decodeRecord<CopiedSecret>(bytes);
@@ -156,7 +162,7 @@ export function copiesOf(storage: Reads, { namespace, mountId, path }: SecretPla
 
 export function putCopies(
   storage: StorageTransaction,
-  { namespace, mountId, path }: SecretPlace,
+  { namespace, mountId, path }: SecretLocation,
   copies: CopiedSecret,
 ): void {
   const [area, at] = [areaOf(namespace, 'copiedSecret'), [mountId, ...pathSegments(path, 'path')]];
@@ -167,14 +173,14 @@ export function putCopies(
 /** Changes or removes one association of a secret. */
 export function putAssociation(
   storage: StorageTransaction,
-  place: SecretPlace,
+  location: SecretLocation,
   destination: string,
   association: Association | undefined,
 ): void {
-  const { [destination]: _, ...others } = copiesOf(storage, place);
+  const { [destination]: _, ...others } = copiesOf(storage, location);
   putCopies(
     storage,
-    place,
+    location,
     association === undefined ? others : { ...others, [destination]: association },
   );
 }
@@ -183,11 +189,11 @@ export function putAssociation(
 export async function* copiedIn(
   storage: StorageView,
   namespace: Uuid,
-): AsyncIterable<{ readonly place: SecretPlace; readonly copies: CopiedSecret }> {
+): AsyncIterable<{ readonly location: SecretLocation; readonly copies: CopiedSecret }> {
   for await (const { path, value } of storage.walk(areaOf(namespace, 'copiedSecret'), [])) {
     const [mountId = '', ...segments] = path;
-    const place = { namespace, mountId, path: segments.join('/') };
-    yield { place, copies: decodeRecord<CopiedSecret>(value) };
+    const location = { namespace, mountId, path: segments.join('/') };
+    yield { location, copies: decodeRecord<CopiedSecret>(value) };
   }
 }
 
@@ -197,7 +203,7 @@ export function moveCopies(
   from: { readonly mount: MountRef; readonly path: string },
   to: { readonly mount: MountRef; readonly path: string },
 ): void {
-  const [before, after] = [placeOf(from.mount, from.path), placeOf(to.mount, to.path)];
+  const [before, after] = [locationOf(from.mount, from.path), locationOf(to.mount, to.path)];
   const copies = copiesOf(storage, before);
   if (Object.keys(copies).length === 0) return;
   putCopies(storage, before, {});

@@ -17,7 +17,7 @@ import {
   destinationAt,
   type Ending,
   putAssociation,
-  type SecretPlace,
+  type SecretLocation,
   type SyncStatus,
   settledStatuses,
 } from './copy-records.ts';
@@ -26,11 +26,11 @@ import { REQUEST_MS_MAX, StoreFailure } from './store-requests.ts';
 import { type KeyedCopy, wantedCopies } from './wanted-copies.ts';
 
 const CHANGING_MS = 1_000;
-/** The next leader waits at most for this many requests of the previous one. */
+/** Limit for the writes of one pass, so that the next leader waits for at most this many of the previous one. */
 const WRITES_MAX = 6;
 
-/** The secret can't be copied yet. It isn't a failure. */
-export class NotYet extends Error {
+/** Thrown if a secret can't be copied yet, which is not a failure. */
+export class CopyPostponed extends Error {
   readonly pauseMs: number;
 
   constructor(pauseMs: number) {
@@ -50,8 +50,8 @@ export interface CopyParts {
 }
 
 interface Copying {
-  readonly place: SecretPlace;
-  /** "gh/shop" */
+  readonly location: SecretLocation;
+  /** The destination's type and name, such as "gh/shop". */
   readonly destination: string;
   readonly kind: StoreKind;
   readonly open: (destination: Destination) => CopyStore;
@@ -63,7 +63,7 @@ interface Plan {
   readonly association: Association;
   readonly destination: Destination;
   readonly wanted: readonly KeyedCopy[];
-  /** 0: the secret has no value. */
+  /** The secret's version; 0 if it has no value. */
   readonly version: number;
   readonly ending?: Ending;
 }
@@ -73,7 +73,7 @@ interface Plan {
  * the next leader knows them if this one fails in between.
  *
  * @returns `ended` if the association doesn't exist any more.
- * @throws StoreFailure, NotYet
+ * @throws StoreFailure, CopyPostponed
  */
 export async function copySecret(parts: CopyParts, c: Copying): Promise<'done' | 'ended'> {
   let plan: Plan | undefined;
@@ -110,15 +110,15 @@ export async function copySecret(parts: CopyParts, c: Copying): Promise<'done' |
 async function planOf(parts: CopyParts, c: Copying): Promise<Plan | undefined> {
   const { storage, clock } = parts;
   using view = storage.view();
-  const { place, destination: at } = c;
-  const association = copiesOf(view, place)[at];
-  const destination = destinationAt(view, place.namespace, at);
+  const { location, destination: at } = c;
+  const association = copiesOf(view, location)[at];
+  const destination = destinationAt(view, location.namespace, at);
   if (association === undefined || destination === undefined) return undefined;
   const { writing } = association;
   const leftMs = (writing?.untilMs ?? 0) - clock.wallMs();
   // A request of the previous leader may still be on its way, and would replace what is written now.
   if (writing !== undefined && writing.by !== parts.leadership && leftMs > 0)
-    throw new NotYet(Math.min(leftMs, WRITES_MAX * REQUEST_MS_MAX));
+    throw new CopyPostponed(Math.min(leftMs, WRITES_MAX * REQUEST_MS_MAX));
   const ending = destination.ending ?? association.ending;
   const current = ending === undefined ? await currentOf(parts, view, c) : 'gone';
   const nothing = { association, destination, wanted: [], version: 0 };
@@ -134,23 +134,23 @@ async function planOf(parts: CopyParts, c: Copying): Promise<Plan | undefined> {
   }
 }
 
-/** Returns `gone` if the mount was removed, or has another type now. @throws NotYet */
+/** Reads the secret's current value. Returns `gone` if the mount was removed, or has another type now. */
 async function currentOf({ engines, clock }: CopyParts, storage: StorageView, c: Copying) {
-  const { place, destination: consumer } = c;
-  const id = fromHex(place.mountId);
-  for await (const mount of mountsOf(storage, place.namespace)) {
+  const { location, destination: consumer } = c;
+  const id = fromHex(location.mountId);
+  for await (const mount of mountsOf(storage, location.namespace)) {
     if (!equalBytes(mount.uuid, id)) continue;
     const copied = engines.find(({ type }) => type === mount.type)?.copied;
     if (copied === undefined) return 'gone';
     const nowMs = clock.wallMs();
-    const current = copied.current({ storage, mount, nowMs, consumer }, place.path);
-    if (current === 'changing') throw new NotYet(CHANGING_MS);
+    const current = copied.current({ storage, mount, nowMs, consumer }, location.path);
+    if (current === 'changing') throw new CopyPostponed(CHANGING_MS);
     return current;
   }
   return 'gone';
 }
 
-/** Stores which copies are about to be written. @throws NotYet if something has changed since the plan was made */
+/** Stores which copies are about to be written. @throws CopyPostponed if something has changed since the plan was made */
 async function announce(
   parts: CopyParts,
   c: Copying,
@@ -162,11 +162,11 @@ async function announce(
   const atMs = clock.wallMs();
   await runner.run(
     async (tx) => {
-      const association = copiesOf(tx, c.place)[c.destination];
+      const association = copiesOf(tx, c.location)[c.destination];
       const current = plan.ending !== undefined ? undefined : await currentOf(parts, tx, c);
       const version = current === 'gone' ? 0 : (current?.version ?? 0);
       if (association?.edition !== plan.association.edition || version !== plan.version)
-        throw new NotYet(0);
+        throw new CopyPostponed(0);
       const copies = { ...association.copies };
       for (const step of steps) {
         if (step.kind !== 'write') continue;
@@ -183,7 +183,7 @@ async function announce(
       }
       const count = Math.min(steps.length, WRITES_MAX);
       const writing = { by: leadership, untilMs: atMs + count * REQUEST_MS_MAX };
-      putAssociation(tx, c.place, c.destination, { ...association, copies, writing });
+      putAssociation(tx, c.location, c.destination, { ...association, copies, writing });
     },
     { signal },
   );
@@ -264,13 +264,13 @@ function statusOfFailure({ kind, message: reason }: StoreFailure): Outcome {
 /** Stores the result of the steps. Changes that a person has made in the meantime are kept. */
 async function finish(
   { runner, clock, signal }: CopyParts,
-  { place, destination }: Copying,
+  { location, destination }: Copying,
   plan: Plan | undefined,
   results: ReadonlyMap<string, CopyRecord | undefined>,
   outcome: Outcome,
 ): Promise<void> {
   const work = (tx: StorageTransaction) => {
-    const association = copiesOf(tx, place)[destination];
+    const association = copiesOf(tx, location)[destination];
     if (association === undefined) return;
     const copies = { ...association.copies };
     for (const [name, record] of results) {
@@ -281,7 +281,7 @@ async function finish(
     const isSettled = isCurrent && settledStatuses.has(outcome.status);
     const isDone = isSettled && ['SYNCED', 'UNSYNCED'].includes(outcome.status);
     if (isDone && plan?.ending !== undefined && Object.keys(copies).length === 0)
-      return putAssociation(tx, place, destination, undefined);
+      return putAssociation(tx, location, destination, undefined);
     const { writing: _, takesOver, ...rest } = association;
     const { status, reason } = isCurrent ? outcome : association;
     const next: Association = {
@@ -294,7 +294,7 @@ async function finish(
     };
     // Most checks find nothing new, and must not add anything to the log.
     if (isDeepStrictEqual(next, association)) return;
-    putAssociation(tx, place, destination, { ...next, updatedAtMs: clock.wallMs() });
+    putAssociation(tx, location, destination, { ...next, updatedAtMs: clock.wallMs() });
   };
   await runner.run(work, { signal });
 }

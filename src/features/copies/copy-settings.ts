@@ -25,7 +25,7 @@ const fields = {
 
 type CopySettings = MessageOf<typeof fields>;
 
-/** As in Vault. */
+/** The default settings for copies, as in Vault. */
 const USUAL: CopySettings = { isDisabled: false, queueCapacity: 1_000_000 };
 const setting = new Setting<CopySettings>('copies');
 
@@ -46,8 +46,8 @@ export function settingOperations(changed: () => void): readonly Operation[] {
       response: { revision, ...fields },
       run: {
         kind: 'write',
-        handle(c, asked) {
-          const after = changedFields(fields, asked, setting.read(c.storage), USUAL);
+        handle(c, request) {
+          const after = changedFields(fields, request, setting.read(c.storage), USUAL);
           setting.put(c.storage, after);
           c.afterCommit(changed);
           return after;

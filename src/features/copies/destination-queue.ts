@@ -1,7 +1,7 @@
 import { type JobParts, runGuarded } from '../../jobs/index.ts';
 import { backoffMs, type Clock, hasCode, type Reach, sleep } from '../../lib/index.ts';
-import type { Destination, SecretPlace } from './copy-records.ts';
-import { type CopyParts, copySecret, NotYet } from './copy-secret.ts';
+import type { Destination, SecretLocation } from './copy-records.ts';
+import { type CopyParts, CopyPostponed, copySecret } from './copy-secret.ts';
 import type { CopyStore, StoreKind } from './copy-store.ts';
 import { openStore } from './open-store.ts';
 import { storeKind } from './store-kinds.ts';
@@ -14,15 +14,15 @@ const SECRET_PAUSE = { minMs: 30_000, maxMs: 3_600_000 };
 const STOPPED_MS = 30_000;
 const JOB = 'copies';
 
-/** `ended`: the association doesn't exist any more. */
+/** The result of copying one secret. `ended`: the association doesn't exist any more. */
 export type Attempt = 'done' | 'failed' | 'ended';
 
 interface Waiting {
-  readonly place: SecretPlace;
+  readonly location: SecretLocation;
   isCheck: boolean;
   /** Whether the secret has changed since its last attempt. */
   isChanged: boolean;
-  /** Monotonic. */
+  /** The earliest time of the next attempt, on the monotonic clock. */
   notBeforeMs: number;
   failures: number;
 }
@@ -31,7 +31,7 @@ export interface QueueParts extends CopyParts, JobParts {
   readonly reach: Reach;
   readonly settings: () => { readonly isDisabled: boolean; readonly queueCapacity: number };
   /** Called after each attempt. */
-  readonly attempted: (place: SecretPlace, result: Attempt) => void;
+  readonly attempted: (location: SecretLocation, result: Attempt) => void;
 }
 
 /**
@@ -40,7 +40,7 @@ export interface QueueParts extends CopyParts, JobParts {
  */
 export class DestinationQueue {
   readonly #parts: QueueParts;
-  /** "gh/shop" */
+  /** The destination's type and name, such as "gh/shop". */
   readonly #destination: string;
   readonly #waiting = new Map<string, Waiting>();
   #isRunning = false;
@@ -51,7 +51,7 @@ export class DestinationQueue {
   /** Whether the pause follows a refusal. That may concern a single name, so secrets that change are still tried. */
   #isRefused = false;
   #wake: AbortController = new AbortController();
-  /** Reused while the settings stay the same, because it may have a token or a key of the store. */
+  /** The open store. It is reused while the settings stay the same, because it may have cached a token or key. */
   #store: { readonly settings: string; readonly open: CopyStore } | undefined;
 
   constructor(parts: QueueParts, destination: string) {
@@ -67,13 +67,13 @@ export class DestinationQueue {
    * @param isCheck also looks whether somebody else has changed the copies.
    * @param isChanged the secret has changed, so earlier failures say nothing about it.
    */
-  offer(place: SecretPlace, { isCheck = false, isChanged = false } = {}): void {
-    const key = `${place.mountId}/${place.path}`;
+  offer(location: SecretLocation, { isCheck = false, isChanged = false } = {}): void {
+    const key = `${location.mountId}/${location.path}`;
     const known = this.#waiting.get(key);
     if (known === undefined) {
-      // The next look at all copies offers it again.
+      // A secret that doesn't fit into the queue is added by the next full scan.
       if (this.#waiting.size >= this.#parts.settings().queueCapacity) return;
-      this.#waiting.set(key, { place, isCheck, isChanged, notBeforeMs: 0, failures: 0 });
+      this.#waiting.set(key, { location, isCheck, isChanged, notBeforeMs: 0, failures: 0 });
     } else {
       known.isCheck ||= isCheck;
       known.isChanged ||= isChanged;
@@ -95,7 +95,7 @@ export class DestinationQueue {
     this.#wake.abort();
   }
 
-  /** Never rejects, because nobody waits for it. */
+  /** Works through the queue. Never rejects, because nobody waits for it. */
   async #run(): Promise<void> {
     const { clock, signal } = this.#parts;
     for (let next = this.#next(); next !== undefined && !signal.aborted; next = this.#next()) {
@@ -128,14 +128,14 @@ export class DestinationQueue {
   }
 
   async #copy(key: string, one: Waiting): Promise<void> {
-    const { place, isCheck } = one;
-    // A change from now on adds it again.
+    const { location, isCheck } = one;
+    // A change from now on queues the secret again.
     this.#waiting.delete(key);
     try {
-      if (this.#parts.settings().isDisabled) throw new NotYet(STOPPED_MS);
+      if (this.#parts.settings().isDisabled) throw new CopyPostponed(STOPPED_MS);
       const kind = await storeKind(this.#destination.split('/')[0] ?? '');
       const result = await copySecret(this.#parts, {
-        place,
+        location,
         destination: this.#destination,
         kind,
         open: (destination) => this.#open(kind, destination),
@@ -143,13 +143,13 @@ export class DestinationQueue {
       });
       this.#failures = 0;
       this.#isBusy = false;
-      this.#parts.attempted(place, result);
+      this.#parts.attempted(location, result);
     } catch (error) {
-      // The namespace was deleted. The one above has its copies now.
+      // The namespace was deleted, and its parent has taken over its copies.
       if (hasCode(error, 'barrier.no-namespace-key')) return;
       this.#again(key, one, error);
-      if (error instanceof NotYet) return;
-      this.#parts.attempted(place, 'failed');
+      if (error instanceof CopyPostponed) return;
+      this.#parts.attempted(location, 'failed');
       // The reason is in the status of the association.
       if (!(error instanceof StoreFailure)) throw error;
     }
@@ -159,19 +159,19 @@ export class DestinationQueue {
     const nowMs = this.#parts.clock.monotonicMs();
     const isOfSecret = error instanceof StoreFailure && error.isOfCopy;
     let notBeforeMs = nowMs;
-    if (error instanceof NotYet) notBeforeMs += error.pauseMs;
+    if (error instanceof CopyPostponed) notBeforeMs += error.pauseMs;
     else if (isOfSecret) notBeforeMs += backoffMs(SECRET_PAUSE, one.failures + 1);
     else {
-      const askedMs = error instanceof StoreFailure ? error.pauseMs : 0;
+      const requestedMs = error instanceof StoreFailure ? error.pauseMs : 0;
       this.#failures++;
-      this.#isBusy = askedMs > 0;
+      this.#isBusy = requestedMs > 0;
       this.#isRefused = error instanceof StoreFailure && error.kind === 'refused';
-      this.#pausedUntilMs = nowMs + Math.max(askedMs, backoffMs(STORE_PAUSE, this.#failures));
+      this.#pausedUntilMs = nowMs + Math.max(requestedMs, backoffMs(STORE_PAUSE, this.#failures));
     }
     // If the secret has changed in the meantime, it is already waiting again.
     if (this.#waiting.has(key)) return;
     const failures = one.failures + (isOfSecret ? 1 : 0);
-    const isChanged = one.isChanged && error instanceof NotYet;
+    const isChanged = one.isChanged && error instanceof CopyPostponed;
     this.#waiting.set(key, { ...one, isChanged, notBeforeMs, failures });
   }
 

@@ -12,14 +12,21 @@ import {
   type WriteContext,
 } from '../../vault/index.ts';
 import { type DeliveryOutlet, PAGE_LIMIT_MAX } from '../../vault/plugin/index.ts';
-import { placeOf as placeOfCopies } from '../copies/copy-records.ts';
+import { locationOf as placeOfCopies } from '../copies/copy-records.ts';
 import { driftOfCopies } from '../copies/drift-of-copies.ts';
 import * as messages from './drift-messages.ts';
 import { type Drift, driftOf, laggingIn } from './lagging.ts';
-import { areaOf, byEngine, hasOthers, holdingsOf, placeOf, usersOf } from './stored-deliveries.ts';
+import {
+  areaOf,
+  byEngine,
+  hasOthers,
+  holdingsOf,
+  recordPathOf,
+  usersOf,
+} from './stored-deliveries.ts';
 
 const PATH = 'sys/drift/{path}';
-/** Maximum number of secrets in one response, because each may have many programs. */
+/** Maximum number of secrets in one response, because each may have many readers. */
 const SECRETS_MAX = 100;
 
 /** Maximum number of names in one report. */
@@ -111,9 +118,9 @@ export function driftPlugin(
             const holdings = before.filter((one) => one.consumer !== consumer);
             if (holdings.length === before.length)
               throw pluginError('drift.not-found', `No program "${consumer}" is known to have it`);
-            const place = placeOf(at.mount, at.path);
+            const location = recordPathOf(at.mount, at.path);
             const users = usersOf(c.storage, at.mount, at.path, c.nowMs);
-            c.storage.put(areaOf(at.mount), place, encodeRecord({ holdings, users }));
+            c.storage.put(areaOf(at.mount), location, encodeRecord({ holdings, users }));
             return {};
           },
         },
@@ -122,7 +129,7 @@ export function driftPlugin(
   };
 }
 
-/** For clients that pass secrets on, such as an agent. Their reports are not verified, like the names of programs. */
+/** The operation with which an agent reports the secrets that it passed on. Its reports are not verified. */
 function reportOperation(
   deliveries: DeliveryOutlet | undefined,
   engines: readonly Plugin[],
@@ -130,7 +137,7 @@ function reportOperation(
 ): Operation {
   /** Returns where the secret is, if the caller may read it. */
   const find = (c: ReadContext, rights: CallerRights, whole: string) => {
-    const at = placeAt(c, whole);
+    const at = locationAt(c, whole);
     if (at === undefined || !delivering.has(at.mount.type)) return undefined;
     const { mount, path } = at;
     const { watching } = engines.find(({ type }) => type === mount.type) ?? {};
@@ -170,8 +177,8 @@ function reportOperation(
   });
 }
 
-/** Also returns undefined for an invalid path, so that it doesn't fail the whole report. */
-function placeAt({ storage, namespace }: ReadContext, path: string) {
+/** Resolves a reported path. Returns undefined for an invalid one, so that it doesn't fail the whole report. */
+function locationAt({ storage, namespace }: ReadContext, path: string) {
   try {
     const at = mountAt(storage, namespace.uuid, path);
     return at?.path === '' ? undefined : at;
@@ -185,16 +192,16 @@ function checkNames(names: readonly string[]): void {
   if (names.length > REPORTED_MAX)
     throw new StrongroomError(
       'request.too-large',
-      `Cannot take the report: it has ${names.length} names, at most ${REPORTED_MAX} go at once`,
+      `Cannot accept the report: it has ${names.length} names, at most ${REPORTED_MAX} are allowed`,
       { details: { max: REPORTED_MAX } },
     );
   const fault = names.map(faultOfConsumer).find((one) => one !== undefined);
-  if (fault !== undefined) throw invalidRequest(`Cannot take the report: a name ${fault}`);
+  if (fault !== undefined) throw invalidRequest(`Cannot accept the report: a name ${fault}`);
 }
 
 function notFound() {
   return pluginError(
     'drift.not-found',
-    'There is no secret here that programs are given in versions: name it with its mount, such as secret/app/db, or database/static-creds/ROLE',
+    'There is no versioned secret here: name it with its mount, such as secret/app/db, or database/static-creds/ROLE',
   );
 }

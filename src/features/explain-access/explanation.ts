@@ -20,7 +20,7 @@ export function explanationOf(
   return `${name} asked for ${operation}${needs}. ${reason}.`;
 }
 
-/** Returns what helps if the rule is intended, so that no other rule should be added. */
+/** Suggests what the caller can do if the denying rule is intended, so that no other rule should be added. */
 export function remedyOf({ operation, path, question, objection }: StoredRefusal): string {
   if (objection !== undefined) return objection.remedy;
   if (question?.bound?.kind === 'authorization-details')
@@ -37,7 +37,7 @@ export function remedyOf({ operation, path, question, objection }: StoredRefusal
   }
 }
 
-/** In seconds, as in the request. */
+/** Formats a rule's time limits in seconds, as in the request. */
 function boundsOf({ wrapping }: Grant): string {
   const { minMs = 0, maxMs = 0 } = wrapping ?? {};
   const least = minMs > 0 ? ` for ${minMs / 1000} s at least` : '';
@@ -45,14 +45,14 @@ function boundsOf({ wrapping }: Grant): string {
 }
 
 function reasonOf(
-  question: RefusedQuestion,
+  check: RefusedQuestion,
   policies: readonly string[],
   deciding: readonly string[],
 ): string {
-  const { bound } = question;
-  if (bound === undefined) return ownReason(question, policies, deciding);
+  const { bound } = check;
+  if (bound === undefined) return ownReason(check, policies, deciding);
   return bound.kind === 'ceiling'
-    ? `The ceiling of the agent doesn't allow it: ${ownReason(question, bound.policies, deciding)}`
+    ? `The ceiling of the agent doesn't allow it: ${ownReason(check, bound.policies, deciding)}`
     : 'The authorization_details of its signed token do not allow it';
 }
 

@@ -12,7 +12,7 @@ const ID_BYTES = 5;
 
 /** A reason against a request, other than the caller's policies. */
 export interface Objection {
-  /** A code for programs. */
+  /** The reason as a code for programs. */
   readonly because: string;
   readonly reason: string;
   /** A suggested fix; empty if unknown. */
@@ -22,7 +22,6 @@ export interface Objection {
 /** A refused request and its caller. It contains names and paths, but never a value. */
 export interface Refusal {
   readonly operation: string;
-  /** The namespace of the request. */
   readonly namespace: string;
   /** The path and the capabilities that the request needs, as in policies. */
   readonly path: string;
@@ -40,7 +39,7 @@ export interface Refusal {
   /** The policy check that failed; absent if the reason was another one. */
   readonly question?: RefusedQuestion;
   readonly objection?: Objection;
-  /** Every refusal gets a new id, because the same id would reveal that the reason is still the same. */
+  /** Set if each refusal gets a new id, because the same id would reveal that the reason is still the same. */
   readonly isApart?: true;
 }
 
@@ -59,7 +58,7 @@ export class RefusalMemory {
   readonly #node: number;
   readonly #random: Random;
   readonly #max: number;
-  /** By source, then by request; the latest last. */
+  /** The refusals by source, then by request; the latest last. */
   readonly #sources = new Map<string, Map<string, StoredRefusal>>();
   readonly #byId = new Map<string, StoredRefusal>();
   /** Sources by their number of refusals. In each set, the source that reached this number first comes first. */
@@ -82,26 +81,26 @@ export class RefusalMemory {
   add(source: string, refusal: Refusal, nowMs: number): string {
     const { who, namespace, capabilities, path } = refusal;
     const apart = refusal.isApart === true ? refusal.correlationId : '';
-    const asked = `${who.hash}:${refusal.operation}:${capabilities[0]}:${namespace}:${path}:${apart}`;
+    const requestKey = `${who.hash}:${refusal.operation}:${capabilities[0]}:${namespace}:${path}:${apart}`;
     const own = this.#sources.get(source) ?? new Map<string, StoredRefusal>();
-    const former = own.get(asked);
-    if (former === undefined) this.#evict(source, own);
+    const previous = own.get(requestKey);
+    if (previous === undefined) this.#evict(source, own);
     const stored: StoredRefusal = {
       ...refusal,
-      id: former?.id ?? `${this.#node}-${base32(this.#random.bytes(ID_BYTES))}`,
-      firstAtMs: former?.firstAtMs ?? nowMs,
+      id: previous?.id ?? `${this.#node}-${base32(this.#random.bytes(ID_BYTES))}`,
+      firstAtMs: previous?.firstAtMs ?? nowMs,
       lastAtMs: nowMs,
-      times: (former?.times ?? 0) + 1,
+      times: (previous?.times ?? 0) + 1,
     };
-    own.delete(asked);
-    own.set(asked, stored);
+    own.delete(requestKey);
+    own.set(requestKey, stored);
     this.#byId.set(stored.id, stored);
     this.#sources.set(source, own);
-    if (former === undefined) this.#moved(source, own.size - 1, own.size);
+    if (previous === undefined) this.#moved(source, own.size - 1, own.size);
     return stored.id;
   }
 
-  /** Returns undefined if there was none, or if it is too old. */
+  /** Finds a refusal by its id. Returns undefined if there was none, or if it is too old. */
   find(id: string, nowMs: number): StoredRefusal | undefined {
     const found = this.#byId.get(id);
     return found === undefined || nowMs - found.lastAtMs > RETENTION_MS ? undefined : found;
@@ -124,8 +123,8 @@ export class RefusalMemory {
   }
 
   #dropOldest(source: string, theirs: Map<string, StoredRefusal>): void {
-    for (const [asked, { id }] of theirs) {
-      theirs.delete(asked);
+    for (const [requestKey, { id }] of theirs) {
+      theirs.delete(requestKey);
       this.#byId.delete(id);
       this.#moved(source, theirs.size + 1, theirs.size);
       if (theirs.size === 0) this.#sources.delete(source);

@@ -8,8 +8,8 @@ type Texts = Readonly<Record<string, string>>;
 const OWN: ReadonlySet<string> = new Set(
   'iat aud exp nbf iss sub jti azp namespace nonce auth_time at_hash c_hash'.split(' '),
 );
-/** A placeholder. Some tools generate JSON, and therefore put quotation marks around it. */
-const PLACE = /"\{\{\s*([^{}]*?)\s*\}\}"|\{\{\s*([^{}]*?)\s*\}\}/g;
+/** Matches a placeholder. Some tools generate JSON, and therefore put quotation marks around it. */
+const PLACEHOLDER = /"\{\{\s*([^{}]*?)\s*\}\}"|\{\{\s*([^{}]*?)\s*\}\}/g;
 /** Replaces the placeholder with this number while the text is parsed as JSON. */
 const mark = (at: number) => `\0${at}`;
 const MARKED = /^\0(\d+)$/;
@@ -30,7 +30,7 @@ export class ClaimsTemplate {
   /** @throws StrongroomError `request.invalid` */
   static parse(text: string): ClaimsTemplate {
     const words: string[] = [];
-    const marked = text.replace(PLACE, (_, quoted: string | undefined, plain: string) => {
+    const marked = text.replace(PLACEHOLDER, (_, quoted: string | undefined, plain: string) => {
       const word = quoted ?? plain;
       if (valueOf(word, NOBODY, 0) === undefined)
         throw refused(`nothing is known as ${JSON.stringify(word)}`);
@@ -67,12 +67,12 @@ export class ClaimsTemplate {
 }
 
 /** Returns the template's text, which some tools send in base64. It isn't reformatted, because tools compare it. */
-export function plainTemplate(given: string): string {
-  const text = given.trim();
+export function plainTemplate(input: string): string {
+  const text = input.trim();
   if (text === '') return '';
-  if (text.includes('{') || !/^[\w+/=\s-]+$/.test(text)) return given;
+  if (text.includes('{') || !/^[\w+/=\s-]+$/.test(text)) return input;
   const plain = Buffer.from(text, 'base64').toString('utf8');
-  return plain.includes('{') ? plain : given;
+  return plain.includes('{') ? plain : input;
 }
 
 const NOBODY: KnownIdentity = {
@@ -90,10 +90,12 @@ function objectIn(text: string): Claims {
   try {
     parsed = JSON.parse(text);
   } catch {
-    throw refused('it is no JSON; a placeholder must be a whole value, without quotation marks');
+    throw refused(
+      'it is not valid JSON; a placeholder must be a whole value, without quotation marks',
+    );
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
-    throw refused('it is no JSON object');
+    throw refused('it is not a JSON object');
   return parsed as Claims;
 }
 
@@ -132,7 +134,7 @@ const UNITS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_4
 
 const TIME = /^time\.now(?:\.(plus|minus)\.(\d{1,9}|(?:\d{1,9}[smhd])+))?$/;
 
-/** In seconds, like all times in tokens. */
+/** Returns a time in seconds, like all times in tokens. */
 function timeOf(words: string, nowMs: number): number | undefined {
   const found = TIME.exec(words);
   if (found === null) return undefined;

@@ -23,7 +23,7 @@ const PERIOD_MS_MIN = 60_000;
 const PERIOD_MS_MAX = 3650 * DAY_MS;
 /** Maximum number of former keys of one name whose signatures are still valid. */
 const PREVIOUS_KEYS_MAX = 64;
-/** Every namespace has this key. Its key pairs are generated when it is first needed. */
+/** The key that every namespace has. Its key pairs are generated when it is first needed. */
 export const DEFAULT_KEY = 'default';
 const USUAL = {
   algorithm: 'RS256',
@@ -44,7 +44,6 @@ const keys = new NamedRecords<KeySettings, 'namespace'>({
   builtIn: { [DEFAULT_KEY]: USUAL },
 });
 
-/** Operations on signing keys. */
 export function keyOperations(): readonly Operation[] {
   return [
     defineOperation({
@@ -58,7 +57,7 @@ export function keyOperations(): readonly Operation[] {
       addsData: true,
       request: messages.putKeyRequest,
       response: messages.change,
-      run: { kind: 'write', handle: (c, asked) => changeKey(c, asked) },
+      run: { kind: 'write', handle: (c, request) => changeKey(c, request) },
     }),
     ...keys.others({
       shown: ({ algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds }) => {
@@ -103,7 +102,7 @@ function rotateOperation(): Operation {
         const changed = rotated(key, next, nowMs, verificationTtlMs);
         if (changed.former.length > PREVIOUS_KEYS_MAX)
           throw invalidRequest(
-            `signatures of ${PREVIOUS_KEYS_MAX} former keys of this name still count`,
+            `signatures of ${PREVIOUS_KEYS_MAX} previous keys of this name are still valid`,
           );
         putKey(storage, namespace.uuid, name, changed);
         return {};
@@ -125,17 +124,17 @@ export function keyKind(random: Random): Pick<RecordKind, 'ended'> {
   };
 }
 
-async function changeKey(c: WriteContext, asked: MessageOf<typeof messages.putKeyRequest>) {
+async function changeKey(c: WriteContext, request: MessageOf<typeof messages.putKeyRequest>) {
   const { storage, namespace, nowMs, random } = c;
-  const name = checkName(asked.name, 'name');
+  const name = checkName(request.name, 'name');
   const before =
     name === DEFAULT_KEY ? await requireKey(c, name) : readKey(storage, namespace.uuid, name);
-  const algorithm = algorithmOf(asked.algorithm || (before?.algorithm ?? 'RS256'));
+  const algorithm = algorithmOf(request.algorithm || (before?.algorithm ?? 'RS256'));
   const settings = {
     algorithm,
-    rotationPeriodMs: asked.rotationPeriodMs ?? before?.rotationPeriodMs ?? DAY_MS,
-    verificationTtlMs: asked.verificationTtlMs ?? before?.verificationTtlMs ?? DAY_MS,
-    allowedClientIds: asked.allowedClientIds?.items ?? before?.allowedClientIds ?? [],
+    rotationPeriodMs: request.rotationPeriodMs ?? before?.rotationPeriodMs ?? DAY_MS,
+    verificationTtlMs: request.verificationTtlMs ?? before?.verificationTtlMs ?? DAY_MS,
+    allowedClientIds: request.allowedClientIds?.items ?? before?.allowedClientIds ?? [],
   };
   await checkTimes(storage, namespace.uuid, name, settings);
   const rotatesAtMs = Math.min(
@@ -147,8 +146,8 @@ async function changeKey(c: WriteContext, asked: MessageOf<typeof messages.putKe
     return {};
   }
   if (before === undefined) await requireCapacity(storage, namespace.uuid);
-  const former = before === undefined ? [] : retired(before, nowMs).former;
-  const made = await newKey({ ...settings, former, rotatesAtMs }, random);
+  const previous = before === undefined ? [] : retired(before, nowMs).former;
+  const made = await newKey({ ...settings, former: previous, rotatesAtMs }, random);
   putKey(storage, namespace.uuid, name, made);
   return {};
 }
@@ -182,11 +181,11 @@ export async function requireKey(
   return made;
 }
 
-function algorithmOf(given: string): Algorithm {
-  const found = ALGORITHMS.find((one) => one === given);
+function algorithmOf(input: string): Algorithm {
+  const found = ALGORITHMS.find((one) => one === input);
   if (found !== undefined) return found;
   throw invalidRequest(
-    `unknown signing algorithm ${JSON.stringify(given)}; there are ${ALGORITHMS.join(', ')}`,
+    `unknown signing algorithm ${JSON.stringify(input)}; there are ${ALGORITHMS.join(', ')}`,
   );
 }
 
@@ -218,7 +217,7 @@ async function requireCapacity(storage: StorageTransaction, namespace: Uuid): Pr
   if (names.length < KEYS_MAX) return;
   throw new StrongroomError(
     'request.too-large',
-    `Cannot make the key: there are ${KEYS_MAX} in this namespace already`,
+    `Cannot create the key: there are ${KEYS_MAX} in this namespace already`,
     { details: { max: KEYS_MAX } },
   );
 }

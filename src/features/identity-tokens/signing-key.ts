@@ -5,7 +5,7 @@ import { SIGNING_ALGORITHMS as ALGORITHMS } from '../../vault/index.ts';
 import type { Claims } from './claims-template.ts';
 
 interface KeyPair {
-  /** The public key and its id, as published. */
+  /** The public key and its id, as published. The field's name is stored on disk. */
   readonly told: JWK;
   readonly secret: JWK;
 }
@@ -16,10 +16,10 @@ export interface SigningKey {
   readonly rotationPeriodMs: number;
   /** How long signatures remain valid after a rotation. */
   readonly verificationTtlMs: number;
-  /** The clients for which it signs; "*": all. */
+  /** The clients for which the key signs; "*": all. */
   readonly allowedClientIds: readonly string[];
   readonly current: KeyPair;
-  /** Published long before it is used, so that clients which cache the keys already have it. */
+  /** The next key pair, published long before its use, so that clients which cache the keys already have it. */
   readonly next: KeyPair;
   readonly former: readonly { readonly told: JWK; readonly untilMs: number }[];
   readonly rotatesAtMs: number;
@@ -31,8 +31,11 @@ const library = () => import('jose');
 export async function newPair(algorithm: Algorithm, random: Random): Promise<KeyPair> {
   const { exportJWK, generateKeyPair } = await library();
   const pair = await generateKeyPair(algorithm, { extractable: true });
-  const [told, secret] = await Promise.all([exportJWK(pair.publicKey), exportJWK(pair.privateKey)]);
-  return { told: { ...told, use: 'sig', alg: algorithm, kid: newUuid(random) }, secret };
+  const [publicJwk, secret] = await Promise.all([
+    exportJWK(pair.publicKey),
+    exportJWK(pair.privateKey),
+  ]);
+  return { told: { ...publicJwk, use: 'sig', alg: algorithm, kid: newUuid(random) }, secret };
 }
 
 /** Makes the next key pair the current one. Signatures of the previous pair remain valid for a while. */
@@ -52,9 +55,9 @@ export function rotated(
 
 /** Adds the current key pair to those that are only used to check signatures. */
 export function retired(key: SigningKey, nowMs: number, ttlMs = key.verificationTtlMs): SigningKey {
-  const former = key.former.filter(({ untilMs }) => untilMs > nowMs);
-  if (ttlMs > 0) former.push({ told: key.current.told, untilMs: nowMs + ttlMs });
-  return { ...key, former };
+  const previous = key.former.filter(({ untilMs }) => untilMs > nowMs);
+  if (ttlMs > 0) previous.push({ told: key.current.told, untilMs: nowMs + ttlMs });
+  return { ...key, former: previous };
 }
 
 /** The public keys for checking signatures. */
@@ -85,7 +88,7 @@ export async function sign(
 
 export interface Expected {
   readonly issuer: string;
-  /** If absent, any audience is accepted. */
+  /** The required audience. If absent, any is accepted. */
   readonly audience?: string;
   readonly typ?: string;
   readonly nowMs: number;

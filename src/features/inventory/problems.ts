@@ -6,8 +6,8 @@ const PROBLEM_MS = 90 * DAY_MS;
 export type Problem = 'unowned' | 'old' | 'unread';
 
 /** The facts about a secret, as far as the caller may know them. */
-export interface Standing extends SecretFacts {
-  /** When it was last read. 0: no read is known; undefined: reads aren't recorded. */
+export interface SecretStatus extends SecretFacts {
+  /** When the secret was last read. 0: no read is known; undefined: reads aren't recorded. */
   readonly readAtMs: number | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface Moment {
   readonly readsKnownSinceMs: number | undefined;
 }
 
-export function problemsOf(one: Standing, at: Moment): readonly Problem[] {
+export function problemsOf(one: SecretStatus, at: Moment): readonly Problem[] {
   const problems: Problem[] = [];
   if (one.isOwned === false) problems.push('unowned');
   if (ageMs(one, at) >= PROBLEM_MS) problems.push('old');
@@ -37,7 +37,7 @@ export function problemsOf(one: Standing, at: Moment): readonly Problem[] {
 export const PROBLEMS = 3;
 
 /** Like `problemsOf`, but creates no list, for loops over a million secrets. */
-export function countProblems(one: Standing, at: Moment): number {
+export function countProblems(one: SecretStatus, at: Moment): number {
   return (
     (one.isOwned === false ? 1 : 0) +
     (ageMs(one, at) >= PROBLEM_MS ? 1 : 0) +
@@ -45,12 +45,12 @@ export function countProblems(one: Standing, at: Moment): number {
   );
 }
 
-/** Whether its value has ended or was deleted. */
+/** Whether a secret's value has expired or was deleted. */
 export function isOver({ endsAtMs }: SecretFacts, { nowMs }: Pick<Moment, 'nowMs'>): boolean {
   return endsAtMs !== 0 && endsAtMs <= nowMs;
 }
 
-export function matches(one: Standing, wanted: Filters, at: Moment): boolean {
+export function matches(one: SecretStatus, wanted: Filters, at: Moment): boolean {
   if (isOver(one, at) !== wanted.deleted) return false;
   if (wanted.unowned && one.isOwned !== false) return false;
   if (wanted.olderThanMs > 0 && ageMs(one, at) < wanted.olderThanMs) return false;
@@ -64,14 +64,14 @@ export function isAnything(filters: Filters): boolean {
   return !unowned && olderThanMs === 0 && unreadForMs === 0 && endsWithinMs === 0 && !deleted;
 }
 
-/** 0 if unknown, so that an unknown age is never a problem. */
+/** Returns a secret's age; 0 if unknown, so that an unknown age is never a problem. */
 function ageMs({ changedAtMs }: SecretFacts, { nowMs }: Moment): number {
   return changedAtMs === 0 ? 0 : nowMs - changedAtMs;
 }
 
-/** For how long it is certain that nobody has read the secret. */
+/** Returns for how long the secret is known to have been unread. */
 function unreadMs(
-  { readAtMs, createdAtMs }: Standing,
+  { readAtMs, createdAtMs }: SecretStatus,
   { nowMs, readsKnownSinceMs }: Moment,
 ): number {
   if (readAtMs === undefined) return 0;

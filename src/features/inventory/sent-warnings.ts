@@ -17,16 +17,16 @@ export async function unsentWarnings(
   receiver: string,
   all: readonly EndingSoon[],
 ): Promise<readonly EndingSoon[]> {
-  const former = sentInLegacyFormat(view, receiver);
-  const untold: EndingSoon[] = [];
-  const turns = new SearchPauses();
+  const previous = sentInLegacyFormat(view, receiver);
+  const unsent: EndingSoon[] = [];
+  const pauses = new SearchPauses();
   for (const { namespaceId, endings } of byNamespace(all)) {
     const shown = sentTo(view, namespaceId, receiver);
     for (const one of endings)
-      if (!shown.has(markOf(one)) && !former.has(idOf(one))) untold.push(one);
-    if (turns.isOver) await turns.next();
+      if (!shown.has(markOf(one)) && !previous.has(idOf(one))) unsent.push(one);
+    if (pauses.isOver) await pauses.next();
   }
-  return untold;
+  return unsent;
 }
 
 /**
@@ -46,11 +46,11 @@ export function noteSentWarnings(
   )) {
     const before = sentTo(tx, namespaceId, receiver);
     const shown = endings.filter((one) => isTaken.has(idOf(one)) || before.has(markOf(one)));
-    const place = [SENT, receiver];
-    tx.put(areaOf(namespaceId), place, encodeRecord(shown.map(markOf)));
+    const recordPath = [SENT, receiver];
+    tx.put(areaOf(namespaceId), recordPath, encodeRecord(shown.map(markOf)));
   }
-  const former = sentInLegacyFormat(tx, receiver);
-  if (former.size > 0 && !all.some((one) => former.has(idOf(one))))
+  const previous = sentInLegacyFormat(tx, receiver);
+  if (previous.size > 0 && !all.some((one) => previous.has(idOf(one))))
     tx.delete(areaOf(ROOT_NAMESPACE), [LEGACY_SENT, receiver]);
 }
 
@@ -66,12 +66,12 @@ function sentInLegacyFormat(storage: StorageView, receiver: string): ReadonlySet
   return new Set(bytes === undefined ? [] : decodeRecord<readonly string[]>(bytes));
 }
 
-/** Each warning about the same thing is sent once, and again if its end changes. */
+/** Identifies a warning, so that it is sent once, and again if the expiry changes. */
 function idOf({ namespace, kind, path, name, endsAtMs, within }: EndingSoon): string {
   return [within, endsAtMs, kind, namespace, path, name].join('\n');
 }
 
-/** A short hash of the id, because thousands of them are stored. */
+/** Returns a short hash of a warning's id, because thousands of them are stored. */
 function markOf(one: EndingSoon): string {
   return createHash('sha256').update(idOf(one)).digest('base64url').slice(0, MARK_CHARS);
 }

@@ -1,8 +1,8 @@
 import { HashChains, NO_ENTRY } from '../indexing/hash-chains.ts';
 import { NumberList } from '../indexing/number-list.ts';
 
-/** 64 bits. With a million entries, only one text in 10^13 matches by accident. */
-export interface Print {
+/** A 64-bit fingerprint of a value. With a million entries, only one text in 10^13 matches by accident. */
+export interface Fingerprint {
   readonly high: number;
   readonly low: number;
 }
@@ -20,14 +20,14 @@ export class FingerprintTable {
     return this.#used - this.#free.length;
   }
 
-  /** Includes the names, whose size is estimated. */
+  /** The table's memory use, including an estimate for the names. */
   get bytes(): number {
     const names = this.count * NAME_BYTES;
     return this.#byPrint.bytes + this.#byName.bytes + this.#highs.bytes + names;
   }
 
   /** @param name of the record. */
-  add({ high, low }: Print, name: string): void {
+  add({ high, low }: Fingerprint, name: string): void {
     const entry = this.#free.pop() ?? this.#used++;
     this.#highs.set(entry, high);
     this.#setName(entry, name);
@@ -36,7 +36,7 @@ export class FingerprintTable {
   }
 
   /** Returns the names of the records with this value. */
-  find({ high, low }: Print, max: number): readonly string[] {
+  find({ high, low }: Fingerprint, max: number): readonly string[] {
     const found = new Set<string>();
     const chains = this.#byPrint;
     for (
@@ -83,7 +83,7 @@ const CHUNK_BITS = 14;
 const CHUNK = 2 ** CHUNK_BITS;
 const NAME_BYTES = 56;
 
-/** FNV-1a is enough here, because names aren't secret and a long chain only costs time. */
+/** Hashes a name with FNV-1a, which is enough because names aren't secret and a long chain only costs time. */
 function hashOf(name: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193);

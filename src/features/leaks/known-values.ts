@@ -5,16 +5,16 @@ import { type Clock, hex, readU32 } from '../../lib/index.ts';
 import type { MountRef, Plugin, Recognised, VaultBackend } from '../../vault/index.ts';
 import type { StorageAccess } from '../../vault/storage/index.ts';
 import { type FollowedRecord, FollowedRecords, opened } from '../indexing/followed-records.ts';
-import { FingerprintTable, type Print } from './fingerprint-table.ts';
+import { type Fingerprint, FingerprintTable } from './fingerprint-table.ts';
 import { type RecognisedNamespaces, recognisedSetting } from './recognised-namespaces.ts';
 
-/** Limit for all secrets together, which takes about 600 MB. */
+/** Limit for the fingerprints of all secrets together, which takes about 600 MB. */
 const VALUES_MAX = 6_000_000;
 /** How often a node checks whether it has to build the index. */
 const IDLE_MS = 5_000;
 const JOB = 'fingerprints';
 const PAUSE_MS = 40;
-/** Reading all values takes at most a fifth of one processor. */
+/** The pause after each step as a multiple of its duration, so indexing takes at most a fifth of one processor. */
 const REST = 4;
 /** A value in more records is a common text, not a secret. Each version of a secret is one record. */
 const RECORDS_MAX = 64;
@@ -25,7 +25,6 @@ const PUBLIC_NAME =
 interface Area {
   readonly recognised: Recognised;
   readonly table: FingerprintTable;
-  /** Key of the namespace. */
   readonly key: Uint8Array;
 }
 
@@ -52,7 +51,7 @@ interface KnownValuesParts extends JobParts {
  */
 export class KnownValues implements Disposable {
   readonly #parts: KnownValuesParts;
-  readonly #tell: () => void;
+  readonly #updateMetrics: () => void;
   #records: FollowedRecords<Area> | undefined;
   /** The settings with which the index was built. */
   #namespaces: RecognisedNamespaces = {};
@@ -65,7 +64,7 @@ export class KnownValues implements Disposable {
       name: 'strongroom_fingerprint_index_bytes',
       help: 'Fingerprints of stored secrets that the leader keeps in memory, to know them when they leak.',
     });
-    this.#tell = () => size.set(this.bytes);
+    this.#updateMetrics = () => size.set(this.bytes);
   }
 
   get bytes(): number {
@@ -107,7 +106,7 @@ export class KnownValues implements Disposable {
   find(mount: MountRef, recognised: Recognised, digest: Uint8Array): readonly KnownValue[] {
     const area = this.#records?.of(mount.area(recognised.kind));
     if (area === undefined) return [];
-    const names = area.table.find(printOf(digest), RECORDS_MAX + 1);
+    const names = area.table.find(fingerprintOf(digest), RECORDS_MAX + 1);
     if (names.length === 0 || names.length > RECORDS_MAX) return [];
     using view = this.#parts.storage.view();
     return names.flatMap((name) => {
@@ -137,21 +136,21 @@ export class KnownValues implements Disposable {
     return hasMore ? Math.max(PAUSE_MS, REST * (clock.monotonicMs() - startMs)) : 'again';
   }
 
-  /** Never rejects, because requests wait for it, too. @returns whether more records wait. */
+  /** Indexes the next records. Never rejects, because requests wait for it, too. */
   #step(): Promise<boolean> {
     const step = this.#steps.then(async () => {
       const hasMore = await runGuarded(this.#parts, JOB, async () => {
         const records = this.#followed();
         return records !== undefined && (await records.step()) && records.waiting > 0;
       });
-      this.#tell();
+      this.#updateMetrics();
       return hasMore ?? false;
     });
     this.#steps = step;
     return step;
   }
 
-  /** Returns undefined if another node leads or no namespace has this enabled. */
+  /** Returns the index; undefined if another node leads or no namespace has it enabled. */
   #followed(): FollowedRecords<Area> | undefined {
     const { backend, storage } = this.#parts;
     if (!backend.isLeader() || backend.barrier() === undefined) {
@@ -195,13 +194,13 @@ export class KnownValues implements Disposable {
     opened(() =>
       barrier.readValue(place, value, (bytes) => {
         for (const { digest } of digestsOf(recognised, bytes, key))
-          table.add(printOf(digest), name);
+          table.add(fingerprintOf(digest), name);
       }),
     );
   }
 }
 
-function printOf(digest: Uint8Array): Print {
+function fingerprintOf(digest: Uint8Array): Fingerprint {
   return { high: readU32(digest, 0), low: readU32(digest, 4) };
 }
 

@@ -10,16 +10,16 @@ import type {
   StorageView,
   TransactionRunner,
 } from '../../vault/storage/index.ts';
-import { areaOf, type Leak, leakAt, leakSources, leaksIn, placeOf, putLeak } from './leak.ts';
+import { areaOf, type Leak, leakAt, leakSources, leaksIn, putLeak, recordPathOf } from './leak.ts';
 import { deleteLeakedValue } from './leaked-value.ts';
 import { LeakedValues } from './leaked-values.ts';
 import { recognisedSetting } from './recognised-namespaces.ts';
 
 const DAY_MS = 86_400_000;
 const LOOK_MS = 10_000;
-/** While no leak is open, only old keys and records need attention, so all namespaces are read less often. */
+/** Check interval while no leak is open. It is long, because only old keys and records need attention then. */
 const CALM_MS = 10 * 60_000;
-/** Scanners then get a new key, so that digests that one of them has stored become useless. */
+/** Lifetime of the scanners' key. A new key makes the digests that a scanner has stored useless. */
 const KEY_MS = 30 * DAY_MS;
 const KEY_BYTES = 32;
 /** How long closed leaks are stored. */
@@ -43,7 +43,7 @@ export class LeakRegistry implements Disposable {
   readonly #metrics: ReturnType<typeof metricsOf>;
   readonly #stopping = new AbortController();
   #job: BackgroundJob | undefined;
-  /** Undefined while another node leads. */
+  /** When open leaks are checked next; undefined while another node leads. */
   #nextLookMs: number | undefined;
 
   constructor(parts: RegistryParts) {
@@ -57,7 +57,7 @@ export class LeakRegistry implements Disposable {
       name: 'leaks',
       everyMs: LOOK_MS,
       first: 'again',
-      run: () => this.#look(),
+      run: () => this.#check(),
     });
   }
 
@@ -74,7 +74,7 @@ export class LeakRegistry implements Disposable {
   }
 
   /** Closes the leaks of values that can't be used any more. */
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { backend, clock } = this.#parts;
     if (!backend.isLeader() || backend.barrier() === undefined) {
       this.#nextLookMs = undefined;
@@ -82,7 +82,7 @@ export class LeakRegistry implements Disposable {
       return this.#updateMetrics(0, 0);
     }
     if (clock.monotonicMs() < (this.#nextLookMs ?? 0)) return;
-    // It stays undefined if this round fails, and `noted` sets it if a leak is reported meanwhile.
+    // The time stays undefined if this round fails, and `noted` sets it if a leak is reported meanwhile.
     this.#nextLookMs = undefined;
     await this.#renewKeys();
     const { open, oldestMs } = await this.#settle();
@@ -111,7 +111,7 @@ export class LeakRegistry implements Disposable {
     return { open, oldestMs };
   }
 
-  /** A leak that can't be checked now doesn't keep the others open. */
+  /** Whether a leak is over. One that can't be checked now doesn't keep the others open. */
   async #isSettled(
     view: StorageView,
     nowMs: number,
@@ -152,15 +152,15 @@ export class LeakRegistry implements Disposable {
     const { runner } = this.#parts;
     if (leak.endedAtMs > 0) {
       if (nowMs - leak.endedAtMs > RETENTION_MS)
-        await runner.run((tx) => tx.delete(areaOf(namespace), placeOf(leak)), this.#stopping);
+        await runner.run((tx) => tx.delete(areaOf(namespace), recordPathOf(leak)), this.#stopping);
       return true;
     }
-    const key = `${hex(namespace)}/${placeOf(leak).join('/')}`;
-    const standing = await this.#values.standing(view, namespace, leak);
-    if (standing.kind === 'unknown') return false;
-    if (standing.kind === 'in-force') {
+    const key = `${hex(namespace)}/${recordPathOf(leak).join('/')}`;
+    const status = await this.#values.statusOf(view, namespace, leak);
+    if (status.kind === 'unknown') return false;
+    if (status.kind === 'in-force') {
       this.#seen.set(key, nowMs);
-      const { path, version } = standing;
+      const { path, version } = status;
       const isKnown = leak.place !== undefined && leak.path === path && leak.version === version;
       if (!isKnown)
         await runner.run(
@@ -170,7 +170,7 @@ export class LeakRegistry implements Disposable {
       return false;
     }
     // The value may have worked for a while after it was replaced.
-    const endedAtMs = Math.max(standing.atMs || nowMs, this.#seen.get(key) ?? 0, leak.foundAtMs);
+    const endedAtMs = Math.max(status.atMs || nowMs, this.#seen.get(key) ?? 0, leak.foundAtMs);
     this.#seen.delete(key);
     await runner.run((tx) => {
       deleteLeakedValue(tx, namespace, leak);
@@ -188,12 +188,12 @@ export class LeakRegistry implements Disposable {
     now: Pick<Leak, 'path' | 'version'>,
   ): void {
     const known = leakAt(tx, namespace, { ...leak, ...now })?.foundAtMs ?? leak.foundAtMs;
-    tx.delete(areaOf(namespace), placeOf(leak));
+    tx.delete(areaOf(namespace), recordPathOf(leak));
     const moved = { ...leak, ...now, foundAtMs: Math.min(leak.foundAtMs, known) };
     putLeak(tx, namespace, this.#values.carry(tx, namespace, leak, moved));
   }
 
-  /** Returns 0 if there are no versions. */
+  /** Returns the secret's current version; 0 if it has no versions. */
   currentVersion(storage: StorageView, namespace: Uuid, path: string): number {
     return this.#values.versionNow(storage, namespace, path);
   }

@@ -3,15 +3,15 @@ import { fromHex, hex } from '../../lib/index.ts';
 import { decodeRecord, encodeRecord, type MountRef } from '../../vault/index.ts';
 import { mountedKind } from '../../vault/records/index.ts';
 import type { StorageTransaction, StorageView } from '../../vault/storage/index.ts';
-import { areaOf, type Leak, leakAt, placeOf, putLeak } from './leak.ts';
+import { areaOf, type Leak, leakAt, putLeak, recordPathOf } from './leak.ts';
 
 /** Digests that identify a leaked value. They are stored under the mount of the secret, so they are sealed like it. */
 export interface LeakedValue {
-  /** Used for these digests only. */
+  /** The key for these digests, which is used for nothing else. */
   readonly key: string;
   /** For each value, digests of the value and of its parts, because a URL may contain a password. */
   readonly digests: readonly (readonly string[])[];
-  /** A temporary credential, which ends with its lease. */
+  /** Set for a temporary credential, which ends with its lease. */
   readonly isLease?: true;
 }
 
@@ -49,7 +49,7 @@ export function deleteLeakedValue(storage: StorageTransaction, namespace: Uuid, 
 interface SecretVersion {
   readonly mount: MountRef;
   readonly path: string;
-  /** 0 if there are no versions. */
+  /** The leaked version; 0 if the secret has no versions. */
   readonly version: number;
 }
 
@@ -69,7 +69,7 @@ export function moveLeak(
     place: { mount: hex(to.mount.uuid), path: to.path },
   };
   const stored = leakedValueOf(storage, namespace, leak);
-  storage.delete(areaOf(namespace), placeOf(leak));
+  storage.delete(areaOf(namespace), recordPathOf(leak));
   deleteLeakedValue(storage, namespace, leak);
   putLeak(storage, namespace, moved);
   if (stored !== undefined) storeLeakedValue(storage, namespace, moved, stored);

@@ -29,9 +29,7 @@ const rule = message('GrantedRule', {
 });
 const nothing = {} as const satisfies MessageSpec;
 
-/**
- * Programs find out where they are and what they may do. A caller with any right in a mount may know that it exists.
- */
+/** Lets programs find the mounts that they can use. A caller with any right in a mount may know that it exists. */
 export function mountDiscoveryPlugin(listed: ListedParts): Plugin {
   return {
     kind: 'system',
@@ -121,11 +119,11 @@ function reachOperations(listed: ListedParts): readonly Operation[] {
 
 /** Finds the mount on a path, which may begin with namespaces below the requested one. */
 async function mountOn(
-  { storage, namespace: asked }: ReadContext,
+  { storage, namespace: requested }: ReadContext,
   { namespaces }: ListedParts,
   wanted: string,
 ) {
-  let [namespace, before] = [asked, ''];
+  let [namespace, before] = [requested, ''];
   for (;;) {
     const all = await everyMount(storage, namespace);
     const inside = wanted.slice(before.length);

@@ -56,13 +56,13 @@ const found = {
 
 interface LeaverParts {
   readonly storage: StorageAccess;
-  /** Call it when something has just become due. */
+  /** Wakes the expiry of leases, because some have just become due. */
   readonly wake: () => void;
 }
 
 /** `leaver.*`: ends everything that a person holds. */
 export function leaverPlugin(parts: LeaverParts, others: readonly Plugin[]): Plugin {
-  const look = async (c: Pick<ProcedureContext, 'namespace'>, name: string) => {
+  const findAccess = async (c: Pick<ProcedureContext, 'namespace'>, name: string) => {
     using view = parts.storage.view();
     const person = await findPerson(view, c.namespace.uuid, name);
     const held = await accessOf(view, others, c.namespace, person);
@@ -118,7 +118,7 @@ export function leaverPlugin(parts: LeaverParts, others: readonly Plugin[]): Plu
             const beganMs = performance.now();
             await disable(c, name);
             const shutOutMs = Math.round(performance.now() - beganMs);
-            const { person, held, namesakes } = await look(c, name);
+            const { person, held, namesakes } = await findAccess(c, name);
             await endTokens(c, held.tokens);
             await endLeases(c, held.leases);
             await dropAll(c, held);
@@ -145,7 +145,7 @@ function shown({ id, name }: EntityRecord, held: PersonalAccess) {
   };
 }
 
-/** After this, nothing is done in the person's name any more, even if a later step fails. */
+/** Disables the person's entity, so nothing is done in their name any more, even if a later step fails. */
 async function disable(c: ProcedureContext, name: string): Promise<void> {
   await c.transact(async (storage) => {
     const person = await findPerson(storage, c.namespace.uuid, name);
@@ -166,10 +166,10 @@ async function disable(c: ProcedureContext, name: string): Promise<void> {
 }
 
 async function endTokens(c: ProcedureContext, tokens: readonly TokenLocation[]): Promise<void> {
-  await inParts(c, tokens, (storage, place) => {
-    const record = readToken(storage, place);
+  await inParts(c, tokens, (storage, location) => {
+    const record = readToken(storage, location);
     if (record !== undefined && record.revoked === undefined)
-      putToken(storage, place.namespace, place.hash, { ...record, revoked: 'with-children' });
+      putToken(storage, location.namespace, location.hash, { ...record, revoked: 'with-children' });
   });
 }
 
@@ -177,7 +177,7 @@ async function dropAll(c: ProcedureContext, held: PersonalAccess): Promise<void>
   await inParts(c, [...held.factors, ...held.requests], (storage, { area, path }) =>
     storage.delete(area, path),
   );
-  // They expire now, so their auth method revokes them.
+  // The secret ids expire now, so their auth method revokes them.
   await inParts(c, held.secretIds, (storage, { area, path }) => {
     const value = storage.get(area, path);
     if (value !== undefined) storage.put(area, path, value, { expiresAtMs: 1 });

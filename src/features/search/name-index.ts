@@ -1,7 +1,6 @@
 import { partitionPoint } from '../../lib/index.ts';
 import { NAME_END, NameBlock, nameOfLine } from './name-block.ts';
 
-/** A name that was found. */
 export interface FoundName {
   readonly path: string;
   /** Whether the name itself contains the words, without the tags. */
@@ -15,7 +14,7 @@ export interface Passing {
 
 /** Adjacent names, each with the number that was passed to `put`. */
 export interface NumberedNames {
-  /** A new array as soon as any of the names was written again. */
+  /** The names' numbers: a new array as soon as any of the names was written again. */
   readonly numbers: Uint32Array;
   /** @param nth in the same order, from 0. */
   readonly name: (nth: number) => string;
@@ -48,8 +47,8 @@ export class NameIndex {
   put(path: string, tags: Readonly<Record<string, string>>, number = 0): void {
     const name = packed(path);
     const folded = packed(foldedText(path));
-    const said = Object.entries(tags).map(([key, value]) => foldedText(`${key}=${value}`));
-    const text = [name, folded === name ? '' : folded, packed(said.join('\t'))].join(NAME_END);
+    const tagText = Object.entries(tags).map(([key, value]) => foldedText(`${key}=${value}`));
+    const text = [name, folded === name ? '' : folded, packed(tagText.join('\t'))].join(NAME_END);
     this.#change(name, { text, number });
   }
 
@@ -93,8 +92,8 @@ export class NameIndex {
       for (const line of isSought ? (block?.find(words, behind) ?? []) : []) {
         const name = nameOfLine(line);
         if (name < start || name === after || !name.startsWith(folder)) continue;
-        const said = line.slice(0, line.indexOf(NAME_END, name.length + 1));
-        const isInName = words.every((word) => said.includes(word));
+        const tagText = line.slice(0, line.indexOf(NAME_END, name.length + 1));
+        const isInName = words.every((word) => tagText.includes(word));
         if (name < passed || (!isInName && name < unread)) continue;
         yield { path: unpacked(name), isInName };
         if (passing.below === undefined) continue;
@@ -197,7 +196,7 @@ export function searchWords(text: string): readonly string[] {
     .sort((a, b) => b.length - a.length);
 }
 
-/** Ignores case and the encoding of accents. Replaces control characters, because they separate lines here. */
+/** Folds a text for searching: ignores case and the encoding of accents, and replaces control characters. */
 function foldedText(text: string): string {
   return text
     .normalize('NFC')

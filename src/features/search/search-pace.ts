@@ -3,13 +3,13 @@ import type { Clock } from '../../lib/index.ts';
 import { BusyWrites } from './busy-writes.ts';
 import { SearchedNames } from './searched-names.ts';
 
-/** Other work is more important just after a start. */
+/** Delay before indexing begins, because other work is more important just after a start. */
 const FIRST_MS = 5_000;
 /** Pause between two steps. */
 const PAUSE_MS = 40;
-/** The pause after a slow step is this many times longer, so reading takes at most a fifth of one processor. */
+/** While reading all names, the pause is this multiple of a step's time, so it takes at most a fifth of a processor. */
 const REST_READING = 4;
-/** The same for following changes, which takes at most a twentieth. */
+/** While following changes, the pause is this multiple of a step's time: at most a twentieth of a processor. */
 const REST = 19;
 /** Pause if more than `MUCH` names wait, which is more than a busy vault lets wait. */
 const SHORT_PAUSE_MS = 4;
@@ -25,8 +25,8 @@ export class SearchPace implements Disposable {
   readonly names: SearchedNames;
   readonly #parts: JobParts & { readonly clock: Clock };
   readonly #clock: Clock;
-  readonly #patience: BusyWrites;
-  readonly #tell: () => void;
+  readonly #busyWrites: BusyWrites;
+  readonly #updateMetrics: () => void;
   #job: BackgroundJob | undefined;
   /** Whether the last step failed, because the node is sealed or something is wrong. */
   #hasFailed = false;
@@ -38,13 +38,13 @@ export class SearchPace implements Disposable {
   ) {
     this.#parts = parts;
     this.#clock = parts.clock;
-    this.#patience = new BusyWrites(parts.clock);
+    this.#busyWrites = new BusyWrites(parts.clock);
     this.names = new SearchedNames(parts, () => this.#wake());
     const size = parts.metrics.gauge({
       name: 'strongroom_search_index_bytes',
       help: 'Names and tags of secrets that this node keeps in memory for searching.',
     });
-    this.#tell = () => size.set(this.names.bytes);
+    this.#updateMetrics = () => size.set(this.names.bytes);
   }
 
   start(): void {
@@ -58,8 +58,8 @@ export class SearchPace implements Disposable {
 
   /** Indexes waiting names for about `forMs`, or longer if many of them may have been waiting. */
   async catchUp(forMs: number): Promise<void> {
-    const hadPatience = this.#patience.end();
-    const until = this.#clock.monotonicMs() + (hadPatience ? Math.max(forMs, WAITED_MS) : forMs);
+    const wasBusy = this.#busyWrites.end();
+    const until = this.#clock.monotonicMs() + (wasBusy ? Math.max(forMs, WAITED_MS) : forMs);
     while (this.names.waiting > 0 && this.#clock.monotonicMs() <= until) {
       await this.#step();
       if (this.#hasFailed) return;
@@ -78,7 +78,7 @@ export class SearchPace implements Disposable {
   }
 
   async #round(): Promise<NextRound> {
-    if (this.names.isRead && this.#patience.has(this.names)) return WAIT_MS;
+    if (this.names.isRead && this.#busyWrites.has(this.names)) return WAIT_MS;
     const startMs = this.#clock.monotonicMs();
     await this.#step();
     if (this.#hasFailed) return 'again';
@@ -89,12 +89,12 @@ export class SearchPace implements Disposable {
     return Math.max(PAUSE_MS, rest * (this.#clock.monotonicMs() - startMs));
   }
 
-  /** Never rejects, because requests wait for it, too. */
+  /** Indexes the next names. Never rejects, because requests wait for it, too. */
   #step(): Promise<void> {
     this.#steps = this.#steps.then(async () => {
       const isDone = await runGuarded(this.#parts, JOB, () => this.names.step());
       this.#hasFailed = isDone !== true;
-      this.#tell();
+      this.#updateMetrics();
     });
     return this.#steps;
   }

@@ -25,7 +25,7 @@ export class ExtensionsApi {
   /** Lets the function start. @throws StrongroomError */
   async register(): Promise<void> {
     const body = JSON.stringify({ events: ['INVOKE', 'SHUTDOWN'] });
-    const answer = await this.#ask(
+    const answer = await this.#request(
       'POST',
       'register',
       { 'lambda-extension-name': this.#name },
@@ -35,11 +35,10 @@ export class ExtensionsApi {
   }
 
   /**
-   * Reports that the extension is ready, and waits for the next event. This has no time limit, because the process is
-   * frozen in between.
+   * Reports that the extension is ready, and waits for the next event. There is no timeout, as the process is frozen.
    */
   async next(): Promise<'INVOKE' | 'SHUTDOWN'> {
-    const { body } = await this.#ask('GET', 'event/next', {});
+    const { body } = await this.#request('GET', 'event/next', {});
     const { eventType } = JSON.parse(body) as { readonly eventType?: unknown };
     return eventType === 'SHUTDOWN' ? 'SHUTDOWN' : 'INVOKE';
   }
@@ -49,10 +48,10 @@ export class ExtensionsApi {
     if (this.#id === '') await this.register();
     const headers = { 'lambda-extension-function-error-type': type };
     const body = { errorType: type, errorMessage: reasonOf(error), stackTrace: [] };
-    await this.#ask('POST', `${phase}/error`, headers, JSON.stringify(body));
+    await this.#request('POST', `${phase}/error`, headers, JSON.stringify(body));
   }
 
-  #ask(
+  #request(
     method: 'GET' | 'POST',
     path: string,
     headers: Readonly<Record<string, string>>,
@@ -63,8 +62,8 @@ export class ExtensionsApi {
       const sent = request(`${this.#url}/${path}`, { method, headers: { ...headers, ...own } });
       sent.on('error', reject);
       sent.on('response', (answer) => {
-        const { statusCode = 0, headers: given } = answer;
-        const id = String(given['lambda-extension-identifier'] ?? '');
+        const { statusCode = 0, headers: input } = answer;
+        const id = String(input['lambda-extension-identifier'] ?? '');
         text(answer).then((shown) => {
           if (statusCode < 300) return resolve({ id, body: shown });
           const why = `Lambda refuses "${path}" with status ${statusCode}`;

@@ -8,9 +8,9 @@ import { startProxy } from './proxy.ts';
 import { writeSecrets } from './secret-files.ts';
 import { type ExtensionSettings, logLevelIn, settingsIn } from './settings.ts';
 
-/** A function that only uses the proxy waits no longer for the first login. */
+/** How long the start of a function that only uses the proxy waits for the first login. */
 const HEAD_START_MS = 1_000;
-/** Lambda kills an extension that hasn't ended after two seconds. */
+/** Timeout for the shutdown. Lambda kills an extension that hasn't ended after two seconds. */
 const END_MS = 1_000;
 
 interface Work {
@@ -58,13 +58,13 @@ async function initialise(api: ExtensionsApi, work: Work): Promise<void> {
   }
   const [path] = settings.cache.paths;
   const first = path === undefined ? session.read([]) : answers.get(path);
-  const told = first.then(
+  const logged = first.then(
     () => log('debug', 'Logged in'),
     (error: unknown) => log('warn', 'Cannot log in yet', { reason: reasonOf(error) }),
   );
   // Meanwhile, the function's runtime starts.
   await api.register();
-  await Promise.race([told, sleep(HEAD_START_MS, undefined, { ref: false })]);
+  await Promise.race([logged, sleep(HEAD_START_MS, undefined, { ref: false })]);
 }
 
 async function refreshFiles({ settings, answers, log }: Work): Promise<void> {

@@ -1,9 +1,9 @@
 import {
-  CommonAnswers,
   FollowedChanges,
   LoginSession,
   ReadGate,
   type ReadingPorts,
+  SharedAnswers,
   SharedReads,
 } from '../../delivery/index.ts';
 import { type Clock, type Random, StrongroomError } from '../../lib/index.ts';
@@ -43,7 +43,7 @@ export class AccountSession implements AsyncDisposable {
   readonly #session: LoginSession;
   readonly #changes: FollowedChanges;
   readonly #gate: ReadGate;
-  readonly #common: CommonAnswers;
+  readonly #common: SharedAnswers;
   readonly #end = new AbortController();
   readonly #ports: SessionPorts;
   readonly #done: Promise<void>;
@@ -81,11 +81,11 @@ export class AccountSession implements AsyncDisposable {
       ...ports,
     });
     this.#gate = new ReadGate({ ...GATE, ...ports });
-    this.#common = new CommonAnswers(ports.clock);
+    this.#common = new SharedAnswers(ports.clock);
     this.#done = this.#session.run(this.#end.signal);
   }
 
-  /** Calls `ready` once it is logged in, and `failed` with each failure until then. */
+  /** Calls `ready` once the session is logged in, and `failed` with each failure until then. */
   onceReady(waiting: Waiting, signal: AbortSignal): void {
     if (this.#session.current !== undefined) return waiting.ready();
     this.#waiting.add(waiting);

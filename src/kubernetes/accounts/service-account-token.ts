@@ -1,24 +1,24 @@
 import { StrongroomError } from '../../lib/index.ts';
 import type { KubernetesApi } from '../api/kubernetes-api.ts';
 
-export interface TokenWish {
+export interface TokenRequest {
   readonly namespace: string;
   readonly serviceAccount: string;
   readonly audience: string;
-  /** The token expires with this pod. */
+  /** The pod that the token is bound to, and expires with. */
   readonly pod?: { readonly name: string; readonly uid: string } | undefined;
 }
 
-/** The minimum lifetime in Kubernetes. The vault only checks the token when it creates or renews the login. */
+/** The token's lifetime, the minimum in Kubernetes. The vault only checks it when it creates or renews the login. */
 const SECONDS = 600;
 
 /** Creates a token with which a service account can log in to the vault. @throws StrongroomError */
 export async function serviceAccountToken(
-  api: Pick<KubernetesApi, 'ask'>,
-  { namespace, serviceAccount, audience, pod }: TokenWish,
+  api: Pick<KubernetesApi, 'request'>,
+  { namespace, serviceAccount, audience, pod }: TokenRequest,
 ): Promise<string> {
-  const answer = await api.ask(
-    `Cannot make a token for the service account "${serviceAccount}" of "${namespace}"`,
+  const answer = await api.request(
+    `Cannot create a token for the service account "${serviceAccount}" of "${namespace}"`,
     {
       method: 'POST',
       path: `/api/v1/namespaces/${namespace}/serviceaccounts/${serviceAccount}/token`,

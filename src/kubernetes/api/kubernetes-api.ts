@@ -3,15 +3,15 @@ import { Agent, request as ask } from 'node:https';
 import { type Payload, StrongroomError, whyNoAnswer } from '../../lib/index.ts';
 
 export interface KubernetesApiOptions {
-  /** Such as `https://10.0.0.1:443`. */
+  /** The API server's URL, such as `https://10.0.0.1:443`. */
   readonly host: string;
   /** CA certificate of the server, in PEM. */
   readonly ca?: string | undefined;
-  /** Called for each request, because the token of a pod changes every hour. */
+  /** Returns the token. Called for each request, because the token of a pod changes every hour. */
   readonly token: () => string | Promise<string>;
 }
 
-export interface KubernetesQuestion {
+export interface KubernetesRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -35,7 +35,7 @@ export class KubernetesApi implements Disposable {
   readonly #host: string;
   readonly #token: KubernetesApiOptions['token'];
   readonly #agent: Agent;
-  /** Separate, because streams last for minutes and would block other requests. */
+  /** A separate connection pool for streams, which last for minutes and would block other requests. */
   readonly #streams: Agent;
 
   constructor({ host, ca, token }: KubernetesApiOptions) {
@@ -51,10 +51,10 @@ export class KubernetesApi implements Disposable {
    * @throws StrongroomError `kubeapi.unreachable`, `kubeapi.conflict`, `kubeapi.refused` with the status in
    * `details.status`
    */
-  async ask(what: string, question: KubernetesQuestion): Promise<Payload> {
+  async request(what: string, request: KubernetesRequest): Promise<Payload> {
     const limit = AbortSignal.timeout(TIMEOUT_MS);
-    const { signal = limit } = question;
-    const bounded = { ...question, signal: AbortSignal.any([signal, limit]) };
+    const { signal = limit } = request;
+    const bounded = { ...request, signal: AbortSignal.any([signal, limit]) };
     const answer = await this.#send(what, bounded, this.#agent);
     const text = await textOf(answer).catch((error) => {
       throw unreachable(what, error);
@@ -68,9 +68,9 @@ export class KubernetesApi implements Disposable {
   /** Yields the objects of a response, one from each line, until the server or the signal ends it. */
   async *stream(
     what: string,
-    question: KubernetesQuestion & { readonly signal: AbortSignal },
+    request: KubernetesRequest & { readonly signal: AbortSignal },
   ): AsyncGenerator<Payload> {
-    const answer = await this.#send(what, question, this.#streams);
+    const answer = await this.#send(what, request, this.#streams);
     const { statusCode: status = 0 } = answer;
     if (status !== 200) throw refusal(what, status, objectIn(await textOf(answer)));
     let rest = '';
@@ -94,8 +94,8 @@ export class KubernetesApi implements Disposable {
     this.#streams.destroy();
   }
 
-  async #send(what: string, question: KubernetesQuestion, agent: Agent): Promise<IncomingMessage> {
-    const { method, path, query, body, patch, signal } = question;
+  async #send(what: string, request: KubernetesRequest, agent: Agent): Promise<IncomingMessage> {
+    const { method, path, query, body, patch, signal } = request;
     const url = new URL(`${this.#host}${path}`);
     for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
     const text = body === undefined ? undefined : JSON.stringify(body);
@@ -139,7 +139,7 @@ function objectIn(text: string): Payload {
   }
 }
 
-/** The server's message names objects and rights, but never the content of a Secret. */
+/** Builds the error for a refused request. The server's message names objects and rights, but no Secret's content. */
 function refusal(what: string, status: number, { message, reason }: Payload): StrongroomError {
   const why = typeof message === 'string' && message !== '' ? message : 'it did not say why';
   const details = { status, reason: typeof reason === 'string' ? reason : '' };

@@ -25,7 +25,7 @@ export interface ClusterSecret extends KubernetesObject {
 }
 
 export interface SyncPorts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   readonly vault: VaultHttpOptions;
   readonly sessions: AccountSessions;
   readonly workloads: Workloads;
@@ -114,7 +114,7 @@ export class SecretSync {
     return this.#read?.spec.target.name ?? this.#object.metadata.name;
   }
 
-  /** The vault shows this name when people look up who has which version. */
+  /** The name under which the vault shows this Secret when people look up who has which version. */
   get #consumer(): string {
     return `${this.#namespace}/${this.#object.metadata.name}`.slice(0, 128);
   }
@@ -177,10 +177,12 @@ export class SecretSync {
     const { type } = read.spec.target;
     if (before?.type !== undefined && before.type !== type) throw ofOtherType(before.type, type);
     const isSame = before !== undefined && isEqual(before.data, data);
-    const former = before?.metadata.annotations?.[CHANGE] ?? '';
+    const previous = before?.metadata.annotations?.[CHANGE] ?? '';
     // Programs that start with a new Secret need no restart.
     const change =
-      isSame || before === undefined ? former : new Date(this.#ports.clock.wallMs()).toISOString();
+      isSame || before === undefined
+        ? previous
+        : new Date(this.#ports.clock.wallMs()).toISOString();
     if (!isSame) await this.#put(data, type, change);
     if (change !== '')
       for (const workload of read.spec.restart)
@@ -195,13 +197,13 @@ export class SecretSync {
     const path = `/api/v1/namespaces/${this.#namespace}/secrets/${this.#name}`;
     const { signal } = this.#end;
     try {
-      const found = (await this.#ports.api.ask('Cannot look for the Secret', {
+      const found = (await this.#ports.api.request('Cannot look for the Secret', {
         method: 'GET',
         path,
         signal,
       })) as unknown as ClusterSecret;
       const label = 'app.kubernetes.io/managed-by';
-      // It has just been written, and the watch has not reported it yet.
+      // The Secret has just been written, and the watch has not reported it yet.
       if (found.metadata.labels?.[label] === OURS[label]) return found;
     } catch (error) {
       if (hasCode(error, 'kubeapi.refused') && error.details['status'] === 404) return undefined;
@@ -231,13 +233,13 @@ export class SecretSync {
       type,
       data,
     };
-    const question = {
+    const request = {
       method: 'PATCH',
       path: `/api/v1/namespaces/${this.#namespace}/secrets/${this.#name}`,
       signal: this.#end.signal,
     } as const;
-    const made = (await this.#ports.api.ask('Cannot write the Secret', {
-      ...question,
+    const made = (await this.#ports.api.request('Cannot write the Secret', {
+      ...request,
       patch: 'apply',
       query: { fieldManager: 'strongroom', force: 'true' },
       body,
@@ -245,8 +247,8 @@ export class SecretSync {
     // Applying our keys does not remove keys that others have added, so these are removed separately.
     const others = Object.keys(made.data ?? {}).filter((key) => data[key] === undefined);
     if (others.length > 0)
-      await this.#ports.api.ask('Cannot clear the Secret', {
-        ...question,
+      await this.#ports.api.request('Cannot clear the Secret', {
+        ...request,
         patch: 'merge',
         body: { data: Object.fromEntries(others.map((key) => [key, null])) },
       });
@@ -257,7 +259,7 @@ export class SecretSync {
 function ofOtherType(is: string, wanted: string): StrongroomError {
   return new StrongroomError(
     'kubeapi.refused',
-    `The Secret has the type "${is}", which Kubernetes never changes: remove it, and it is made anew as "${wanted}"`,
+    `The Secret has the type "${is}", which Kubernetes never changes: remove it, and it is created again as "${wanted}"`,
   );
 }
 

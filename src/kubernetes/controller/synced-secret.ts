@@ -7,8 +7,10 @@ import { compileTemplate } from '../compile-template.ts';
 export const GROUP = 'secrets.strongroom';
 export const SYNCED_SECRETS = `/apis/${GROUP}/v1/syncedsecrets`;
 
-const name = z.string().regex(/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/, 'is no name of an object');
-const key = z.string().regex(/^[-._a-zA-Z0-9]{1,253}$/, 'is no key of a Secret');
+const name = z
+  .string()
+  .regex(/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/, 'is not a valid object name');
+const key = z.string().regex(/^[-._a-zA-Z0-9]{1,253}$/, 'is not a valid key of a Secret');
 
 const specSchema = z.strictObject({
   /** A secret whose fields are all copied, such as `secret/shop/db`. */
@@ -60,8 +62,8 @@ export function readSpec({ spec }: SyncedSecret): ReadSpec {
   const parsed = specSchema.safeParse(spec ?? {});
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    const place = ['spec', ...(issue?.path ?? [])].map(String).join('.');
-    throw new StrongroomError('config.invalid', `${place} ${schemaFault(issue?.message ?? '')}`);
+    const field = ['spec', ...(issue?.path ?? [])].map(String).join('.');
+    throw new StrongroomError('config.invalid', `${field} ${schemaFault(issue?.message ?? '')}`);
   }
   const { path, data } = parsed.data;
   if (path === undefined && Object.keys(data).length === 0)
@@ -72,7 +74,7 @@ export function readSpec({ spec }: SyncedSecret): ReadSpec {
   return { spec: parsed.data, templates };
 }
 
-/** The authors of SyncedSecrets must not read or write the files of the controller. */
+/** Template options that keep the authors of SyncedSecrets from reading or writing the controller's files. */
 const options = { isStrict: true, forbidden: ['file', 'writeToFile'] };
 
 const templateOf = (key: string, text: string): ConsulTemplate =>

@@ -13,14 +13,14 @@ import type { KubernetesApi } from '../api/kubernetes-api.ts';
 import type { Workload } from './synced-secret.ts';
 
 interface WorkloadsPorts {
-  readonly api: Pick<KubernetesApi, 'ask'>;
+  readonly api: Pick<KubernetesApi, 'request'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
 
-/** Secrets that change together cause a single restart. */
+/** Delay before a restart, so that secrets which change together cause only one. */
 const GATHER_MS = 2_000;
 const PAUSE = { minMs: 1_000, maxMs: 60_000 };
 const PLURALS = { Deployment: 'deployments', StatefulSet: 'statefulsets', DaemonSet: 'daemonsets' };
@@ -42,7 +42,7 @@ export class Workloads {
   restart(namespace: string, { kind, name }: Workload, secret: string, change: string): void {
     const path = `/apis/apps/v1/namespaces/${namespace}/${PLURALS[kind]}/${name}`;
     const notes = this.#wanted.get(path);
-    // Hashed, because the name of a Secret can be too long for the name of an annotation.
+    // The Secret's name is hashed, because it can be too long for the name of an annotation.
     const note = `secrets.strongroom/${createHash('sha256').update(secret).digest('hex').slice(0, 16)}`;
     if (notes !== undefined) notes.set(note, change);
     else {
@@ -73,7 +73,7 @@ export class Workloads {
 
   async #write(path: string, notes: ReadonlyMap<string, string>): Promise<void> {
     const { api, log, signal } = this.#ports;
-    const found = (await api.ask('Cannot read a workload', {
+    const found = (await api.request('Cannot read a workload', {
       method: 'GET',
       path,
       signal,
@@ -84,8 +84,8 @@ export class Workloads {
     const body: Payload = {
       spec: { template: { metadata: { annotations: Object.fromEntries(fresh) } } },
     };
-    const question = { method: 'PATCH', patch: 'merge', path, body, signal } as const;
-    await api.ask('Cannot restart a workload', question);
+    const request = { method: 'PATCH', patch: 'merge', path, body, signal } as const;
+    await api.request('Cannot restart a workload', request);
     log.info({ workload: path.replace(/^.*\/namespaces\//, '') }, 'Restarted it with new secrets');
   }
 }

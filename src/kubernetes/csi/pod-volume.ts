@@ -20,7 +20,7 @@ interface DeliveredFiles {
   readonly atMs: number;
 }
 
-/** The driver writes its files without a lock, so nothing else is written during this time. */
+/** How long to pause after a response, while the driver writes its files without a lock. */
 const DRIVER_MS = 2_000;
 
 /** The secrets of one service account in one pod. They are kept up to date until the pod is gone. */
@@ -31,10 +31,10 @@ export class PodVolume implements Disposable {
   readonly #needs = new Map<string, Need>();
   readonly #waiting = new Set<() => void>();
   readonly #ports: VolumePorts;
-  #given: DeliveredFiles | undefined;
+  #delivered: DeliveredFiles | undefined;
   #writing: { cancel(): void } | undefined;
   readonly #changed = (): void => {
-    for (const look of Array.from(this.#waiting)) look();
+    for (const check of Array.from(this.#waiting)) check();
     this.#writeSoon();
   };
 
@@ -66,13 +66,13 @@ export class PodVolume implements Disposable {
   keepFresh(target: string, objects: readonly MountedObject[], mode: number): void {
     this.#writing?.cancel();
     this.#writing = undefined;
-    this.#given = { target, objects, mode, atMs: this.#ports.clock.monotonicMs() };
-    // It may have changed since the response to the driver.
+    this.#delivered = { target, objects, mode, atMs: this.#ports.clock.monotonicMs() };
+    // A secret may have changed since the response to the driver.
     this.#writeSoon();
   }
 
   [Symbol.dispose](): void {
-    this.#given = undefined;
+    this.#delivered = undefined;
     this.#writing?.cancel();
     this.#want([]);
     this.#end.abort();
@@ -80,12 +80,12 @@ export class PodVolume implements Disposable {
   }
 
   #writeSoon(): void {
-    if (this.#given === undefined || this.#writing !== undefined) return;
+    if (this.#delivered === undefined || this.#writing !== undefined) return;
     const { clock } = this.#ports;
-    const waitMs = this.#given.atMs + DRIVER_MS - clock.monotonicMs();
+    const waitMs = this.#delivered.atMs + DRIVER_MS - clock.monotonicMs();
     this.#writing = clock.after(Math.max(0, waitMs), () => {
       this.#writing = undefined;
-      if (this.#given !== undefined) this.#write(this.#given);
+      if (this.#delivered !== undefined) this.#write(this.#delivered);
     });
   }
 
@@ -149,10 +149,10 @@ export class PodVolume implements Disposable {
   #until(signal: AbortSignal, isWell: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       const done = () => {
-        this.#waiting.delete(look);
-        signal.removeEventListener('abort', look);
+        this.#waiting.delete(check);
+        signal.removeEventListener('abort', check);
       };
-      const look = () => {
+      const check = () => {
         try {
           if (!isWell()) return;
           done();
@@ -162,9 +162,9 @@ export class PodVolume implements Disposable {
           reject(error);
         }
       };
-      this.#waiting.add(look);
-      signal.addEventListener('abort', look);
-      look();
+      this.#waiting.add(check);
+      signal.addEventListener('abort', check);
+      check();
     });
   }
 }

@@ -7,9 +7,9 @@ const flag = z
   .transform((value) => value === true || /^(?:1|t|true)$/i.test(String(value)))
   .default(false);
 const mode = z
-  .union([z.number().int(), z.string().regex(/^[0-7]{1,4}$/, 'is no mode of a file')])
+  .union([z.number().int(), z.string().regex(/^[0-7]{1,4}$/, 'is not a file mode')])
   .transform((value) => (typeof value === 'string' ? Number.parseInt(value, 8) : value))
-  .refine((value) => value >= 0 && value <= 0o777, 'is no mode of a file');
+  .refine((value) => value >= 0 && value <= 0o777, 'is not a file mode');
 
 const fileName = z
   .string()
@@ -17,13 +17,13 @@ const fileName = z
   .max(1024)
   .refine(
     (name) => !name.startsWith('/') && !name.split('/').includes('..'),
-    'is no name of a file within the volume',
+    'is not a file name within the volume',
   );
 
 const objectSchema = z.object({
   objectName: fileName,
   secretPath: z.string().min(1).max(4096),
-  /** If it is missing, the file contains the whole response as JSON. */
+  /** The field to write. If it is missing, the file contains the whole response as JSON. */
   secretKey: z.string().default(''),
   method: z.enum(['GET', 'POST', 'PUT', 'get', 'post', 'put', '']).default('GET'),
   secretArgs: z.record(z.string(), z.unknown()).nullish(),
@@ -42,7 +42,7 @@ const attributesSchema = z.object({
   vaultAddress: z.string().default(''),
   vaultNamespace: z.string().default(''),
   vaultAuthMountPath: z.string().default(''),
-  /** The name in older classes. */
+  /** The auth mount's path, under the name that older classes use. */
   vaultKubernetesMountPath: z.string().default(''),
   vaultCACertPath: z.string().default(''),
   vaultTLSServerName: z.string().default(''),
@@ -75,7 +75,7 @@ export interface ProviderClass {
   readonly audience: string;
   readonly objects: readonly MountedObject[];
   readonly pod: MountedPod;
-  /** Created by the kubelet if the driver is configured to request it. */
+  /** The pod's token, which the kubelet creates if the driver is configured to request it. */
   readonly token: string | undefined;
 }
 
@@ -112,7 +112,7 @@ function objectsIn(text: string): readonly MountedObject[] {
     const octal = text.replace(/(\bfilePermission["']?\s*:\s*)0(?=[0-7]+\b)/g, '$10o');
     found = parse(octal, { maxAliasCount: 0 });
   } catch (error) {
-    throw invalid(`"objects" is no YAML: ${(error as Error).message.split('\n')[0]}`);
+    throw invalid(`"objects" is not valid YAML: ${(error as Error).message.split('\n')[0]}`);
   }
   const objects = checked(z.array(objectSchema).min(1).max(OBJECTS_MAX), found, 'objects');
   const names = new Set(objects.map(({ objectName }) => objectName));
@@ -133,16 +133,16 @@ function jsonIn(text: string): object {
     const found: unknown = JSON.parse(text);
     if (typeof found === 'object' && found !== null) return found;
   } catch {
-    // Reported below without the text, because it contains a token.
+    // Invalid JSON is reported below without the text, because it contains a token.
   }
-  throw invalid('the driver has sent attributes that are no JSON');
+  throw invalid('the driver has sent attributes that are not valid JSON');
 }
 
-function checked<T>(schema: z.ZodType<T>, value: unknown, place: string): T {
+function checked<T>(schema: z.ZodType<T>, value: unknown, source: string): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
-  const at = [place, ...(issue?.path ?? [])].filter((one) => one !== '').join('.');
+  const at = [source, ...(issue?.path ?? [])].filter((one) => one !== '').join('.');
   throw invalid(`"${at}" ${schemaFault(issue?.message ?? '')}`);
 }
 

@@ -2,10 +2,9 @@ import { StrongroomError } from '../../lib/index.ts';
 
 /** The prefix of Vault's injector, which people already use on their pods. */
 const PREFIX = 'vault.hashicorp.com/';
-/** Marks pods that have been processed. */
+/** The annotation that marks pods which have been processed. */
 export const STATUS = `${PREFIX}agent-inject-status`;
 
-/** One file for a pod. */
 export interface WantedFile {
   readonly name: string;
   readonly path: string;
@@ -23,7 +22,7 @@ export interface WantedFile {
 }
 
 /** The settings in the annotations of a pod. */
-export interface Wishes {
+export interface PodSettings {
   readonly role: string;
   readonly authPath: string;
   readonly namespace: string | undefined;
@@ -38,7 +37,7 @@ export interface Wishes {
   /** Containers that get the files; by default, all. */
   readonly containers: readonly string[];
   readonly isFirst: boolean;
-  /** The secrets are written once, before the pod starts. */
+  /** Whether the secrets are written only once, before the pod starts. */
   readonly isOnce: boolean;
   readonly tellsToken: boolean;
   readonly resources: {
@@ -47,12 +46,12 @@ export interface Wishes {
   };
   readonly runAs: { readonly user: number | undefined; readonly group: number | undefined };
   readonly logLevel: string | undefined;
-  /** The agent revokes its token when the pod ends. */
+  /** Whether the agent revokes its token when the pod ends. */
   readonly revokesToken: boolean;
   /** The format of files without a template. */
   readonly usualForm: 'map' | 'json';
   /** Warnings about annotations that have no effect here. */
-  readonly doubts: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 const FOLDER = '/vault/secrets';
@@ -69,7 +68,7 @@ const IDLE: Readonly<Record<string, string>> = {
   'agent-json-patch': 'the agent container cannot be changed',
   'agent-init-json-patch': 'the agent container cannot be changed',
   'agent-revoke-grace': 'the agent ends after the other containers',
-  'agent-auto-auth-exit-on-err': 'it tries again until it is let in',
+  'agent-auto-auth-exit-on-err': 'it retries until the login succeeds',
   'agent-enable-quit': 'the container ends with the pod',
   'agent-telemetry': 'scrape the metrics of the vault',
   'template-config-exit-on-retry-failure': 'it tries again until the secret is there',
@@ -83,7 +82,7 @@ const IDLE: Readonly<Record<string, string>> = {
   'auth-max-backoff': 'pauses grow by themselves',
   'agent-pre-populate': 'no pod starts without its secrets',
 };
-/** These are rejected, because the pod would start with other secrets than its author expects. */
+/** Unsupported annotations that are rejected, because the pod would get other secrets than its author expects. */
 const UNMET: Readonly<Record<string, string>> = {
   'agent-configmap':
     'configurations of your own are not read: use annotations, or run an agent as a container of the pod',
@@ -130,18 +129,18 @@ const KNOWN = new Set([
  * @returns undefined if the pod requests nothing, or was already processed.
  * @throws StrongroomError `config.invalid`, with a message for its author.
  */
-export function readWishes(
+export function readPodSettings(
   annotations: Readonly<Record<string, string>>,
   firstUser?: number,
-): Wishes | undefined {
-  const given = new Map(
+): PodSettings | undefined {
+  const annotated = new Map(
     Object.entries(annotations).flatMap(([name, value]) =>
       name.startsWith(PREFIX) ? [[name.slice(PREFIX.length), value.trim()] as const] : [],
     ),
   );
-  const flag = (name: string) => isTrue(name, given.get(name));
+  const flag = (name: string) => isTrue(name, annotated.get(name));
   if (!flag('agent-inject') || annotations[STATUS] === 'injected') return undefined;
-  const text = (name: string) => given.get(name) || undefined;
+  const text = (name: string) => annotated.get(name) || undefined;
   for (const [name, why] of Object.entries(UNMET))
     if (text(name) !== undefined) throw invalid(name, why);
   const usualForm = text('agent-inject-default-template') ?? 'map';
@@ -177,7 +176,7 @@ export function readWishes(
     tlsSecret: text('tls-secret'),
     skipsVerification: flag('tls-skip-verify'),
     audience: text('auth-config-audience'),
-    files: filesIn(given),
+    files: filesIn(annotated),
     folder: text('secret-volume-path') ?? FOLDER,
     containers: (text('agent-inject-containers') ?? '')
       .split(',')
@@ -193,19 +192,19 @@ export function readWishes(
     logLevel: text('log-level'),
     revokesToken: flag('agent-revoke-on-shutdown'),
     usualForm,
-    doubts: warningsIn(given),
+    warnings: warningsIn(annotated),
   };
 }
 
-function filesIn(given: ReadonlyMap<string, string>): readonly WantedFile[] {
-  const names = [...given.keys()].flatMap(
+function filesIn(annotated: ReadonlyMap<string, string>): readonly WantedFile[] {
+  const names = [...annotated.keys()].flatMap(
     (name) => /^agent-inject-(?:secret|template-file|template)-(.+)$/.exec(name)?.[1] ?? [],
   );
   return [...new Set(names)].map((name) => {
-    const of = (what: string) => given.get(`${what}-${name}`) || undefined;
+    const of = (what: string) => annotated.get(`${what}-${name}`) || undefined;
     const keepsCase = isTrue(
       'preserve-secret-case',
-      of('preserve-secret-case') ?? given.get('preserve-secret-case'),
+      of('preserve-secret-case') ?? annotated.get('preserve-secret-case'),
     );
     return {
       name,
@@ -217,14 +216,14 @@ function filesIn(given: ReadonlyMap<string, string>): readonly WantedFile[] {
       permissions: of('agent-inject-perms'),
       command: of('agent-inject-command'),
       isStrict: isTrue('error-on-missing-key', of('error-on-missing-key')),
-      left: of('agent-template-left-delim') ?? given.get('agent-template-left-delim'),
-      right: of('agent-template-right-delim') ?? given.get('agent-template-right-delim'),
+      left: of('agent-template-left-delim') ?? annotated.get('agent-template-left-delim'),
+      right: of('agent-template-right-delim') ?? annotated.get('agent-template-right-delim'),
     };
   });
 }
 
-function warningsIn(given: ReadonlyMap<string, string>): readonly string[] {
-  return [...given.keys()]
+function warningsIn(annotated: ReadonlyMap<string, string>): readonly string[] {
+  return [...annotated.keys()]
     .filter((name) => !KNOWN.has(name) && !OF_FILE.test(name))
     .map(
       (name) => `${PREFIX}${name} does nothing here: ${IDLE[name] ?? 'there is no such setting'}`,
@@ -233,7 +232,7 @@ function warningsIn(given: ReadonlyMap<string, string>): readonly string[] {
 
 function isTrue(name: string, value: string | undefined): boolean {
   if (value === undefined || value === '') return false;
-  // The same values as in Go.
+  // Accepts the same spellings as Go's `ParseBool`.
   if (/^(?:1|t|true)$/i.test(value)) return true;
   if (/^(?:0|f|false|update)$/i.test(value)) return false;
   throw invalid(name, 'write "true" or "false"');

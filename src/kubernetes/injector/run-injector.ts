@@ -18,7 +18,7 @@ export interface InjectorOptions {
   readonly onListening?: (port: number) => void;
 }
 
-/** More than the maximum size of an object in a cluster. */
+/** Limit for an admission request, above the maximum size of an object in a cluster. */
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
 const LOOK_MS = 3_600_000;
 
@@ -54,7 +54,7 @@ async function renew(server: Server, { service, log, ...ports }: InjectorOptions
   } catch (error) {
     if (!(error instanceof StrongroomError)) throw error;
     // The next attempt is in an hour, and the certificate is still valid for months.
-    log.warn({ error: error.message }, 'Cannot look after the certificate');
+    log.warn({ error: error.message }, 'Cannot renew the certificate of the webhook');
   }
 }
 
@@ -67,9 +67,9 @@ async function answer(
     response.writeHead(200).end('ok');
     return;
   }
-  const asked = await reviewIn(request);
-  if (asked === undefined) {
-    response.writeHead(400).end('This takes an AdmissionReview');
+  const review = await reviewIn(request);
+  if (review === undefined) {
+    response.writeHead(400).end('The body must be an AdmissionReview');
     return;
   }
   response.writeHead(200, { 'content-type': 'application/json' });
@@ -77,7 +77,7 @@ async function answer(
     JSON.stringify({
       apiVersion: 'admission.k8s.io/v1',
       kind: 'AdmissionReview',
-      response: { uid: asked.uid, ...verdictOn(asked.object, settings, log) },
+      response: { uid: review.uid, ...verdictOn(review.object, settings, log) },
     }),
   );
 }
@@ -111,8 +111,10 @@ async function reviewIn(
     pieces.push(piece);
   }
   try {
-    const { request: asked } = JSON.parse(Buffer.concat(pieces).toString('utf8'));
-    return typeof asked?.uid === 'string' && typeof asked.object === 'object' ? asked : undefined;
+    const { request: admission } = JSON.parse(Buffer.concat(pieces).toString('utf8'));
+    return typeof admission?.uid === 'string' && typeof admission.object === 'object'
+      ? admission
+      : undefined;
   } catch {
     return undefined;
   }

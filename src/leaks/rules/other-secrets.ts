@@ -1,6 +1,6 @@
 import { isCiphertext } from './ciphertext.ts';
 import type { FoundText, Rule } from './rule.ts';
-import { isMixed, isStandIn, looksRandom } from './strength.ts';
+import { isMixed, isPlaceholder, looksRandom } from './strength.ts';
 
 /** Names in front of a value that show that it is a secret. */
 const NAMES = [
@@ -73,13 +73,13 @@ export const otherSecrets: readonly Rule[] = [
     about: 'a signed token (JWT) that has not expired',
     keywords: ['eyj'],
     pattern: /eyJ[\w-]{10,2000}\.(?<claims>eyJ[\w-]{10,8000})\.[\w-]{20,1400}/,
-    isReal: isLivingJwt,
+    isReal: isUnexpiredJwt,
     isKnownForm: true,
   },
   {
     id: 'basic-login',
     about: 'a name and password in base64',
-    // In a header, and in the file that "docker login" writes.
+    // Basic credentials occur in headers, and in the file that "docker login" writes.
     keywords: ['basic ', '"auth"'],
     pattern: /(?:basic |"auth"\s{0,8}:\s{0,8}")(?<secret>[A-Za-z0-9+/]{12,400}={0,2})/i,
     isReal: ({ secret }) => {
@@ -146,7 +146,7 @@ function isRandom({ secret }: Pick<FoundText, 'secret'>): boolean {
     secret.length >= 12 &&
     !CODE.test(secret) &&
     !isCiphertext(secret) &&
-    !isStandIn(secret) &&
+    !isPlaceholder(secret) &&
     looksRandom(secret)
   );
 }
@@ -160,23 +160,23 @@ export function isPassword(found: Pick<FoundText, 'secret'>): boolean {
     !/\s/.test(secret) &&
     !CODE.test(secret) &&
     !isCiphertext(secret) &&
-    !isStandIn(secret) &&
+    !isPlaceholder(secret) &&
     isMixed(secret)
   );
 }
 
-function isLivingJwt({ groups, nowMs }: FoundText): boolean {
+function isUnexpiredJwt({ groups, nowMs }: FoundText): boolean {
   try {
     const claims = JSON.parse(fromBase64(groups['claims'] ?? '')) as Record<string, unknown>;
     const endMs = typeof claims['exp'] === 'number' ? claims['exp'] * 1000 : Infinity;
-    // The example that everybody copies.
+    // The sample token of jwt.io, which everybody copies, is not a secret.
     return endMs > nowMs && claims['sub'] !== '1234567890';
   } catch {
     return false;
   }
 }
 
-/** Accepts both alphabets of base64. */
+/** Decodes base64 in either alphabet. */
 function fromBase64(text: string): string {
   return Buffer.from(text, 'base64').toString('latin1');
 }

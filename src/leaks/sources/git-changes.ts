@@ -21,7 +21,7 @@ export const CHANGES_FORMAT = [
   '--submodule=short',
   '-M',
 ];
-/** Printed in front of the changes of each commit. */
+/** The format of the line that Git prints before the changes of each commit. */
 export const COMMIT_FORMAT = '--format=%x00%H %cI';
 
 /** Reads changes as Git prints them, and returns the added lines by commit and file. */
@@ -121,7 +121,7 @@ class ChangeReader {
     const bytes = plainText(Buffer.concat(this.#lines)) ?? new Uint8Array();
     if (this.#path !== undefined && this.#lines.length > 0)
       this.#ready.push({
-        place: { path: this.#path, ...this.#commit },
+        origin: { path: this.#path, ...this.#commit },
         bytes,
         lineOf(nth) {
           const run = runs.findLast((one) => one.nth <= nth);

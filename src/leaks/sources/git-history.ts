@@ -49,11 +49,11 @@ export async function* historyOf(
       leftOut: (name, why) => leftOut(why === 'submodule' ? within(name) : name, why),
     };
     for await (const text of historyOf(inner, [], inside))
-      yield { ...text, place: { ...text.place, path: within(text.place.path) } };
+      yield { ...text, origin: { ...text.origin, path: within(text.origin.path) } };
   }
 }
 
-/** In a shallow clone, Git treats the oldest commits as if they had no parents. */
+/** Whether a repository is a shallow clone, in which Git treats the oldest commits as if they had no parents. */
 function lacksOlderCommits(folder: string, range: string | undefined): boolean {
   const [isShallow, file = ''] = runGit(
     ['rev-parse', '--is-shallow-repository', '--git-path', 'shallow'],

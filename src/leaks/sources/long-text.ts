@@ -5,7 +5,7 @@ import type { ScannedText } from './scanned-text.ts';
 
 /** Number of bytes that are scanned at once. */
 const PART_BYTES = 4 * 1024 * 1024;
-/** Longer lines are cut. */
+/** Length limit of a line. Longer ones are cut. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const NEW_LINE = 0x0a;
 const KEY_BEGINS = '-----BEGIN ';
@@ -16,7 +16,7 @@ const KEY_BYTES_MAX = 16 * 1024;
  * @param binary called if it is not a text. Nothing of it is read then.
  */
 export async function* partsOf(
-  place: TextOrigin,
+  origin: TextOrigin,
   chunks: AsyncIterable<Uint8Array>,
   binary: () => void = () => {},
 ): AsyncGenerator<ScannedText> {
@@ -28,7 +28,7 @@ export async function* partsOf(
   const part = (whole: Uint8Array): ScannedText => {
     const before = linesBefore;
     linesBefore += linesIn(whole);
-    return { place, bytes: readableText(whole), lineOf: (nth) => before + nth + 1 };
+    return { origin, bytes: readableText(whole), lineOf: (nth) => before + nth + 1 };
   };
   for await (const chunk of inUtf8(chunks)) {
     // A log that was truncated while a program wrote to it begins with a gap of zero bytes.
@@ -56,7 +56,7 @@ export async function* partsOf(
   if (bytes > 0) yield part(Buffer.concat(waiting));
 }
 
-/** Windows writes logs in UTF-16, with a byte order mark. */
+/** Converts a text to UTF-8, because Windows writes logs in UTF-16 with a byte order mark. */
 async function* inUtf8(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
   let isFirst = true;

@@ -19,7 +19,7 @@ import { postgresPrograms } from './programs.ts';
 /** A PostgreSQL server next to a local cluster, for trying out database logins. */
 export interface LocalPostgres {
   readonly port: number;
-  /** Its files. */
+  /** The folder with the server's files. */
   readonly folder: string;
   /** The folder with PostgreSQL's programs. */
   readonly programs: string;
@@ -43,7 +43,7 @@ INSERT INTO orders (customer, paid) SELECT * FROM (VALUES ('Ana', true), ('Bo', 
 `;
 
 const noteOf = (data: string) => join(data, 'postgres.json');
-/** Exists until the vault has taken over the password. */
+/** The file with the first password, which exists until the vault has taken the password over. */
 const passwordOf = (data: string) => join(data, 'postgres-password');
 
 /** Reads the server of the cluster in a folder. Undefined if there is none. */
@@ -153,7 +153,7 @@ async function made(data: string, say: (text: string) => void): Promise<LocalPos
   return postgres;
 }
 
-/** PostgreSQL does not run as root, and its own user cannot enter root's folders. */
+/** Returns the server's folder. PostgreSQL does not run as root, and its own user cannot enter root's folders. */
 function folderFor(data: string): string {
   if (process.getuid?.() !== 0) return join(data, 'postgres');
   const name = createHash('sha256').update(data).digest('hex').slice(0, 12);
@@ -198,11 +198,11 @@ async function run(
   program: string,
   args: readonly string[],
 ): Promise<void> {
-  const { status, said } = await attempt(postgres, program, args);
+  const { status, stderr } = await attempt(postgres, program, args);
   if (status === 0) return;
   throw new StrongroomError(
     'cluster.start-failed',
-    `Cannot run PostgreSQL's ${program}: ${said.trim().split('\n').at(-1) ?? 'it says nothing'}; see ${join(postgres.folder, 'log')}`,
+    `Cannot run PostgreSQL's ${program}: ${stderr.trim().split('\n').at(-1) ?? 'it says nothing'}; see ${join(postgres.folder, 'log')}`,
   );
 }
 
@@ -210,16 +210,16 @@ async function attempt(
   { folder, programs }: LocalPostgres,
   program: string,
   args: readonly string[],
-): Promise<{ readonly status: number; readonly said: string }> {
+): Promise<{ readonly status: number; readonly stderr: string }> {
   const path = join(programs, program);
   const [command, all] =
     process.getuid?.() === 0
       ? ['setpriv', [`--reuid=${USER}`, `--regid=${USER}`, '--init-groups', path, ...args]]
       : [path, args];
   return await new Promise((resolve) => {
-    execFile(command, [...all], { cwd: folder }, (error, _, said) => {
+    execFile(command, [...all], { cwd: folder }, (error, _, stderr) => {
       const { code } = (error ?? {}) as { readonly code?: unknown };
-      resolve({ status: error === null ? 0 : typeof code === 'number' ? code : 1, said });
+      resolve({ status: error === null ? 0 : typeof code === 'number' ? code : 1, stderr });
     });
   });
 }

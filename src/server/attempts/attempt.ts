@@ -18,9 +18,9 @@ const NONCE_BYTES = 16;
 export interface AttemptParts {
   readonly clock: Clock;
   readonly random: Random;
-  /** An agreement among the cluster's share holders. */
+  /** Starts collecting the approvals of the cluster's share holders. */
   readonly newAgreement: () => Agreement;
-  /** Everyone who reaches this node may start an attempt and cancel those of others: the profile `vault-compat`. */
+  /** Whether anybody who reaches this node may start and cancel attempts, as in the profile `vault-compat`. */
   readonly isOpenToAll?: boolean;
 }
 
@@ -28,17 +28,17 @@ export interface AttemptParts {
  * An action that one person starts and enough share holders approve. The leader allows one at a time, and ends it when
  * nobody takes part any more. People get the nonce from the person who started it.
  */
-export class Attempt<Wish> implements Disposable {
+export class Attempt<Settings> implements Disposable {
   readonly nonce: string;
-  readonly wish: Wish;
+  readonly settings: Settings;
   readonly agreement: Agreement;
   readonly #clock: Clock;
   readonly #ended: () => void;
   #timer: Timer | undefined;
 
-  constructor(parts: AttemptParts, wish: Wish, ended: () => void) {
+  constructor(parts: AttemptParts, settings: Settings, ended: () => void) {
     this.nonce = newNonce(parts.random);
-    this.wish = wish;
+    this.settings = settings;
     this.agreement = parts.newAgreement();
     this.#clock = parts.clock;
     this.#ended = ended;
@@ -71,31 +71,30 @@ export function newNonce(random: Random): string {
 }
 
 /** @throws StrongroomError `request.invalid` */
-export function requireNonce(wanted: string, given: string): void {
-  if (isNonce(wanted, given)) return;
-  throw invalidRequest('The nonce is not that of what is under way: ask the person who started it');
+export function requireNonce(wanted: string, input: string): void {
+  if (isNonce(wanted, input)) return;
+  throw invalidRequest(
+    'The nonce does not belong to the current attempt: ask the person who started it',
+  );
 }
 
-export function isNonce(wanted: string, given: string): boolean {
-  return timingSafeEqual(sha256(utf8Bytes(wanted)), sha256(utf8Bytes(given)));
+export function isNonce(wanted: string, input: string): boolean {
+  return timingSafeEqual(sha256(utf8Bytes(wanted)), sha256(utf8Bytes(input)));
 }
 
 /** Whether the caller may take part without a share or a nonce. */
-export function isLetIn(
+export function isAuthorised(
   { isOpenToAll }: Pick<AttemptParts, 'isOpenToAll'>,
   context: { readonly isTrusted: () => boolean },
 ): boolean {
   return isOpenToAll === true || context.isTrusted();
 }
 
-/**
- * An unauthenticated client can neither start an attempt, which would block others, nor cancel one. Both take a token
- * with that right, a share or the nonce.
- */
+/** The error for a client that tries to start or cancel an attempt without a token, a share or the nonce. */
 export function notAllowed(what: string, instead: string): StrongroomError {
   return new StrongroomError(
     'auth.permission-denied',
-    `Cannot ${what}: it takes a token that may do this, or ${instead}`,
+    `Cannot ${what}: this requires a token with that right, or ${instead}`,
   );
 }
 

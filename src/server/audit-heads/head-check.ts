@@ -4,13 +4,13 @@ import { signedHead } from './head-records.ts';
 
 /** The committed state of a chain, which a new head has to fit. */
 export interface KnownChain {
-  /** Base64; undefined before the node's first head. */
+  /** The key that signs the chain's heads, in base64; undefined before the node's first head. */
   readonly publicKey: string | undefined;
   readonly newest: Pick<CommittedHead, 'sequence' | 'head' | 'committedAtMs'> | undefined;
 }
 
 /** Why a head must be rejected; undefined if it is valid. */
-export function whyWrong(
+export function faultOfHead(
   head: CommittedHead,
   clusterId: string,
   known: KnownChain,

@@ -2,13 +2,13 @@ import { utf8Text } from '../../lib/index.ts';
 import type { Counter, Logger, Metrics } from '../../telemetry/index.ts';
 import type { CommittedHead } from '../cluster/peer-request.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
-import { whyWrong } from './head-check.ts';
+import { faultOfHead } from './head-check.ts';
 import {
   HEADS_PREFIX,
   headKeyRecord,
   headsOfSink,
   parseStoredHead,
-  recentPlaces,
+  recentRecordNames,
   type StoredHead,
 } from './head-records.ts';
 
@@ -26,9 +26,9 @@ export class HeadWatch implements Disposable {
   readonly #wrong: Counter;
   readonly #unsubscribe: () => void;
   readonly #newest = new Map<string, CommittedHead>();
-  /** Names of the records seen so far. */
+  /** Names of the head records seen so far. */
   readonly #there = new Set<string>();
-  #looking = Promise.resolve();
+  #checking = Promise.resolve();
 
   private constructor(options: HeadWatchOptions) {
     this.#records = options.records;
@@ -39,36 +39,36 @@ export class HeadWatch implements Disposable {
       help: 'Committed audit heads that are not rightly signed, go back in their chain, or were deleted',
     });
     this.#unsubscribe = options.records.onChange(HEADS_PREFIX, (names) => {
-      for (const name of names) this.#look(name);
+      for (const name of names) this.#checkRecord(name);
       // No names means that a whole range may have changed: a snapshot was installed, or somebody deleted the range.
-      if (names.length === 0) this.#looking = this.#looking.then(() => this.#lookAtAll());
+      if (names.length === 0) this.#checking = this.#checking.then(() => this.#checkAll());
     });
   }
 
-  /** Also checks the heads that are committed already. */
+  /** Starts watching audit heads, and checks those that are committed already. */
   static async open(options: HeadWatchOptions): Promise<HeadWatch> {
     const watch = new HeadWatch(options);
-    await watch.#lookAtAll();
+    await watch.#checkAll();
     return watch;
   }
 
-  async #lookAtAll(): Promise<void> {
+  async #checkAll(): Promise<void> {
     const found = await this.#records.list(HEADS_PREFIX, HEADS_MAX).catch(() => undefined);
     // The node is shutting down.
     if (found === undefined) return;
     const heads = found.flatMap(({ name, value }) => {
-      const kept = parseStoredHead(value);
-      return kept === undefined ? [] : [{ name, kept }];
+      const stored = parseStoredHead(value);
+      return stored === undefined ? [] : [{ name, stored }];
     });
-    heads.sort((a, b) => a.kept.count - b.kept.count);
-    for (const { name, kept } of heads) this.#check(name, kept.head, { isOld: true });
+    heads.sort((a, b) => a.stored.count - b.stored.count);
+    for (const { name, stored } of heads) this.#check(name, stored.head, { isOld: true });
     const names = new Set(found.map(({ name }) => name));
     for (const name of [...this.#there, ...missingIn(heads)])
       if (!names.has(name)) this.#gone(name);
     for (const name of names) this.#there.add(name);
   }
 
-  #look(name: string): void {
+  #checkRecord(name: string): void {
     const found = this.#records.get(name);
     if (found === undefined) return this.#gone(name);
     this.#there.add(name);
@@ -77,7 +77,7 @@ export class HeadWatch implements Disposable {
     else this.#check(name, stored.head, { isOld: false });
   }
 
-  /** Reported once for each record. */
+  /** Reports a deleted head, once for each record. */
   #gone(name: string): void {
     this.#there.delete(name);
     this.#reportWrongHead(name, 'it was deleted');
@@ -86,11 +86,11 @@ export class HeadWatch implements Disposable {
   #check(name: string, head: CommittedHead, { isOld }: { readonly isOld: boolean }): void {
     const chain = headsOfSink(head.node, head.sink);
     if (!name.startsWith(chain))
-      return this.#reportWrongHead(name, 'it is kept as that of another chain');
+      return this.#reportWrongHead(name, 'it is stored under another chain');
     const key = this.#records.get(headKeyRecord(head.node));
     const newest = this.#newest.get(chain);
     const isBehind = isOld && newest !== undefined && head.sequence < newest.sequence;
-    const why = whyWrong(head, this.#clusterId, {
+    const why = faultOfHead(head, this.#clusterId, {
       publicKey: key === undefined ? undefined : utf8Text(key.value),
       newest: isBehind ? undefined : newest,
     });
@@ -111,11 +111,12 @@ export class HeadWatch implements Disposable {
   }
 }
 
-/** The newest heads form a ring, so the count of the newest one shows which records must exist. */
-function missingIn(heads: readonly { readonly kept: StoredHead }[]): readonly string[] {
+/** Returns the missing records of a chain. Its newest heads form a ring, so the last count shows which must exist. */
+function missingIn(heads: readonly { readonly stored: StoredHead }[]): readonly string[] {
   const newest = new Map<string, StoredHead>();
-  for (const { kept } of heads) newest.set(headsOfSink(kept.head.node, kept.head.sink), kept);
-  return [...newest.values()].flatMap(({ head, count }) => recentPlaces(head, count));
+  for (const { stored } of heads)
+    newest.set(headsOfSink(stored.head.node, stored.head.sink), stored);
+  return [...newest.values()].flatMap(({ head, count }) => recentRecordNames(head, count));
 }
 
 interface HeadWatchOptions {

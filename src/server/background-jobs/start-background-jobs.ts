@@ -16,29 +16,28 @@ import {
   digestRounds,
   fitLeader,
   markGone,
-  mendGlass,
   newestLeads,
+  recoverFromBreakGlass,
   rewrap,
   signNotices,
   spreadSealWrap,
 } from './leading.ts';
 import {
   advertise,
-  askWhetherRemoved,
   enterFounder,
   followKind,
-  keepContacts,
+  saveContacts,
   settle,
+  watchOwnRemoval,
 } from './own-membership.ts';
 
-/** Starts the background jobs of a node. */
 export async function startBackgroundJobs(
   foundation: Foundation,
   service: Service,
   addresses: NodeAddresses,
 ): Promise<AsyncDisposable> {
   const { participation, members, records, identity, clock, log, metrics } = foundation;
-  const duties: (Disposable | AsyncDisposable)[] = [];
+  const jobs: (Disposable | AsyncDisposable)[] = [];
   if (participation.raft !== undefined) {
     const keeper = new MembershipKeeper({
       raft: participation.raft,
@@ -49,7 +48,7 @@ export async function startBackgroundJobs(
     });
     service.keeper = keeper;
     members.onChange(() => keeper.nudge());
-    duties.push(
+    jobs.push(
       keeper,
       fitLeader(foundation, service, participation.raft),
       newestLeads(foundation, service, participation.raft),
@@ -57,16 +56,17 @@ export async function startBackgroundJobs(
     );
   }
   const { clusterId } = identity;
-  duties.push(
-    keepContacts(foundation),
+  jobs.push(
+    saveContacts(foundation),
     await HeadWatch.open({ records, clusterId, log: log.child({ part: 'audit heads' }), metrics }),
   );
-  duties.push(
+  jobs.push(
     new HeadSigner({
       sinks: service.sinks,
       identity: foundation.identity,
       seed: await auditSeed(foundation.config.dataDir),
-      commit: async (head) => void (await service.exchange.askLeader({ kind: 'audit-head', head })),
+      commit: async (head) =>
+        void (await service.exchange.callLeader({ kind: 'audit-head', head })),
       clock,
       log,
       metrics,
@@ -77,12 +77,12 @@ export async function startBackgroundJobs(
     gatherRuleUses(foundation, service),
     reportDeliveries(foundation, service),
     countLag(foundation, service),
-    askWhetherRemoved(foundation, service),
+    watchOwnRemoval(foundation, service),
     rewrap(foundation, service),
     watchCaKey(foundation, service),
     signNotices(foundation, service),
     markGone(foundation, service),
-    mendGlass(foundation, service),
+    recoverFromBreakGlass(foundation, service),
     spreadSealWrap(foundation, service),
     noteSealWrapped(foundation),
     settle(foundation),
@@ -98,9 +98,9 @@ export async function startBackgroundJobs(
   return {
     async [Symbol.asyncDispose]() {
       stopLeading();
-      for (const duty of duties.reverse()) {
-        if (Symbol.asyncDispose in duty) await duty[Symbol.asyncDispose]();
-        else duty[Symbol.dispose]();
+      for (const job of jobs.reverse()) {
+        if (Symbol.asyncDispose in job) await job[Symbol.asyncDispose]();
+        else job[Symbol.dispose]();
       }
     },
   };

@@ -7,9 +7,9 @@ export interface AzureStorageSettings {
   readonly container: string;
   /** Precedes the names of files, and ends with "/"; empty for the top of the container. */
   readonly prefix: string;
-  /** That of the account, without "/" at the end. */
+  /** The storage account's URL, without "/" at the end. */
   readonly endpoint: string;
-  /** PEM. If it is undefined, Node's own list of CAs is trusted. */
+  /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
   readonly ca: string | undefined;
   readonly credentials: AzureCredentials;
 }
@@ -57,8 +57,8 @@ export async function azureStorageSettings(
 }
 
 function endpointOf(config: AzureStorageConfig, environment: Environment): string {
-  const given = config.endpoint || environment['AZURE_STORAGE_SERVICE_ENDPOINT'];
-  if (given) return given;
+  const configured = config.endpoint || environment['AZURE_STORAGE_SERVICE_ENDPOINT'];
+  if (configured) return configured;
   const account = config.account || environment['AZURE_STORAGE_ACCOUNT'] || '';
   if (ACCOUNT.test(account)) return `https://${account}.blob.core.windows.net`;
   throw unusable(STORE, 'it names no storage account: set account or AZURE_STORAGE_ACCOUNT');

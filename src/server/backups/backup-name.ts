@@ -1,4 +1,3 @@
-/** The parts of a backup's name. */
 export interface BackupName {
   readonly name: string;
   /** The first letters of the cluster's id. */
@@ -44,7 +43,10 @@ export function isDamageNote(name: string): boolean {
   return name.endsWith(DAMAGE);
 }
 
-/** The mark keeps two nodes from writing the same pack in the same second. @param mark eight hexadecimal digits */
+/**
+ * Returns the name of a pack.
+ * @param mark eight hexadecimal digits, so that two nodes never write the same pack.
+ */
 export function packName(backup: string, mark: string): string {
   return `${backup.slice(0, -BACKUP.length)}-${mark}${PACK}`;
 }

@@ -10,9 +10,9 @@ import {
   isDue,
 } from './backup-record.ts';
 
-/** A node that is silent for this long loses its turn. It gives up by itself well before. */
+/** A node that is silent for this long loses the right to make the backup. It gives up by itself well before. */
 export const TURN_LOST_MS = 60_000;
-/** The leader has other work, so it makes a backup only if no other node has requested the turn for this long. */
+/** The leader has other work, so it makes a backup only if no other node has offered to for this long. */
 const LEADER_WAITS_MS = 20_000;
 const WRITE_MS = 15_000;
 
@@ -83,7 +83,7 @@ export class BackupTurns {
     if (await this.#write(after, revision)) return true;
     throw new StrongroomError(
       'store.conflict',
-      'Cannot note how a backup went: its record was changed at the same time',
+      'Cannot record the result of a backup: its record was changed at the same time',
     );
   }
 
@@ -119,6 +119,6 @@ export class BackupTurns {
 
   #requireLeader(): void {
     if (this.#options.isLeader()) return;
-    throw new StrongroomError('raft.not-leader', 'Cannot say whose turn it is: another node leads');
+    throw new StrongroomError('raft.not-leader', 'Cannot assign the backup: another node leads');
   }
 }

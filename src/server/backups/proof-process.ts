@@ -5,34 +5,37 @@ import { type Cancellation, childProgram } from '../../lib/index.ts';
 import { refusesBelow, spaceAt } from '../data-directory/space.ts';
 import type { ProofAnswer, ProofOrder } from './proof.ts';
 
-/** The limit of its heap. LevelDB and the blocks in transit need more on top. */
+/** The heap limit of the process that proves a backup. LevelDB and the blocks in transit need more on top. */
 const HEAP_MIB = 512;
-/** Space for the records as they arrive, and for a second copy while LevelDB sorts them. */
+/** Disk space that a proof needs, as a multiple of the backup: for the records, and a copy while LevelDB sorts them. */
 const SPACE_FACTOR = 2;
 const MIB = 1024 * 1024;
 
 /** Proves a backup in a separate process. Its folder is removed afterwards in any case. */
-export async function proveApart(order: ProofOrder, signal: Cancellation): Promise<ProofAnswer> {
+export async function proveInProcess(
+  order: ProofOrder,
+  signal: Cancellation,
+): Promise<ProofAnswer> {
   const lack = await lackOfSpace(order);
   if (lack !== undefined) return { kind: 'failed', reason: lack };
   await rm(order.folder, { recursive: true, force: true });
   try {
-    return await ask(order, signal);
+    return await runProof(order, signal);
   } finally {
     await rm(order.folder, { recursive: true, force: true });
   }
 }
 
-/** The node writes to the same volume, so the space that it needs must stay free. */
+/** Returns why there is no space for a proof. The node writes to the same volume, so its own space must stay free. */
 async function lackOfSpace({ folder, expected }: ProofOrder): Promise<string | undefined> {
   const space = await spaceAt(dirname(folder));
   const needed = expected.bytes * SPACE_FACTOR + 2 * refusesBelow(space);
   if (space.freeBytes >= needed) return undefined;
   const [free, wanted] = [space.freeBytes, needed].map((bytes) => Math.ceil(bytes / MIB));
-  return `there is no room to try a restore: ${free} MiB are free on the node's disk, ${wanted} are needed`;
+  return `there is no space to try a restore: ${free} MiB are free on the node's disk, ${wanted} are needed`;
 }
 
-async function ask(order: ProofOrder, signal: Cancellation): Promise<ProofAnswer> {
+async function runProof(order: ProofOrder, signal: Cancellation): Promise<ProofAnswer> {
   const child = fork(childProgram('server/prove-main'), [], {
     execArgv: [`--max-old-space-size=${HEAP_MIB}`],
     // Settings come through the pipe, because the node's environment variables may hold credentials.

@@ -16,7 +16,7 @@ export interface S3Settings {
   readonly endpoint: string;
   readonly region: string;
   readonly isPathStyle: boolean;
-  /** PEM. If it is undefined, Node's own list of CAs is trusted. */
+  /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
   readonly ca: string | undefined;
   readonly credentials: S3Credentials | GoogleCredentials;
 }
@@ -47,23 +47,23 @@ export async function s3Settings(
   if (!BUCKET.test(bucket)) throw invalid('it names no bucket: s3://BUCKET/FOLDER');
   const region =
     config.region ?? environment['AWS_REGION'] ?? environment['AWS_DEFAULT_REGION'] ?? 'us-east-1';
-  const given =
+  const configured =
     config.endpoint ?? environment['AWS_ENDPOINT_URL_S3'] ?? environment['AWS_ENDPOINT_URL'];
   const caFile = config.caFile ?? environment['AWS_CA_BUNDLE'];
   return {
     scheme: 's3',
     bucket,
     prefix,
-    endpoint: endpointOf(given ?? `https://s3.${region}.${domainOf(region)}`),
+    endpoint: endpointOf(configured ?? `https://s3.${region}.${domainOf(region)}`),
     region,
     // A wildcard certificate does not match a bucket name with dots.
-    isPathStyle: config.pathStyle ?? (given !== undefined || bucket.includes('.')),
+    isPathStyle: config.pathStyle ?? (configured !== undefined || bucket.includes('.')),
     ca: caFile === undefined ? undefined : await readSetting(caFile, 'the CA of the S3 store'),
     credentials: await credentialsOf(config, environment),
   };
 }
 
-/** Amazon's regions in China have a domain of their own. */
+/** Returns the AWS domain of a region. Those in China have their own. */
 function domainOf(region: string): string {
   return region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com';
 }
@@ -74,7 +74,7 @@ function endpointOf(endpoint: string): string {
   if (url !== undefined && isPlain && /^https?:$/.test(url.protocol))
     return `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
   // The endpoint is left out of the message, because it may contain a password.
-  throw invalid('its endpoint is no https://HOST:PORT/PATH');
+  throw invalid('its endpoint is not of the form https://HOST:PORT/PATH');
 }
 
 /**

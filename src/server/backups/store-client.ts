@@ -11,12 +11,12 @@ import {
   waitingClock,
   whyNoAnswer,
 } from '../../lib/index.ts';
-import { depotFailed } from './depot-failure.ts';
+import { storageFailed } from './storage-failure.ts';
 import type { StoreBody } from './store-body.ts';
 import { CODE, Refused } from './store-refusal.ts';
 
 const SILENCE_MS = 30_000;
-/** About 15 seconds together, which is enough for a store to restart. */
+/** Number of attempts. They take about 15 seconds together, which is enough for a store to restart. */
 const TRIES_MAX = 8;
 const PAUSE = { minMs: 200, maxMs: 5_000 };
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
@@ -37,19 +37,18 @@ export interface StoreAnswer {
   readonly texts: ReadonlyMap<string, readonly string[]>;
 }
 
-/** A request as it is sent. */
 export interface SentRequest {
   readonly origin: URL;
-  /** Encoded, with the query. */
+  /** The encoded path, with the query. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /** One bucket of a store with an XML API. */
 export interface StoreAccess {
-  /** For errors, such as "the S3 store". */
+  /** The store's name in errors, such as "the S3 store". */
   readonly store: string;
-  /** PEM. If it is undefined, Node's own list of CAs is trusted. */
+  /** The CA certificates to trust, in PEM. If undefined, Node's own list is used. */
   readonly ca: string | undefined;
   /** Adds the address and the credentials. @param headers what describes the body. */
   prepare(request: StoreRequest, headers: Readonly<Record<string, string>>): Promise<SentRequest>;
@@ -65,7 +64,7 @@ export class StoreClient implements Disposable {
   }
 
   /** Repeats the request until the store accepts or rejects it. @param what for errors: "list the backups". */
-  async ask(what: string, request: StoreRequest, signal: Cancellation): Promise<StoreAnswer> {
+  async request(what: string, request: StoreRequest, signal: Cancellation): Promise<StoreAnswer> {
     return this.#again(what, signal, async () => {
       const answer = await this.#send(request, signal);
       const texts = await xmlTexts(await textOf(answer));
@@ -102,7 +101,7 @@ export class StoreClient implements Disposable {
         signal.throwIfAborted();
         breaks = at > before ? 1 : breaks + 1;
         if (breaks >= TRIES_MAX || error instanceof StrongroomError) {
-          throw depotFailed(what, this.#unreachable(error), error);
+          throw storageFailed(what, this.#unreachable(error), error);
         }
       } finally {
         answer.destroy();
@@ -125,11 +124,14 @@ export class StoreClient implements Disposable {
           await sleep(waitingClock, backoffMs(PAUSE, tries), signal);
           continue;
         }
-        // Such as the server that issues access tokens, which says why it does not.
-        if (error instanceof StrongroomError) throw depotFailed(what, error.message, error);
-        if (!(error instanceof Refused)) throw depotFailed(what, this.#unreachable(error));
+        // Our own errors, such as a refused access token, already explain the cause.
+        if (error instanceof StrongroomError) throw storageFailed(what, error.message, error);
+        if (!(error instanceof Refused)) throw storageFailed(what, this.#unreachable(error));
         const { why, status, code } = error;
-        throw depotFailed(what, why, undefined, { status, ...(code === '' ? {} : { said: code }) });
+        throw storageFailed(what, why, undefined, {
+          status,
+          ...(code === '' ? {} : { said: code }),
+        });
       }
     }
   }
@@ -137,12 +139,12 @@ export class StoreClient implements Disposable {
   async #send(request: StoreRequest, signal: Cancellation): Promise<IncomingMessage> {
     const { method, body } = request;
     const { origin, path, headers } = await this.#access.prepare(request, describing(request));
-    const ask = origin.protocol === 'https:' ? httpsRequest : httpRequest;
+    const send = origin.protocol === 'https:' ? httpsRequest : httpRequest;
     this.#agent ??= await agentFor(origin);
     const agent = this.#agent;
     const { ca } = this.#access;
     return await new Promise((resolve, reject) => {
-      const call = ask({
+      const call = send({
         protocol: origin.protocol,
         // An IPv6 address without its brackets.
         hostname: origin.hostname.replace(/^\[|\]$/g, ''),

@@ -7,11 +7,10 @@ import { StrongroomError, splitAddress } from '../../lib/index.ts';
  */
 export const NODE_SERVER_NAME = 'node.strongroom.internal';
 
-/** The node that a certificate is for. */
 export interface NodeIdentity {
-  /** 32 hex digits. */
+  /** The cluster's id, as 32 hex digits. */
   readonly clusterId: string;
-  /** Counted from 1. */
+  /** The node's id, counted from 1. */
   readonly node: number;
 }
 
@@ -76,7 +75,7 @@ export function checkHostNames({ dnsNames, ips }: HostNames): void {
   if (bad.length > 0) {
     throw new StrongroomError(
       'cluster.certificate-invalid',
-      `Cannot make a certificate for ${JSON.stringify(bad[0])}: it is no DNS name or IP address (wildcards are not accepted)`,
+      `Cannot make a certificate for ${JSON.stringify(bad[0])}: it is not a DNS name or IP address (wildcards are not accepted)`,
     );
   }
 }
@@ -118,7 +117,7 @@ export function hostsInAltNames(altNames: string | undefined): readonly string[]
   });
 }
 
-/** Node writes IPv6 addresses of certificates in full: `0:0:0:0:0:0:0:1`. */
+/** Shortens an IPv6 address, which Node writes in full in certificates: `0:0:0:0:0:0:0:1`. */
 function plainIp(ip: string): string {
   return isIP(ip) === 6 ? new URL(`http://[${ip}]`).hostname.slice(1, -1) : ip;
 }

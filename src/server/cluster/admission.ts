@@ -62,9 +62,9 @@ export interface JoinRequest {
   /** Region and kind in the node's own configuration; empty if that does not name them. */
   readonly region: string;
   readonly kind: string;
-  /** The newest storage format that its release can read; 0 if the release does not say. */
+  /** The newest storage format that the node's release can read; 0 if the release does not say. */
   readonly dataFormat?: number;
-  /** Additional hosts for its certificate. They only count with a join key. */
+  /** Additional hosts for the node's certificate. They only count with a join key. */
   readonly hosts?: readonly string[];
   /** The address that the request came from. */
   readonly from?: string;
@@ -73,7 +73,7 @@ export interface JoinRequest {
 /** The connection of a member that requests a new certificate. */
 export interface Shown {
   readonly from: string;
-  /** The hosts in its present certificate. */
+  /** The hosts in the member's present certificate. */
   readonly hosts: readonly string[];
 }
 
@@ -117,7 +117,7 @@ export class Admission {
     readonly random: Random;
     readonly log: Logger;
     readonly network?: HostNetwork;
-    /** Read for each request, because the file may be replaced. */
+    /** Reads the join key for each request, because its file may be replaced. */
     readonly joinKey?: () => Promise<JoinKey | undefined>;
   }) {
     this.#records = options.records;
@@ -134,7 +134,7 @@ export class Admission {
   }
 
   /** Stores the CA's key behind the barrier, once. From then on no node has it on its own disk. */
-  async keepCaKey(privateKeyPem: string): Promise<void> {
+  async storeCaKey(privateKeyPem: string): Promise<void> {
     const sealed = this.#openBarrier().sealValue(caKey.place, utf8Bytes(privateKeyPem));
     await this.#write(new Map([[caKey.name, sealed]]), new Map());
   }
@@ -159,7 +159,7 @@ export class Admission {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
       const { id, found, stored, verdict } = await check();
       const granted = stored.record.hosts ?? [];
-      if (verdict === 'again') return this.#issue(this.#letIn(stored), request, granted);
+      if (verdict === 'again') return this.#issue(this.#admittedMember(stored), request, granted);
       refuseContradiction(stored.record, request);
       if (attempt === 0) await this.#refuseForeignHosts(request, keyFingerprint, granted);
 
@@ -213,7 +213,7 @@ export class Admission {
   }
 
   /**
-   * The member whose place a node takes that lost its disk: the node has the join key and the member's name, and answers
+   * Finds the member that a node replaces after losing its disk: it has the join key and the member's name, and answers
    * at the member's address.
    */
   async lostMember(request: JoinRequest): Promise<number | undefined> {
@@ -221,11 +221,11 @@ export class Admission {
     const { keyFingerprint } = checkRequest(request.certificateRequest);
     const check = await this.#checkFor(request, keyFingerprint);
     if ((await check()).verdict === 'again') return undefined;
-    const former = (await readMembers(this.#records)).find(({ name }) => name === request.name);
-    if (former === undefined) return undefined;
-    const [own] = await this.#network.chainAt(former.peerAddress);
+    const previous = (await readMembers(this.#records)).find(({ name }) => name === request.name);
+    if (previous === undefined) return undefined;
+    const [own] = await this.#network.chainAt(previous.peerAddress);
     const isThere = own !== undefined && keyFingerprintOf(own) === keyFingerprint;
-    return isThere ? former.node : undefined;
+    return isThere ? previous.node : undefined;
   }
 
   /** The cluster's own proof for a node that joined with the join key; "" for a join token. */
@@ -247,7 +247,7 @@ export class Admission {
           return { id, found, stored: parse(found) as StoredToken, verdict: 'again' };
         const record = {
           id,
-          // Matches no join token.
+          // This hash matches no join token.
           secretHash: '0'.repeat(64),
           kind: request.kind === 'replica' ? 'replica' : 'voter',
           region: request.region === '' ? await this.tokens.firstRegion() : request.region,
@@ -301,7 +301,7 @@ export class Admission {
     if (member === undefined) {
       throw new StrongroomError(
         'cluster.unknown-member',
-        `Cannot renew the certificate of node ${node}: it is no member of this cluster`,
+        `Cannot renew the certificate of node ${node}: it is not a member of this cluster`,
       );
     }
     const granted = grantedHosts(this.#records, node);
@@ -338,7 +338,7 @@ export class Admission {
     if (this.#isCertified(await this.#network.chainAt(peerAddress), node)) return;
     throw new StrongroomError(
       'cluster.change-refused',
-      `Cannot note that node ${node} is at ${peerAddress}: node ${owner.node} is there; correct peer.advertise`,
+      `Cannot record that node ${node} is at ${peerAddress}: node ${owner.node} is there; correct peer.advertise`,
     );
   }
 
@@ -364,12 +364,12 @@ export class Admission {
    * The member that a used token admitted. A removed node still has its token and key, but must stay out.
    * @throws StrongroomError `cluster.join-refused`
    */
-  #letIn({ node }: StoredToken): Member {
+  #admittedMember({ node }: StoredToken): Member {
     const record = node === undefined ? undefined : this.#records.get(memberRecord(node));
     if (record !== undefined) return decodeMember(record.value);
     throw new StrongroomError(
       'cluster.join-refused',
-      'Cannot join with this token: it was used, and the node that it let in was removed since; ask for a new one',
+      'Cannot join with this token: it was used, and the node that it admitted was removed since; ask for a new one',
     );
   }
 
@@ -424,7 +424,7 @@ export class Admission {
     return { member, certificate };
   }
 
-  /** Reads the records, because a node that was admitted a moment ago is not in memory yet. */
+  /** Rejects a node with a member's name or address. Reads the records, because a new member is not in memory yet. */
   async #refuseTwins(member: Member): Promise<void> {
     const twin = (await readMembers(this.#records)).find(
       (one) => one.name === member.name || one.peerAddress === member.peerAddress,

@@ -27,22 +27,21 @@ const WRITE_MS = 15_000;
 const DAY_MS = 24 * 3600 * 1000;
 /** By default, clients and nodes that are off have this long to switch to the new CA. */
 export const PREVIOUS_CA_MS = 7 * DAY_MS;
-/** A certificate of the previous CA that is due for renewal has 30 days left at most, so the switch must be faster. */
+/** Limit for that period. A certificate of the previous CA that is due for renewal has 30 days left at most. */
 export const PREVIOUS_CA_MS_MAX = 20 * DAY_MS;
 /** A node that does not answer for this long after the deadline is left behind. */
 const ABSENT_MS = 10 * 60_000;
 
-/** A node's answer to how far it is. PEM: the CAs that it trusts, and the one that signed its certificate. */
-export interface Standing {
+/** A node's progress in a CA rotation: the CAs that it trusts, and the one that signed its certificate, in PEM. */
+export interface CaTrust {
   readonly trusted: string;
   readonly shown: string;
 }
 
-export function standingOf({ caPem, certificatePem }: NodeTls): Standing {
+export function caTrustOf({ caPem, certificatePem }: NodeTls): CaTrust {
   return { trusted: caPem, shown: issuerAmong(certificatePem, caPem) ?? '' };
 }
 
-/** The progress of a node. */
 export type Progress = 'behind' | 'trusts' | 'moved' | 'unreachable' | 'too-old';
 
 export interface CaRotationParts {
@@ -52,8 +51,8 @@ export interface CaRotationParts {
   /** The CA that the cluster was founded with. */
   readonly firstCaPem: string;
   readonly clusterId: string;
-  /** Rejects with `request.invalid` if the node's version does not know this request. */
-  readonly ask: (node: number, signal: Cancellation) => Promise<Standing>;
+  /** Queries a node's progress. Rejects with `request.invalid` if its version does not know this request. */
+  readonly query: (node: number, signal: Cancellation) => Promise<CaTrust>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -134,20 +133,20 @@ export class CaRotation {
     else await this.#finish(authority, since, nowMs);
     log.info(
       { rotation: authority.rotation },
-      isTrusting ? 'Nodes move to the new CA' : 'The former CA is no longer trusted',
+      isTrusting ? 'Nodes move to the new CA' : 'The previous CA is no longer trusted',
     );
   }
 
   async #begin(
     before: Authority | undefined,
     since: Revision,
-    keepFormerMs: number,
+    previousCaMs: number,
     signal: Cancellation,
   ): Promise<void> {
     const { records, clusterId, clock, random, firstCaPem, log } = this.#parts;
-    if (keepFormerMs > PREVIOUS_CA_MS_MAX) {
+    if (previousCaMs > PREVIOUS_CA_MS_MAX) {
       throw invalidRequest(
-        `Cannot keep the former CA for ${Math.ceil(keepFormerMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
+        `Cannot keep the previous CA for ${Math.ceil(previousCaMs / DAY_MS)} days: choose ${PREVIOUS_CA_MS_MAX / DAY_MS} at most`,
       );
     }
     const barrier = this.#openBarrier();
@@ -171,7 +170,7 @@ export class CaRotation {
       isFinishing: false,
       startedAtMs: nowMs,
       stageAtMs: nowMs,
-      untilMs: nowMs + (keepFormerMs === 0 ? PREVIOUS_CA_MS : keepFormerMs),
+      untilMs: nowMs + (previousCaMs === 0 ? PREVIOUS_CA_MS : previousCaMs),
     };
     const sealed = barrier.sealValue(nextCaKey.place, utf8Bytes(ca.privateKeyPem));
     await this.#write(authority, since, new Map([[nextCaKey.name, sealed]]));
@@ -197,7 +196,7 @@ export class CaRotation {
     );
   }
 
-  /** Writes only if the record has not changed since it was read, because a former leader may be at work, too. */
+  /** Writes the record if it has not changed since it was read, because a previous leader may be at work, too. */
   async #write(
     authority: Authority,
     since: Revision,
@@ -209,7 +208,7 @@ export class CaRotation {
     if (await this.#parts.records.write(changes, expected, limit)) return;
     throw new StrongroomError(
       'store.conflict',
-      'Cannot change the CA: somebody else does at the same time; try again',
+      'Cannot change the CA: another change is in progress; try again',
     );
   }
 
@@ -222,14 +221,14 @@ export class CaRotation {
     authority: Authority | undefined,
     signal: Cancellation,
   ): Promise<Progress> {
-    let standing: Standing;
+    let trust: CaTrust;
     try {
-      standing = await this.#parts.ask(node, signal);
+      trust = await this.#parts.query(node, signal);
     } catch (error) {
       return hasCode(error, 'request.invalid') ? 'too-old' : 'unreachable';
     }
-    if (authority === undefined || standing.shown === authority.present) return 'moved';
-    return certificatesIn(standing.trusted).includes(authority.present) ? 'trusts' : 'behind';
+    if (authority === undefined || trust.shown === authority.present) return 'moved';
+    return certificatesIn(trust.trusted).includes(authority.present) ? 'trusts' : 'behind';
   }
 
   #openBarrier(): Barrier {

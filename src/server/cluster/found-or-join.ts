@@ -10,8 +10,8 @@ import type { Logger } from '../../telemetry/index.ts';
 import { clusterAt } from '../certificates/index.ts';
 import type { NodeConfig } from '../config/index.ts';
 
-/** Nodes that start at the same time may answer a little later. */
-const ASK_MS = 15_000;
+/** How long to look for an existing cluster. Nodes that start at the same time may answer a little later. */
+const QUERY_MS = 15_000;
 const PAUSE_MS = 1_000;
 const CALL_MS = 5_000;
 
@@ -33,7 +33,7 @@ export async function founds(
     'Checking whether there is a cluster before founding one',
   );
   if (join.keyFile !== undefined) return await foundsWithOthers(config, join.addresses, options);
-  const untilMs = clock.monotonicMs() + ASK_MS;
+  const untilMs = clock.monotonicMs() + QUERY_MS;
   do {
     const found = await findCluster(join.addresses, signal);
     if (found !== undefined) {
@@ -41,7 +41,7 @@ export async function founds(
       if (existsSync(join.tokenFile)) return false;
       throw new StrongroomError(
         'cluster.join-refused',
-        `Cannot start node "${name}": its data directory is empty, and ${found.address} belongs to cluster ${found.clusterId}, so it founds no other one. Remove what it was from that cluster, make a join token there, and put it into ${join.tokenFile}`,
+        `Cannot start node "${name}": its data directory is empty, and ${found.address} belongs to cluster ${found.clusterId}, so it founds no other one. Remove its old member from that cluster, make a join token there, and put it into ${join.tokenFile}`,
       );
     }
     await sleep(clock, PAUSE_MS, signal);
@@ -51,8 +51,8 @@ export async function founds(
 }
 
 /**
- * Nodes with a join key need nobody to start them in the right order. So the founder waits until every other node
- * answers, because one that is silent may belong to the cluster whose data this node has lost.
+ * Whether a node with a join key founds the cluster. It waits until every other node answers, because a silent one may
+ * belong to the cluster whose data this node has lost.
  */
 async function foundsWithOthers(
   { api }: NodeConfig,

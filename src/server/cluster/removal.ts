@@ -11,7 +11,7 @@ import type { SystemRecords } from './system-records.ts';
 
 /** The id of the next node. Ids are counted up and never used again. */
 export const NEXT_NODE_RECORD = 'cluster/next-node';
-const ASK_MS = 1_000;
+const QUERY_MS = 1_000;
 
 const noteFile = (dataDir: string) => join(dataDir, 'removed.json');
 
@@ -33,7 +33,7 @@ export function removed(node: number): StrongroomError {
 const isRefusedAsRemoved = (error: unknown) =>
   headerOf(error, 'strongroom-code') === 'cluster.removed';
 
-/** Metadata in another node's refusal. */
+/** Reads a metadata header from another node's refusal. */
 function headerOf(error: unknown, name: string): unknown {
   const cause = error instanceof StrongroomError ? error.cause : undefined;
   const { metadata } = (cause ?? {}) as { readonly metadata?: { get(name: string): unknown[] } };
@@ -44,24 +44,24 @@ function headerOf(error: unknown, name: string): unknown {
  * Asks the other voters whether this node was removed. More than half of them must confirm it, so that one node that
  * lies cannot shut down the others. If any voter still accepts this node, it was not removed.
  */
-export async function askWhetherRemoved(
+export async function confirmRemoval(
   self: number,
   members: readonly Member[],
-  ask: (node: number, signal: Cancellation) => Promise<unknown>,
+  query: (node: number, signal: Cancellation) => Promise<unknown>,
   signal: Cancellation,
 ): Promise<boolean> {
   const voters = members.filter(({ node, kind }) => node !== self && kind === 'voter');
-  using limit = withTimeout(signal, ASK_MS);
+  using limit = withTimeout(signal, QUERY_MS);
   let shown = 0;
-  const asked = voters.map(async ({ node }) => {
+  const queries = voters.map(async ({ node }) => {
     try {
-      await ask(node, limit);
+      await query(node, limit);
     } catch (error) {
       if (isRefusedAsRemoved(error)) shown += 1;
       throw error;
     }
   });
-  const isMember = await Promise.any(asked).then(
+  const isMember = await Promise.any(queries).then(
     () => true,
     () => false,
   );
@@ -74,25 +74,25 @@ export async function askWhetherRemoved(
  *
  * @param isProof whether a notice is signed by this cluster's CA and about this node.
  */
-export async function askWhetherWrittenOff(
+export async function confirmWriteOff(
   self: number,
   members: readonly Member[],
-  ask: (node: number, signal: Cancellation) => Promise<unknown>,
+  query: (node: number, signal: Cancellation) => Promise<unknown>,
   isProof: (notice: string) => boolean,
   signal: Cancellation,
 ): Promise<boolean> {
-  using limit = withTimeout(signal, ASK_MS);
-  const asked = members
+  using limit = withTimeout(signal, QUERY_MS);
+  const queries = members
     .filter(({ node, kind }) => node !== self && kind === 'voter')
     .map(async ({ node }) => {
-      const refusal = await ask(node, limit).then(
+      const refusal = await query(node, limit).then(
         () => undefined,
         (error: unknown) => error,
       );
       const notice = headerOf(refusal, NOTICE_HEADER);
       if (typeof notice !== 'string' || !isProof(notice)) throw refusal;
     });
-  return Promise.any(asked).then(
+  return Promise.any(queries).then(
     () => true,
     () => false,
   );

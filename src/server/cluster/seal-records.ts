@@ -12,7 +12,7 @@ type Records = Pick<SystemRecords, 'get' | 'write' | 'onChange'>;
 
 export interface SealRecordsParts {
   readonly isLeader: () => boolean;
-  readonly askLeader: (request: SealWrite) => Promise<void>;
+  readonly callLeader: (request: SealWrite) => Promise<void>;
   /** Resolves once this node's own copy shows everything that was committed until now. */
   readonly catchUp: (signal: Cancellation) => Promise<void>;
   /** Whether the proof shows that another member has opened the root, or acts for the person who sealed by hand. */
@@ -38,16 +38,16 @@ export class ReplicatedSealRecords implements SealRecords {
 
   async write(changes: Values, expected: Values = new Map(), proof?: Uint8Array): Promise<void> {
     if (this.#parts.isLeader()) return this.writeHere(changes, expected);
-    if (isLeadersOwn(changes)) throw leadsNoMore();
+    if (isLeadersOwn(changes)) throw lostLeadership();
     const request = {
       kind: 'seal-records',
       changes: toBase64(changes),
       expected: toBase64(expected),
     } as const;
-    const { askLeader, catchUp } = this.#parts;
+    const { callLeader, catchUp } = this.#parts;
     try {
-      if (proof === undefined) await askLeader(request);
-      else await this.#askWithProof(request, proof);
+      if (proof === undefined) await callLeader(request);
+      else await this.#sendWithProof(request, proof);
     } catch (error) {
       // The caller will read the records and try again, so it must see the change that was in the way.
       if (hasCode(error, 'store.conflict')) await catchUp(AbortSignal.timeout(WRITE_MS));
@@ -56,14 +56,14 @@ export class ReplicatedSealRecords implements SealRecords {
     await catchUp(AbortSignal.timeout(WRITE_MS));
   }
 
-  /** A leader of an older version cannot read a request with a proof, and needs none. */
-  async #askWithProof(request: SealWrite, proof: Uint8Array): Promise<void> {
-    const { askLeader } = this.#parts;
+  /** Sends a change to the leader with a proof. A leader of an older version can't read one, and needs none. */
+  async #sendWithProof(request: SealWrite, proof: Uint8Array): Promise<void> {
+    const { callLeader } = this.#parts;
     try {
-      await askLeader({ ...request, proof: Buffer.from(proof).toString('base64') });
+      await callLeader({ ...request, proof: Buffer.from(proof).toString('base64') });
     } catch (error) {
       if (!hasCode(error, 'request.invalid')) throw error;
-      await askLeader(request);
+      await callLeader(request);
     }
   }
 
@@ -81,7 +81,7 @@ export class ReplicatedSealRecords implements SealRecords {
     if (allowed.size > 0) await this.writeHere(allowed, fromBase64(request.expected));
   }
 
-  /** On the leader. @throws StrongroomError `store.conflict` */
+  /** On the leader: writes changes to the seal's records. */
   async writeHere(changes: Values, expected: Values): Promise<void> {
     const reads = new Map<string, Revision>();
     for (const [name, wanted] of expected) {
@@ -120,7 +120,7 @@ function same(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
   return a === undefined || b === undefined ? a === b : equalBytes(a, b);
 }
 
-function leadsNoMore(): StrongroomError {
+function lostLeadership(): StrongroomError {
   return new StrongroomError(
     'raft.not-leader',
     'Cannot change the seal here: leadership has just gone to another node; ask again',

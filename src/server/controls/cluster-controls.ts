@@ -20,7 +20,7 @@ export interface ClusterControlsParts {
   readonly caPem: string;
   /** Where other nodes reach this one. */
   readonly peerAddress: string;
-  /** Only voters have one. */
+  /** This node's Raft instance. Only voters have one. */
   readonly raft: RaftNode | undefined;
   readonly keeper: () => MembershipKeeper | undefined;
   readonly members: Members;
@@ -74,10 +74,10 @@ export function createClusterControls(parts: ClusterControlsParts): ClusterContr
       return {};
     },
     async join({ remoteAddress, signal }, request) {
-      const asked = { ...request, from: remoteAddress };
-      const lost = await parts.admission.lostMember(asked);
+      const input = { ...request, from: remoteAddress };
+      const lost = await parts.admission.lostMember(input);
       if (lost !== undefined) await removeMember(parts, lost, signal);
-      const { member, certificate } = await parts.admission.join(asked);
+      const { member, certificate } = await parts.admission.join(input);
       parts.keeper()?.nudge();
       return {
         node: member.node,
@@ -87,7 +87,7 @@ export function createClusterControls(parts: ClusterControlsParts): ClusterContr
         kind: member.kind,
         region: member.region,
         members: parts.members.all().map((one) => describe(one, undefined, 0)),
-        keyProof: await parts.admission.proofFor(asked, certificate),
+        keyProof: await parts.admission.proofFor(input, certificate),
       };
     },
     async address() {
@@ -188,7 +188,7 @@ function requireMember(parts: ClusterControlsParts, node: number): Member {
   if (member !== undefined) return member;
   throw new StrongroomError(
     'cluster.unknown-member',
-    `Cannot change node ${node}: it is no member; strongroom operator members list shows them`,
+    `Cannot change node ${node}: it is not a member; strongroom operator members list shows them`,
   );
 }
 
@@ -215,7 +215,7 @@ function refuseReplica(member: Member): void {
   );
 }
 
-/** A node that does not answer, or whose version can never become a voter, would block every later change. */
+/** Refuses to promote a replica that does not answer or is too old to vote, which would block every later change. */
 async function refuseOldReplica(
   parts: ClusterControlsParts,
   { node }: Member,
@@ -225,7 +225,7 @@ async function refuseOldReplica(
   if (report?.details.completeAtMs !== undefined) return;
   throw new StrongroomError(
     'cluster.change-refused',
-    `Cannot promote node ${node}: ${report === undefined ? 'it does not answer' : 'its version knows no way from a read replica to a voter; update it first'}`,
+    `Cannot promote node ${node}: ${report === undefined ? 'it does not answer' : 'its version cannot turn a read replica into a voter; update it first'}`,
   );
 }
 
@@ -247,7 +247,7 @@ function fittest(
   return bestOf(reports.values(), voters, parts.self.node)?.node as NodeId | undefined;
 }
 
-/** An unfit node would hand leadership back a moment later. If a node does not answer, Raft decides. */
+/** Refuses to hand leadership to an unfit node, which would hand it back. If the node does not answer, Raft decides. */
 function refuseUnfit(node: number, report: NodeReport | undefined): void {
   if (report === undefined || isFit(report)) return;
   throw new StrongroomError(
@@ -256,8 +256,8 @@ function refuseUnfit(node: number, report: NodeReport | undefined): void {
   );
 }
 
-/** The leader does not demote or remove itself. It hands over first, and the client repeats the request. */
-async function leaveLeadership(
+/** Hands over leadership before the leader is demoted or removed. The client then repeats its request. */
+async function handOverLeadership(
   parts: ClusterControlsParts,
   node: number,
   signal: Cancellation,
@@ -278,7 +278,7 @@ async function takeVote(
   signal: Cancellation,
 ): Promise<void> {
   const { node } = member;
-  await leaveLeadership(parts, node, signal);
+  await handOverLeadership(parts, node, signal);
   await changeKind(parts, member, 'learner', signal);
   const done = () => {
     const { membership, settled } = requireRaft(parts).status();

@@ -3,7 +3,7 @@ import { type Clock, StrongroomError, utf8Text } from '../../lib/index.ts';
 import { CEREMONIES_RECORD, sealFactsOf } from '../../seal/index.ts';
 import type { SystemRecords } from '../cluster/system-records.ts';
 
-/** People who sign on their own machines may take a while, but an old transcript must not count. */
+/** Maximum age of a ceremony's signatures. People who sign on their own machines may take a while. */
 const SIGNED_WITHIN_MS = 24 * 3_600_000;
 
 interface NewSharesRequest {
@@ -20,29 +20,28 @@ interface NewSharesParts {
 }
 
 /**
- * New shares make everybody's present shares invalid, so a token alone is not enough. The holders must agree, or the
- * people of a ceremony must have signed. If one share opens the vault, one person could always do this.
- *
+ * Requires the holders' agreement or a ceremony's signatures for new shares, which invalidate all present ones. A token
+ * alone is only enough if one share opens the vault, as one person could always do this then.
  * @throws StrongroomError `seal.shares-needed`
  */
 export async function requirePeople(
   { records, clock }: NewSharesParts,
-  asked: NewSharesRequest,
+  request: NewSharesRequest,
 ): Promise<void> {
   const read = (name: string) => records.get(name)?.value;
-  const present = sealFactsOf({ read })?.slots.find(({ name }) => name === asked.slot)?.shares;
+  const present = sealFactsOf({ read })?.slots.find(({ name }) => name === request.slot)?.shares;
   if (present === undefined || present.threshold === 1) return;
   const held = read(CEREMONIES_RECORD);
   const ended = held === undefined ? [] : (JSON.parse(utf8Text(held)) as readonly Ceremony[]);
   const fault =
-    asked.ceremony === ''
+    request.ceremony === ''
       ? 'a token alone is not enough'
-      : await faultOfCeremony(asked, ended, clock.wallMs());
+      : await faultOfCeremony(request, ended, clock.wallMs());
   if (fault === undefined) return;
   throw new StrongroomError(
     'seal.shares-needed',
-    `Cannot make new shares of slot "${asked.slot}": ${fault}. It takes ${present.threshold} people with their present shares (strongroom operator rotate kek ${asked.slot}), or a ceremony (strongroom ceremony script replace-custodian)`,
-    { details: { slot: asked.slot, needed: present.threshold } },
+    `Cannot make new shares of slot "${request.slot}": ${fault}. It takes ${present.threshold} people with their present shares (strongroom operator rotate kek ${request.slot}), or a ceremony (strongroom ceremony script replace-custodian)`,
+    { details: { slot: request.slot, needed: present.threshold } },
   );
 }
 
@@ -80,5 +79,5 @@ async function faultOfCeremony(
   const signedAt = Date.parse(records[(signed?.seq ?? 0) - 1]?.at ?? '');
   return Math.abs(nowMs - signedAt) <= SIGNED_WITHIN_MS
     ? undefined
-    : 'what was signed in its ceremony is not of today';
+    : 'the signatures in its ceremony are more than a day old';
 }

@@ -2,18 +2,18 @@ import { statSync } from 'node:fs';
 import { BackgroundJob } from '../../jobs/index.ts';
 import { type Clock, StrongroomError } from '../../lib/index.ts';
 import type { Gauge, Logger, Metrics } from '../../telemetry/index.ts';
-import { keepReserve } from './reserve.ts';
+import { writeReserve } from './reserve.ts';
 import { refusesBelow, type Space, spaceAt, warnsBelow } from './space.ts';
 
 const LOOK_MS = 1_000;
 /** Folders that receive new data. */
 const DATA_FOLDERS: ReadonlySet<string> = new Set(['data', 'log', 'state']);
-/** The reserve comes later, because a start has more important things to write. */
+/** Delay before the reserve file is written, because a start has more important things to write. */
 const RESERVE_AFTER_MS = 10_000;
 /** Writes are accepted again once this many times the limit is free, so that the state does not flap. */
 const ENOUGH = 1.25;
 const MIB = 1024 * 1024;
-/** Enough for one table of all that LevelDB may not have sorted yet, and a little more. */
+/** Space that LevelDB needs for one table of all its unsorted data, and a little more. */
 const SORT_BYTES = 96 * MIB;
 
 export interface SpaceWatchOptions {
@@ -47,8 +47,8 @@ export class SpaceWatch implements AsyncDisposable {
   readonly #full = new Map<string, Space>();
   readonly #low = new Set<string>();
   /** Space above the limit at which writes are refused, for each folder that receives data. */
-  readonly #room = new Map<string, number>();
-  /** Set by the part that can ask the other voters. */
+  readonly #spareBytes = new Map<string, number>();
+  /** The free space of the other voters, which the leader learns from their reports. */
   others: OtherVolumes | undefined;
   readonly #job: BackgroundJob;
   #reserveAtMs: number;
@@ -76,7 +76,7 @@ export class SpaceWatch implements AsyncDisposable {
     this.#job = new BackgroundJob(options, {
       name: 'disk-space',
       everyMs: LOOK_MS,
-      run: () => this.#look(),
+      run: () => this.#check(),
     });
   }
 
@@ -92,7 +92,7 @@ export class SpaceWatch implements AsyncDisposable {
 
   /** How much data can still be added here. */
   get roomBytes(): number {
-    return Math.max(0, Math.min(...this.#room.values()));
+    return Math.max(0, Math.min(...this.#spareBytes.values()));
   }
 
   /** @throws StrongroomError `store.disk-full` */
@@ -102,7 +102,7 @@ export class SpaceWatch implements AsyncDisposable {
     if (why === undefined) return;
     throw new StrongroomError(
       'store.disk-full',
-      `Cannot add data: ${why}. Reads and deletes still work: delete secrets, or give the volume more room`,
+      `Cannot add data: ${why}. Reads and deletes still work: delete secrets, or enlarge the volume`,
     );
   }
 
@@ -120,7 +120,7 @@ export class SpaceWatch implements AsyncDisposable {
     const who = short.node === 0 ? 'the leader' : `node ${short.node}`;
     throw new StrongroomError(
       'store.disk-full',
-      `Cannot restore: the snapshot needs ${toMiB(needed)} MiB on each voter, and ${who} has ${toMiB(Math.max(0, short.bytes))} MiB left for it. Nothing was changed; give the volume more room`,
+      `Cannot restore: the snapshot needs ${toMiB(needed)} MiB on each voter, and ${who} has ${toMiB(Math.max(0, short.bytes))} MiB left for it. Nothing was changed; enlarge the volume`,
     );
   }
 
@@ -128,7 +128,7 @@ export class SpaceWatch implements AsyncDisposable {
     await this.#job[Symbol.asyncDispose]();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { folders, onFull, dataDir, clock } = this.#options;
     const before = this.#full.size;
     // In parallel, so that an idle node wakes up once for all volumes.
@@ -147,14 +147,14 @@ export class SpaceWatch implements AsyncDisposable {
     if (isNew && (await spaceAt(dataDir)).freeBytes >= SORT_BYTES) await onFull();
     if (this.#low.size > 0 || clock.monotonicMs() < this.#reserveAtMs) return;
     this.#reserveAtMs = Number.POSITIVE_INFINITY;
-    await keepReserve(dataDir, clock);
+    await writeReserve(dataDir, clock);
   }
 
   #judge(folder: string, space: Space): void {
     const { log } = this.#options;
     const refuse = refusesBelow(space);
     const warn = warnsBelow(space);
-    if (DATA_FOLDERS.has(folder)) this.#room.set(folder, space.freeBytes - refuse);
+    if (DATA_FOLDERS.has(folder)) this.#spareBytes.set(folder, space.freeBytes - refuse);
     this.#free.set(space.freeBytes, { folder });
     this.#warnLimit.set(warn, { folder });
     this.#limit.set(refuse, { folder });
@@ -162,7 +162,7 @@ export class SpaceWatch implements AsyncDisposable {
     if (space.freeBytes >= warn) this.#low.delete(folder);
     else if (!this.#low.has(folder)) {
       this.#low.add(folder);
-      log.warn(facts, 'The disk is filling up: make room before writes are refused');
+      log.warn(facts, 'The disk is filling up: free some space before writes are refused');
     }
     const wasFull = this.#full.has(folder);
     const isFull = space.freeBytes < refuse * (wasFull ? ENOUGH : 1);
@@ -171,7 +171,7 @@ export class SpaceWatch implements AsyncDisposable {
     if (isFull && !wasFull)
       log.error(facts, 'The disk is nearly full: refusing requests that add data');
     if (!isFull && wasFull)
-      log.info(facts, 'The disk has room again: accepting requests that add data');
+      log.info(facts, 'The disk has space again: accepting requests that add data');
   }
 }
 

@@ -8,16 +8,16 @@ const KNOWN_MS = 10_000;
 interface SpaceReport {
   /** Why the voter accepts no more data; empty while it does. */
   readonly lack: string;
-  /** How much can be added until then; undefined if the voter does not report it. */
+  /** How many bytes can be added until the node refuses data; undefined if it does not report that. */
   readonly bytes: number | undefined;
   readonly atMs: number;
 }
 
 export interface VoterSpaceOptions {
   readonly self: number;
-  /** Undefined while this node is not the leader. */
+  /** Returns the voters; undefined while this node is not the leader. */
   readonly voters: () => readonly number[] | undefined;
-  readonly ask: (node: number, signal: Cancellation) => Promise<Pick<NodeReport, 'details'>>;
+  readonly query: (node: number, signal: Cancellation) => Promise<Pick<NodeReport, 'details'>>;
   readonly clock: Clock;
 }
 
@@ -36,15 +36,15 @@ export class VoterSpace implements OtherVolumes {
   }
 
   /** Requests new reports. Call it repeatedly. */
-  async look(signal: Cancellation): Promise<void> {
-    const { clock, ask } = this.#options;
-    const asked = this.#others().map(async (node) => {
-      const { details } = await ask(node, signal);
+  async check(signal: Cancellation): Promise<void> {
+    const { clock, query } = this.#options;
+    const queries = this.#others().map(async (node) => {
+      const { details } = await query(node, signal);
       const atMs = clock.monotonicMs();
       this.#reports.set(node, { lack: details.lacksRoom ?? '', bytes: details.roomBytes, atMs });
     });
     // Nodes that do not answer are ignored.
-    await Promise.allSettled(asked);
+    await Promise.allSettled(queries);
     // Computed here, because `lack` is read for each write.
     this.lack = this.#judge();
   }
@@ -54,16 +54,16 @@ export class VoterSpace implements OtherVolumes {
     const known = this.#known();
     const full = known.filter(([, { lack }]) => lack !== '');
     const [first] = full;
-    const withRoom = 1 + known.length - full.length;
-    if (first === undefined || withRoom > (voters()?.length ?? 0) / 2) return undefined;
+    const withSpace = 1 + known.length - full.length;
+    if (first === undefined || withSpace > (voters()?.length ?? 0) / 2) return undefined;
     const others = full.length === 1 ? '' : ` and ${full.length - 1} more`;
-    return `too few voters have room on their disks: of node ${first[0]}${others}, ${first[1].lack}`;
+    return `too few voters have space on their disks: of node ${first[0]}${others}, ${first[1].lack}`;
   }
 
   /** The voter with the least space, if it has less than `bytes`. */
   without(bytes: number): { readonly node: number; readonly bytes: number } | undefined {
     return this.#known()
-      .map(([node, room]) => ({ node, bytes: room.bytes ?? Number.POSITIVE_INFINITY }))
+      .map(([node, space]) => ({ node, bytes: space.bytes ?? Number.POSITIVE_INFINITY }))
       .filter((one) => one.bytes < bytes)
       .sort((a, b) => a.bytes - b.bytes)[0];
   }
@@ -76,8 +76,8 @@ export class VoterSpace implements OtherVolumes {
   #known(): readonly (readonly [number, SpaceReport])[] {
     const sinceMs = this.#options.clock.monotonicMs() - KNOWN_MS;
     return this.#others().flatMap((node) => {
-      const room = this.#reports.get(node);
-      return room === undefined || room.atMs < sinceMs ? [] : [[node, room] as const];
+      const space = this.#reports.get(node);
+      return space === undefined || space.atMs < sinceMs ? [] : [[node, space] as const];
     });
   }
 }

@@ -15,7 +15,7 @@ import {
   type Verdict,
 } from './integrity-records.ts';
 
-/** A node that is further behind is asked again in the next round. */
+/** How long to wait for a revision to be applied. A node that is further behind is asked again in the next round. */
 const APPLIED_WAIT_MS = 2_000;
 
 export interface IntegrityWatchOptions {
@@ -61,23 +61,23 @@ export class IntegrityWatch implements AsyncDisposable {
     this.#metrics.verifyTime.set(Number.NaN);
     // Earlier records are about a state that this process has not seen.
     for (const name of [VERDICT_RECORD, DISPUTE_RECORD, SCRUB_RECORD]) this.#isNew(name);
-    this.#unsubscribe = options.records.onChange(INTEGRITY_PREFIX, () => this.#look());
+    this.#unsubscribe = options.records.onChange(INTEGRITY_PREFIX, () => this.#check());
   }
 
   /** Waits a little until `revision` is applied. `scrub` is the revision of the requested pass. */
   async digests(
-    asked: { readonly format: number; readonly revision: number; readonly scrub: number },
+    request: { readonly format: number; readonly revision: number; readonly scrub: number },
     signal: AbortSignal,
   ): Promise<Digests> {
-    if (asked.format !== DIGEST_FORMAT) return { history: '', content: '' };
+    if (request.format !== DIGEST_FORMAT) return { history: '', content: '' };
     const { store } = this.#options;
-    const revision = asked.revision as Revision;
+    const revision = request.revision as Revision;
     await store.whenApplied(revision, withTimeout(signal, APPLIED_WAIT_MS)).catch(() => undefined);
     const history = store.digestAt(revision);
     if (history !== undefined) this.#metrics.comparedIndex.set(revision);
     return {
       history: history === undefined ? '' : hex(history),
-      content: this.#content?.revision === asked.scrub ? this.#content.digest : '',
+      content: this.#content?.revision === request.scrub ? this.#content.digest : '',
     };
   }
 
@@ -87,7 +87,7 @@ export class IntegrityWatch implements AsyncDisposable {
     await this.#reading;
   }
 
-  #look(): void {
+  #check(): void {
     try {
       const scrub = this.#isNew(SCRUB_RECORD);
       if (scrub !== undefined) {
@@ -96,8 +96,8 @@ export class IntegrityWatch implements AsyncDisposable {
       }
       const verdict = this.#isNew(VERDICT_RECORD);
       if (verdict !== undefined) {
-        const said = parseVerdict(verdict.value);
-        if (said.format === DIGEST_FORMAT) this.#judged(said);
+        const majority = parseVerdict(verdict.value);
+        if (majority.format === DIGEST_FORMAT) this.#judged(majority);
       }
       const dispute = this.#isNew(DISPUTE_RECORD);
       if (dispute !== undefined) this.#disputed(dispute.value);
@@ -141,7 +141,7 @@ export class IntegrityWatch implements AsyncDisposable {
     );
   }
 
-  /** There is no majority, so each node checks its own state. The one that cannot read it is wrong. */
+  /** Handles a dispute without a majority: each node checks its own state, and the one that cannot read it is wrong. */
   #disputed(value: Uint8Array): void {
     const dispute = parseDispute(value);
     const { node, log, store } = this.#options;
@@ -150,7 +150,7 @@ export class IntegrityWatch implements AsyncDisposable {
       { revision: dispute.revision, nodes: Object.keys(dispute.digests).join(' ') },
       'The states of voters differ, and no majority shows which is wrong: this node checks its own',
     );
-    this.#alone(async (signal) => {
+    this.#exclusively(async (signal) => {
       await store.verify(signal);
       log.error(
         { revision: dispute.revision },
@@ -161,7 +161,7 @@ export class IntegrityWatch implements AsyncDisposable {
 
   #read(revision: number): void {
     const { store, clock, log, recordsPerSecondMax } = this.#options;
-    // Opened at once, while the log is being applied, because this revision cannot be read later.
+    // The view is opened at once, while the log is being applied, because this revision cannot be read later.
     const { signal } = this.#stop;
     const startMs = clock.monotonicMs();
     let records = 0;
@@ -171,7 +171,7 @@ export class IntegrityWatch implements AsyncDisposable {
       if (aheadMs > 1) await sleep(clock, aheadMs, signal);
     });
     const pass = ++this.#passes;
-    this.#alone(async () => {
+    this.#exclusively(async () => {
       const { digest, records: found } = await content;
       // A later pass has begun, and only its result counts.
       if (pass !== this.#passes) return;
@@ -183,7 +183,7 @@ export class IntegrityWatch implements AsyncDisposable {
     });
   }
 
-  #alone(pass: (signal: AbortSignal) => Promise<void>): void {
+  #exclusively(pass: (signal: AbortSignal) => Promise<void>): void {
     const { clock, outOfService, log } = this.#options;
     const run = async () => {
       try {

@@ -21,16 +21,15 @@ export type RebuildNote = z.infer<typeof noteSchema>;
 
 const noteFile = (dataDir: string) => join(dataDir, 'rebuild.json');
 const stateFolder = (dataDir: string) => join(dataDir, 'state');
-/** The old state. It stays until its successor has caught up with the cluster and needs a rebuild itself. */
+/** The folder of the damaged state. It stays until its successor has caught up and needs a rebuild itself. */
 const damagedFolder = (dataDir: string) => join(dataDir, 'state.damaged');
-/** The newest successor that was found damaged before it had caught up. */
+/** The folder of the newest rebuilt state that was found damaged before it had caught up. */
 const unfinishedFolder = (dataDir: string) => join(dataDir, 'state.damaged.unfinished');
-/** A state that is not needed any more, and is about to be removed. */
+/** The folder of a state that is not needed any more, and is about to be removed. */
 const supersededFolder = (dataDir: string) => join(dataDir, 'state.superseded');
 
 /**
- * Undefined if no rebuild was ever requested, or if the note is malformed.
- *
+ * Reads the rebuild note. Undefined if no rebuild was ever requested, or if the note is malformed.
  * @throws if the note cannot be read, because the state must not be used before its condition is known.
  */
 export async function readRebuildNote(dataDir: string): Promise<RebuildNote | undefined> {
@@ -60,11 +59,11 @@ export async function wantRebuild(
   clock: Clock,
 ): Promise<boolean> {
   if (!isStateFailure(because)) return false;
-  const former = await readRebuildNote(dataDir);
+  const previous = await readRebuildNote(dataDir);
   const nowMs = clock.wallMs();
-  const lately = (former?.atMs ?? []).filter((atMs) => nowMs - atMs < REBUILDS_WINDOW_MS);
+  const lately = (previous?.atMs ?? []).filter((atMs) => nowMs - atMs < REBUILDS_WINDOW_MS);
   if (lately.length >= REBUILDS_MAX) return false;
-  if (former?.phase === 'done') {
+  if (previous?.phase === 'done') {
     await rm(supersededFolder(dataDir), { recursive: true, force: true });
     await moveIfThere(damagedFolder(dataDir), supersededFolder(dataDir));
   }
@@ -92,8 +91,8 @@ export async function quarantineState(dataDir: string, wanted: RebuildNote): Pro
 
 /** Records that the new state has caught up with the cluster. */
 export async function rebuildDone(dataDir: string): Promise<void> {
-  const former = await readRebuildNote(dataDir);
-  if (former !== undefined) await note(dataDir, { ...former, phase: 'done' });
+  const previous = await readRebuildNote(dataDir);
+  if (previous !== undefined) await note(dataDir, { ...previous, phase: 'done' });
 }
 
 async function note(dataDir: string, content: RebuildNote): Promise<void> {

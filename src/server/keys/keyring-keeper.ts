@@ -45,9 +45,8 @@ export interface Root {
   readonly id: string;
 }
 
-/** The keyring of a snapshot. */
 export interface SnapshotKeyring {
-  /** The root that it is sealed under; the present one if undefined. */
+  /** The root key that the keyring is sealed under; the present one if undefined. */
   readonly root?: Root;
   readonly clusterId: string;
   readonly blob: Uint8Array;
@@ -73,13 +72,12 @@ export class KeyringKeeper implements Disposable {
   #adding: Promise<void> | undefined;
   #root: Root | undefined;
   #barrier: Barrier | undefined;
-  /** The epochs in the keyring. */
   #epochs: readonly number[] = [];
   /** The record that the epochs were read from. */
   #record: Uint8Array | undefined;
   /** When this process first sealed under each epoch, by its own clock. */
   readonly #usedSinceMs = new Map<number, number>();
-  /** A whole sweep found everything sealed under this epoch; 0 before one did. */
+  /** The epoch under which a whole sweep found all records sealed; 0 before the first such sweep. */
   #cleanSince = 0;
 
   constructor(options: {
@@ -87,7 +85,7 @@ export class KeyringKeeper implements Disposable {
     readonly clusterId: string;
     readonly clock?: Clock;
     readonly random: Random;
-    /** Creates keys, which last longer than other random values. The same as `random` by default. */
+    /** The random source for keys, which last longer than other random values. Default: `random`. */
     readonly keyRandom?: Random;
     readonly sealWrapKey?: SealWrapKey;
     readonly log: Logger;
@@ -114,7 +112,7 @@ export class KeyringKeeper implements Disposable {
     return this.#epochs;
   }
 
-  /** `epochs`, and the record that contains them. */
+  /** The keyring's epochs, and the record that contains them. */
   get stored(): KeyringEpochs {
     return { epochs: this.#epochs, records: new Map([[KEYRING_RECORD, this.#record]]) };
   }
@@ -123,7 +121,7 @@ export class KeyringKeeper implements Disposable {
     return this.#root;
   }
 
-  /** Called with each new barrier, and with `undefined` when the node is sealed. */
+  /** Registers a listener for each new barrier. It gets `undefined` when the node is sealed. */
   onBarrier(listener: (barrier: Barrier | undefined) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -149,7 +147,7 @@ export class KeyringKeeper implements Disposable {
     return this.#seal(root, keyring);
   }
 
-  /** The present keyring, sealed under another root, for a rotation of the root. Call it inside `alone`. */
+  /** The present keyring, sealed under another root, for a rotation of the root. Call it inside `exclusively`. */
   resealed(root: Root): Uint8Array {
     using keyring = this.#read().keyring;
     return this.#seal(root, keyring);
@@ -162,7 +160,7 @@ export class KeyringKeeper implements Disposable {
    * keyring.
    * @throws StrongroomError `seal.sealed`, `barrier.wrong-key`
    */
-  takenOver(foreign: SnapshotKeyring): ReadonlyMap<string, Uint8Array> {
+  prepareTakeOver(foreign: SnapshotKeyring): ReadonlyMap<string, Uint8Array> {
     const [own, present] = [this.#root, this.#barrier];
     if (own === undefined || present === undefined) throw sealed();
     using keyring = this.#openSnapshotKeyring(foreign);
@@ -180,10 +178,10 @@ export class KeyringKeeper implements Disposable {
   }
 
   /**
-   * A barrier for the content of a snapshot, which the caller disposes. See `takenOver`.
+   * A barrier for the content of a snapshot, which the caller disposes. See `prepareTakeOver`.
    * @param sealWrapKey the snapshot's key, because this cluster may have another one for the same epoch.
    */
-  openedElsewhere(foreign: SnapshotKeyring, sealWrapKey: SealWrapKey): Barrier {
+  openSnapshotBarrier(foreign: SnapshotKeyring, sealWrapKey: SealWrapKey): Barrier {
     using keyring = this.#openSnapshotKeyring(foreign);
     return createBarrier({ keyring, random: this.#random, sealWrapKey });
   }
@@ -196,7 +194,7 @@ export class KeyringKeeper implements Disposable {
   }
 
   /** Runs `task` while this node makes no other change to the keyring. The node must be the leader. */
-  alone<T>(task: () => Promise<T>): Promise<T> {
+  exclusively<T>(task: () => Promise<T>): Promise<T> {
     return this.#changes.run(KEYRING_RECORD, task);
   }
 
@@ -208,14 +206,14 @@ export class KeyringKeeper implements Disposable {
   /** Whether stored records may be under an old epoch, or an unused epoch may be dropped. */
   needsSweep(): boolean {
     const isOld = this.#epochs.length > 1 && this.#barrier?.epoch !== this.#cleanSince;
-    return isOld || this.restedEpochs().length > 0;
+    return isOld || this.retiredEpochs().length > 0;
   }
 
   /**
    * Epochs that have been out of use for long enough. Read them before a sweep, and drop those under which it found
    * nothing. The epoch before the present one always stays, so that watchers survive a single rotation.
    */
-  restedEpochs(): readonly number[] {
+  retiredEpochs(): readonly number[] {
     const present = this.#barrier?.epoch ?? 0;
     const nowMs = this.#clock.monotonicMs();
     return this.#epochs.filter((epoch) => {
@@ -224,12 +222,12 @@ export class KeyringKeeper implements Disposable {
     });
   }
 
-  /** A whole sweep found nothing under epochs before this one. */
+  /** Records that a whole sweep found nothing under epochs before this one. */
   foundClean(epoch: number): void {
     this.#cleanSince = epoch;
   }
 
-  /** Everything that is still sealed under these epochs is lost: see `restedEpochs`. */
+  /** Removes epochs from the keyring. Everything that is still sealed under them is lost: see `retiredEpochs`. */
   async dropEpochs(epochs: readonly number[]): Promise<void> {
     if (epochs.length === 0) return;
     for (const epoch of epochs) await this.#change((keyring) => dropEpoch(keyring, epoch));
@@ -247,9 +245,9 @@ export class KeyringKeeper implements Disposable {
   }
 
   async #addWanted(): Promise<void> {
-    // Waits for other requests of the same turn.
+    // Waits one tick, so that requests of the same tick share one change of the keyring.
     await Promise.resolve();
-    await this.alone(async () => {
+    await this.exclusively(async () => {
       const added = this.#wanted;
       this.#wanted = [];
       this.#adding = undefined;
@@ -257,13 +255,13 @@ export class KeyringKeeper implements Disposable {
     });
   }
 
-  /** Everything in the namespace is unreadable from here on. */
+  /** Destroys a namespace's key, which makes everything in it unreadable. */
   async destroyNamespaceKey(namespace: Uuid): Promise<void> {
     await this.#change((keyring) => removeNamespaceKey(keyring, namespace));
   }
 
   #change(make: (keyring: Keyring) => Keyring): Promise<number> {
-    return this.alone(() => this.#changeAlone(make));
+    return this.exclusively(() => this.#changeAlone(make));
   }
 
   async #changeAlone(make: (keyring: Keyring) => Keyring): Promise<number> {
@@ -328,7 +326,7 @@ export class KeyringKeeper implements Disposable {
     }
   }
 
-  /** Root and keyring are replaced in one write, and the seal opens its envelopes only after that. */
+  /** Whether a keyring is under a root that this node has not opened yet. Both are replaced in one write. */
   #isOfNextRoot(held: Root): boolean {
     const layout = this.#records.get(LAYOUT_RECORD);
     return layout !== undefined && decodeLayout(layout.value).rootId !== held.id;

@@ -20,7 +20,7 @@ export interface Position {
 }
 
 /** Whether the caller that needs the leader could ask another node as well, or only this one. */
-export type LeaderHope = 'others' | 'this-node';
+export type LeaderFallback = 'others' | 'this-node';
 
 /**
  * How a node takes part in its cluster: a voter (or learner) through Raft, a read replica through the feed. The layers
@@ -29,18 +29,18 @@ export type LeaderHope = 'others' | 'this-node';
 export interface Participation extends AsyncDisposable {
   /** The identity of this process towards other nodes. */
   readonly self: SelfIdentity;
-  /** Undefined on a read replica. */
+  /** This node's Raft instance; undefined on a read replica. */
   readonly raft: RaftNode | undefined;
   /** Whether this node leads and has applied everything that was acknowledged before. */
   isLeader(): boolean;
-  /** 0 while none is known. */
+  /** The leader's id; 0 while none is known. */
   leader(): number;
   /**
    * The node for requests that only the leader can answer. It is this node itself if it is a ready leader. With
    * `'others'` it does not wait while this node is cut off.
    * @throws StrongroomError `raft.no-leader`
    */
-  whenLeaderKnown(signal: Cancellation, hope: LeaderHope): Promise<number>;
+  whenLeaderKnown(signal: Cancellation, fallback: LeaderFallback): Promise<number>;
   /** Another node to try after those in `tried` found no leader; undefined if none is known. */
   anotherWay(tried: ReadonlySet<number>): number | undefined;
   /** @throws StrongroomError `raft.not-leader`, `raft.outcome-unknown` */

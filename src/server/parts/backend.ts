@@ -4,7 +4,7 @@ import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper } from '../keys/keyring-keeper.ts';
 import type { PeerCalls } from '../peers/peer-exchange.ts';
 import { RESTORING_RECORD } from '../snapshots/retained-records.ts';
-import { askLeaderOnly } from './ask-leader.ts';
+import { forwardToLeader } from './forward-to-leader.ts';
 
 /**
  * How long to wait for a leader, in election timeouts. Most elections are over by then, and the client of a node that
@@ -14,7 +14,7 @@ const LEADERLESS_TIMEOUTS = 1.5;
 
 export interface NodeBackend extends VaultBackend {
   /** Lets the restore itself read the state, which is closed to all others meanwhile. */
-  duringRestore<T>(look: () => T): T;
+  duringRestore<T>(read: () => T): T;
 }
 
 /** Connects the vault to the node: storage, keys, Raft and the other nodes. */
@@ -44,11 +44,11 @@ export function backendOf(
       }
       return keyring.barrier();
     },
-    duringRestore(look) {
-      // Only for this synchronous call, so that no other code can use it.
+    duringRestore(read) {
+      // The state is only visible during this synchronous call, so that no other code can use it.
       restoring.maySee = true;
       try {
-        return look();
+        return read();
       } finally {
         restoring.maySee = false;
       }
@@ -62,7 +62,7 @@ export function backendOf(
     async forward(request) {
       using limit = withTimeout(request.signal, patienceMs);
       const first = await participation.whenLeaderKnown(limit, 'others');
-      const answer = await askLeaderOnly(participation, { first, self: identity.node }, (node) =>
+      const answer = await forwardToLeader(participation, { first, self: identity.node }, (node) =>
         calls.forward(node, request),
       );
       if (answer !== undefined) return answer;

@@ -4,7 +4,7 @@ import type { Foundation } from '../foundation.ts';
 
 /** The pause after a request for a certificate, because the leader may find that a host does not lead here. */
 const AGAIN_MS = 5 * 60_000;
-/** Until this time has passed, there may only be no leader yet. */
+/** How long after the start a missing host is not reported, because there may be no leader yet. */
 const LEADER_WAIT_MS = 30_000;
 
 /** Checks whether this node's certificate covers every host in its member record. */
@@ -14,7 +14,7 @@ export class CertificateHosts {
     'records' | 'members' | 'identity' | 'peers' | 'clock' | 'log'
   >;
   #lackingSinceMs: number | undefined;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #requestedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(foundation: Foundation) {
     this.#foundation = foundation;
@@ -31,8 +31,8 @@ export class CertificateHosts {
     const nowMs = clock.monotonicMs();
     this.#lackingSinceMs ??= nowMs;
     if (nowMs - this.#lackingSinceMs < LEADER_WAIT_MS) return true;
-    if (nowMs - this.#askedAtMs < AGAIN_MS) return false;
-    this.#askedAtMs = nowMs;
+    if (nowMs - this.#requestedAtMs < AGAIN_MS) return false;
+    this.#requestedAtMs = nowMs;
     log.warn(
       { hosts },
       'The certificate lacks hosts of this node: it could not be renewed, or the leader finds that they do not lead here. Correct api.advertise, or allow them: strongroom operator members allow-host',

@@ -4,14 +4,14 @@ import { type NodeId, openPeerClient } from '../../raft/index.ts';
 import { quietLogger } from '../../telemetry/index.ts';
 import { decodeMessage, encodeMessage, type messages, methods } from '../../wire/index.ts';
 import type { PeerContact } from '../cluster/members.ts';
-import { placesSchema } from '../cluster/peer-request.ts';
+import { contactsSchema } from '../cluster/peer-request.ts';
 import { Search } from '../cluster/search.ts';
 import type { Foundation } from '../foundation.ts';
 import { peerChannelCredentials } from '../peers/peer-credentials.ts';
 import { PeerCalls } from '../peers/peer-exchange.ts';
 import { PeerLinks } from '../peers/peer-links.ts';
 
-/** Enough for the handshakes and an answer from the other side of the world. */
+/** Timeout of a query: enough for the handshakes and an answer from the other side of the world. */
 const ANSWER_MS = 2_000;
 
 /** Finds members whose addresses differ from their records, and sends this node's address to all of them. */
@@ -25,7 +25,7 @@ export function openMemberSearch(foundation: Foundation): Search {
     self,
     members,
     isWell: () => participation.position().healthy,
-    tell: (place) => report(foundation, place, self.peerAddress),
+    announce: (contact) => report(foundation, contact, self.peerAddress),
     contacts: config.join?.addresses ?? [],
     locate: (address) => locate(foundation, address),
     clock,
@@ -34,7 +34,7 @@ export function openMemberSearch(foundation: Foundation): Search {
   });
 }
 
-/** Uses a separate connection, because all others go to the member's known address. */
+/** Sends this node's address to a member, on a separate connection, because all others go to its known address. */
 async function report(
   { participation, identity, peers, clock }: Foundation,
   { node, peerAddress }: PeerContact,
@@ -50,12 +50,12 @@ async function report(
     log: quietLogger,
   });
   try {
-    const answer = await new PeerCalls(links).ask(
+    const answer = await new PeerCalls(links).request(
       node as NodeId,
       { kind: 'here-i-am', peerAddress: ownAddress },
       AbortSignal.timeout(ANSWER_MS),
     );
-    return placesSchema.parse(answer).places;
+    return contactsSchema.parse(answer).places;
   } catch (error) {
     // The member is there, but its version does not know this request.
     return hasCode(error, 'request.invalid') ? [] : undefined;
@@ -64,7 +64,7 @@ async function report(
 
 type Located = messages.ClusterLocateResponse;
 
-/** The answer need not be trusted, because the member has to show its certificate at that address. */
+/** Finds the member behind an API address. The answer is not trusted: the member must show its certificate there. */
 async function locate(
   { config, identity, peers }: Foundation,
   apiAddress: string,

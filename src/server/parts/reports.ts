@@ -52,7 +52,7 @@ export function reportOf(
     seal: {
       state: status.state,
       restartReady: status.restartReady,
-      // Shown next to the seal, where operators look first, unless the seal itself has a reason.
+      // The reason is shown next to the seal, where operators look first, unless the seal has its own.
       reason: status.reason || reason || crowds,
       lastProofAtMs: status.lastProofAtMs,
       slots: status.slots.map(({ name, kind, health, kekFingerprint, kekGeneration, reason }) => ({
@@ -71,15 +71,15 @@ export function reportOf(
 export async function collectReports(
   foundation: Foundation,
   own: () => NodeReport,
-  ask: (node: number, signal: Cancellation) => Promise<NodeReport>,
+  query: (node: number, signal: Cancellation) => Promise<NodeReport>,
   signal: Cancellation,
 ): Promise<ReadonlyMap<number, NodeReport | undefined>> {
   using limit = withTimeout(signal, REPORT_MS);
   const self = foundation.identity.node;
-  const asked = foundation.members.all().map(async ({ node }) => {
+  const queries = foundation.members.all().map(async ({ node }) => {
     if (node === self) return [node, own()] as const;
-    const report = await ask(node, limit).catch(() => undefined);
+    const report = await query(node, limit).catch(() => undefined);
     return [node, report] as const;
   });
-  return new Map(await Promise.all(asked));
+  return new Map(await Promise.all(queries));
 }

@@ -9,16 +9,16 @@ import type {
 } from '@grpc/grpc-js';
 import { Http2Connections, StreamingCall, UnfinishedMessages } from '../../api/index.ts';
 import { type Clock, StrongroomError } from '../../lib/index.ts';
-import { type Calling, IncomingCall } from './incoming-call.ts';
+import { IncomingCall, type PeerConnection } from './incoming-call.ts';
 
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const UNFINISHED_BYTES_MAX = 512 * 1024 * 1024;
-/** Callers use a separate connection, with one stream, for each purpose, so many streams cannot come from them. */
+/** Limit for the streams of a connection. Nodes use a separate connection with one stream for each purpose. */
 const CONNECTION_STREAMS_MAX = 100;
 const KEEP_ALIVE = { everyMs: 5_000, answerMs: 5_000 };
 
 /** Handles a call whose messages are bytes. */
-export type AnswerCall = (call: StreamingCall, from: Calling) => void;
+export type AnswerCall = (call: StreamingCall, from: PeerConnection) => void;
 
 export interface CallPortOptions {
   readonly clock: Clock;
@@ -26,9 +26,9 @@ export interface CallPortOptions {
    * The caller on a connection; undefined if the connection is closed.
    * @param peer the address and port of the connection.
    */
-  readonly callerAt: (peer: string) => Calling | undefined;
+  readonly callerAt: (peer: string) => PeerConnection | undefined;
   /** The trailers that end a refused call; undefined if the caller may call. */
-  readonly refusalOf?: (from: Calling) => OutgoingHttpHeaders | undefined;
+  readonly refusalOf?: (from: PeerConnection) => OutgoingHttpHeaders | undefined;
   /** Called when a caller has sent its first bytes. */
   readonly onGreeting?: (from: Pick<Socket, 'remoteAddress' | 'remotePort'>) => void;
   /** Streams that a connection may have at once. */
@@ -60,7 +60,7 @@ export class CallPort implements Pick<Server, 'addService'> {
     this.#answers.set(path, answer);
   }
 
-  /** Accepts services in the way of gRPC's own servers. All their methods have messages in both directions. */
+  /** Adds a service as gRPC's own servers do. All its methods must stream in both directions. */
   addService(methods: ServiceDefinition, handlers: UntypedServiceImplementation): void {
     for (const [name, method] of Object.entries(methods)) {
       const answer = handlers[name] as handleBidiStreamingCall<unknown, unknown>;

@@ -14,7 +14,7 @@ import { PeerLink, type PeerLinkOptions } from './peer-link.ts';
 
 export interface PeerLinksOptions {
   readonly self: SelfIdentity;
-  /** Called for each connection, because certificates are renewed while the node runs. */
+  /** Returns the TLS credentials. Called for each connection, because certificates are renewed while the node runs. */
   readonly credentials: (peer: NodeId) => ChannelCredentials;
   readonly keys?: PeerLinkOptions['keys'];
   readonly clock: Clock;
@@ -28,16 +28,16 @@ export interface PeerLinksOptions {
 }
 
 const CONNECT_TIMEOUT_MS = 3000;
-/** No request waits for this second attempt. On some machines, each handshake takes longer than callers wait. */
-const PATIENT_TIMEOUT_MS = 60_000;
+/** Timeout of the background attempt to connect, for machines on which handshakes take longer than callers wait. */
+const BACKGROUND_TIMEOUT_MS = 60_000;
 const BACKOFF = { minMs: 50, maxMs: 2_000 };
-/** A node that restarts is back before this many failures, so there is one warning, for a node that is not. */
+/** Number of failed connections before a warning. A node that only restarts is back sooner. */
 const FAILURES_USUAL = 10;
 
 interface Peer {
   link: PeerLink | undefined;
   /** A second attempt to connect, without calls. It replaces `link` once the node has accepted it. */
-  patient: PeerLink | undefined;
+  backgroundLink: PeerLink | undefined;
   linkedAtMs: number;
   failures: number;
   retryAtMs: number;
@@ -80,9 +80,9 @@ export class PeerLinks implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
-    for (const { link, patient } of this.#peers.values()) {
+    for (const { link, backgroundLink } of this.#peers.values()) {
       link?.close();
-      patient?.close();
+      backgroundLink?.close();
     }
     this.#peers.clear();
   }
@@ -92,7 +92,7 @@ export class PeerLinks implements AsyncDisposable {
     if (known !== undefined) return known;
     const peer: Peer = {
       link: undefined,
-      patient: undefined,
+      backgroundLink: undefined,
       linkedAtMs: 0,
       failures: 0,
       retryAtMs: Number.NEGATIVE_INFINITY,
@@ -107,10 +107,10 @@ export class PeerLinks implements AsyncDisposable {
     const peer = this.#peer(node);
     const { clock, knocks } = this.#options;
     const credentials = this.#options.credentials(node);
-    if (peer.patient?.accepted === true && peer.link?.accepted !== true) {
+    if (peer.backgroundLink?.accepted === true && peer.link?.accepted !== true) {
       peer.link?.close();
-      peer.link = peer.patient;
-      peer.patient = undefined;
+      peer.link = peer.backgroundLink;
+      peer.backgroundLink = undefined;
       peer.failures = 0;
       peer.lastError = undefined;
     }
@@ -137,7 +137,7 @@ export class PeerLinks implements AsyncDisposable {
       if (link.accepted || peer.link !== link) return;
       knocks?.silent(address, peer.onBack);
       link.close();
-      this.#beginPatiently(peer, node, address);
+      this.#connectInBackground(peer, node, address);
     });
     return link;
   }
@@ -150,16 +150,16 @@ export class PeerLinks implements AsyncDisposable {
     return link;
   }
 
-  #beginPatiently(peer: Peer, node: NodeId, address: string): void {
-    if (peer.patient !== undefined || this.#stop.signal.aborted) return;
-    const patient = this.#begin(peer, node, address);
-    peer.patient = patient;
-    this.#options.clock.after(PATIENT_TIMEOUT_MS, () => {
-      if (peer.patient === patient) patient.close();
+  #connectInBackground(peer: Peer, node: NodeId, address: string): void {
+    if (peer.backgroundLink !== undefined || this.#stop.signal.aborted) return;
+    const backgroundLink = this.#begin(peer, node, address);
+    peer.backgroundLink = backgroundLink;
+    this.#options.clock.after(BACKGROUND_TIMEOUT_MS, () => {
+      if (peer.backgroundLink === backgroundLink) backgroundLink.close();
     });
   }
 
-  /** An attempt to connect from before the node was back is lost, and there is no reason to wait any longer. */
+  /** Allows an immediate reconnect to a node that is back, and drops an attempt from before, which is lost. */
   #back(peer: Peer, knockedAtMs: number): void {
     const { link } = peer;
     if (link !== undefined && !link.accepted && peer.linkedAtMs < knockedAtMs) link.close();
@@ -168,7 +168,7 @@ export class PeerLinks implements AsyncDisposable {
   }
 
   #closed(peer: Peer, link: PeerLink, error: StrongroomError): void {
-    if (peer.patient === link) peer.patient = undefined;
+    if (peer.backgroundLink === link) peer.backgroundLink = undefined;
     if (peer.link !== link) return;
     peer.link = undefined;
     peer.failures = link.accepted ? 0 : peer.failures + 1;

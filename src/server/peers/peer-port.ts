@@ -5,7 +5,7 @@ import type { ConnectionGate } from '../../api/index.ts';
 import { type Clock, TcpPort } from '../../lib/index.ts';
 import type { NodeTls } from '../certificates/index.ts';
 import { type AnswerCall, CallPort } from './call-port.ts';
-import type { Calling } from './incoming-call.ts';
+import type { PeerConnection } from './incoming-call.ts';
 import { peerContext } from './peer-credentials.ts';
 import type { PeerGate } from './peer-gate.ts';
 
@@ -13,7 +13,7 @@ const HTTP2 = 'h2';
 
 export interface PeerPortOptions {
   readonly tls: NodeTls;
-  /** By default, every node with a certificate of the CA may call. */
+  /** Decides which nodes may call. By default, every node with a certificate of the CA may. */
   readonly members?: PeerGate;
   readonly clock: Clock;
 }
@@ -26,8 +26,8 @@ export class PeerPort implements Pick<Server, 'addService'>, Disposable {
   readonly #members: PeerGate | undefined;
   readonly #calls: CallPort;
   readonly #tls;
-  /** By address and port. */
-  readonly #callers = new Map<string, Calling>();
+  /** The connected callers, by address and port. */
+  readonly #callers = new Map<string, PeerConnection>();
   #gate: ConnectionGate | undefined;
   #tcp: TcpPort | undefined;
 

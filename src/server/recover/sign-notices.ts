@@ -44,7 +44,7 @@ export async function markGoneNodes(
   for (const { name, node, notice } of await noticesThat(records, ({ isMarked }) => !isMarked)) {
     await seal.markGone(node);
     await replace(records, name, { ...notice, isMarked: true }, signal);
-    log.info({ gone: node }, 'Told the HSMs that a node is gone for good');
+    log.info({ gone: node }, 'Marked a node in the HSMs as gone for good');
   }
 }
 
@@ -57,7 +57,7 @@ async function noticesThat(records: SystemRecords, isWanted: (notice: EndNotice)
   });
 }
 
-/** If the notice was changed meanwhile, the next run tries again. */
+/** Updates a stored notice. If it was changed meanwhile, the next run tries again. */
 async function replace(
   records: SystemRecords,
   name: string,

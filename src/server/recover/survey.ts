@@ -11,10 +11,10 @@ export interface Surveyed {
   readonly kind: string;
   readonly apiAddress: string;
   readonly answers: boolean;
-  /** The end of its log. A node with a later term, or a later index in the same term, has more data. 0 if unknown. */
+  /** The end of the node's log; 0 if unknown. A later term, or a later index in the same term, means more data. */
   readonly logTerm: number;
   readonly logIndex: number;
-  /** At this time it certainly had everything that was acknowledged; 0 if unknown. */
+  /** When the node last certainly had everything that was acknowledged; 0 if unknown. */
   readonly completeAtMs: number;
 }
 
@@ -22,7 +22,7 @@ export interface Surveyed {
 export interface Survey {
   /** Every voter. If none of them answers, also the other nodes that do. */
   readonly nodes: readonly Surveyed[];
-  /** 0 while there is no leader. */
+  /** The leader's id; 0 while there is none. */
   readonly leader: number;
   /** Why this node must not write off the nodes that do not answer; undefined if it may. */
   readonly refusal: string | undefined;
@@ -36,12 +36,12 @@ export function survey(
   reports: ReadonlyMap<number, NodeReport | undefined>,
 ): Survey {
   const known = new Map(members.map((member) => [member.node, member]));
-  const lookAt = (node: number) => surveyed(node, known.get(node), reports.get(node));
-  const voters = membership.voters.map(lookAt);
+  const inspect = (node: number) => surveyed(node, known.get(node), reports.get(node));
+  const voters = membership.voters.map(inspect);
   const left = voters.filter(({ answers }) => answers);
   const others = members
     .filter(({ node }) => !membership.voters.some((voter) => voter === node))
-    .map(({ node }) => lookAt(node))
+    .map(({ node }) => inspect(node))
     .filter(({ answers }) => answers);
   const leader = [...reports.values()].find((report) => report?.role === 'leader')?.node ?? 0;
   const refusal =
@@ -92,7 +92,7 @@ function whyNot(
     return `${named(forgetful)} has lost its disk and can agree to nothing: stop it, and it counts as gone`;
   }
   const ahead = (left.length > 0 ? left : others).find((one) => knowsMore(one, own));
-  return ahead && `${named(ahead)} knows more: ask that one`;
+  return ahead && `${named(ahead)} has more data: run this there`;
 }
 
 const named = ({ node, name, apiAddress }: Surveyed) => `node ${node} (${name}, ${apiAddress})`;

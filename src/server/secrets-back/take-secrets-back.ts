@@ -3,7 +3,7 @@ import type { RestoreSecretsRequest } from '../../vault/index.ts';
 import type { messages, ResponseOf } from '../../wire/index.ts';
 import type { FoundRecord, KeyRange, SearchedSnapshot } from './search-snapshot.ts';
 
-/** Histories are small, and this many fit into memory. */
+/** Limit for the secrets of one restore. Their histories are small, and this many fit into memory. */
 const SECRETS_MAX = 100_000;
 /** The size of one request, without the keyring. A larger secret is sent alone. */
 const BATCH_BYTES = 512 * 1024;
@@ -22,7 +22,9 @@ export type RequestedSecrets = Pick<
   | 'reviveDestroyed'
 >;
 
-type Ask = (request: RestoreSecretsRequest) => Promise<ResponseOf<'cluster.restoreSecrets'>>;
+type SendRequest = (
+  request: RestoreSecretsRequest,
+) => Promise<ResponseOf<'cluster.restoreSecrets'>>;
 
 interface Picked {
   readonly history: FoundRecord;
@@ -37,17 +39,17 @@ interface Picked {
  */
 export async function* takeSecretsBack(
   snapshot: SearchedSnapshot,
-  asked: RequestedSecrets,
-  ask: Ask,
+  request: RequestedSecrets,
+  send: SendRequest,
 ): AsyncGenerator<readonly messages.ClusterRestoredSecret[]> {
   const { clusterId, takenAtMs, seal } = snapshot;
   /** The records of the namespace and the mount, which each request needs. */
-  const places: FoundRecord[] = [];
+  const parents: FoundRecord[] = [];
   const step = (name: string, records: readonly FoundRecord[] = []) =>
-    ask({ ...asked, clusterId, takenAtMs, seal, step: name, records: [...places, ...records] });
+    send({ ...request, clusterId, takenAtMs, seal, step: name, records: [...parents, ...records] });
   let answer = await step('');
   while (answer.next === 'namespace' || answer.next === 'mount') {
-    places.push(...(await allOf(snapshot, answer.wanted[0])));
+    parents.push(...(await allOf(snapshot, answer.wanted[0])));
     answer = await step(answer.next);
   }
   const picked: Picked[] = [];
@@ -126,6 +128,6 @@ function sizeOf({ key, value }: FoundRecord): number {
 function tooMany(): StrongroomError {
   return new StrongroomError(
     'request.too-large',
-    `Cannot take back over ${SECRETS_MAX} secrets at once: name a folder below, or restore the whole snapshot`,
+    `Cannot restore more than ${SECRETS_MAX} secrets at once: name a folder below, or restore the whole snapshot`,
   );
 }

@@ -5,7 +5,7 @@ import { restoredSealWrap, SEAL_WRAP_RECORD, type Seal } from '../../seal/index.
 import { KEYRING_RECORD } from '../../vault/index.ts';
 import type { Foundation } from '../foundation.ts';
 import type { KeyringKeeper, Root } from '../keys/keyring-keeper.ts';
-import { openRoot, recordsElsewhere } from '../keys/open-root.ts';
+import { externalRecords, openRoot } from '../keys/open-root.ts';
 import { slotConfigOf } from '../keys/slots.ts';
 import type { ForeignState } from './snapshot-keeper.ts';
 
@@ -18,7 +18,7 @@ export class ForeignSeals {
   readonly #keyring: KeyringKeeper;
   readonly #seal: Pick<Seal, 'openSnapshotSealWrap'>;
   readonly #pinGuard: PinGuard;
-  /** By cluster, so that a second try does not send a token a PIN again that it has rejected. */
+  /** The seal's notes by cluster, so that a second try does not send a token a PIN that it has already rejected. */
   readonly #notes = new Map<string, SealNotes>();
 
   /** @param pinGuard that of the node's own seal, because the PINs are the same. */
@@ -53,14 +53,14 @@ export class ForeignSeals {
     if (blob === undefined) throw closed(clusterId, 'it has no keyring');
     const sealWrap = await this.#sealWrapOf(read);
     if (foreign.isOfPresentRoot) {
-      return new Map([...this.#keyring.takenOver({ clusterId, blob }), ...sealWrap]);
+      return new Map([...this.#keyring.prepareTakeOver({ clusterId, blob }), ...sealWrap]);
     }
     const root = await this.rootOf(clusterId, read, shares);
     using _key = root.key;
-    return new Map([...this.#keyring.takenOver({ root, clusterId, blob }), ...sealWrap]);
+    return new Map([...this.#keyring.prepareTakeOver({ root, clusterId, blob }), ...sealWrap]);
   }
 
-  /** This key is not sealed under the root key. From now on, this node's HSMs try to open it, and then protect it. */
+  /** Takes over the snapshot's seal-wrap key, which is not under the root key. This node's HSMs then try to open it. */
   async #sealWrapOf(
     read: (name: string) => Uint8Array | undefined,
   ): Promise<ReadonlyMap<string, Uint8Array>> {
@@ -95,7 +95,7 @@ export class ForeignSeals {
       clusterId,
       nodeId: identity.node,
       slots: config.seal.slots.map((slot) => slotConfigOf(slot, config, askPin)),
-      records: recordsElsewhere(read, notes),
+      records: externalRecords(read, notes),
       shares,
       clock,
       random,
@@ -107,7 +107,7 @@ export class ForeignSeals {
   }
 }
 
-/** Only reads, because nothing is written to the staged state. */
+/** Returns a read-only view, because nothing is written to the staged state. */
 function readerOf({ store }: ForeignState): (name: string) => Uint8Array | undefined {
   return (name) => {
     using view = store.view();

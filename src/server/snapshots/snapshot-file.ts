@@ -9,13 +9,13 @@ export const SNAPSHOT_FILE_FORMAT = 1;
 const MAGIC = `strongroom snapshot ${SNAPSHOT_FILE_FORMAT}\n`;
 /** The format of the list of a backup in pieces, which is not a snapshot by itself: see `backups/pieces/`. */
 export const PIECE_LIST_FORMAT = 2;
-/** A later format has a higher number in the same place. */
+/** Matches the first line of a snapshot in any format. A later format has a higher number. */
 const ANY_MAGIC = /^strongroom snapshot (\d{1,6})\n/;
 const LENGTH_BYTES = 4;
 const FRAME_BYTES_MAX = 1024 * 1024;
 
 const nodes = z.array(z.number().int().positive()).max(10_000);
-/** Unknown fields of a later release are ignored. If a restore needed them, the format would have another number. */
+/** The snapshot's header. Unknown fields are ignored, because any that a restore needs would be a new format. */
 const headerSchema = z.object({
   clusterId: z.string(),
   takenAtMs: z.number(),
@@ -92,13 +92,13 @@ export async function openSnapshotFile(bytes: AsyncIterable<Uint8Array>): Promis
 /**
  * Reads a file to its end, and checks everything that can be checked without a seal.
  *
- * @param look called with each record, sorted by key.
+ * @param visit called with each record, sorted by key.
  * @returns its header, and the size of its content in bytes.
  * @throws StrongroomError `store.snapshot-invalid`
  */
 export async function verifySnapshotFile(
   file: AsyncIterable<Uint8Array>,
-  look?: (key: Uint8Array, value: Uint8Array) => void,
+  visit?: (key: Uint8Array, value: Uint8Array) => void,
 ): Promise<{ readonly header: SnapshotHeader; readonly bytes: number }> {
   const { header, meta, chunks } = await openSnapshotFile(file);
   let bytes = 0;
@@ -109,14 +109,14 @@ export async function verifySnapshotFile(
     }
   }
   try {
-    await verifySnapshot(meta, counted(), look);
+    await verifySnapshot(meta, counted(), visit);
   } catch (error) {
     throw failureOfFile(error);
   }
   return { header, bytes };
 }
 
-/** The store's messages are for nodes that install a snapshot. These are for people who have a file. */
+/** Rewords an error of the store for people who have a snapshot file, instead of nodes that install one. */
 export function failureOfFile(error: unknown): unknown {
   const why = error instanceof StrongroomError ? error.cause : undefined;
   if (why instanceof NewerFormatError) return newer(why.message);
@@ -157,10 +157,10 @@ export function requireFormat(start: string): void {
   }
   throw format > SNAPSHOT_FILE_FORMAT
     ? newer(`its format is ${format}, this one reads ${SNAPSHOT_FILE_FORMAT}`)
-    : invalid('it is no snapshot of Strongroom');
+    : invalid('it is not a Strongroom snapshot');
 }
 
-/** A separate error, because another copy would not help. */
+/** The error for a snapshot of a later release. It is separate, because another copy would not help. */
 function newer(why: string): StrongroomError {
   return new StrongroomError(
     'store.too-new',

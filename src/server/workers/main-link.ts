@@ -44,13 +44,13 @@ export class MainLink {
   async forward(request: VaultRequest): Promise<VaultAnswer> {
     const { behalf, ...call } = callOnBehalf(request);
     const { isCounted = false, signal } = request;
-    const asked = { ...call, behalf: { ...behalf, isCounted } };
-    const bytes = await this.#session.call(asked, undefined, signal);
+    const input = { ...call, behalf: { ...behalf, isCounted } };
+    const bytes = await this.#session.call(input, undefined, signal);
     return decodeAnswer(request.operation, bytes);
   }
 
   /** Sends a request of the worker itself. @throws StrongroomError */
-  ask(operation: string, request: Uint8Array, signal?: Cancellation): Promise<Uint8Array> {
+  request(operation: string, request: Uint8Array, signal?: Cancellation): Promise<Uint8Array> {
     return this.#session.call({ operation: `worker.${operation}`, request }, undefined, signal);
   }
 }

@@ -17,7 +17,7 @@ import { type Refusal, recordRefusal } from './worker-vault.ts';
 
 /** The longest path of a socket on Linux has 107 bytes; on macOS, 103. */
 const SOCKET_PATH_MAX = 100;
-/** A worker has limited the streams of its clients already. */
+/** Limit for a worker's streams. It is high, because the worker has limited those of its clients already. */
 const STREAMS_MAX = 65_536;
 const NOTHING = new Uint8Array();
 
@@ -28,9 +28,9 @@ export interface MainPortParts {
     RunningVault,
     'handle' | 'refused' | 'watch' | 'appendAudit' | 'ruleUses' | 'traffic'
   >;
-  readonly deliveries: Pick<Deliveries, 'giveBack'>;
+  readonly deliveries: Pick<Deliveries, 'requeue'>;
   readonly snapshots: SnapshotControls;
-  /** An index that was committed after the call. */
+  /** Returns an index that was committed after the call. Callers share rounds, so one can't be cancelled. */
   readonly readIndex: () => Promise<number>;
   /** Adds the feed of the committed log. */
   readonly feed: (port: CallPort) => void;
@@ -43,9 +43,9 @@ export interface MainPortParts {
  * could read the node's memory anyway, so a worker needs no other proof.
  */
 export class MainPort implements AsyncDisposable {
-  /** For everything but what each read needs. */
+  /** The socket for everything except the read path. */
   readonly path: string;
-  /** See `ReadLink`. */
+  /** The socket for the read path: see `ReadLink`. */
   readonly readPath: string;
   readonly #folder: string;
   readonly #calls: CallPort;
@@ -131,7 +131,7 @@ async function answerWorker(
     case 'worker.refused':
       return utf8Bytes(JSON.stringify(await recordRefusal(vault, JSON.parse(text) as Refusal)));
     case 'worker.deliveries':
-      deliveries.giveBack(JSON.parse(text) as Parameters<Deliveries['giveBack']>[0]);
+      deliveries.requeue(JSON.parse(text) as Parameters<Deliveries['requeue']>[0]);
       return NOTHING;
     case 'worker.traffic':
       vault.traffic.join(JSON.parse(text) as Parameters<RunningVault['traffic']['join']>[0]);

@@ -1,9 +1,9 @@
-/** One more process of a node, which starts and ends it. */
+/** The entry point of a worker process, which the node's main process starts and ends. */
 import type { Socket } from 'node:net';
 import { PortIdentity } from '../../api/index.ts';
 import { hasCode } from '../../lib/index.ts';
 import { pinoLogger, promMetrics } from '../../telemetry/index.ts';
-import { letHeapGrow } from '../heap-growth.ts';
+import { tuneHeapGrowth } from '../heap-growth.ts';
 import {
   type FromWorker,
   type ToWorker,
@@ -38,7 +38,7 @@ process.on('message', (message: ToWorker, socket?: Socket) => {
   else if (message.kind === 'identity' && facts === undefined)
     identity = new PortIdentity(message.own, message.aside);
   else if (message.kind === 'facts' && facts === undefined) {
-    // The last of the messages that a worker needs to start.
+    // This is the last of the messages that a worker needs to start.
     facts = message;
     void run();
   } else early.push([message, socket]);
@@ -60,10 +60,10 @@ async function run(): Promise<void> {
     report({ kind: 'alive' }, () => process.exit(because === 'stopped' ? 0 : status));
   };
   try {
-    const parts = { log, metrics: promMetrics(), tell: report, end };
+    const parts = { log, metrics: promMetrics(), sendToMain: report, end };
     const started = await Worker.start(start, { facts, identity }, parts);
     worker = started;
-    letHeapGrow();
+    tuneHeapGrowth();
     for (const [message, socket] of early.splice(0)) started.receive(message, socket);
     report({ kind: 'ready' });
   } catch (error) {

@@ -33,9 +33,9 @@ import { ReadLink } from './read-link.ts';
 import { snapshotsOfMain } from './snapshot-calls.ts';
 import { isForMain, workerVault } from './worker-vault.ts';
 
-/** The main process has the number of the node. A follower needs another one, which no node ever gets. */
+/** The first follower id for workers. The main process has the node's id, and no node ever gets one this high. */
 const FIRST_NUMBER = 2 ** 32;
-/** Soon enough for people who watch who has a new password. */
+/** Interval of delivery reports, soon enough for people who watch who has a new password. */
 const DELIVERIES_MS = 500;
 const DELIVERIES_MAX = 1_000;
 const RULE_USES_MS = 60_000;
@@ -47,7 +47,7 @@ const PROBE_MS = 250;
 export interface WorkerParts {
   readonly log: Logger;
   readonly metrics: PromMetrics;
-  readonly tell: (message: FromWorker) => void;
+  readonly sendToMain: (message: FromWorker) => void;
   /** Ends this process, because it cannot go on. */
   readonly end: (because: unknown) => void;
 }
@@ -92,7 +92,7 @@ export class Worker {
     const jobs = { clock, log, metrics };
     await loadSodium();
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    // The main process counts what is applied to the state of the node, and would count it twice.
+    // The copy has no metrics, because the main process already counts what is applied to the node's state.
     const ofCopy = { clock, log, metrics: quietMetrics, onFailed: parts.end };
     const opened = { ...ofCopy, dataDir: folder };
     const { store, rebuilding } = await openState(opened);
@@ -145,13 +145,13 @@ export class Worker {
     const deliveries = new Deliveries(handedOut, backend, clock);
     const auditKey = new AuditKey();
     keyring.onBarrier((barrier) => auditKey.use(barrier));
-    const elsewhere = {} as never;
+    const mainOnly = {} as never;
     const own = createVault({
       backend: { ...backend, deliveries },
-      // Their operations run in the main process.
-      seal: elsewhere,
-      cluster: elsewhere,
-      recovery: elsewhere,
+      // These operations run in the main process.
+      seal: mainOnly,
+      cluster: mainOnly,
+      recovery: mainOnly,
       audit: {
         hashOf: (value: string | Uint8Array, isName?: boolean) => auditKey.hashOf(value, isName),
       } as never,
@@ -193,7 +193,7 @@ export class Worker {
       identity: first.identity,
       ...apiSettings(config, start.clientCa, log, start.processes),
       onGreeting: ({ remoteAddress, remotePort }) =>
-        parts.tell({ kind: 'greeted', from: { remoteAddress, remotePort } }),
+        parts.sendToMain({ kind: 'greeted', from: { remoteAddress, remotePort } }),
       clock,
       random,
       log: log.child({ part: 'api' }),
@@ -204,7 +204,7 @@ export class Worker {
     new BackgroundJob(jobs, {
       name: 'worker-alive',
       everyMs: ALIVE_MS,
-      run: () => parts.tell({ kind: 'alive' }),
+      run: () => parts.sendToMain({ kind: 'alive' }),
     });
     await freshness.renew(new AbortController().signal).catch(() => undefined);
     return new Worker(parts, { api, identity: first.identity, keyring, shown, healthListeners });
@@ -231,7 +231,7 @@ export class Worker {
         break;
       case 'metrics':
         void this.#parts.metrics.json().then((metrics) => {
-          this.#parts.tell({ kind: 'metrics', metrics });
+          this.#parts.sendToMain({ kind: 'metrics', metrics });
         });
         break;
       case 'stop':
@@ -240,7 +240,7 @@ export class Worker {
     }
   }
 
-  /** People unseal at the main process, so the clients of a sealed node have to connect again after their answer. */
+  /** Sets the root key. People unseal at the main process, so clients of a sealed worker are made to reconnect. */
   #useRoot(root: { readonly id: string; readonly key: Uint8Array } | undefined): void {
     if (root === undefined) {
       this.#keyring.close();
@@ -252,20 +252,20 @@ export class Worker {
     { id, isPlain }: ToWorker & { readonly kind: 'connection' },
     socket: Socket | undefined,
   ): void {
-    const { tell } = this.#parts;
-    // It was closed on the way.
-    if (socket === undefined) return tell({ kind: 'closed', id });
+    const { sendToMain } = this.#parts;
+    // The connection was closed while it was passed to this worker.
+    if (socket === undefined) return sendToMain({ kind: 'closed', id });
     this.#sockets.set(id, socket);
     socket.on('error', () => {});
     socket.once('close', () => {
       this.#sockets.delete(id);
-      tell({ kind: 'closed', id });
+      sendToMain({ kind: 'closed', id });
     });
     this.#api.take(socket, isPlain);
   }
 }
 
-/** Passes on what this worker has noted, so that the node reports it with its own. */
+/** Sends this worker's observations to the main process, which reports them with its own. */
 function report(
   jobs: ConstructorParameters<typeof BackgroundJob>[0],
   {
@@ -273,13 +273,13 @@ function report(
     deliveries,
     own,
   }: {
-    readonly link: Pick<MainLink, 'ask'>;
+    readonly link: Pick<MainLink, 'request'>;
     readonly deliveries: Deliveries;
     readonly own: Pick<RunningVault, 'ruleUses' | 'traffic'>;
   },
 ): void {
   const send = (operation: string, content: unknown) =>
-    link.ask(operation, utf8Bytes(JSON.stringify(content)));
+    link.request(operation, utf8Bytes(JSON.stringify(content)));
   new BackgroundJob(jobs, {
     name: 'worker-deliveries',
     everyMs: DELIVERIES_MS,

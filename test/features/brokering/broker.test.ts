@@ -45,7 +45,7 @@ it('the inventory names the users of a secret, which is not unread, and of which
   await v.call('broker.use', request, await tokenOf('helper', 'agent'));
   await v.codeOf('broker.use', request, await tokenOf('refused', 'default'));
   await v.call('kv.get', { mount: 'secret', path: 'github' }, { consumer: 'broker' });
-  await v.deliveries.keep(v.deliveries.take(100), signal);
+  await v.deliveries.store(v.deliveries.take(100), signal);
   expect(await v.call('drift.get', { path: 'secret/github' })).toMatchObject({
     holdings: [{ consumer: 'broker' }],
   });
@@ -148,15 +148,15 @@ it('the audit log has the program, the service and the request, and later its st
 });
 
 it.each([
-  [{ hosts: ['*.com'] }, 'is no host'],
+  [{ hosts: ['*.com'] }, 'is not a host'],
   [{ hosts: ['a.example'], secret: '' }, 'Name the secret'],
   [{ hosts: ['a.example'], template: 'githup' }, 'did you mean github?'],
-  [{ credentials: [{ header: 'X: y' }] }, 'no name of a header'],
+  [{ credentials: [{ header: 'X: y' }] }, 'not a valid header name'],
   [{ credentials: [{ format: 'Bearer' }] }, '{value}'],
   [{ credentials: [{ format: 'a\r\nb {value}' }] }, 'line breaks'],
   [{ credentials: [{ insertion: 'placeholder' }] }, 'environment variable'],
   [{ rules: [{ effect: 'approve' }] }, 'groups'],
-  [{ rules: [{ paths: ['/a/../b'] }] }, 'is no path'],
+  [{ rules: [{ paths: ['/a/../b'] }] }, 'is not a path'],
   [{ kind: 'postgresql', hosts: ['db.example'] }, 'host with its port'],
 ])('a service that can not work is refused: %j', async (fields, message) => {
   await using v = await startVault();

@@ -86,7 +86,7 @@ function partsOf(
   isRehearsal: boolean,
 ): CeremonyParts {
   const table = tableOf(cli, folder, isRehearsal);
-  return { folder, environment: ground: environment, table, clock: systemClock, random: new SystemRandom() };
+  return { folder, environment, table, clock: systemClock, random: new SystemRandom() };
 }
 
 function tableOf({ io, options }: Cli, folder: CeremonyFolder, isRehearsal: boolean): Table {

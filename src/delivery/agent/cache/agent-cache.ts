@@ -19,22 +19,20 @@ export type CachedKind = 'login' | 'read' | 'answer';
 export interface CachedItem {
   readonly name: string;
   readonly value: unknown;
-  /** Its remaining lifetime. */
+  /** The item's remaining lifetime. */
   readonly leftMs: number;
 }
 
 export interface CachedLife {
-  /** Its lifetime from now on. */
+  /** The item's lifetime from now on. */
   readonly lifeMs: number;
-  /**
-   * The mount that reports its changes. The lifetime starts again whenever the mount reports that nothing has changed.
-   */
+  /** The mount that reports the item's changes. The lifetime starts again whenever it reports that nothing changed. */
   readonly mount?: string | undefined;
 }
 
 export interface AgentCacheOptions {
   readonly config: PersistConfig;
-  /** The account and the server. Items of other owners are ignored. */
+  /** Identifies the account and the server. Cached items of other owners are ignored. */
   readonly owner: () => Promise<readonly unknown[]>;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
@@ -54,9 +52,9 @@ interface StoredRecord {
 const FORMAT = 'strongroom agent cache 1\n';
 /** Maximum lifetime of a copy. */
 export const YEAR_MS = 366 * 86_400_000;
-/** A number at the end marks an incomplete file. */
+/** Matches the cache's file names. A number at the end marks an incomplete file. */
 const FILE = /^[\da-f]{32}\.sealed(?:\.\d+)?$/;
-/** An agent that is killed can lose up to this much of a copy's lifetime. */
+/** How often confirmations are saved. An agent that is killed loses up to this much of a copy's lifetime. */
 const HEARD_EVERY_MS = 30_000;
 
 /**
@@ -67,10 +65,10 @@ export class AgentCache implements Disposable {
   readonly #options: AgentCacheOptions;
   readonly #key: Buffer;
   readonly #owner: string;
-  readonly #former = new Map<string, StoredRecord>();
+  readonly #previous = new Map<string, StoredRecord>();
   /** Time up to which each mount has reported all changes. */
   readonly #heard = new Map<string, { readonly confirmedAtMs: number }>();
-  /** Nothing more is stored for the next agent. */
+  /** Whether the cache was handed over, after which nothing more is stored. */
   #isHandedOver = false;
   /** Items that could not be written, for example because the disk is full. */
   readonly #unwritten = new Map<string, StoredRecord>();
@@ -99,32 +97,32 @@ export class AgentCache implements Disposable {
       const why = cause instanceof Error ? cause.message : String(cause);
       const message = `Cannot use the cache in ${config.path}: ${why}`;
       if (config.endsOnFailure) throw new StrongroomError('config.invalid', message, { cause });
-      log.error({ error: message }, 'Going on without a cache on the disk');
+      log.error({ error: message }, 'Continuing without a cache on the disk');
       return undefined;
     }
   }
 
   /** Returns an item of the previous agent, but only once. */
   take(kind: CachedKind, name: string): CachedItem | undefined {
-    const record = this.#former.get(placeOf(kind, name));
-    this.#former.delete(placeOf(kind, name));
+    const record = this.#previous.get(keyOfItem(kind, name));
+    this.#previous.delete(keyOfItem(kind, name));
     return record && { name, value: record.value, leftMs: this.#leftMs(record) };
   }
 
   takeAll(kind: CachedKind): readonly CachedItem[] {
-    const found = [...this.#former.values()].filter((one) => one.kind === kind);
+    const found = [...this.#previous.values()].filter((one) => one.kind === kind);
     return found.flatMap(({ name }) => this.take(kind, name) ?? []);
   }
 
-  keep(kind: CachedKind, name: string, value: unknown, { lifeMs, mount }: CachedLife): void {
-    this.#former.delete(placeOf(kind, name));
+  store(kind: CachedKind, name: string, value: unknown, { lifeMs, mount }: CachedLife): void {
+    this.#previous.delete(keyOfItem(kind, name));
     if (lifeMs > 0) this.#write({ ...this.#now, kind, name, value, lifeMs, mount });
     else this.drop(kind, name);
   }
 
   drop(kind: StoredRecord['kind'], name: string): void {
-    this.#former.delete(placeOf(kind, name));
-    this.#unwritten.delete(placeOf(kind, name));
+    this.#previous.delete(keyOfItem(kind, name));
+    this.#unwritten.delete(keyOfItem(kind, name));
     this.#remove(this.#fileOf(kind, name));
   }
 
@@ -149,21 +147,21 @@ export class AgentCache implements Disposable {
     if (unreadable.length > 0)
       log.warn({ files: unreadable.length }, 'A part of the cache cannot be opened');
     for (const file of unreadable) this.#remove(join(config.path, file));
-    const heard = this.#former.get(placeOf('heard', ''));
+    const heard = this.#previous.get(keyOfItem('heard', ''));
     const heardAtMs = (heard?.value ?? {}) as Readonly<Record<string, number>>;
-    for (const [place, { mount, ...record }] of this.#former) {
+    for (const [key, { mount, ...record }] of this.#previous) {
       const atMs = Math.max(record.atMs, heardAtMs[mount ?? ''] ?? 0);
-      // Without its mount, because changes are only reported after the next read.
+      // The mount is dropped, because its changes are only reported after the next read.
       const now = { ...record, atMs };
-      this.#former.set(place, now);
+      this.#previous.set(key, now);
       if (this.#leftMs(now) <= 0) this.drop(record.kind, record.name);
       else if (!config.keepsAfterImport) this.#remove(this.#fileOf(record.kind, record.name));
       else if (mount !== undefined) this.#write(now);
     }
     if (heard !== undefined) this.drop('heard', '');
-    if (this.#former.size === 0) return;
+    if (this.#previous.size === 0) return;
     this.#isHandedOver = !config.keepsAfterImport;
-    log.info({ things: this.#former.size }, 'Took over what the agent before had');
+    log.info({ things: this.#previous.size }, 'Loaded the cache of the previous agent');
   }
 
   /** @returns whether the file could be opened. Valid items of other agents stay in the folder. */
@@ -173,14 +171,15 @@ export class AgentCache implements Disposable {
     const record = parseExactly(text.toString()) as StoredRecord;
     const isWhere = this.#fileOf(record.kind, record.name, record.owner) === path;
     if (!isWhere) return false;
-    if (record.owner === this.#owner) this.#former.set(placeOf(record.kind, record.name), record);
+    if (record.owner === this.#owner)
+      this.#previous.set(keyOfItem(record.kind, record.name), record);
     else if (this.#leftMs(record) <= 0) this.#remove(path);
     return true;
   }
 
   #leftMs({ atMs, lifeMs }: StoredRecord): number {
     const nowMs = this.#options.clock.wallMs();
-    // Otherwise the item would never expire after the clock was set back.
+    // An item from the future counts as expired, or it would never expire after the clock was set back.
     return atMs > nowMs ? 0 : atMs + lifeMs - nowMs;
   }
 
@@ -208,17 +207,17 @@ export class AgentCache implements Disposable {
     const path = this.#fileOf(record.kind, record.name);
     try {
       writeSealed(path, FORMAT, this.#key, Buffer.from(stringifyExactly(record)));
-      this.#unwritten.delete(placeOf(record.kind, record.name));
+      this.#unwritten.delete(keyOfItem(record.kind, record.name));
     } catch (error) {
       if (this.#unwritten.size === 0)
         log.error({ error: (error as Error).message }, 'Cannot write to the cache on the disk');
-      this.#unwritten.set(placeOf(record.kind, record.name), record);
-      // Otherwise the next agent would use the older version.
+      this.#unwritten.set(keyOfItem(record.kind, record.name), record);
+      // The file is removed, because the next agent would otherwise use the older version.
       this.#remove(path);
     }
   }
 
-  /** A read-only disk must not stop the agent. */
+  /** Deletes a cache file. Errors are ignored, because a read-only disk must not stop the agent. */
   #remove(path: string): void {
     try {
       rmSync(path, { force: true });
@@ -228,14 +227,14 @@ export class AgentCache implements Disposable {
     }
   }
 
-  /** The name of a file does not reveal its content. */
+  /** Returns the file of an item, under a name that does not reveal its content. */
   #fileOf(kind: StoredRecord['kind'], name: string, owner = this.#owner): string {
-    const shown = `${owner}\n${placeOf(kind, name)}`;
+    const shown = `${owner}\n${keyOfItem(kind, name)}`;
     const mac = createHmac('sha256', this.#key).update(shown).digest('hex');
     return join(this.#options.config.path, `${mac.slice(0, 32)}.sealed`);
   }
 }
 
-function placeOf(kind: StoredRecord['kind'], name: string): string {
+function keyOfItem(kind: StoredRecord['kind'], name: string): string {
   return `${kind}\n${name}`;
 }

@@ -10,9 +10,9 @@ export interface IssuedAnswer {
   readonly answer: VaultAnswer;
   readonly token: string;
   readonly path: string;
-  /** For a secret that was created for this request. */
+  /** The lease, if the secret was created for this request. */
   readonly lease: Lease | undefined;
-  /** For any other secret: where its changes are reported. */
+  /** Where changes of the secret are reported, if it has no lease. The field's name is stored in the cache. */
   readonly place: Answer['followed'];
 }
 
@@ -31,22 +31,22 @@ export class CachedAnswers {
   }
 
   /** The responses of the previous agent. Each is returned once. */
-  takeAll(): readonly (readonly [key: string, given: IssuedAnswer, leftMs: number])[] {
+  takeAll(): readonly (readonly [key: string, issued: IssuedAnswer, leftMs: number])[] {
     return this.#cache.takeAll('answer').map(({ name, value, leftMs }) => {
-      const { status, headers, base64, ...given } = value as StoredAnswer;
+      const { status, headers, base64, ...rest } = value as StoredAnswer;
       const bytes = Buffer.from(base64, 'base64');
       const answer = { status, headers, bytes, body: parseExactly(bytes.toString()) };
-      return [name, { ...given, lease: given.lease, place: given.place, answer }, leftMs] as const;
+      return [name, { ...rest, lease: rest.lease, place: rest.place, answer }, leftMs] as const;
     });
   }
 
-  /** Secrets without a lease are only stored if their owner allows copies on a disk. */
-  keep(key: string, { answer, ...given }: IssuedAnswer): void {
+  /** Stores a response. One without a lease is only stored if the secret's owner allows copies on a disk. */
+  store(key: string, { answer, ...rest }: IssuedAnswer): void {
     const { status, headers, bytes, body } = answer;
-    const value: StoredAnswer = { ...given, status, headers, base64: bytes.toString('base64') };
-    const { lease, place } = given;
+    const value: StoredAnswer = { ...rest, status, headers, base64: bytes.toString('base64') };
+    const { lease, place } = rest;
     const lifeMs = lease?.ttlMs ?? offlineTtlIn(body) ?? 0;
-    this.#cache.keep('answer', key, value, { lifeMs, mount: place?.mount });
+    this.#cache.store('answer', key, value, { lifeMs, mount: place?.mount });
   }
 
   drop(key: string): void {

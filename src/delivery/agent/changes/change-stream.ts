@@ -22,7 +22,7 @@ const PASSING: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 export class ChangeStream {
   readonly #options: VaultHttpOptions;
   isClosed = false;
-  #turn = 0;
+  #attempt = 0;
 
   constructor(options: VaultHttpOptions) {
     this.#options = options;
@@ -37,7 +37,7 @@ export class ChangeStream {
     if (isOver()) return;
     const { addresses, consumer } = this.#options;
     // After a failure, the next address is used.
-    const address = addresses[this.#turn++ % addresses.length] ?? '';
+    const address = addresses[this.#attempt++ % addresses.length] ?? '';
     const session = this.#connect(address);
     // The stream fails with the same error, so it is handled there.
     session.on('error', () => {});
@@ -108,7 +108,7 @@ function pingOnce(session: ClientHttp2Session): void {
   session.ping(() => clearTimeout(late));
 }
 
-/** WatchRequest */
+/** Encodes a `WatchRequest`. */
 function messageOf({ mount, path, paths = [], afterRevision = 0 }: WatchRequest): Buffer {
   return encodeFields([
     [1, mount],
@@ -137,7 +137,7 @@ function messageIn(bytes: Buffer): Buffer | undefined {
     : bytes.subarray(HEAD_BYTES, HEAD_BYTES + length);
 }
 
-/** WatchResponse */
+/** Decodes a `WatchResponse`. */
 function batchOf(message: Buffer): WatchBatch {
   const fields = decodeFields(message);
   return {
@@ -146,7 +146,7 @@ function batchOf(message: Buffer): WatchBatch {
   };
 }
 
-/** WatchEvent */
+/** Decodes a `WatchEvent`. */
 function eventOf(value: Field['value']): WatchBatch['events'][number] {
   const fields = typeof value === 'number' ? [] : decodeFields(value);
   return {
@@ -183,6 +183,6 @@ function failureIn(end: Headers, address: string, why: string): StrongroomError 
       ? OTHER_PROTOCOL.test(why)
       : !String(type).startsWith('application/grpc') && !PASSING.has(Number(status));
   return isOther
-    ? new StrongroomError('request.unknown-operation', `${address} tells of no changes`)
+    ? new StrongroomError('request.unknown-operation', `${address} does not report changes`)
     : new StrongroomError('client.unreachable', `Cannot watch ${address}: ${why}`);
 }

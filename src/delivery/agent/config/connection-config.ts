@@ -25,25 +25,24 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 const ADDRESS = 'https://127.0.0.1:8200';
 const PEM_FILE = /\.(?:pem|crt|cer)$/i;
 
-/** The connection to the server. */
 export function connectionOf(
   top: ConfigBlock,
   flags: AgentFlags,
   env: Environment,
 ): VaultHttpOptions & { readonly retriesMax: number } {
   const vault = top.block('vault');
-  const given = (flag: string | undefined, variable: string, setting: string) => {
-    // Read even if it is overridden, because otherwise it would be reported as unknown.
+  const override = (flag: string | undefined, variable: string, setting: string) => {
+    // The file's value is read even if it is overridden, because otherwise it would be reported as unknown.
     const inFile = vault?.text(setting);
     return flag ?? (env[`BAO_${variable}`] || env[`VAULT_${variable}`] || inFile);
   };
   const pem = (path: string | undefined, setting: string) =>
     path === undefined ? undefined : textAt(path, (why) => (vault ?? top).fault(why, setting));
-  const addresses = addressesOf(given(flags.address, 'ADDR', 'address'), env, top, vault);
+  const addresses = addressesOf(override(flags.address, 'ADDR', 'address'), env, top, vault);
   const caFile =
-    given(flags.caCert, 'CACERT', 'ca_cert') ?? (env['STRONGROOM_CACERT'] || undefined);
-  const caFolder = given(flags.caPath, 'CAPATH', 'ca_path');
-  const skips = given(undefined, 'SKIP_VERIFY', 'tls_skip_verify');
+    override(flags.caCert, 'CACERT', 'ca_cert') ?? (env['STRONGROOM_CACERT'] || undefined);
+  const caFolder = override(flags.caPath, 'CAPATH', 'ca_path');
+  const skips = override(undefined, 'SKIP_VERIFY', 'tls_skip_verify');
   const consumer = env['STRONGROOM_CONSUMER'] || top.text('consumer');
   const fault = consumer === undefined ? undefined : faultOfConsumer(consumer);
   if (fault !== undefined) top.fault(`the name of the consumer ${fault}`, 'consumer');
@@ -53,9 +52,9 @@ export function connectionOf(
   const read = {
     addresses,
     ca: ca ?? (caFolder === undefined ? undefined : pemsIn(caFolder, vault ?? top)),
-    certificate: pem(given(flags.clientCert, 'CLIENT_CERT', 'client_cert'), 'client_cert'),
-    privateKey: pem(given(flags.clientKey, 'CLIENT_KEY', 'client_key'), 'client_key'),
-    serverName: given(flags.tlsServerName, 'TLS_SERVER_NAME', 'tls_server_name'),
+    certificate: pem(override(flags.clientCert, 'CLIENT_CERT', 'client_cert'), 'client_cert'),
+    privateKey: pem(override(flags.clientKey, 'CLIENT_KEY', 'client_key'), 'client_key'),
+    serverName: override(flags.tlsServerName, 'TLS_SERVER_NAME', 'tls_server_name'),
     skipsVerification: flags.tlsSkipVerify ?? /^(?:1|t|true)$/i.test(skips ?? ''),
     namespace:
       flags.namespace ??
@@ -75,7 +74,7 @@ function addressesOf(
   top: ConfigBlock,
   vault: ConfigBlock | undefined,
 ): readonly string[] {
-  // As in our other commands: HOST:PORT of several nodes.
+  // The variable has HOST:PORT of several nodes, as for the other commands.
   const scheme = env['STRONGROOM_INSECURE_PLAINTEXT'] ? 'http' : 'https';
   const addresses = (shown ?? (env['STRONGROOM_ADDR'] || ADDRESS))
     .split(',')
@@ -84,7 +83,7 @@ function addressesOf(
     .map((one) => (/^[a-z]+:\/\//i.test(one) ? one : `${scheme}://${one}`));
   const wrong = addresses.find((one) => !/^(?:https?|unix):/i.test(one) || !URL.canParse(one));
   if (wrong !== undefined)
-    (vault ?? top).fault(`${wrong} is no address: write https://HOST:PORT`, 'address');
+    (vault ?? top).fault(`${wrong} is not an address: write https://HOST:PORT`, 'address');
   return wrong === undefined ? addresses : [ADDRESS];
 }
 
@@ -112,7 +111,7 @@ export function bytesAt(path: string, fault: (why: string) => void): Buffer | un
     const code = (error as NodeJS.ErrnoException).code;
     const why =
       code === 'ENOENT'
-        ? 'is not there: create it, or correct the path'
+        ? 'does not exist: create it, or correct the path'
         : `cannot be read (${code ?? 'unknown'})`;
     fault(`the file ${whole} ${why}`);
     return undefined;

@@ -58,13 +58,13 @@ export function autoAuthOf(top: ConfigBlock, connection: VaultHttpOptions): Auto
   const config = method.block('config');
   const namespace = method.text('namespace')?.replace(/^\/+|\/+$/g, '');
   const ownConnection = { ...connection, namespace: connection.namespace ?? namespace };
-  const way = methodOf(type, mount, config ?? method, ownConnection);
+  const loginMethod = methodOf(type, mount, config ?? method, ownConnection);
   const endsOnFailure = method.flag('exit_on_err') ?? false;
   const login: LoginConfig | undefined =
-    way === undefined
+    loginMethod === undefined
       ? undefined
       : {
-          method: way,
+          method: loginMethod,
           backoff: { minMs, maxMs },
           endsOnFailure,
           wrapTtlMs: wrapTtlMs || undefined,
@@ -263,7 +263,7 @@ function credentialIn(
 }
 
 function sinksOf(block: ConfigBlock): readonly SinkConfig[] {
-  // In JSON, they can be in a separate list.
+  // In JSON, sinks can be in a separate list.
   const lists = [block, ...block.blocks('sinks')];
   const found = lists.flatMap((one) => one.typed('sink', ['config']));
   return found.map(({ type, block: sink }) => {
@@ -289,7 +289,7 @@ function sinksOf(block: ConfigBlock): readonly SinkConfig[] {
   });
 }
 
-/** The owner by name, or by number under either setting. */
+/** Reads a file's owner: by name, or by number under either setting. */
 export function ownerIn(
   block: ConfigBlock,
   named: 'user' | 'group' | 'socket_user' | 'socket_group',

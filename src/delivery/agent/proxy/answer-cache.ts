@@ -22,14 +22,14 @@ import { revisionIn } from '../reads/revision.ts';
 
 export interface AnswerCacheOptions {
   readonly http: VaultHttp;
-  /** Without it, secrets without a lease are never cached. */
+  /** Reports changes of secrets. Without it, secrets that have no lease are never cached. */
   readonly changes: FollowedChanges | undefined;
   /** Reports which programs received a secret from the cache. */
   readonly reports: Pick<DeliveryReports, 'note'> | undefined;
   /** The namespace whose changes are reported. */
   readonly namespace: string | undefined;
   /** Stores responses for the next agent. */
-  readonly kept: CachedAnswers | undefined;
+  readonly diskCache: CachedAnswers | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -37,7 +37,7 @@ export interface AnswerCacheOptions {
 
 export interface CachedAnswer {
   readonly answer: VaultAnswer;
-  /** Undefined if the response came from the vault. */
+  /** Age of the cached response; undefined if it came from the vault. */
   readonly ageMs: number | undefined;
 }
 
@@ -45,9 +45,9 @@ interface Entry extends IssuedAnswer {
   readonly atMs: number;
   /** Whether a secret without a lease is still unchanged. */
   readonly followed: FollowedSecret | undefined;
-  /** Its mount and path, without `data/`. */
+  /** The secret's mount and path, without `data/`. */
   readonly secret: string;
-  /** How long it may be used while the vault is unavailable. */
+  /** How long the response may be used while the vault is unavailable. */
   readonly offlineMs: number;
   readonly close: () => void;
   /** Resolves when the vault has checked a lease of the previous agent. */
@@ -55,20 +55,20 @@ interface Entry extends IssuedAnswer {
 }
 
 const SIZE_MAX = 5_000;
-/** A node confirms every second or two that nothing has changed. */
+/** A response is current this long after a node confirmed that nothing changed. Nodes do so every second or two. */
 const CONFIRMED_MS = 5_000;
 /** Leases are checked again after this time, because somebody may revoke a lease or its token. */
 const LEASE_MS = 2_000;
 /** Secrets are read again after this time, because a token may lose its rights. */
 const RIGHTS_MS = 60_000;
-/** For secrets that don't define it. */
+/** How long a response may be used offline if its secret sets no limit. */
 const OFFLINE_MS = 86_400_000;
 /** Timeout for the vault if there is a cached response. */
 const FALLBACK_AFTER_MS = 3_000;
-/** Requests with these headers need their own response, which can be opened once or must not be too old. */
+/** Headers that bypass the cache, because the response can only be unwrapped once or must be fresh. */
 const OF_ONE = ['x-vault-wrap-ttl', 'x-vault-index', 'x-strongroom-consistency'];
 const REVOKING = /^(?:sys\/(?:leases\/)?revoke|auth\/token\/revoke)/;
-/** Renewals must reach the vault, and return the remaining lifetime. */
+/** Matches renewals, which must reach the vault and return the remaining lifetime. */
 const RENEWING = /(?:^|\/)renew(?:-self|-accessor)?(?:\/|$)/;
 
 /** Caches responses. Programs only share a response if they have the same token. */
@@ -78,24 +78,24 @@ export class AnswerCache {
   readonly #entries = new Map<string, Entry>();
   /** When the vault last confirmed each lease. */
   readonly #confirmedAtMs = new Map<string, number>();
-  readonly #asking = new Map<string, Promise<VaultAnswer>>();
+  readonly #pending = new Map<string, Promise<VaultAnswer>>();
 
   constructor(options: AnswerCacheOptions) {
     this.#options = options;
     this.#mounts = new MountLookup(options.http);
-    for (const [key, given, leftMs] of options.kept?.takeAll() ?? [])
-      this.#takeOver(key, given, leftMs);
+    for (const [key, issued, leftMs] of options.diskCache?.takeAll() ?? [])
+      this.#takeOver(key, issued, leftMs);
   }
 
   /** @throws StrongroomError if the vault is unavailable and there is no usable copy. */
   async answer(
     request: ProxiedRequest,
     token: string,
-    ask: (signal?: AbortSignal) => Promise<VaultAnswer>,
+    fetchAnswer: (signal?: AbortSignal) => Promise<VaultAnswer>,
   ): Promise<CachedAnswer> {
     const isOwn = OF_ONE.some((name) => request.headers[name] !== undefined);
-    if (isOwn || RENEWING.test(request.path)) return uncached(await ask());
-    if (request.method !== 'GET') return uncached(await this.#change(request, ask));
+    if (isOwn || RENEWING.test(request.path)) return uncached(await fetchAnswer());
+    if (request.method !== 'GET') return uncached(await this.#change(request, fetchAnswer));
     const key = keyOf(request, token);
     await this.#entries.get(key)?.checked;
     await this.#confirmLease(key);
@@ -103,15 +103,15 @@ export class AnswerCache {
     if (entry !== undefined && this.#isCurrent(entry)) return this.#shared(entry, request);
     try {
       const limit = entry === undefined ? undefined : AbortSignal.timeout(FALLBACK_AFTER_MS);
-      const answer = await this.#askOnce(key, async () => {
-        const shown = await ask(limit);
-        if (!isAwayStatus(shown.status)) await this.#keep(key, request, token, shown);
+      const answer = await this.#requestOnce(key, async () => {
+        const shown = await fetchAnswer(limit);
+        if (!isUnavailableStatus(shown.status)) await this.#store(key, request, token, shown);
         return shown;
       });
-      const isAnswered = entry === undefined || !isAwayStatus(answer.status);
+      const isAnswered = entry === undefined || !isUnavailableStatus(answer.status);
       return isAnswered ? uncached(answer) : this.#whileAway(entry, request, answer);
     } catch (error) {
-      if (entry === undefined || !isAway(error)) throw error;
+      if (entry === undefined || !isUnavailable(error)) throw error;
       return this.#whileAway(entry, request, error);
     }
   }
@@ -121,7 +121,7 @@ export class AnswerCache {
     for (const [key, entry] of this.#entries) if (isMeant(entry)) this.#forget(key);
   }
 
-  /** The stored copies remain for the next agent. */
+  /** Closes the cache. Its copies on disk remain for the next agent. */
   close(): void {
     for (const entry of this.#entries.values()) entry.close();
     this.#entries.clear();
@@ -146,30 +146,30 @@ export class AnswerCache {
     const { clock, log } = this.#options;
     const sinceMs = clock.wallMs() - Math.max(entry.atMs, entry.followed?.confirmedAtMs ?? 0);
     if (sinceMs <= entry.offlineMs) {
-      log.debug({ path: entry.path }, 'The vault is away: a copy serves');
+      log.debug({ path: entry.path }, 'The vault is unavailable: serving a cached copy');
       return this.#shared(entry, request);
     }
     if (failure instanceof Error) throw failure;
     return uncached(failure as VaultAnswer);
   }
 
-  async #askOnce(key: string, ask: () => Promise<VaultAnswer>): Promise<VaultAnswer> {
-    const others = this.#asking.get(key);
+  async #requestOnce(key: string, fetchAnswer: () => Promise<VaultAnswer>): Promise<VaultAnswer> {
+    const others = this.#pending.get(key);
     if (others !== undefined) return await others;
-    const asking = ask();
-    this.#asking.set(key, asking);
+    const pending = fetchAnswer();
+    this.#pending.set(key, pending);
     try {
-      return await asking;
+      return await pending;
     } finally {
-      this.#asking.delete(key);
+      this.#pending.delete(key);
     }
   }
 
   async #change(
     { path: changed }: ProxiedRequest,
-    ask: () => Promise<VaultAnswer>,
+    fetchAnswer: () => Promise<VaultAnswer>,
   ): Promise<VaultAnswer> {
-    const answer = await ask();
+    const answer = await fetchAnswer();
     if (answer.status >= 300) return answer;
     // After a write, programs must not read the old value.
     const name = bare(changed);
@@ -177,7 +177,7 @@ export class AnswerCache {
     return answer;
   }
 
-  async #keep(
+  async #store(
     key: string,
     request: ProxiedRequest,
     token: string,
@@ -185,7 +185,7 @@ export class AnswerCache {
   ): Promise<void> {
     const before = this.#entries.get(key);
     if (before?.followed !== undefined && answer.status === 200) {
-      // It is already followed. If each read started this again, the secret would never be confirmed.
+      // The secret is already watched. If each read restarted the watch, it would never be confirmed.
       const atMs = this.#options.clock.wallMs();
       this.#put(key, { ...before, answer, atMs, offlineMs: offlineMsOf(answer.body) });
       return;
@@ -195,42 +195,42 @@ export class AnswerCache {
     const lease = leaseIn(answer.body, token);
     const isFollowed = lease === undefined && request.query['list'] === undefined;
     const place = isFollowed ? await this.#placeOf(request, token, answer) : undefined;
-    const given = { answer, token, path: request.path, lease, place };
-    const entry = this.#entryOf(key, given, lease?.ttlMs ?? offlineMsOf(answer.body));
+    const issued = { answer, token, path: request.path, lease, place };
+    const entry = this.#entryOf(key, issued, lease?.ttlMs ?? offlineMsOf(answer.body));
     if (entry !== undefined) this.#put(key, entry);
   }
 
   /** @param leftMs remaining lifetime of the lease, or of a copy while the vault is unavailable. */
-  #entryOf(key: string, given: IssuedAnswer, leftMs: number): Entry | undefined {
-    const { changes, clock, kept } = this.#options;
-    const { lease, place, path, answer } = given;
+  #entryOf(key: string, issued: IssuedAnswer, leftMs: number): Entry | undefined {
+    const { changes, clock, diskCache } = this.#options;
+    const { lease, place, path, answer } = issued;
     const nowMs = clock.wallMs();
     if (lease !== undefined) {
       const over = new AbortController();
-      void this.#renew(key, { ...given, lease }, leftMs, over.signal);
+      void this.#renew(key, { ...issued, lease }, leftMs, over.signal);
       const close = () => over.abort();
-      return { ...given, atMs: nowMs, followed: undefined, secret: '', offlineMs: leftMs, close };
+      return { ...issued, atMs: nowMs, followed: undefined, secret: '', offlineMs: leftMs, close };
     }
     const followed = place && changes?.follow(place, () => this.#forget(key));
     if (place === undefined || followed === undefined) return undefined;
-    kept?.hears(place.mount, followed);
+    diskCache?.hears(place.mount, followed);
     const offlineMs = offlineMsOf(answer.body);
     const close = () => followed[Symbol.dispose]();
     const atMs = nowMs + leftMs - offlineMs;
-    return { ...given, atMs, followed, secret: bare(path), offlineMs, close };
+    return { ...issued, atMs, followed, secret: bare(path), offlineMs, close };
   }
 
   #put(key: string, entry: Entry): void {
     this.#entries.set(key, entry);
     const { answer, token, path, lease, place } = entry;
-    this.#options.kept?.keep(key, { answer, token, path, lease, place });
+    this.#options.diskCache?.store(key, { answer, token, path, lease, place });
   }
 
   /** Restores a response that the previous agent has stored. */
-  #takeOver(key: string, given: IssuedAnswer, leftMs: number): void {
-    const entry = this.#entryOf(key, given, leftMs);
+  #takeOver(key: string, issued: IssuedAnswer, leftMs: number): void {
+    const entry = this.#entryOf(key, issued, leftMs);
     if (entry === undefined) return;
-    const { lease } = given;
+    const { lease } = issued;
     const checked = lease?.isRenewable === true ? this.#check(key, lease) : undefined;
     this.#entries.set(key, { ...entry, checked });
   }
@@ -244,15 +244,15 @@ export class AnswerCache {
     if (clock.wallMs() - (this.#confirmedAtMs.get(key) ?? entry.atMs) < LEASE_MS) return;
     // Set before the check, so parallel requests don't repeat it.
     this.#confirmedAtMs.set(key, clock.wallMs());
-    const patience = { timeoutMs: FALLBACK_AFTER_MS, retriesMax: 0 };
-    const isAlive = await isLeaseAlive(http, lease, patience).catch((error: unknown) => {
-      if (!isAway(error)) throw error;
+    const limits = { timeoutMs: FALLBACK_AFTER_MS, retriesMax: 0 };
+    const isAlive = await isLeaseAlive(http, lease, limits).catch((error: unknown) => {
+      if (!isUnavailable(error)) throw error;
       return true;
     });
     if (!isAlive && this.#entries.get(key)?.lease?.id === lease.id) this.#forget(key);
   }
 
-  /** Somebody may have revoked the lease since the previous agent ended. */
+  /** Checks a lease of the previous agent, which somebody may have revoked since. */
   async #check(key: string, lease: Lease): Promise<void> {
     try {
       await renewLease(this.#options.http, lease, { timeoutMs: FALLBACK_AFTER_MS, retriesMax: 0 });
@@ -284,15 +284,15 @@ export class AnswerCache {
 
   async #renew(
     key: string,
-    given: IssuedAnswer & { readonly lease: Lease },
+    issued: IssuedAnswer & { readonly lease: Lease },
     leftMs: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const { http, clock, random, log, kept } = this.#options;
-    const { lease } = given;
+    const { http, clock, random, log, diskCache } = this.#options;
+    const { lease } = issued;
     const renew = async () => {
       const life = await renewLease(http, lease);
-      kept?.keep(key, { ...given, lease: { ...lease, ...life } });
+      diskCache?.store(key, { ...issued, lease: { ...lease, ...life } });
       return life;
     };
     try {
@@ -301,7 +301,7 @@ export class AnswerCache {
         {
           renew: () =>
             renew().catch((error: unknown) => {
-              if (!isAway(error)) throw error;
+              if (!isUnavailable(error)) throw error;
               return undefined;
             }),
           wait: (untilMs) => sleepUntil(clock, untilMs, signal),
@@ -320,7 +320,7 @@ export class AnswerCache {
     const entry = this.#entries.get(key);
     this.#entries.delete(key);
     this.#confirmedAtMs.delete(key);
-    this.#options.kept?.drop(key);
+    this.#options.diskCache?.drop(key);
     entry?.close();
   }
 }
@@ -331,7 +331,7 @@ interface Shown {
   readonly renewable?: unknown;
 }
 
-/** The body is included, because one path can issue different certificates. */
+/** Returns a request's cache key. It includes the body, because one path can issue different certificates. */
 function keyOf({ method, path, query, body, headers }: ProxiedRequest, token: string): string {
   const { 'x-vault-namespace': namespace } = headers;
   const parts = [method, path, query, token, namespace, body.toString('base64')];
@@ -348,7 +348,7 @@ function leaseIn(body: unknown, token: string): Lease | undefined {
   return { id, ttlMs: Number(seconds ?? 0) * 1_000, isRenewable: renewable === true, token };
 }
 
-/** The owner of a secret can limit how long a copy is used. */
+/** Returns how long a copy may be used offline, which the secret's owner can limit. */
 function offlineMsOf(body: unknown): number {
   return offlineTtlIn(body) ?? OFFLINE_MS;
 }
@@ -366,12 +366,12 @@ function uncached(answer: VaultAnswer): CachedAnswer {
   return { answer, ageMs: undefined };
 }
 
-function isAway(error: unknown): boolean {
+function isUnavailable(error: unknown): boolean {
   if (error instanceof StrongroomError)
     return hasCode(error, 'client.unreachable', 'request.deadline-exceeded');
   return error instanceof Error && error.name === 'TimeoutError';
 }
 
-function isAwayStatus(status: number): boolean {
+function isUnavailableStatus(status: number): boolean {
   return status === 502 || status === 503 || status === 504;
 }

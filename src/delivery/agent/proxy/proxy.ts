@@ -17,21 +17,20 @@ import { withoutOwnToken } from './own-token.ts';
 
 export interface ProxyOptions {
   readonly http: VaultHttp;
-  /** For browsers; undefined if the agent reaches the vault through a socket. */
+  /** The vault's address for browsers; undefined if the agent reaches it through a socket. */
   readonly vaultAddress: string | undefined;
   readonly config: ProxyConfig;
   readonly session: LoginSession | undefined;
-  /** Undefined if caching is off. */
   readonly cache: AnswerCache | undefined;
   readonly log: Logger;
   readonly quit: () => void;
 }
 
-/** Both names are valid, as in `vault agent` and `vault proxy`. */
+/** Matches the agent's own endpoints, under the names of both `vault agent` and `vault proxy`. */
 const OWN = /^\/(?:agent|proxy)\/v1\/(.*)$/s;
-/** Enough for the longest path or token, and its type. */
+/** Body limit of a request to clear the cache: enough for the longest path or token. */
 const CLEAR_BYTES_MAX = 16 * 1024;
-/** The console, and the path that a browser requests first. */
+/** Matches the console's paths and "/", which a browser requests first. */
 const PAGE = /^\/(?:ui(?:\/.*)?)?$/;
 
 /** Answers local programs in place of the vault. */
@@ -88,7 +87,7 @@ export class Proxy {
     const isOwn =
       config.ownToken === 'always' || (config.ownToken === 'without' && request.token === '');
     const token = isOwn ? own : request.token;
-    const ask = (signal?: AbortSignal) =>
+    const send = (signal?: AbortSignal) =>
       http.ask({
         ...request,
         token,
@@ -101,10 +100,10 @@ export class Proxy {
       });
     const found: CachedAnswer =
       cache === undefined
-        ? { answer: await ask(), ageMs: undefined }
-        : await cache.answer(request, token, ask);
+        ? { answer: await send(), ageMs: undefined }
+        : await cache.answer(request, token, send);
     if (found.ageMs !== undefined) this.#counts.shared++;
-    if (isOwn && found.answer.status === 403) void session?.doubt(own);
+    if (isOwn && found.answer.status === 403) void session?.recheck(own);
     const shown =
       session === undefined ? found.answer : withoutOwnToken(found.answer, request, token, own);
     this.#send(response, shown, found.ageMs, cache !== undefined);
@@ -142,20 +141,20 @@ export class Proxy {
   }
 
   /**
-   * `{"type": "all" | "request_path" | "token", "value": ...}`; any other type clears everything, which is harmless.
+   * Clears the cache by `{"type": "all" | "request_path" | "token", "value": ...}`. Any other type clears everything.
    */
   #clear(text: string): void {
-    let asked: { readonly type?: unknown; readonly value?: unknown };
+    let request: { readonly type?: unknown; readonly value?: unknown };
     try {
-      asked = JSON.parse(text) as typeof asked;
+      request = JSON.parse(text) as typeof request;
     } catch {
       throw new StrongroomError('request.invalid', 'Send {"type": "all"}');
     }
-    const value = typeof asked.value === 'string' ? asked.value : '';
+    const value = typeof request.value === 'string' ? request.value : '';
     const start = value.replace(/^\/?(?:v1\/)?/, '');
     const { cache } = this.#options;
-    if (asked.type === 'request_path') cache?.clear(({ path }) => path.startsWith(start));
-    else if (asked.type === 'token') cache?.clear(({ token }) => isSameToken(token, value));
+    if (request.type === 'request_path') cache?.clear(({ path }) => path.startsWith(start));
+    else if (request.type === 'token') cache?.clear(({ token }) => isSameToken(token, value));
     else cache?.clear();
   }
 

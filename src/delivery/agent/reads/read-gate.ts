@@ -23,7 +23,7 @@ export interface ReadGateOptions {
 }
 
 const PAUSE: Backoff = { minMs: 500, maxMs: 30_000 };
-/** Unused capacity is saved up for this long. */
+/** How long unused capacity of the rate limit is saved up for a burst. */
 const SAVED_MS = 250;
 
 /**
@@ -43,47 +43,47 @@ export class ReadGate {
     this.#pace = new RequestPace({ ...options, savedMs: SAVED_MS }, options.clock);
   }
 
-  /** Retries `ask` until the server answers. @throws StrongroomError if the server rejects the request. */
-  run<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  /** Retries `fetchAnswer` until the server answers. @throws StrongroomError if the server rejects the request. */
+  run<T>(fetchAnswer: () => Promise<T>, signal: AbortSignal): Promise<T> {
     return this.#semaphore.use(signal, async () => {
       await this.#pace.turn(signal);
       for (;;) {
         signal.throwIfAborted();
-        const done = await this.#attempt(ask, signal);
+        const done = await this.#attempt(fetchAnswer, signal);
         if (done !== undefined) return done.answer;
       }
     });
   }
 
   async #attempt<T>(
-    ask: () => Promise<T>,
+    fetchAnswer: () => Promise<T>,
     signal: AbortSignal,
   ): Promise<{ readonly answer: T } | undefined> {
-    if (this.#failures === 0) return await this.#ask(ask);
+    if (this.#failures === 0) return await this.#tryOnce(fetchAnswer);
     return await this.#probing.run('', async () => {
       if (this.#failures === 0) return undefined;
       const { clock, random } = this.#options;
       await sleep(clock, spreadBackoffMs(PAUSE, this.#failures, random), signal);
       signal.throwIfAborted();
-      return await this.#ask(ask);
+      return await this.#tryOnce(fetchAnswer);
     });
   }
 
-  async #ask<T>(ask: () => Promise<T>): Promise<{ readonly answer: T } | undefined> {
+  async #tryOnce<T>(fetchAnswer: () => Promise<T>): Promise<{ readonly answer: T } | undefined> {
     const { failuresMax = Number.POSITIVE_INFINITY, log } = this.#options;
     const before = this.#failures;
     try {
-      const answer = await ask();
+      const answer = await fetchAnswer();
       if (this.#failures > 0) log.info({}, 'The server answers again');
       this.#failures = 0;
       return { answer };
     } catch (error) {
-      if (!isAway(error)) {
+      if (!isUnavailable(error)) {
         this.#failures = 0;
         throw error;
       }
       if (this.#failures === 0)
-        log.warn({ error: error.message }, 'The server is away: files stay as they are');
+        log.warn({ error: error.message }, 'The server is unavailable: files stay as they are');
       // Parallel failures count once, so that the pause after a short outage stays short.
       this.#failures = Math.max(this.#failures, before + 1);
       if (this.#failures > failuresMax) throw error;
@@ -93,7 +93,7 @@ export class ReadGate {
 }
 
 /** Whether no server can be reached, or none that can answer. */
-function isAway(error: unknown): error is StrongroomError {
+function isUnavailable(error: unknown): error is StrongroomError {
   if (!(error instanceof StrongroomError)) return false;
   const status = Number(error.details['status'] ?? 0);
   return hasCode(error, 'client.unreachable') || status === 502 || status === 503 || status === 429;

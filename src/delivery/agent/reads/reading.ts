@@ -13,7 +13,6 @@ import type { Logger } from '../../../telemetry/index.ts';
 import type { FollowedSecret } from '../changes/followed-changes.ts';
 import { AbsentSecret, type Answer, type Found, type Lease } from './found.ts';
 
-/** The dependencies of a reading. */
 export interface ReadingPorts {
   /**
    * Reads from the server, and retries while it is unavailable.
@@ -22,12 +21,12 @@ export interface ReadingPorts {
    */
   read(since: number | undefined): Promise<Answer>;
   /** The answer of the previous agent. It is used if the server does not answer soon. */
-  readonly former?: Answer | undefined;
+  readonly previous?: Answer | undefined;
   /** @returns the new lifetime. @throws StrongroomError */
   renew(lease: Lease): Promise<Life>;
-  /** Calls `changed` after each change, with its revision or 0. Returns undefined if changes are not reported. */
+  /** Calls `changed` after each change, with its revision or 0. Returns undefined if the server reports no changes. */
   follow(
-    place: NonNullable<Answer['followed']>,
+    followed: NonNullable<Answer['followed']>,
     changed: (revision: number) => void,
   ): FollowedSecret | undefined;
   /** How often to read something whose changes are not reported. */
@@ -41,7 +40,7 @@ const PAUSE: Backoff = { minMs: 1_000, maxMs: 60_000 };
 const BREATH_MS = 1_000;
 const FALLBACK_AFTER_MS = 3_000;
 
-/** One thing that templates need. It is read once for all of them, and kept current as long as one of them needs it. */
+/** A secret or file that templates need. It is read once for all of them, and kept current while one needs it. */
 export class Reading {
   readonly name: string;
   readonly #ports: ReadingPorts;
@@ -52,9 +51,9 @@ export class Reading {
   #failure: StrongroomError | undefined;
   #failures = 0;
   #following: Disposable | undefined;
-  /** Can end the current pause early. */
+  /** Cancels the current pause between two reads. */
   #pause: LinkedCancel | undefined;
-  #isAsked = false;
+  #isRequested = false;
   /** Revision of the last reported change. */
   #since: number | undefined;
   /** Callers that wait for the next attempt. */
@@ -96,9 +95,9 @@ export class Reading {
     this.#listeners.delete(listener);
   }
 
-  /** Reads it immediately instead of when it is due. Resolves after the attempt, even if that has failed. */
-  askAgain(revision = 0): Promise<void> {
-    this.#isAsked = true;
+  /** Reads the secret now instead of when it is due. Resolves after the attempt, even if that has failed. */
+  readAgain(revision = 0): Promise<void> {
+    this.#isRequested = true;
     this.#since = revision;
     this.#pause?.abort('asked again');
     return new Promise((resolve) => this.#waiting.push(resolve));
@@ -111,20 +110,20 @@ export class Reading {
     this.#following?.[Symbol.dispose]();
   }
 
-  /** Runs until it is closed. */
+  /** Reads the secret and keeps it current until `close` is called. */
   async run(): Promise<void> {
-    const { clock, random, former } = this.#ports;
-    const fallback = former && clock.after(FALLBACK_AFTER_MS, () => this.#take(former));
+    const { clock, random, previous } = this.#ports;
+    const fallback = previous && clock.after(FALLBACK_AFTER_MS, () => this.#take(previous));
     while (!this.#signal.aborted) {
-      this.#isAsked = false;
+      this.#isRequested = false;
       try {
         const answer = await this.#ports.read(this.#since).finally(() => fallback?.cancel());
         if (this.#signal.aborted) return;
         // Later reads look for changes, so they must not get a shared answer from before.
-        if (!this.#isAsked) this.#since = 0;
+        if (!this.#isRequested) this.#since = 0;
         this.#take(answer);
         this.#done();
-        await this.#keep(answer);
+        await this.#waitUntilDue(answer);
       } catch (error) {
         if (this.#signal.aborted) return;
         if (!(error instanceof StrongroomError)) throw error;
@@ -148,13 +147,13 @@ export class Reading {
     if (isNew) this.#notify();
   }
 
-  #follow(place: Answer['followed']): void {
-    if (place !== undefined)
-      this.#following ??= this.#ports.follow(place, (revision) => void this.askAgain(revision));
+  #follow(followed: Answer['followed']): void {
+    if (followed !== undefined)
+      this.#following ??= this.#ports.follow(followed, (revision) => void this.readAgain(revision));
   }
 
-  /** Resolves when it has to be read again. */
-  async #keep({ lease, goodForMs }: Answer): Promise<void> {
+  /** Resolves when the secret has to be read again. */
+  async #waitUntilDue({ lease, goodForMs }: Answer): Promise<void> {
     const { clock, everyMs, random } = this.#ports;
     if (lease !== undefined) return await this.#renew(lease);
     if (this.#following !== undefined) return await this.#wait(undefined);
@@ -164,14 +163,14 @@ export class Reading {
     await this.#wait(clock.wallMs() + Math.max(BREATH_MS, waitMs));
   }
 
-  /** Resolves when the lease has to be replaced. */
+  /** Renews the lease, and resolves when it has to be replaced. */
   async #renew(lease: Lease): Promise<void> {
     const { clock, random, log } = this.#ports;
     try {
       await keepRenewed(lease, {
         renew: () => this.#ports.renew(lease),
         wait: (untilMs) => this.#wait(untilMs),
-        isOver: () => this.#signal.aborted || this.#isAsked,
+        isOver: () => this.#signal.aborted || this.#isRequested,
         clock,
         random,
       });
@@ -185,7 +184,7 @@ export class Reading {
   async #wait(untilMs = Number.POSITIVE_INFINITY): Promise<void> {
     using pause = new LinkedCancel(this.#signal);
     this.#pause = pause;
-    if (!this.#isAsked) await sleepUntil(this.#ports.clock, untilMs, pause);
+    if (!this.#isRequested) await sleepUntil(this.#ports.clock, untilMs, pause);
   }
 
   #done(): void {
@@ -199,7 +198,7 @@ export class Reading {
   }
 }
 
-/** Ignores the id of the request, which differs in every response. */
+/** Compares two answers. Ignores the request id, which differs in every response. */
 function isSame(a: Found | undefined, b: Found): boolean {
   return a !== undefined && textOf(a) === textOf(b);
 }
@@ -209,11 +208,11 @@ function textOf(found: Found): string {
   if (typeof found === 'string') return found;
   const known = texts.get(found);
   if (known !== undefined) return known;
-  const { request_id: _, ...said } = found as { readonly request_id?: unknown };
-  const text = JSON.stringify(said);
+  const { request_id: _, ...message } = found as { readonly request_id?: unknown };
+  const text = JSON.stringify(message);
   texts.set(found, text);
   return text;
 }
 
-/** Cached, because hundreds of pods may compare the same answer. */
+/** The serialised form of each answer, cached because hundreds of pods may compare the same one. */
 const texts = new WeakMap<object, string>();

@@ -6,7 +6,7 @@ import {
   type VaultHttp,
   type VaultQuestion,
 } from '../../../vault-http/index.ts';
-import { type Need, questionOf } from '../../templates/index.ts';
+import { type Need, requestOf } from '../../templates/index.ts';
 import { certificateIn } from './certificate.ts';
 import { AbsentSecret, type Answer, type Lease } from './found.ts';
 import { type Mount, MountLookup } from './mount-lookup.ts';
@@ -48,18 +48,18 @@ export class SecretReader {
   ): Promise<Answer> {
     if (need.kind === 'file') return await fileAt(need.path);
     if (need.kind === 'certificate') {
-      const former = certificateIn(texts, Date.now());
-      if (former !== undefined && former.goodForMs > 0)
-        return { found: former.pem, goodForMs: former.goodForMs };
+      const previous = certificateIn(texts, Date.now());
+      if (previous !== undefined && previous.goodForMs > 0)
+        return { found: previous.pem, goodForMs: previous.goodForMs };
     }
     const mount = await this.#mounts.of(need, token);
-    const question = questionOf(need, mount);
-    const answer = await this.#http.ask({ ...question, token, signal });
+    const request = requestOf(need, mount);
+    const answer = await this.#http.ask({ ...request, token, signal });
     // Servers report an empty folder as missing.
     if (need.kind === 'list' && answer.status === 404) return { found: {} };
-    const followed = mount.isKv ? followedBy(question, mount, answer) : undefined;
-    const secret = secretIn(answer, `Cannot ${verbOf(question)} ${question.path}`, followed);
-    if (need.kind === 'certificate') return certificateOf(secret, question.path);
+    const followed = mount.isKv ? followedBy(request, mount, answer) : undefined;
+    const secret = secretIn(answer, `Cannot ${verbOf(request)} ${request.path}`, followed);
+    if (need.kind === 'certificate') return certificateOf(secret, request.path);
     const lease = leaseOf(secret, token);
     if (lease !== undefined) return { found: secret, lease };
     if (!mount.isKv) return { found: secret, goodForMs: goodForMs(secret) };
@@ -107,18 +107,18 @@ function leaseOf(secret: VaultSecret, token: string): Lease | undefined {
   return { id, ttlMs: seconds * SECOND_MS, isRenewable: renewable === true, token };
 }
 
-/** A secret without a lease can still contain its expiry. */
+/** Returns how long a secret is valid. One without a lease can still contain its expiry. */
 function goodForMs({ data, lease_duration: seconds = 0 }: VaultSecret): number | undefined {
   const of = (name: string) => Number(data?.[name] ?? 0);
   const endsAtS = typeof data?.['certificate'] === 'string' ? of('expiration') : 0;
   if (endsAtS > 0) return Math.max(0, endsAtS * SECOND_MS - Date.now()) * USED_PART;
-  // The next value exists a second later.
+  // A rotated value is read a second after its rotation is due.
   if (data?.['rotation_period'] !== undefined) return (of('ttl') + 1) * SECOND_MS;
   const lifeS = of('secret_id_ttl') || seconds;
   return lifeS > 0 ? lifeS * SECOND_MS * USED_PART : undefined;
 }
 
-/** A read of a certain version is not followed, because versions never change. */
+/** Returns where a secret's changes are reported. A fixed version is not watched, because it never changes. */
 function followedBy(
   { method, path, query }: VaultQuestion,
   mount: Mount,

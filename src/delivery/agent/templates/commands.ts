@@ -10,7 +10,7 @@ export interface CommandsOptions {
   readonly log: Logger;
 }
 
-/** Files that change together should notify a program once. */
+/** Delay before a command runs, so that files which change together notify a program once. */
 const GATHER_MS = 100;
 const KILL_AFTER_MS = 5_000;
 
@@ -44,7 +44,7 @@ export class Commands {
     this.#due.set(key, work);
     this.#options.clock.after(GATHER_MS, () => {
       this.#due.delete(key);
-      // One after the other, because two commands may restart the same program.
+      // Commands run one after the other, because two of them may restart the same program.
       this.#running = this.#running.then(work);
     });
   }
@@ -54,9 +54,9 @@ export class Commands {
     const { log, clock } = this.#options;
     const [first = '', ...args] = command;
     const isLine = command.length === 1 && /\s/.test(first.trim());
-    const [program, given] = isLine ? ['sh', ['-c', first]] : [first, args];
+    const [program, argv] = isLine ? ['sh', ['-c', first]] : [first, args];
     return new Promise((resolve) => {
-      const child = spawn(program, given, {
+      const child = spawn(program, argv, {
         env: { ...this.#options.env, ...env },
         detached: true,
         stdio: ['ignore', 'inherit', 'inherit'],
@@ -91,7 +91,7 @@ export class Commands {
     const { log } = this.#options;
     try {
       const pid = Number(readFileSync(pidFile, 'utf8').trim());
-      if (!Number.isInteger(pid) || pid <= 1) throw new Error('it has no number of a process');
+      if (!Number.isInteger(pid) || pid <= 1) throw new Error('it contains no process id');
       process.kill(pid, signal);
       log.info({ pid, signal }, 'The process was signalled');
     } catch (error) {
@@ -100,7 +100,7 @@ export class Commands {
   }
 }
 
-/** Ignores a process that has already ended. */
+/** Sends a signal to a process, and ignores one that has already ended. */
 function sendTo(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);

@@ -17,7 +17,7 @@ export class FirstRender {
   #hasBegun = false;
   #resolve: () => void = () => {};
   #reject: (error: unknown) => void = () => {};
-  #look: Timer | undefined;
+  #timer: Timer | undefined;
 
   constructor(
     sinks: readonly TokenSink[],
@@ -51,10 +51,10 @@ export class FirstRender {
   }
 
   #lookForFailures(timesMax: number): void {
-    if (this.#signal.aborted) return this.#look?.cancel();
+    if (this.#signal.aborted) return this.#timer?.cancel();
     for (const rendering of this.#renderings) {
       const { failure } = rendering;
-      if (failure !== undefined && (failure.times > timesMax || isGivenUp(failure.error)))
+      if (failure !== undefined && (failure.times > timesMax || isFinalFailure(failure.error)))
         return this.#reject(
           new StrongroomError(
             failure.error.code,
@@ -62,11 +62,11 @@ export class FirstRender {
           ),
         );
     }
-    this.#look = this.#clock.after(LOOK_MS, () => this.#lookForFailures(timesMax));
+    this.#timer = this.#clock.after(LOOK_MS, () => this.#lookForFailures(timesMax));
   }
 }
 
-/** An unreachable server is only reported after many retries. */
-function isGivenUp(error: StrongroomError): boolean {
+/** Whether the agent should give up on a template. An unreachable server only counts after many retries. */
+function isFinalFailure(error: StrongroomError): boolean {
   return hasCode(error, 'client.unreachable');
 }

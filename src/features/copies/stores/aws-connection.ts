@@ -2,7 +2,7 @@ import { type AwsCallOptions, AwsError, callJsonService, endpointOf } from '../.
 import type { Connection, ConnectionField, StoreParts } from '../copy-store.ts';
 import { StoreFailure } from '../store-requests.ts';
 
-/** The fields of both stores at AWS. */
+/** The connection settings of AWS Secrets Manager and Parameter Store. */
 export const awsFields = {
   fields: ['accessKeyId', 'secretAccessKey', 'region'],
   location: ['region'],
@@ -17,27 +17,27 @@ export function faultOfAws({ accessKeyId, secretAccessKey, region }: Connection)
 }
 
 /** @returns undefined if AWS refuses the request with one of the `absent` codes. @throws StoreFailure */
-export type AskStore = (
+export type StoreClient = (
   action: string,
   fields: Readonly<Record<string, unknown>>,
   absent?: readonly string[],
 ) => Promise<Readonly<Record<string, unknown>> | undefined>;
 
-/** Codes that concern a single value or name. */
+/** AWS error codes that concern a single value or name. */
 const OF_COPY = /^(?:Validation|Invalid|LimitExceeded|Parameter|Hierarchy|Malformed|Encryption)/;
 
-export function askStoreOf(
+export function awsStoreClient(
   service: 'secretsmanager' | 'ssm',
   { endpoint: url, region, accessKeyId, secretAccessKey }: Connection,
   { reach, signal, clock }: StoreParts,
-): AskStore {
+): StoreClient {
   const endpoint = url === '' ? endpointOf(service, region) : { url: `${url}/`, region };
   const credentials = { accessKey: accessKeyId, secretKey: secretAccessKey };
   return async (action, fields, absent = []) => {
     if (endpoint === undefined) throw new StoreFailure('refused', 'The region is unknown');
-    const asking: AwsCallOptions = { credentials, endpoint, reach, signal, clock, retries: 0 };
+    const callOptions: AwsCallOptions = { credentials, endpoint, reach, signal, clock, retries: 0 };
     try {
-      return await callJsonService(service, action, fields, asking);
+      return await callJsonService(service, action, fields, callOptions);
     } catch (error) {
       if (!(error instanceof AwsError)) throw error;
       const { code, status, isRefusal, message } = error;

@@ -1,5 +1,5 @@
 import type { StoreKind } from '../copy-store.ts';
-import { askStoreOf, awsFields, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
+import { awsFields, awsStoreClient, faultOfAws, markIn, tagsOf } from './aws-connection.ts';
 
 const ABSENT = ['ParameterNotFound', 'InvalidResourceId'];
 
@@ -14,26 +14,26 @@ export const awsParameters: StoreKind = {
   faultOf: faultOfAws,
   nameOf(text) {
     const name = text.replace(/[^\w/.-]/g, '_');
-    // A name with folders has to begin with one.
+    // A name with slashes has to begin with one.
     return name.includes('/') && !name.startsWith('/') ? `/${name}` : name;
   },
   open(connection, parts) {
-    const ask = askStoreOf('ssm', connection, parts);
+    const call = awsStoreClient('ssm', connection, parts);
     const { digest } = parts;
     const tagged = (name: string) => ({ ResourceType: 'Parameter', ResourceId: name });
     return {
       hasMarks: true,
-      async look(name) {
-        const found = await ask('GetParameter', { Name: name, WithDecryption: true }, ABSENT);
+      async find(name) {
+        const found = await call('GetParameter', { Name: name, WithDecryption: true }, ABSENT);
         if (found === undefined) return undefined;
         const { Value = '' } = found['Parameter'] as { readonly Value?: string };
-        const tags = await ask('ListTagsForResource', tagged(name), ABSENT);
+        const tags = await call('ListTagsForResource', tagged(name), ABSENT);
         return { mark: markIn(tags?.['TagList']), revision: digest(Value) };
       },
       async write({ name, value, mark, tags }, found) {
         const Tags = tagsOf(mark, tags);
         const isNew = found === undefined;
-        // Longer values than 4 KiB cost money, and AWS chooses that only if it has to.
+        // Values over 4 KiB need the paid tier, which AWS then chooses by itself.
         const parameter = {
           Name: name,
           Value: value,
@@ -41,13 +41,13 @@ export const awsParameters: StoreKind = {
           Tier: 'Intelligent-Tiering',
         };
         // AWS takes tags only for new parameters.
-        await ask('PutParameter', { ...parameter, Overwrite: !isNew, ...(isNew ? { Tags } : {}) });
+        await call('PutParameter', { ...parameter, Overwrite: !isNew, ...(isNew ? { Tags } : {}) });
         if (!isNew && found.mark !== mark)
-          await ask('AddTagsToResource', { ...tagged(name), Tags });
+          await call('AddTagsToResource', { ...tagged(name), Tags });
         return { mark, revision: digest(value) };
       },
       async remove(Name) {
-        await ask('DeleteParameter', { Name }, ABSENT);
+        await call('DeleteParameter', { Name }, ABSENT);
       },
       revisionOf: ({ value }) => digest(value),
     };

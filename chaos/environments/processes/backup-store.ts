@@ -1,0 +1,105 @@
+import { mkdirSync } from 'node:fs';
+import { open, readdir, rename, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import type { NodeConfigInput } from '../../../src/server/index.ts';
+import type { BackupControl } from '../fault-controls.ts';
+
+const EVERY_MS = 3_000;
+/** Polling interval for new backups. It is short enough to damage one before its proof begins. */
+const LOOK_MS = 10;
+const SHARE = 'share';
+
+/** Loads the server's backup code lazily, because few runs need it. */
+const serverTools = () => import('../../../src/server/index.ts');
+
+/**
+ * Backup settings of every node. The path is relative to the node's configuration, which is in the node's own folder.
+ */
+export const backupsOfNodes: NonNullable<NodeConfigInput['backups']> = {
+  to: `../${SHARE}/backups`,
+  everyMs: EVERY_MS,
+};
+
+/** The directory that all nodes of a cluster share for their backups. */
+export class BackupStore implements BackupControl {
+  readonly address: string;
+  readonly #share: string;
+  readonly #away: string;
+  #spoiling: { readonly end: AbortController; readonly done: Promise<void> } | undefined;
+
+  /** @param folder the cluster's folder. */
+  constructor(folder: string) {
+    this.#share = join(folder, SHARE);
+    this.#away = `${this.#share}.away`;
+    this.address = join(this.#share, 'backups');
+    mkdirSync(this.#share, { mode: 0o700 });
+  }
+
+  takeAway(): Promise<void> {
+    return moved(this.#share, this.#away);
+  }
+
+  bringBack(): Promise<void> {
+    return moved(this.#away, this.#share);
+  }
+
+  async corrupt(): Promise<void> {
+    if (this.#spoiling !== undefined) return;
+    const end = new AbortController();
+    const known = new Set(await this.#backups());
+    this.#spoiling = { end, done: this.#spoilNew(known, end.signal) };
+  }
+
+  async spare(): Promise<void> {
+    this.#spoiling?.end.abort();
+    await this.#spoiling?.done;
+    this.#spoiling = undefined;
+  }
+
+  async inspect(): Promise<string> {
+    const { describeSnapshot } = await serverTools();
+    const { name, bytes } = await this.find();
+    await describeSnapshot(bytes);
+    return name;
+  }
+
+  async find() {
+    const { findBackup } = await serverTools();
+    return findBackup(this.address, {}, new AbortController().signal);
+  }
+
+  async removeLayers(): Promise<void> {
+    await this.bringBack();
+    await this.spare();
+  }
+
+  async #spoilNew(known: Set<string>, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      for (const name of await this.#backups()) {
+        if (known.has(name)) continue;
+        known.add(name);
+        await spoilOne(join(this.address, name));
+      }
+      await setTimeout(LOOK_MS);
+    }
+  }
+
+  async #backups(): Promise<readonly string[]> {
+    const names = await readdir(this.address).catch(() => []);
+    return names.filter((name) => name.endsWith('.snapshot'));
+  }
+}
+
+async function moved(from: string, to: string): Promise<void> {
+  if ((await stat(from).catch(() => undefined)) !== undefined) await rename(from, to);
+}
+
+async function spoilOne(path: string): Promise<void> {
+  await using file = await open(path, 'r+');
+  const at = Math.floor((await file.stat()).size / 2);
+  const byte = Buffer.alloc(1);
+  await file.read(byte, 0, 1, at);
+  byte.writeUInt8(byte.readUInt8() ^ 1);
+  await file.write(byte, 0, 1, at);
+}
