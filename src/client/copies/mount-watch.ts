@@ -40,6 +40,8 @@ export class MountWatch {
   readonly #followers = new Map<string, Set<Follower>>();
   /** Followers that may have to be notified of changes before `#notified`. */
   readonly #fresh = new Set<Follower>();
+  /** Fresh followers for which the present stream is already too far ahead. */
+  readonly #behind = new Set<Follower>();
   /** The paths that the stream names. Undefined: the whole mount, because the node cannot watch single secrets yet. */
   #watched: ReadonlySet<string> | undefined = new Set();
   #knowsPaths = true;
@@ -85,10 +87,11 @@ export class MountWatch {
     if (others === undefined) this.#followers.set(path, new Set([follower]));
     else others.add(follower);
     this.#fresh.add(follower);
+    const isBehind = afterRevision > 0 && afterRevision < this.#notified;
+    if (isBehind) this.#behind.add(follower);
     if (!this.#isRunning) void this.#run();
     // The new stream repeats the changes since then, for this follower alone.
-    else if (!this.#isWatched(path) || (afterRevision > 0 && afterRevision < this.#notified))
-      this.#restart();
+    else if (!this.#isWatched(path) || isBehind) this.#restart();
   }
 
   #isWatched(path: string): boolean {
@@ -106,6 +109,7 @@ export class MountWatch {
 
   remove(follower: Follower): void {
     this.#fresh.delete(follower);
+    this.#behind.delete(follower);
     const others = this.#followers.get(follower.path);
     others?.delete(follower);
     if (others?.size === 0) this.#followers.delete(follower.path);
@@ -165,6 +169,7 @@ export class MountWatch {
     this.#openedAtMs = this.#settings.clock.monotonicMs();
     const paths = this.#knowsPaths ? [...this.#followers.keys()] : [];
     this.#watched = this.#knowsPaths ? new Set(paths) : undefined;
+    this.#behind.clear();
     const request = { mount, path: '', paths, afterRevision: this.#afterRevision() };
     for await (const batch of this.#client.watch(request, options)) {
       if (turn.signal.aborted || !this.#heard(batch)) break;
@@ -203,6 +208,7 @@ export class MountWatch {
   #join(upTo: number): void {
     this.#notified = upTo;
     for (const follower of this.#fresh) {
+      if (this.#behind.has(follower)) continue;
       if (follower.afterRevision > upTo || !this.#isWatched(follower.path)) continue;
       if (follower.afterRevision === 0) follower.tell(COMPARE);
       this.#fresh.delete(follower);

@@ -79,6 +79,20 @@ test('who follows later is told what happened since his answer, and the others n
   expect(told.slice(2).sort()).toEqual(['second changed 4', 'third changed 4']);
 });
 
+test('a late follower learns of a change that it missed, also if the old stream sends more meanwhile', async () => {
+  const vault = new CountingVault();
+  await using api = await ApiFixture.start({}, { vault });
+  await using client = await clientOf(api);
+  using changes = new SecretChanges(client, { spreadMs: 0 });
+  const { told, on } = listeners();
+  changes.follow('secret', 'a', on('first'), { afterRevision: 1 });
+  vault.tell(batch(event('a', 2)));
+  await vi.waitFor(() => expect(told).toEqual(['first changed 2']));
+  changes.follow('secret', 'a', on('late'), { afterRevision: 1 });
+  vault.tell({ events: [], revision: 3 });
+  await vi.waitFor(() => expect(told).toEqual(['first changed 2', 'late changed 2']));
+});
+
 test('who does not know how old his answer is compares once', async () => {
   const vault = new CountingVault();
   await using api = await ApiFixture.start({}, { vault });
