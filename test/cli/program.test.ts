@@ -61,6 +61,15 @@ describe('the command line', () => {
       expect(name).not.toMatch(/^(?:pin|password|share|secret|joinToken|rootToken)$/i);
   });
 
+  it('has no command that gives a global flag a second meaning', () => {
+    const global = new Set(program.options.map(({ long }) => long));
+    const again = commands.flatMap(({ path, command }) =>
+      command.options.filter(({ long }) => global.has(long)).map(({ long }) => `${path} ${long}`),
+    );
+    // This one means the same for the cluster that it starts.
+    expect(again).toEqual(['strongroom up --insecure-plaintext']);
+  });
+
   it('shows help of every command with status 0', async () => {
     for (const { path } of commands) {
       const { status, out } = await run([...path.split(' ').slice(1), '--help']);

@@ -46,7 +46,7 @@ export async function startBrokeredShop(...flags: readonly string[]): Promise<Br
     (await promisify(execFile)(process.execPath, [strongroomProgram, ...words], { env })).stdout;
   const host = `localhost:${service.port}`;
   await strongroom('kv', 'put', 'secret/shop', `key=${canary}`);
-  const more = [`--host=${host}`, `--ca-cert=${caFile}`, ...flags];
+  const more = [`--host=${host}`, `--service-ca=${caFile}`, ...flags];
   await strongroom('broker', 'add', 'shop', 'secret/shop#key', ...more);
   return {
     node,

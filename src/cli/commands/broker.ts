@@ -43,7 +43,7 @@ export const brokerCommands: CommandTable = {
       },
       '--database <name>': 'the database for programs that name none',
       '--read-only': 'sessions of the database can only read',
-      '--ca-cert <file>': "CA certificates for the server's own",
+      '--service-ca <file>': "the CA of the service's certificate",
     },
     operation: 'broker.putService',
     request: serviceOf,
@@ -150,7 +150,7 @@ async function serviceOf(
 ): Promise<RequestOf<'broker.putService'>> {
   const header = options.text('header');
   const variable = options.text('variable') ?? '';
-  const caFile = options.text('caCert');
+  const caFile = options.text('serviceCa');
   return {
     name,
     secret,

@@ -36,7 +36,7 @@ beforeAll(async () => {
   const { out } = await strongroom('token', 'create', '--policy', 'root', '--format', 'json');
   token = JSON.parse(out).token;
   await strongroom('kv', 'put', 'secret/shop', `token=${SECRET}`);
-  const hosts = ['--host', shopHosts.join(), '--ca-cert', join(folder, 'ca.pem')];
+  const hosts = ['--host', shopHosts.join(), '--service-ca', join(folder, 'ca.pem')];
   await strongroom(
     'broker',
     'add',
@@ -128,7 +128,7 @@ describe.runIf(hasBubblewrap())('with a broker', () => {
     await database.query(`CREATE ROLE app LOGIN PASSWORD '${password}'`);
     await strongroom('kv', 'put', 'secret/db', 'username=app', `password=${password}`);
     writeFileSync(join(folder, 'database-ca.pem'), identity.ca);
-    const service = ['--kind', 'postgresql', '--ca-cert', join(folder, 'database-ca.pem')];
+    const service = ['--kind', 'postgresql', '--service-ca', join(folder, 'database-ca.pem')];
     const host = `127.0.0.1:${database.port}`;
     await strongroom('broker', 'add', 'orders', 'secret/db', '--host', host, ...service);
     const ask = `psql -Atc 'SELECT current_user' postgres; psql -h 127.0.0.1 -Atc 'SELECT 42' postgres; env`;
