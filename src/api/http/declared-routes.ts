@@ -1,5 +1,6 @@
 import { type Payload, StrongroomError } from '../../lib/index.ts';
 import { authAnswer, httpNames, type OperationFace, shownName } from '../../vault/index.ts';
+import { unsupported } from './failure.ts';
 import { answerFormatter } from './fields/declared-answer.ts';
 import { isNumber, requestReader } from './fields/declared-request.ts';
 import { refuserOfOthers, shownSettings } from './fields/fixed-settings.ts';
@@ -68,18 +69,33 @@ function declaredRoute(operation: OperationFace, verb: Verb, path: string): Rout
   const numbers = inPath.filter((field) => isNumber(request[field]?.type));
   const encoded = inPath.filter((field) => request[field]?.type === 'bytes');
   const answer = isListing(verb) ? lister(operation) : answerer(operation);
+  // A request that creates something is refused with the rule for names, which helps more.
+  const isLookup = operation.capability !== 'create-or-update' && !isListing(verb);
+  const names = inPath.filter((field) => isLookup && request[field]?.isName === true);
   const handle = (c: RouteCall) => {
     const payload = payloadOf(c);
     for (const field of inPath) payload[field] = c.path[field];
     for (const field of numbers) payload[field] = Number(payload[field]);
     for (const field of encoded)
       payload[field] = new Uint8Array(Buffer.from(String(payload[field]), 'base64'));
-    return answer(c, payload);
+    const reply = answer(c, payload);
+    return names.every((field) => NAME.test(String(payload[field]))) ? reply : asNoPath(reply);
   };
   const [type = ''] = name.split('.');
   const isAlias = http.alsoAt?.includes(path) === true;
   const alias = isAlias ? { aliasOf: name } : {};
   return { ...route(verb, path, handle), type, isOpen: access === 'anonymous', ...alias };
+}
+
+/** The characters of all kinds of names together. */
+const NAME = /^[\w.@+=,-]*$/;
+
+/** The operation still runs, so that the caller is authorised and the request is in the audit log. */
+async function asNoPath(reply: Promise<Reply | undefined>): Promise<Reply> {
+  await reply.catch((error: unknown) => {
+    if (!(error instanceof StrongroomError && [400, 404].includes(error.traits.http))) throw error;
+  });
+  return { status: 404, bare: { errors: [unsupported('path')] } };
 }
 
 function fieldsIn(template: string): readonly string[] {

@@ -2,7 +2,7 @@ import { AccountNames, type MoreForNames } from '../../accounts/index.ts';
 import { invalidRequest, type Random } from '../../lib/index.ts';
 import type { NameForm } from '../../vault/index.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const roleField = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 
 export const roleNames: NameForm = {
   isName: (given) => /^[\w+=,.@-]{1,128}$/.test(given) && given !== '.' && given !== '..',

@@ -15,7 +15,7 @@ import { AzureDirectory, type AzureParts } from './azure-account.ts';
 import { isId, kinds, knownAzure } from './config.ts';
 import { groupsIn, rolesIn, withGroupIds, withRoleIds } from './rights.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const roleField = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 
 /** Who can log in with an application, by the names of Microsoft Graph. */
 const AUDIENCES = [

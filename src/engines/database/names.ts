@@ -6,8 +6,13 @@ export const mountField = {
   max: 512,
   about: 'Where the engine is mounted',
 } as const;
-export const connectionField = { type: 'string', max: 128, about: 'The connection' } as const;
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const connectionField = {
+  type: 'string',
+  max: 128,
+  isName: true,
+  about: 'The connection',
+} as const;
+export const roleField = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 
 /** Names of connections and roles. */
 export const names: NameForm = {

@@ -9,7 +9,13 @@ export const mountField = {
 
 /** Names are not case-sensitive, as in Vault. */
 const named = (about: string) =>
-  ({ type: 'string', max: 128, folded: (name: string) => name.toLowerCase(), about }) as const;
+  ({
+    type: 'string',
+    max: 128,
+    isName: true,
+    folded: (name: string) => name.toLowerCase(),
+    about,
+  }) as const;
 export const roleField = named('The role');
 export const setField = named('Name of the library');
 

@@ -12,7 +12,7 @@ import {
 import { mountField } from '../own-key.ts';
 import { kinds } from './config.ts';
 
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const roleField = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 /** GitHub's limit for one token. */
 const REPOSITORIES_MAX = 500;
 

@@ -12,7 +12,7 @@ import {
 import { mountField } from '../own-key.ts';
 import { kinds } from './config.ts';
 
-export const nameField = { type: 'string', max: 128, about: 'The name' } as const;
+export const nameField = { type: 'string', max: 128, isName: true, about: 'The name' } as const;
 const CLOUD = 'https://www.googleapis.com/auth/cloud-platform';
 /** Google's limit, for organisations that allow more than an hour. */
 const TOKEN_MS_MAX = 43_200_000;

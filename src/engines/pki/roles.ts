@@ -21,7 +21,7 @@ import { kinds } from './records.ts';
 import { type Role, roleFields, usualRole } from './role-fields.ts';
 import { unknownUsages } from './usages.ts';
 
-const name = { type: 'string', max: 128, about: 'The role' } as const;
+const name = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 
 export const roles = new NamedRecords<Role>({
   type: 'pki',

@@ -3,4 +3,4 @@ export const mountField = {
   max: 512,
   about: 'Where the engine is mounted',
 } as const;
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const roleField = { type: 'string', max: 128, isName: true, about: 'The role' } as const;

@@ -8,6 +8,7 @@ export const mountField = {
 } as const;
 export const roleField = {
   type: 'string',
+  isName: true,
   max: 128,
   folded: (name: string) => name.toLowerCase(),
   about: 'The role',

@@ -6,7 +6,7 @@ export const mountField = {
   max: 512,
   about: 'Where the engine is mounted',
 } as const;
-export const roleField = { type: 'string', max: 128, about: 'The role' } as const;
+export const roleField = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 
 /** Names of roles. They may contain all that user names do, such as "@". */
 export const roleNames: NameForm = {

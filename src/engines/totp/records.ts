@@ -20,7 +20,7 @@ export interface StoredKey {
 }
 
 export const mount = { type: 'string', max: 512, about: 'Where the engine is mounted' } as const;
-export const name = { type: 'string', max: 128, about: 'Name of the key' } as const;
+export const name = { type: 'string', max: 128, isName: true, about: 'Name of the key' } as const;
 export const described = {
   accountName: { type: 'string', max: 256, about: 'The account that the codes are for' },
   issuer: { type: 'string', max: 256, about: 'The service that asks for the codes' },

@@ -8,7 +8,7 @@ export const BATCH_MAX = 10_000;
 /** Fields of a request for one key. */
 export const keyFields = {
   mount: { type: 'string', max: 512, about: 'Where the engine is mounted' },
-  name: { type: 'string', max: 256, about: 'The key' },
+  name: { type: 'string', max: 256, isName: true, about: 'The key' },
 } as const satisfies MessageSpec;
 
 export const keyVersion = {

@@ -22,6 +22,8 @@ export interface FieldSpec {
     | { readonly message: Readonly<Record<string, FieldSpec>> };
   /** For a string that contains JSON: over HTTP it is sent as JSON, not as text. */
   readonly isJson?: boolean;
+  /** For a name in a path that has no blanks or slashes: as in Vault, the HTTP API has no path for other names. */
+  readonly isName?: boolean;
   /** For names that can be spelled in several ways: returns the spelling that policies use. */
   folded?(name: string): string;
   /**

@@ -31,7 +31,7 @@ import { issuing } from './issue.ts';
 const LOOKED_AT = 500;
 
 const bag = { type: 'bytes', about: 'The certificates in PKCS #7, for devices' } as const;
-const role = { type: 'string', max: 128, about: 'The role' } as const;
+const role = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 
 /**
  * Issues a certificate to a device. A token that belongs to one device can only get certificates for that one: the

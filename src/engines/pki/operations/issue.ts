@@ -29,7 +29,7 @@ import { keyFields, type Role } from '../role-fields.ts';
 import { type NamedRole, requireRole, roles } from '../roles.ts';
 import { newSerial, shownSerial } from '../serial-number.ts';
 
-const role = { type: 'string', max: 128, about: 'The role' } as const;
+const role = { type: 'string', max: 128, isName: true, about: 'The role' } as const;
 type Wanted = MessageOf<typeof leafFields>;
 
 /** If a request names an issuer, policies are checked for the path that Vault has for it. */
