@@ -54,6 +54,7 @@ export class SourceVault {
     const answer = await this.#ask(path, query, this.namespace);
     // An expired token ends the import here. Otherwise all remaining requests would be refused one by one.
     if (answer.status === 403) await this.requireToken();
+    requireVault(answer, path);
     return answer;
   }
 
@@ -129,6 +130,15 @@ export class SourceVault {
 }
 
 const NO_LIST = 'the server has no such list';
+
+/** A proxy may answer with its login page or a redirect, which must not count as an empty folder or a deleted secret. */
+function requireVault({ status, body }: VaultAnswer, path: string): void {
+  if (status === 204 || status >= 400 || (status < 300 && body !== undefined)) return;
+  throw new StrongroomError(
+    'client.unreachable',
+    `Cannot read ${path}: the answer (status ${status}) is not that of a vault. Check the address, and any proxy before it`,
+  );
+}
 
 export function dataOf({ body }: VaultAnswer): Payload | undefined {
   const { data } = (body ?? {}) as { readonly data?: Payload | null };

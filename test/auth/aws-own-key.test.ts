@@ -57,6 +57,14 @@ describe.runIf(hasMoto())("the vault's own key for logins from AWS", () => {
     expect(await keysOf('vault')).toHaveLength(1);
   });
 
+  it('is not reported as replaced while the previous one is still valid', async () => {
+    const rights = RIGHTS.filter((right) => right !== 'iam:DeleteAccessKey');
+    await configure('keeper', await moto.addUser('keeper', rights));
+    const { status, text } = await rotate();
+    expect([status, text]).toEqual([400, expect.stringContaining('still valid')]);
+    expect(await keysOf('keeper')).toHaveLength(2);
+  });
+
   it('stays if AWS refuses another one, with the missing right in the answer', async () => {
     const weak = await moto.addUser('weak', ['iam:ListAccessKeys']);
     await configure('weak', weak);

@@ -362,6 +362,22 @@ it.runIf(hasRoot())(
   },
 );
 
+it.runIf(hasRoot())(
+  'does not call a repository clean if it may not open a folder in it',
+  async () => {
+    const { write, scan, commit, folder } = repository();
+    write('known/a', 'clean');
+    commit('Begin');
+    write('new/a', `PASSWORD=${randomText()}\n`);
+    execFileSync('chown', ['-R', '65534', folder]);
+    for (const name of ['known', 'new']) chmodSync(join(folder, name), 0);
+    process.seteuid?.(65534);
+    const { status, err } = await scan().finally(() => process.seteuid?.(0));
+    expect(status).toBe(1);
+    expect(err).toMatch(/may not read.*new, .*known\/a\n$/);
+  },
+);
+
 it('no setting or attribute of a repository hides a secret, or starts a program', async () => {
   const { write, scan, git, commit, folder } = repository();
   const program = join(folder, 'program');

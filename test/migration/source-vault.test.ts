@@ -8,7 +8,7 @@ import { SourceWindow } from '../../src/migration/source-window.ts';
 import { VaultHttp } from '../../src/vault-http/index.ts';
 import { SteppedClock } from '../harness/vault.ts';
 
-type Answer = readonly [status: number, body: object];
+type Answer = readonly [status: number, body: object | string];
 const servers: Server[] = [];
 afterEach(async () => {
   for (const server of servers.splice(0)) {
@@ -24,7 +24,8 @@ async function sourceThat(answers: (url: URL, request: IncomingMessage) => Answe
     const url = new URL(request.url ?? '', 'http://localhost');
     asked.push(`${request.method} ${url.pathname}`);
     const [status, body] = answers(url, request);
-    response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+    const text = typeof body === 'string' ? body : JSON.stringify(body);
+    response.writeHead(status, { 'content-type': 'application/json' }).end(text);
   });
   servers.push(server);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -122,3 +123,14 @@ it('a vault gets no more requests a second than it was said', async () => {
   await all;
   expect(clock.nowMs - beganMs).toBeGreaterThanOrEqual(3_900);
 });
+
+it.each([200, 302])(
+  'a page of a proxy with status %i is neither an empty folder nor a missing secret',
+  async (status) => {
+    const { source } = await sourceThat(() => [status, '<html>Please log in</html>']);
+    await expect(named(source.namesIfAny('secret/metadata/'))).rejects.toThrow(
+      'not that of a vault',
+    );
+    await expect(source.read('secret/data/db')).rejects.toThrow('not that of a vault');
+  },
+);

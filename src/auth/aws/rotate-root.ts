@@ -77,10 +77,14 @@ export class OwnKey {
           const { result: config } = await c.transact((storage) => clientConfigOf(storage, mount));
           if (config.accessKey === '')
             throw invalidRequest('There is no key to replace: set access_key and secret_key first');
-          const changed = await this.#rotator.rotate(
-            asDuty(c, mount),
-            this.#rotation(mount, config),
-          );
+          const rotation = this.#rotation(mount, config);
+          const changed = await this.#rotator.rotate(asDuty(c, mount), rotation);
+          const { result: after } = await c.transact((storage) => rotation.read(storage));
+          if (after?.former !== undefined)
+            throw new StrongroomError(
+              'account.refused',
+              'Cannot delete the previous key, so it is still valid. The vault uses the new key, and tries again: it needs the right to iam:DeleteAccessKey',
+            );
           return { accessKey: changed?.key?.id ?? '' };
         },
       },

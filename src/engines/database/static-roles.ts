@@ -64,6 +64,9 @@ const CHECK_MS = 10_000;
 const NONE: Promise<readonly string[]> = Promise.resolve([]);
 const request = { mount: mountField, name: roleField } as const;
 
+const ONE_ATTEMPT =
+  'The previous password of the account still works. The vault tries once to end it: if the database is down now, change the password there';
+
 export function staticRoleOperations(parts: StaticParts): readonly Operation[] {
   return [
     putStaticRole(parts),
@@ -74,7 +77,10 @@ export function staticRoleOperations(parts: StaticParts): readonly Operation[] {
         lastRotationAtMs: accounts.read(c, name)?.rotatedAtMs ?? 0,
         ...(await shownOrder(parts.order, c, { mount: c.mount, name })),
       }),
-      deleteWarnings: (c, name) => leftBehind(parts.order, c, { mount: c.mount, name }),
+      deleteWarnings: async (c, name) => [
+        ...(await leftBehind(parts.order, c, { mount: c.mount, name })),
+        ...(accounts.read(c, name)?.former === undefined ? [] : [ONE_ATTEMPT]),
+      ],
       dropped(c, name, role) {
         parts.order.forget(c.storage, { mount: c.mount, name });
         endPreviousPassword(parts, c, name, role);

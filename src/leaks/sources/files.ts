@@ -9,7 +9,7 @@ import {
   statSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
-import { StrongroomError } from '../../lib/index.ts';
+import { hasCode, StrongroomError } from '../../lib/index.ts';
 import { plainText } from '../passed-over.ts';
 import { filesInGit, repositoryOf } from './git.ts';
 import type { LeftOut } from './left-out.ts';
@@ -39,7 +39,7 @@ export async function* textsBelow(path: string, told: ScannedFolder): AsyncGener
 }
 
 async function* textsIn(folder: string, told: ScannedFolder): AsyncGenerator<ScannedText> {
-  const inGit = repositoryOf(folder) === undefined ? [] : filesInGit(folder);
+  const inGit = filesInRepository(folder, told);
   // A folder that Git ignores is still scanned if the user names it.
   const names = inGit.length > 0 ? inGit : filesBelow(folder, told);
   const top = pathFrom(told.from, folder);
@@ -55,10 +55,27 @@ async function* textsIn(folder: string, told: ScannedFolder): AsyncGenerator<Sca
       else if (stats?.isDirectory() === true && existsSync(fileIn(folder, `${name}/.git`)))
         yield* textsIn(join(folder, textOf(name)), told);
     } catch (error) {
-      if (!(error instanceof StrongroomError && error.code === 'cli.file-unreadable')) throw error;
+      if (!hasCode(error, 'cli.file-unreadable') && !isDenied(error)) throw error;
       told.leftOut(shown, 'unreadable');
     }
   }
+}
+
+/** Returns no names outside of a repository. */
+function filesInRepository(folder: string, told: ScannedFolder): readonly string[] {
+  const top = repositoryOf(folder);
+  if (top === undefined) return [];
+  const closed: string[] = [];
+  const names = filesInGit(folder, (name) => closed.push(join(top, textOf(name))));
+  // Without names, the folder is listed without Git, which reports the same folders.
+  if (names.length === 0) return names;
+  for (const path of closed.map((one) => pathFrom(told.from, one)))
+    if (!told.isPassedOver(`${path}/`)) told.leftOut(path, 'unreadable');
+  return names;
+}
+
+function isDenied(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'EACCES';
 }
 
 function statOf(path: string): Stats {

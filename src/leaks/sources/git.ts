@@ -19,6 +19,8 @@ const SAFELY = ['--no-pager', '--literal-pathspecs', ...SETTINGS.flatMap((one) =
  * before 2.39.4 ignores the first variable, so the second one disables all ways of fetching.
  */
 const OFFLINE = { GIT_NO_LAZY_FETCH: '1', GIT_ALLOW_PROTOCOL: 'none' };
+/** Git only warns of such a folder, and still succeeds. */
+const CLOSED_FOLDER = /^warning: could not open directory '(.*?)\/?': /gm;
 const NAMES_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
@@ -40,11 +42,13 @@ export function repositoryOf(folder: string): string | undefined {
 /**
  * Files below a folder that are in the repository, or would be after the next "git add". Names are relative to the
  * folder, and have one byte per character, because not every name is valid UTF-8.
+ * @param onClosed gets each folder that Git cannot list, relative to the top of the repository.
  */
-export function filesInGit(folder: string): readonly string[] {
+export function filesInGit(folder: string, onClosed: (name: string) => void): readonly string[] {
   const asked = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
   const { status, stdout, stderr } = runGit(asked, folder, 'latin1');
   if (status !== 0) throw gitFailed(stderr);
+  for (const [, name = ''] of stderr.matchAll(CLOSED_FOLDER)) onClosed(name);
   return [...new Set(stdout.split('\0').filter((name) => name !== ''))];
 }
 
@@ -52,7 +56,8 @@ export function filesInGit(folder: string): readonly string[] {
 export function runGit(args: readonly string[], cwd: string, encoding: 'utf8' | 'latin1' = 'utf8') {
   return spawnSync('git', [...SAFELY, ...args], {
     cwd,
-    env: { ...process.env, ...OFFLINE },
+    // In English, because some messages are parsed.
+    env: { ...process.env, ...OFFLINE, LC_ALL: 'C' },
     encoding,
     maxBuffer: NAMES_BYTES_MAX,
   });

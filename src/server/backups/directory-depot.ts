@@ -27,7 +27,11 @@ export class DirectoryDepot implements Depot {
     const files: DepotFile[] = [];
     for (const name of found.filter((one) => !one.endsWith(UNFINISHED))) {
       signal.throwIfAborted();
-      const facts = await stat(join(this.address, name)).catch(() => undefined);
+      const facts = await stat(join(this.address, name)).catch((error: unknown) => {
+        // A list without this file would make a restore take an older backup.
+        if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+        throw depotFailed('list the backups', reasonOf(error), error);
+      });
       // Skips files that were removed meanwhile, and everything that is not a file.
       if (facts?.isFile() === true) files.push({ name, bytes: facts.size });
     }

@@ -160,8 +160,7 @@ export class SnapshotKeeper {
         spendable: revivesTokens ? [] : await this.#spendable(),
         last,
       });
-      for (const what of undone)
-        options.onWarning?.(`The snapshot is older than this, so do it again: ${what}`);
+      for (const warning of undone) options.onWarning?.(warning);
       return revision;
     } finally {
       this.#busy = false;
@@ -169,16 +168,18 @@ export class SnapshotKeeper {
     }
   }
 
-  /** People can repeat these changes. If the state is too damaged for this list, a restore is needed all the more. */
+  /** Warns of changes that people can repeat. If the state is too damaged for that, a restore is needed all the more. */
   async #endedSince(ms: number): Promise<readonly string[]> {
     const { survival, log } = this.#options;
     try {
       const ended = await survival.endedSince(ms);
       if (ended.length > 0) log.warn({ ended }, 'The restore undoes what ended since the snapshot');
-      return ended;
+      return ended.map((what) => `The snapshot is older than this, so do it again: ${what}`);
     } catch (error) {
       log.warn({ error: String(error) }, 'Cannot determine what ended since the snapshot');
-      return [];
+      return [
+        'Cannot list the people who were disabled and the certificates that were revoked since the snapshot: they count again, so look for them in the audit log',
+      ];
     }
   }
 

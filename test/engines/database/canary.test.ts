@@ -202,4 +202,14 @@ describe.runIf(hasPostgres && hasRedis)('a new password of a static role', () =>
     const holding = await Promise.all([tried, former, now].map(works.cache));
     expect(holding).toEqual([false, false, true]);
   });
+
+  it('ends the previous one when its role is deleted, with a warning that this may fail', async () => {
+    await v.call('database.putStaticRole', role('cache', { canaryConsumers: { items: [] } }));
+    const former = await read('cache', 'shop');
+    await rotate('cache');
+    expect(await works.cache(former)).toBe(true);
+    const { warnings } = await v.call('database.deleteStaticRole', { mount, name: 'cache' });
+    expect(warnings).toEqual([expect.stringContaining('tries once')]);
+    await expect.poll(() => works.cache(former)).toBe(false);
+  });
 });

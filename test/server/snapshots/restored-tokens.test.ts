@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { approle } from '../../../src/auth/index.ts';
 import { sealedRange, systemKey } from '../../../src/barrier/index.ts';
 import { pkiEngine, sshEngine } from '../../../src/engines/index.ts';
@@ -238,6 +238,15 @@ describe('a snapshot that is restored', () => {
       `certificate ${serial}`,
       'entity anna, disabled',
     ]);
+  });
+
+  it('warns if it cannot list what has ended since', async () => {
+    const file = await saved();
+    const damaged = new StrongroomError('barrier.tampered', 'A record is damaged');
+    vi.spyOn(fixture.vault.survival, 'endedSince').mockRejectedValue(damaged);
+    const warnings: string[] = [];
+    await restore(file, { onWarning: (warning: string) => warnings.push(warning) });
+    expect(warnings).toEqual([expect.stringContaining('Cannot list the people')]);
   });
 
   it('brings back no password that was used, but one that was not', async () => {
