@@ -271,3 +271,30 @@ describe('AppRole', () => {
     expect((await http.ask(`GET /v1/${at}/a`)).status).toBe(404);
   });
 });
+
+describe('a secret id', () => {
+  it('has only an object of texts as metadata', async () => {
+    await post(`${at}/described`);
+    for (const metadata of ['{"a":1}', '["a"]', 'null', '7', 'true'])
+      expect((await post(`${at}/described/secret-id`, { metadata })).status).toBe(400);
+  });
+
+  it('is found until the moment at which it expires', async () => {
+    await post(`${at}/short`, { secret_id_ttl: 60 });
+    const secret_id = await secretIdOf('short');
+    const isFound = async () =>
+      (await post(`${at}/short/secret-id/lookup`, { secret_id })).status === 200;
+    http.vault.clock.nowMs += 59_999;
+    expect(await isFound()).toBe(true);
+    http.vault.clock.nowMs += 1;
+    expect(await isFound()).toBe(false);
+  });
+});
+
+it('local_secret_ids is set only when a role is created', async () => {
+  await post(`${at}/local`, { local_secret_ids: true });
+  await post(`${at}/shared`);
+  expect((await post(`${at}/local`, { token_ttl: 60 })).status).toBe(204);
+  expect((await post(`${at}/local`, { local_secret_ids: false })).status).toBe(400);
+  expect((await post(`${at}/shared`, { local_secret_ids: true })).status).toBe(400);
+});

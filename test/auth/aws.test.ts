@@ -398,3 +398,60 @@ describe('the settings of the method', () => {
     expect(await test({})).toContain('does not answer like STS');
   });
 });
+
+describe('a signed request', () => {
+  beforeEach(() => role('limits', arnOf('role/web')));
+
+  it('is refused before STS is asked, if its address or headers are invalid', async () => {
+    const good = signed('WEB');
+    cloud.requests.length = 0;
+    for (const address of ['no address', cloud.url.replace(/^\w+/, 'ftp'), `${cloud.url}/other`])
+      expect((await login('limits', good, { iam_request_url: base64(address) })).status).toBe(400);
+    for (const more of [
+      { 'User-Agent': ['a', 'b'] },
+      { 'User-Agent': true },
+      { 'User-Agent': 'a', 'user-agent': 'b' },
+      { 'User-Agent': 'a\nb' },
+    ]) {
+      expect((await login('limits', { ...good, ...more })).status).toBe(400);
+      expect(checkThatFailed()).toContain('A header of the signed request');
+    }
+    const extra = Array.from({ length: 65 - Object.keys(good).length }, (_, n) => [`x-${n}`, 'a']);
+    await login('limits', { ...good, ...Object.fromEntries(extra) });
+    expect(checkThatFailed()).toContain('more than 64 headers');
+    expect(cloud.requests).toEqual([]);
+    const most = { ...good, ...Object.fromEntries(extra.slice(1)) };
+    expect((await login('limits', most)).status).toBe(200);
+  });
+
+  it('of a federated user gives no token', async () => {
+    const arn = `arn:aws:sts::${ACCOUNT}:federated-user/guest`;
+    cloud.keys.set('GUEST', { secret: 'secret-of-guest', arn, userId: `${ACCOUNT}:guest` });
+    expect((await login('limits', signed('GUEST'))).status).toBe(400);
+    expect(checkThatFailed()).toContain('neither a role nor a user');
+  });
+
+  it('is checked against the same ids after other settings of the role have changed', async () => {
+    cloud.requests.length = 0;
+    expect((await http.ask(`POST /v1/${at}/role/limits`, { token_ttl: 60 })).status).toBe(204);
+    expect(cloud.requests).toEqual([]);
+    expect((await login('limits', signed('WEB'))).status).toBe(200);
+  });
+});
+
+it('a role is not written if IAM refuses the key of the vault', async () => {
+  await configure({ secret_key: 'wrong' });
+  expect((await role('unresolved', arnOf('role/web'))).text).toContain(
+    'needs the right to iam:GetRole',
+  );
+  expect((await http.ask(`GET /v1/${at}/role/unresolved`)).status).toBe(404);
+});
+
+it('a request is accepted for exactly 15 minutes after it was signed', async () => {
+  await role('timely', arnOf('role/web'));
+  http.vault.clock.nowMs = Math.ceil(http.vault.clock.nowMs / 1000) * 1000;
+  await login('timely', signed('WEB', { agoMs: 15 * 60_000 }));
+  expect(checkThatFailed()).not.toContain('more than 15 minutes');
+  await login('timely', signed('WEB', { agoMs: 15 * 60_000 + 1000 }));
+  expect(checkThatFailed()).toContain('more than 15 minutes');
+});

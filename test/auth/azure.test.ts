@@ -216,3 +216,26 @@ describe('the settings of the method for Azure', () => {
     expect(text).not.toContain('canary');
   });
 });
+
+it('a login needs an existing role, an object id, and a subscription of the role', async () => {
+  await role('one', { bound_subscription_ids: 'sub-1' });
+  await role('two', { bound_subscription_ids: 'sub-2' });
+  expect(await statusOf('one')).toBe(200);
+  expect(await statusOf('two')).toBe(400);
+  expect(await statusOf('unknown')).toBe(400);
+  expect(await statusOf('one', web({ oid: '' }))).toBe(400);
+});
+
+it('a machine whose identity was assigned to it must still have it', async () => {
+  await configure(CREDENTIALS);
+  await role('located', { bound_subscription_ids: 'sub-1', bound_locations: 'westeurope' });
+  const statusWith = (assigned: object) => {
+    const identity = { userAssignedIdentities: { [IDENTITY]: assigned } };
+    cloud.resources.set(MACHINE.toLowerCase(), { location: 'westeurope', identity });
+    return statusOf('located');
+  };
+  expect(await statusWith({ principalId: 'oid-web' })).toBe(200);
+  expect(await statusWith({ principalId: 'oid-other' })).toBe(400);
+  // Azure leaves out the id for flexible scale sets.
+  expect(await statusWith({})).toBe(200);
+});

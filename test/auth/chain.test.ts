@@ -85,3 +85,41 @@ describe('an authority that is bound to some names', () => {
     expect(await isLetInBy(ca, below, { name: 'C=DE, O=Bank, CN=web' })).toBe(false);
   });
 });
+
+it('a certificate is valid from its first moment, and until before its last', async () => {
+  const ca = await issue({ name: 'CN=Company CA', isCa: true }, NOW_MS);
+  const web = await issue({ name: 'CN=web', by: ca }, NOW_MS);
+  const [client, root] = await read(web.certificate, ca.certificate);
+  if (client === undefined || root === undefined) throw new Error('There is no certificate');
+  const brief = { ...client, notBeforeMs: NOW_MS, notAfterMs: NOW_MS + 2 };
+  const validAt = (ms: number) => chainTo([root], brief, [], NOW_MS + ms) !== undefined;
+  expect([-1, 0, 1, 2].map(validAt)).toEqual([false, true, true, false]);
+});
+
+it('a bundle has 1 to 32 certificates', async () => {
+  const { certificate } = await issue({ name: 'CN=Company CA', isCa: true }, NOW_MS);
+  const bundleOf = (length: number) => read(...Array.from({ length }, () => certificate));
+  expect(await bundleOf(32)).toHaveLength(32);
+  for (const length of [0, 33]) await expect(bundleOf(length)).rejects.toThrow();
+});
+
+it('a chain has at most eight certificates below the trusted one', async () => {
+  const root = await issue({ name: 'CN=Root', isCa: true }, NOW_MS);
+  const authorities = [root];
+  for (let at = 1; at <= 8; at++)
+    authorities.push(
+      await issue({ name: `CN=CA ${at}`, isCa: true, by: authorities.at(-1) ?? root }, NOW_MS),
+    );
+  const isLetInBelow = async (depth: number) => {
+    const web = await issue({ name: 'CN=web', by: authorities[depth] ?? root }, NOW_MS);
+    const [client, ...others] = await read(
+      web.certificate,
+      ...authorities.slice(1).map((one) => one.certificate),
+    );
+    return (
+      client !== undefined &&
+      chainTo(await read(root.certificate), client, others, NOW_MS) !== undefined
+    );
+  };
+  expect([await isLetInBelow(7), await isLetInBelow(8)]).toEqual([true, false]);
+});

@@ -216,3 +216,13 @@ it.each([
 ])('takes no role of %j', async (body) => {
   expect((await http.ask('POST /v1/auth/emergency/role/odd', body)).status).toBe(400);
 });
+
+it('a request needs an existing role and a reason, and is found only under its own role', async () => {
+  const ask = async (role: string, reason: string) =>
+    (await as('ana', `POST /v1/auth/emergency/ask/${role}`, { reason })).status;
+  expect([await ask('db-admin-unknown', 'Down'), await ask('db-admin', ' ')]).toEqual([404, 400]);
+  await http.ask('POST /v1/auth/emergency/role/db-admin-2', { policies: 'other', approvals: 1 });
+  const { id } = await asked();
+  expect((await as('bob', `POST /v1/auth/emergency/approve/db-admin-2/${id}`)).status).toBe(404);
+  expect((await step('bob', 'approve', id)).status).toBe(200);
+});

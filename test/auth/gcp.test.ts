@@ -306,3 +306,44 @@ describe('the settings of the method for Google', () => {
     expect(text).not.toContain('canary');
   });
 });
+
+describe('a machine', () => {
+  it('is refused after another one has taken its name', async () => {
+    await configure({ credentials: vaultKey });
+    await role('named', { type: 'gce', bound_projects: 'shop-prod', bound_labels: 'team:shop' });
+    const token = instance('replaced', { role: 'named' });
+    expect(await statusOf('named', token)).toBe(200);
+    const path = `shop-prod/zones/${ZONE}/instances/replaced`;
+    cloud.instances.set(path, { ...cloud.instances.get(path), id: '1' });
+    expect(await statusOf('named', token)).toBe(400);
+  });
+
+  it('is refused by a role with groups if the vault cannot ask Google', async () => {
+    const bounds = { bound_projects: 'shop-prod', bound_zones: ZONE, bound_instance_groups: 'web' };
+    expect((await role('in-group', { type: 'gce', ...bounds })).status).toBe(204);
+    expect(await statusOf('in-group', instance('alone', { role: 'in-group' }))).toBe(400);
+  });
+
+  it('is refused if its token lacks its id or its project', async () => {
+    await role('any', { type: 'gce', bound_service_accounts: WEB });
+    const whole = { instance_id: '7', project_id: 'shop-prod', instance_name: 'a', zone: ZONE };
+    const statusWith = (compute_engine: unknown) =>
+      statusOf('any', cloud.identity(WEB, 'http://vault/any', { google: { compute_engine } }));
+    await role('any', { bound_zones: ZONE });
+    expect(await statusWith(whole)).toBe(200);
+    for (const part of [null, { ...whole, instance_id: '' }, { ...whole, project_id: '' }])
+      expect(await statusWith(part)).toBe(400);
+  });
+});
+
+it('a token of neither Google nor a service account is refused without a request', async () => {
+  await role('strict', { type: 'iam', bound_service_accounts: WEB });
+  const token = cloud.identity(WEB, 'vault/strict', { iss: 'other', sub: '../other' });
+  expect(await statusOf('strict', token)).toBe(400);
+  expect(cloud.requests).toEqual([]);
+});
+
+it('a change of the accounts of a role names at least one', async () => {
+  await role('edited', { type: 'iam', bound_service_accounts: WEB });
+  expect((await http.ask(`POST /v1/${at}/role/edited/service-accounts`, {})).status).toBe(400);
+});

@@ -1,10 +1,15 @@
+import { createHash } from 'node:crypto';
 import { get } from 'node:https';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { jwt } from '../../src/auth/index.ts';
 import { identityOf } from '../../src/auth/jwt/claims.ts';
 import type { JwtRole } from '../../src/auth/jwt/roles.ts';
 import { type HttpVault, startHttpVault } from '../api/http/http-vault.ts';
-import { type IdentityProvider, startIdentityProvider } from '../harness/identity-provider.ts';
+import {
+  type Claims,
+  type IdentityProvider,
+  startIdentityProvider,
+} from '../harness/identity-provider.ts';
 
 const clientId = 'strongroom';
 const clientSecret = 'canary-client-secret';
@@ -109,5 +114,72 @@ describe('a login with a browser', () => {
     }
     provider.forged = { auth_time: seconds - 1800 };
     expect(await statusAfter(url)).toBe(200);
+  });
+
+  it('refuses an ID token of another login, client or access token', async () => {
+    const hashOf = (text: string) =>
+      createHash('sha256').update(text).digest().subarray(0, 16).toString('base64url');
+    const oldest = Math.floor(http.vault.clock.nowMs / 1000) - 11 * 60;
+    const statusWith = async (forged: Claims) => {
+      provider.forged = { aud: [clientId, 'known'], ...forged };
+      return await statusAfter(await begin('strict', { bound_audiences: 'known' }));
+    };
+    for (const forged of [
+      { nonce: 'another' },
+      { nonce: undefined },
+      { azp: 'known' },
+      { aud: [clientId, 'known', 'unknown'] },
+      { at_hash: hashOf('another') },
+      { iat: oldest - 1 },
+    ])
+      expect(await statusWith(forged)).toBe(400);
+    for (const forged of [{}, { at_hash: hashOf('opaque') }, { iat: oldest + 60 }])
+      expect(await statusWith(forged)).toBe(200);
+  });
+
+  it('refuses a state that it has not made', async () => {
+    const url = new URL(await begin('any'));
+    url.searchParams.set('state', 'made-up');
+    expect(await statusAfter(url.href)).toBe(400);
+  });
+
+  it('does not begin for a role of programs, an unknown role, or without a client', async () => {
+    const isBegun = async (role: string) => {
+      const asked = { role, redirect_uri };
+      const { json } = await http.ask('POST /v1/auth/oidc/oidc/auth_url', asked, nobody);
+      return Boolean(json.data?.auth_url);
+    };
+    const role = { user_claim: 'sub', allowed_redirect_uris: redirect_uri, bound_audiences: 'a' };
+    await http.ask('POST /v1/auth/oidc/role/programs', { ...role, role_type: 'jwt' });
+    await http.ask('POST /v1/auth/oidc/role/people', role);
+    expect(await Promise.all(['people', 'programs', 'unknown'].map(isBegun))).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    await configure('oidc', { oidc_client_id: '', oidc_client_secret: '' });
+    expect(await isBegun('people')).toBe(false);
+  });
+
+  it('has its settings tested with the provider', async () => {
+    const test = (body: object) =>
+      http.ask('POST /v1/sys/auth-test/oidc', {
+        oidc_discovery_url: provider.issuer,
+        oidc_discovery_ca_pem: provider.ca,
+        ...body,
+      });
+    const client = { oidc_client_id: clientId, oidc_client_secret: clientSecret, redirect_uri };
+    expect((await test(client)).json.data).toMatchObject({
+      issuer: provider.issuer,
+      login_page: `${provider.issuer}/authorize`,
+    });
+    expect((await test({})).status).toBe(200);
+    expect((await test({ ...client, oidc_client_secret: 'wrong' })).text).toContain(
+      'rejects this client',
+    );
+    const elsewhere = await test({ oidc_discovery_url: `${provider.issuer}/other` });
+    expect(elsewhere.text).toContain('There is no identity provider');
+    const keys = { oidc_discovery_url: '', jwks_url: provider.jwksUrl, jwks_ca_pem: provider.ca };
+    expect((await test(keys)).status).toBe(200);
   });
 });

@@ -374,3 +374,45 @@ describe('a login with a browser', () => {
     expect((await http.ask('POST /v1/auth/jwt/oidc/auth_url', asked, nobody)).status).toBe(400);
   });
 });
+
+describe('the claims of a signed token', () => {
+  it('count from and until exact moments', async () => {
+    await role('timed', { clock_skew_leeway: 10, expiration_leeway: 20, not_before_leeway: 30 });
+    http.vault.clock.nowMs = (seconds() + 1) * 1000;
+    const now = seconds();
+    for (const [valid, invalid] of [
+      [
+        { iat: now - 60, exp: now - 29 },
+        { iat: now - 60, exp: now - 30 },
+      ],
+      [{ nbf: now + 40 }, { nbf: now + 41 }],
+      [{ iat: now + 40 }, { iat: now + 41 }],
+    ] as const)
+      expect([await statusOf(valid, 'timed'), await statusOf(invalid, 'timed')]).toEqual([
+        200, 400,
+      ]);
+  });
+
+  it('must name the person', async () => {
+    await role('by-mail', { user_claim: '/person/mail' });
+    for (const person of [undefined, null, {}, { mail: '' }])
+      expect(await statusOf({ person }, 'by-mail')).toBe(400);
+    expect(await statusOf({ person: { mail: 'a@b' } }, 'by-mail')).toBe(200);
+    expect(await statusOf({ '/person/mail': 'a@b' }, 'by-mail')).toBe(200);
+  });
+
+  it('have at most 16 KiB', async () => {
+    await role('long', {});
+    const claims = { ...good, iss: provider.issuer, iat: seconds(), exp: seconds() + 9, more: '' };
+    const room = 16 * 1024 - JSON.stringify(claims).length;
+    expect(await statusOf({ ...claims, more: 'x'.repeat(room) }, 'long')).toBe(200);
+    expect(await statusOf({ ...claims, more: 'x'.repeat(room + 1) }, 'long')).toBe(400);
+  });
+
+  it('renew no token whose role is gone', async () => {
+    await role('gone', {});
+    const token = (await login(await provider.sign(good), 'gone')).json.auth.client_token;
+    await http.ask('DELETE /v1/auth/jwt/role/gone');
+    expect((await http.ask('POST /v1/auth/token/renew', { token })).status).toBe(400);
+  });
+});

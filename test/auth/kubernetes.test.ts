@@ -237,3 +237,99 @@ it('an authority that nobody can read is kept as it was given, and vouches for n
   const plain = { ...config, kubernetes_ca_cert: 'none' };
   expect((await http.ask('POST /v1/auth/odd/config', plain)).status).toBe(400);
 });
+
+describe('the answer of the API server', () => {
+  const user = { username: 'system:serviceaccount:shop:web', uid: '1' };
+  const valid = { authenticated: true, user, audiences: ['vault'] };
+  const statusAfter = async (status: unknown, code = 201) => {
+    cluster.broken = { status: code, body: { status } };
+    try {
+      return await statusOf(pod(), 'reviewed');
+    } finally {
+      cluster.broken = undefined;
+    }
+  };
+  const configure = (token_reviewer_jwt: string) =>
+    http.ask(`POST /v1/${at}/config`, {
+      kubernetes_host: cluster.host,
+      kubernetes_ca_cert: cluster.ca,
+      pem_keys: [],
+      token_reviewer_jwt,
+    });
+  beforeAll(() => role('reviewed', { audience: 'vault' }));
+
+  it('must name an account, its id and the audience, without an error', async () => {
+    await configure('');
+    expect(await statusAfter({ ...valid, error: '' })).toBe(200);
+    for (const status of [
+      null,
+      { ...valid, authenticated: false },
+      { ...valid, error: 'expired' },
+      { ...valid, audiences: ['other'] },
+      { ...valid, audiences: 'vault' },
+      { ...valid, user: { ...user, uid: '' } },
+      { ...valid, user: { ...user, uid: 1 } },
+      { ...valid, user: { ...user, username: 'ana' } },
+    ])
+      expect(await statusAfter(status)).toBe(403);
+  });
+
+  it('401 refuses the pod only if its own token asked for the review', async () => {
+    await configure('');
+    expect(await statusAfter({}, 401)).toBe(403);
+    await configure('a.b.c');
+    expect(await statusAfter({}, 401)).toBe(503);
+  });
+
+  it('is explained by the test of settings', async () => {
+    const errorAfter = async (status: number) => {
+      cluster.broken = { status, body: {} };
+      const { text } = await http.ask('POST /v1/sys/auth-test/kubernetes', {
+        kubernetes_host: cluster.host,
+        kubernetes_ca_cert: cluster.ca,
+        token_reviewer_jwt: 'a.b.c',
+      });
+      cluster.broken = undefined;
+      return text;
+    };
+    expect(await errorAfter(401)).toContain('does not accept this token');
+    expect(await errorAfter(404)).toContain('No API server');
+  });
+});
+
+describe('with keys and an API server', () => {
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const pem_keys = [publicKey.export({ type: 'spki', format: 'pem' })];
+  const username = 'system:serviceaccount:shop:web';
+  const statusWith = async (settings: object, uidNow = 'first') => {
+    const server = { kubernetes_host: cluster.host, kubernetes_ca_cert: cluster.ca };
+    await http.ask(`POST /v1/${at}/config`, { ...server, pem_keys, issuer: '', ...settings });
+    await role('both', {});
+    const account = { namespace: 'shop', serviceaccount: { name: 'web', uid: 'first' } };
+    const exp = Math.floor(http.vault.clock.nowMs / 1000) + 60;
+    const token = await new SignJWT({
+      iss: 'cluster',
+      sub: username,
+      exp,
+      'kubernetes.io': account,
+    })
+      .setProtectedHeader({ alg: 'ES256' })
+      .sign(privateKey);
+    cluster.pods.set(token, { username, uid: uidNow, audiences: [API] });
+    return await statusOf(token, 'both');
+  };
+
+  it('a token is refused after its account was created again', async () => {
+    expect([await statusWith({}), await statusWith({}, 'second')]).toEqual([200, 403]);
+  });
+
+  it('the issuer is checked unless that is switched off', async () => {
+    expect(await statusWith({ issuer: 'other', disable_iss_validation: false })).toBe(403);
+    expect(await statusWith({ issuer: 'other', disable_iss_validation: true })).toBe(200);
+  });
+
+  it('the test of settings with keys alone asks nobody', async () => {
+    const { json } = await http.ask('POST /v1/sys/auth-test/kubernetes', { pem_keys });
+    expect(json.data).toMatchObject({ reviews: false });
+  });
+});

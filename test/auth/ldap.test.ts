@@ -323,6 +323,53 @@ describe.skipIf(!hasDirectory)('a login by a directory', () => {
     expect([same.status, warningOf(same)]).toEqual([204, '']);
   });
 
+  it('has its settings tested with the directory, and names the wrong one', async () => {
+    const test = (body: object) =>
+      http.ask('POST /v1/sys/auth-test/ldap', {
+        url: directory.secureUrl,
+        certificate: directory.ca,
+        binddn: directory.root,
+        bindpass: directory.rootPassword,
+        userdn: people(),
+        userattr: 'uid',
+        ...body,
+      });
+    expect((await test({})).status).toBeLessThan(300);
+    for (const password of ['', 'right'])
+      expect((await test({ user: 'ANA', password })).json.data.name).toMatch(/^ana$/i);
+    for (const [change, message] of [
+      [{ bindpass: 'wrong' }, 'rejects this account'],
+      [{ certificate: '' }, 'certificate'],
+      [{ userdn: `ou=missing,${directory.base}` }, 'no such entry'],
+      [{ userdn: 'no name' }, 'no such entry'],
+      [{ user: 'unknown' }, 'nobody of this name'],
+      [{ user: 'ana', password: 'wrong' }, 'password'],
+    ] as const)
+      expect(await test(change)).toMatchObject({
+        status: 400,
+        text: expect.stringContaining(message),
+      });
+  });
+
+  it('refuses a name that several people have, and renews no token of its previous owner', async () => {
+    await configure({ userattr: 'uid', userfilter: '({{.UserAttr}}={{.Username}})' });
+    await person('twin', 'right');
+    const token = (await login('twin', 'right')).json.auth.client_token;
+    const renew = async () => (await http.ask('POST /v1/auth/token/renew', { token })).status;
+    expect(await renew()).toBe(200);
+    const other = { objectClass: 'inetOrgPerson', uid: 'twin', sn: 'a', userPassword: 'right' };
+    await directory.admin.add(`cn=other,${people()}`, other);
+    expect((await login('twin', 'right')).status).toBe(400);
+    await directory.admin.del(`uid=twin,${people()}`);
+    expect(await renew()).toBe(400);
+  });
+
+  it('refuses everybody before it is configured', async () => {
+    await http.ask('POST /v1/sys/auth/empty', { type: 'ldap' });
+    const body = { password: 'right' };
+    expect((await http.ask('POST /v1/auth/empty/login/ana', body, nobody)).status).toBe(400);
+  });
+
   it('gives nobody the policy root', async () => {
     const put = (path: string) => http.ask(`POST /v1/auth/ldap/${path}`, { policies: ' Root ' });
     expect([(await put('users/ana')).status, (await put('groups/any')).status]).toEqual([400, 400]);

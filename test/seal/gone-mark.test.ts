@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Token } from '../../src/hsm/index.ts';
+import { StrongroomError } from '../../src/lib/index.ts';
 import { markGone, refuseGone } from '../../src/seal/slots/gone-mark.ts';
 
 test('the mark of a lost node is found again, and is no key of a slot, whatever that is called', async () => {
@@ -14,4 +15,13 @@ test('the mark of a lost node is found again, and is no key of a slot, whatever 
     code: 'cluster.removed',
   });
   await refuseGone(token, 'aes-gcm', 'c1', 8);
+});
+
+test('a mark that is there already is enough, and other failures are reported', async () => {
+  const markWith = (code: 'hsm.key-exists' | 'hsm.unavailable') => {
+    const generateKek = () => Promise.reject(new StrongroomError(code, 'Refused'));
+    return markGone({ generateKek } as unknown as Token, 'c1', 7);
+  };
+  await markWith('hsm.key-exists');
+  await expect(markWith('hsm.unavailable')).rejects.toMatchObject({ code: 'hsm.unavailable' });
 });

@@ -83,6 +83,16 @@ describe.skipIf(!softHsmInstalled)('a seal with HSM slots', () => {
     return held;
   };
 
+  it('makes a key only in the token that people have inspected, and takes only the key that they name', async () => {
+    const { seal } = await initialized([a()]);
+    const before = seal.status().slots[0]?.kekFingerprint;
+    for (const next of [{ serial: 'another' }, { fingerprint: new Uint8Array(32) }])
+      await expect(seal.rotateKek('hsm-a', NONE, next)).rejects.toMatchObject({
+        code: expect.stringMatching(/^hsm\./),
+      });
+    expect(seal.status().slots[0]?.kekFingerprint).toBe(before);
+  });
+
   it('opens by either HSM alone, to the same root', async () => {
     const { rootText } = await initialized([a(), b()]);
     for (const only of [a(), b()]) {

@@ -29,3 +29,11 @@ test('a challenge that was changed, cut or made by a stranger proves nothing', (
     expect(checkRootProof(root, answer, systemClock)).toBe('wrong');
   }
 });
+
+test('a challenge is good for exactly one minute', () => {
+  const root = rootOf(1);
+  const challenge = rootChallenge(root, at(0), random);
+  const outcomeAt = (ms: number) =>
+    checkRootProof(root, { challenge, proof: proveRoot(root, challenge) }, at(ms));
+  expect([60_000, 60_001].map(outcomeAt)).toEqual(['proved', 'too-late']);
+});

@@ -196,3 +196,9 @@ describe('a second factor', () => {
     expect({ status, text }).toMatchObject({ status: 400, text: expect.stringContaining('names') });
   });
 });
+
+it('a waiting login ends when its person is disabled, and a made-up id is unknown', async () => {
+  const id = await waiting();
+  await root(`POST /v1/identity/entity/id/${entity}`, { disabled: true });
+  for (const one of [id, 'made-up']) expect((await validate(one, code())).status).toBe(403);
+});

@@ -74,3 +74,28 @@ it('a rule for a path of as many parts as a policy has room for is looked at wit
   // All prefixes of the path together would take four gigabytes.
   expect(doubts(`${'a/'.repeat(65_000)}x`, 'read')).toContain('nothing is mounted there');
 });
+
+it('there is no warning about a first part that is a wildcard or a template, or about "deny" and "sudo"', () => {
+  for (const path of ['+/data/a', '{{identity.entity.name}}/a'])
+    expect(doubts(path, 'read')).toBe('');
+  for (const only of ['deny', 'sudo']) expect(doubts('secret/data/a', only)).toBe('');
+});
+
+it('a warning suggests only paths that exist', () => {
+  expect(doubts('v1', 'read')).toContain('nothing is mounted there');
+  expect(doubts('Secret/other/a', 'read')).not.toContain('letter case');
+});
+
+it('a rule is hidden only by a narrower one that allows something else', () => {
+  const warningsOf = (...rules: readonly (readonly [string, ...string[]])[]) => {
+    const texts = rules.map(
+      ([path, ...allowed]) => `path "${path}" { capabilities = ${JSON.stringify(allowed)} }`,
+    );
+    return lostRules(parsePolicy(texts.join('\n')), ground).filter((one) =>
+      one.startsWith('path "plain/*"'),
+    );
+  };
+  expect(warningsOf(['plain/a/*', 'list'], ['plain/*', 'read'])).toHaveLength(1);
+  expect(warningsOf(['plain/*', 'list'], ['plain/*', 'read'])).toEqual([]);
+  expect(warningsOf(['plain/a/*'], ['plain/*', 'read'])).toEqual([]);
+});

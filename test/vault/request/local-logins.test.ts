@@ -85,3 +85,18 @@ it('passwords are always checked by the leader, which counts the wrong ones', as
   expect((await enter()).status).toBe(200);
   expect(http.vault.forwarded).toHaveLength(1);
 });
+
+it('the leader decides if the client asks for its state', async () => {
+  for (const consistency of [
+    { kind: 'linearizable' },
+    { kind: 'eventual', askLeader: 'always' },
+  ] as const) {
+    http.vault.forwarded.length = 0;
+    await http.vault.call(
+      'riddle.login',
+      { mount: 'gate', ...sphinx },
+      { token: undefined, consistency },
+    );
+    expect(http.vault.forwarded).toHaveLength(1);
+  }
+});

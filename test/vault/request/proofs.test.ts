@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { deferred } from '../../../src/lib/index.ts';
+import { deferred, StrongroomError } from '../../../src/lib/index.ts';
 import { type Oracle, oracle } from '../../harness/oracle.ts';
 import { startVault, type VaultFixture } from '../../harness/vault.ts';
 
@@ -107,4 +107,27 @@ describe('a renewal', () => {
     open.resolve(true);
     expect(await slow).toBe('ok');
   });
+
+  it('passes on a failure of the other server, which says nothing about the token', async () => {
+    const { token } = await login('ana');
+    ask = () => Promise.reject(new StrongroomError('request.overloaded', 'Too many'));
+    expect(await renew(token)).toBe('request.overloaded');
+  });
+});
+
+it('a login is given up after four proofs, if its account changes during each', async () => {
+  ask = async () => {
+    await v.call('oracle.set', { mount: 'delphi', name: 'ana', policies: [`p${asked.length}`] });
+    return true;
+  };
+  expect(await codeOf('ana')).not.toBe('ok');
+  expect(asked).toHaveLength(4);
+});
+
+it('no auth method can issue a root token, or skip a second factor by naming no person', async () => {
+  await v.call('oracle.set', { mount: 'delphi', name: 'boss', policies: ['Root'] });
+  await expect(login('boss')).rejects.toThrow('no login gives a root token');
+  const { id } = await v.call('mfa.putMethod', { name: 'app', issuer: 'Shop' });
+  await v.call('mfa.putRule', { name: 'all', methodIds: [id], types: ['oracle'] });
+  expect(await codeOf('ana')).toBe('auth.wrong-credentials');
 });

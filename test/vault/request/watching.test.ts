@@ -309,3 +309,12 @@ describe('a watch that resumes', () => {
     expect(await watched(v.store.revision + 1)).toBe('replication.unknown-revision');
   });
 });
+
+it("a node's own watch needs an existing namespace, and a mount that can be watched", async () => {
+  const { signal } = new AbortController();
+  const first = (namespace: string, path: string, engines = [kvEngine()]) =>
+    watchForNode(v.backend, engines, { namespace, path, afterRevision: 0, signal }).next();
+  await expect(first('other', 'secret')).rejects.toMatchObject({ code: 'namespace.not-found' });
+  await expect(first('', 'other')).rejects.toMatchObject({ code: 'mount.not-found' });
+  await expect(first('', 'secret', [])).rejects.toMatchObject({ code: 'mount.not-found' });
+});

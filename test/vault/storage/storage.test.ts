@@ -2,6 +2,8 @@ import fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { type Barrier, loadSodium } from '../../../src/barrier/index.ts';
 import { compareBytes, utf8Bytes, utf8Text } from '../../../src/lib/index.ts';
+import { quietMetrics } from '../../../src/telemetry/index.ts';
+import { damagedNames } from '../../../src/vault/storage/damaged-names.ts';
 import {
   openStorageTransaction,
   openStorageView,
@@ -11,6 +13,7 @@ import {
   systemKey,
 } from '../../../src/vault/storage/index.ts';
 import { barrierOf, codeOf, mount, rootNamespace, tenant, uuid } from '../../barrier/fixture.ts';
+import { recordingLogger } from '../../harness/seal.ts';
 import { MemoryStore } from './memory-store.ts';
 
 beforeAll(loadSodium);
@@ -399,4 +402,36 @@ describe('what a transaction reads by decoding it', () => {
       tx.put(area, path, utf8Bytes('new'));
     });
   });
+});
+
+describe('a transaction is limited in', () => {
+  test('the records that it reads', () => {
+    using barrier = barrierOf(1);
+    using tx = openStorageTransaction({ view: new MemoryStore().view(), barrier });
+    for (let at = 0; at < 16_384; at++) tx.has(area, [`${at}`]);
+    expect(codeOf(() => tx.has(area, ['more']))).toBe('store.transaction-too-large');
+  });
+
+  test('the folders that it lists', async () => {
+    using barrier = barrierOf(1);
+    using tx = openStorageTransaction({ view: new MemoryStore().view(), barrier });
+    for (let at = 0; at < 1024; at++) await tx.list(area, [`${at}`], { limit: 1 });
+    await expect(tx.list(area, ['more'], { limit: 1 })).rejects.toThrow('more than 1024 folders');
+  });
+});
+
+test('a transaction keeps the same path of different areas apart', () => {
+  using barrier = barrierOf(1);
+  using tx = openStorageTransaction({ view: new MemoryStore().view(), barrier });
+  const path = ['a'];
+  tx.put(area, path, utf8Bytes('value'));
+  for (const other of [{ kind: 2 }, { mount: uuid(8) }, { namespace: tenant }])
+    expect(tx.get({ ...area, ...other }, path)).toBeUndefined();
+});
+
+test('a damaged name is logged once', () => {
+  const { log, lines } = recordingLogger();
+  const report = damagedNames(log, quietMetrics);
+  for (const byte of [1, 1, 2]) report(Uint8Array.of(byte));
+  expect(lines).toHaveLength(2);
 });

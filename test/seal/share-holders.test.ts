@@ -1,0 +1,213 @@
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { utf8Bytes, utf8Text } from '../../src/lib/index.ts';
+import { Agreement } from '../../src/seal/agreement.ts';
+import { BreakGlass } from '../../src/seal/break-glass.ts';
+import { describeSeal } from '../../src/seal/described-seal.ts';
+import { allowedOfMember, type SlotConfig } from '../../src/seal/index.ts';
+import { isLeadersOwn } from '../../src/seal/member-writes.ts';
+import { loginsInCopy, PinRecord } from '../../src/seal/pin-record.ts';
+import { pinRecord, type SealLayout, slotRecord } from '../../src/seal/records.ts';
+import { SEAL_WRAP_RECORD } from '../../src/seal/seal-wrap-record.ts';
+import { sealFactsOf } from '../../src/seal/slot-facts.ts';
+import { quietLogger, quietMetrics } from '../../src/telemetry/index.ts';
+import { CLUSTER_ID, nodeSeal } from '../harness/seal.ts';
+import { MemorySealRecords } from '../harness/seal-records.ts';
+import { SteppedClock } from '../harness/stepped-clock.ts';
+import { temporaryFolder } from '../harness/temporary-folder.ts';
+
+const COUNTS = { shares: 3, threshold: 2 };
+const NONE = { shares: 0, threshold: 0 };
+const people: SlotConfig = { kind: 'shamir', name: 'people' };
+const device = (name = 'device'): SlotConfig => ({
+  kind: 'dev',
+  name,
+  path: join(temporaryFolder(), name),
+});
+const reseal = () => new Map<string, Uint8Array>();
+
+async function cluster(slots: readonly SlotConfig[] = [device(), people]) {
+  const records = new MemorySealRecords();
+  const clock = new SteppedClock();
+  const seal = nodeSeal(records, slots, { clock });
+  onTestFinished(() => seal[Symbol.asyncDispose]());
+  const { shares } = await seal.initialize(slots.includes(people) ? COUNTS : NONE);
+  const [first = '', second = ''] = shares;
+  return { records, clock, seal, first, second };
+}
+
+describe('the agreement of share holders', () => {
+  it('is reached with enough different shares of one set', async () => {
+    const { records, clock, seal, first, second } = await cluster();
+    const { shares } = await seal.addSlot(
+      { kind: 'shamir', name: 'board' },
+      { shares: 3, threshold: 3 },
+    );
+    using agreement = Agreement.ofCluster(CLUSTER_ID, records, clock);
+    expect(agreement.state()).toEqual({ needed: 2, given: 0, isReached: false });
+    await agreement.give(first);
+    expect(await agreement.give(first)).toEqual({ needed: 2, given: 1, isReached: false });
+    expect(await agreement.give(second)).toEqual({ needed: 2, given: 2, isReached: true });
+    const states = [];
+    for (const share of shares) states.push(await agreement.give(share));
+    expect(states).toEqual(
+      [1, 2, 3].map((given) => ({ needed: 3, given, isReached: given === 3 })),
+    );
+  });
+
+  it('is not reached with shares that do not open the envelope', async () => {
+    const { records, clock, first, second } = await cluster();
+    records.tamper(slotRecord('people'), (bytes) => bytes.with(-1, (bytes.at(-1) ?? 0) ^ 1));
+    using agreement = Agreement.ofCluster(CLUSTER_ID, records, clock);
+    await agreement.give(first);
+    await expect(agreement.give(second)).rejects.toMatchObject({ code: 'seal.envelope-corrupt' });
+  });
+
+  it('is impossible in a cluster without shares', async () => {
+    const { records, clock } = await cluster([device()]);
+    using agreement = Agreement.ofCluster(CLUSTER_ID, records, clock);
+    expect(() => agreement.state()).toThrow('no shamir slot');
+  });
+});
+
+describe('an unsealed node', () => {
+  it('checks a share without counting it', async () => {
+    const [own, other] = [await cluster(), await cluster()];
+    expect(await own.seal.giveShare(own.first)).toMatchObject({ kind: 'unsealed' });
+    await expect(own.seal.giveShare(other.first)).rejects.toMatchObject({
+      code: 'seal.share-foreign',
+    });
+  });
+
+  it('makes shares only for a slot of shares', async () => {
+    const { seal } = await cluster();
+    await expect(seal.addSlot(device('second'), COUNTS)).rejects.toThrow('only shamir slots');
+  });
+
+  it('cannot expect a token or a key of a slot without an HSM', async () => {
+    const { seal } = await cluster();
+    for (const next of [{ serial: '1' }, { fingerprint: new Uint8Array(32) }])
+      await expect(seal.rotateKek('device', NONE, next)).rejects.toMatchObject({
+        code: 'seal.slot-unfit',
+      });
+  });
+
+  it('adopts prepared shares only if their slot and the root are unchanged', async () => {
+    const { seal } = await cluster();
+    for (const change of [
+      () => seal.rotateKek('people', COUNTS),
+      () => seal.rotateRoot({ reseal }),
+    ]) {
+      const prepared = await seal.prepareShares('people', COUNTS);
+      await change();
+      await expect(prepared.adopt()).rejects.toMatchObject({ code: 'seal.changed-meanwhile' });
+    }
+  });
+
+  it('removes the last device only if shares remain', async () => {
+    const { seal } = await cluster();
+    await seal.removeSlot('device');
+    expect(seal.status().slots).toMatchObject([{ name: 'people' }]);
+    await expect(seal.removeSlot('people')).rejects.toMatchObject({ code: 'seal.last-slot' });
+  });
+
+  it('forgets refused PINs of its slots and HSMs, and knows no others', async () => {
+    const { seal, records } = await cluster();
+    for (const name of ['device', 'hsm/keys']) {
+      records.contents.set(pinRecord(name), utf8Bytes('{"rejected":["ab"]}'));
+      await seal.forgetRejectedPins(name);
+      expect(records.read(pinRecord(name))).toBeUndefined();
+    }
+    await expect(seal.forgetRejectedPins('other')).rejects.toMatchObject({
+      code: 'seal.slot-unknown',
+    });
+  });
+
+  it('reports whether the keys of seal-wrapped mounts are open', async () => {
+    const { seal } = await cluster();
+    expect(seal.sealWrapState()).toBe('unused');
+    await seal.rotateSealWrap({ epochs: [1, 2], records: new Map() });
+    await seal.prepareSealWrap(1);
+    expect(seal.sealWrapState()).toBe('open');
+    await seal.sealByHand();
+    expect(seal.sealWrapState()).toBe('closed');
+  });
+});
+
+it('the records of a seal describe its slots without opening them', async () => {
+  const { records } = await cluster();
+  const read = (name: string) => records.read(name);
+  expect(sealFactsOf(records)?.slots).toMatchObject([
+    { name: 'device', kek: undefined, shares: undefined },
+    { name: 'people', kek: undefined, shares: { threshold: 2 } },
+  ]);
+  expect(describeSeal(read)?.slots.map(({ shares }) => shares?.total)).toEqual([undefined, 3]);
+  records.contents.delete(slotRecord('device'));
+  expect(describeSeal(read)?.slots).toMatchObject([{ name: 'people' }]);
+  records.contents.clear();
+  expect([sealFactsOf(records), describeSeal(read)]).toEqual([undefined, undefined]);
+});
+
+it('a member may replace the envelope of shares only with one for the present root', async () => {
+  const { records, seal } = await cluster();
+  const name = slotRecord('people');
+  const isWritten = (value: Uint8Array | undefined, isProven = true) => {
+    const member = { member: 2, proof: new Uint8Array(32), isProof: () => isProven };
+    return allowedOfMember(records, new Map([[name, value]]), member).has(name);
+  };
+  const own = records.read(name);
+  expect([isWritten(own), isWritten(own, false)]).toEqual([true, false]);
+  expect(isWritten(records.read(slotRecord('device')))).toBe(false);
+  await seal.rotateRoot({ reseal });
+  expect(isWritten(own)).toBe(false);
+});
+
+it('only the leader changes the layout or the keyring, or seals by hand', () => {
+  const isOwn = (name: string, value?: Uint8Array) => isLeadersOwn(new Map([[name, value]]));
+  const some = new Uint8Array(1);
+  expect([isOwn('seal/layout'), isOwn('keyring'), isOwn('seal/manual', some)]).not.toContain(false);
+  expect([isOwn('seal/manual'), isOwn(pinRecord('device'), some)]).not.toContain(true);
+});
+
+it('a copy of the state keeps refused PINs, but no login in progress', () => {
+  const copied = (rejected: readonly string[]) =>
+    loginsInCopy(utf8Bytes(JSON.stringify({ rejected, claim: '1/a' })));
+  expect(copied([])).toBeUndefined();
+  expect(utf8Text(copied(['ab']) ?? new Uint8Array())).toBe('{"rejected":["ab"]}');
+});
+
+it('broken glass is reported until the node holds another root', () => {
+  const glass = new BreakGlass(quietMetrics, quietLogger);
+  glass.opened('a', { slots: [{ name: 'hsm', kind: 'pkcs11' }] } as unknown as SealLayout);
+  glass.holds('a');
+  expect(glass.isBroken).toBe(true);
+  glass.holds('b');
+  expect(glass.isBroken).toBe(false);
+});
+
+it('the keys of a snapshot open each epoch with the key that it was sealed under', async () => {
+  const { seal, records } = await cluster();
+  await seal.prepareSealWrap(1);
+  using opened = await seal.openSnapshotSealWrap(records.read(SEAL_WRAP_RECORD));
+  for (const epoch of [0, 1, 2, 3]) expect(opened.keyFor(epoch)).toEqual(seal.sealWrapKey(epoch));
+  expect(opened.keyFor(2)).not.toEqual(opened.keyFor(1));
+});
+
+it('a damaged envelope of shares leaves a node sealed', async () => {
+  const { records, first, second } = await cluster([people]);
+  records.tamper(slotRecord('people'), (bytes) => bytes.with(-1, (bytes.at(-1) ?? 0) ^ 1));
+  await using seal = nodeSeal(records, [people]);
+  await seal.giveShare(first);
+  await expect(seal.giveShare(second)).rejects.toThrow();
+  expect(seal.state()).not.toBe('unsealed');
+});
+
+it('a change of the record of logins fails if another node was faster', async () => {
+  const records = new MemorySealRecords();
+  const record = new PinRecord(records, 'hsm');
+  const before = record.read();
+  expect(await record.replace(before, { rejected: ['ab'] })).toBe(true);
+  expect(await record.replace(before, { rejected: ['cd'] })).toBe(false);
+  const wait = record.unchangedFor(1000, record.read(), new SteppedClock(), AbortSignal.abort());
+  expect(await wait).toBe(false);
+});
