@@ -1,11 +1,20 @@
-import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import {
   hasKubernetes,
   type RealCluster,
   startRealCluster,
 } from '../harness/kubernetes/real-cluster.ts';
+import { samplesOf, stepsOf } from '../harness/manual/samples.ts';
 
 const namespace = 'vault';
 const vault = 'strongroom.vault.svc:8200';
@@ -115,86 +124,62 @@ describe.runIf(hasKubernetes)('a cluster in Kubernetes', () => {
     );
   });
 
-  it('brings secrets to pods, and the change of one', async () => {
-    await cluster.helm(
-      'install',
-      'secrets',
-      'deploy/kubernetes/secrets-chart',
-      '-n',
-      namespace,
-      '--set',
-      `vault.address=${vault}`,
-      '--set-file',
-      `vault.ca=${join(shared, 'ca.pem')}`,
+  it('brings secrets to pods as the manual says, and the change of one', async () => {
+    const [install = '', trust = '', annotated = '', synced = ''] = samplesOf(
+      readFileSync('docs/kubernetes.md', 'utf8'),
+    ).map(({ text }) =>
+      text
+        .replace('vault.example:8200', vault)
+        .replace('https://cluster.example:6443', cluster.host),
     );
-    const reviewer = await cluster.get('secret', 'strongroom-reviewer', '-n', namespace);
-    for (const name of ['token', 'ca.crt'])
-      writeFileSync(join(shared, name), Buffer.from(reviewer.data[name], 'base64'));
-    await strongroom(`strongroom auth enable kubernetes
-      strongroom write auth/kubernetes/config kubernetes_host=${cluster.host} kubernetes_ca_cert=@/shared/ca.crt token_reviewer_jwt=@/shared/token
-      echo 'path "secret/data/shop/*" { capabilities = ["read"] }' | strongroom policy write shop -
-      strongroom write auth/kubernetes/role/shop bound_service_account_names=web bound_service_account_namespaces=shop token_policies=shop
-      strongroom kv put secret/shop/db password=first`);
-    await rolledOut('deployment/strongroom-injector');
+    symlinkSync(resolve('deploy'), join(shared, 'deploy'));
+    for (const { command } of stepsOf({ language: 'sh', text: install + trust }))
+      if (/^(?:helm|kubectl) /.test(command)) await cluster.shell(command, shared);
+      else await strongroom(`cd /shared; ${command}`);
+    await strongroom('strongroom kv put secret/shop/db user=app password=first');
+    await rolledOut('deployment/strongroom-injector', 'strongroom');
     await cluster.kubectl('create', 'namespace', 'shop');
     const metadata = { name: 'web', namespace: 'shop' };
     const labels = { app: 'web' };
-    const P = 'vault.hashicorp.com/agent-inject';
+    const { annotations } = parse(annotated).metadata;
+    const secretKeyRef = { name: 'shop-db', key: 'DATABASE_URL' };
+    const container = {
+      name: 'web',
+      image: 'debian',
+      command: ['sleep', 'infinity'],
+      securityContext: { runAsUser: 1000 },
+      env: [{ name: 'DATABASE_URL', valueFrom: { secretKeyRef } }],
+    };
+    const spec = { serviceAccountName: 'web', containers: [container] };
     await cluster.apply(
       { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
-      {
-        apiVersion: 'secrets.strongroom/v1',
-        kind: 'SyncedSecret',
-        metadata,
-        spec: { role: 'shop', serviceAccountName: 'web', path: 'secret/shop/db' },
-      },
+      parse(synced),
+      { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, annotations }, spec },
       {
         apiVersion: 'apps/v1',
         kind: 'Deployment',
         metadata,
-        spec: {
-          selector: { matchLabels: labels },
-          template: {
-            metadata: {
-              labels,
-              annotations: {
-                [P]: 'true',
-                'vault.hashicorp.com/role': 'shop',
-                [`${P}-secret-db`]: 'secret/shop/db',
-              },
-            },
-            spec: {
-              serviceAccountName: 'web',
-              containers: [
-                {
-                  name: 'web',
-                  image: 'debian',
-                  command: ['sleep', 'infinity'],
-                  securityContext: { runAsUser: 1000 },
-                  env: [
-                    {
-                      name: 'PASSWORD',
-                      valueFrom: { secretKeyRef: { name: 'web', key: 'password' } },
-                    },
-                  ],
-                },
-              ],
-            },
-          },
-        },
+        spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
       },
     );
-    await rolledOut('deployment/web', 'shop');
-    const { items } = await cluster.get('pods', '-n', 'shop', '-l', 'app=web');
-    const pod = `shop/${items[0].metadata.name}`;
-    const read = 'echo $PASSWORD; cat /vault/secrets/db';
-    expect(await cluster.exec(pod, 'sh', '-c', read)).toBe('first\npassword: first\n');
-    await strongroom('strongroom kv put secret/shop/db password=second');
-    await expect
-      .poll(() => cluster.exec(pod, 'cat', '/vault/secrets/db'))
-      .toBe('password: second\n');
-    await expect
-      .poll(async () => (await cluster.get('secret', 'web', '-n', 'shop')).data.password)
-      .toBe(Buffer.from('second').toString('base64'));
+    const variables = async () => {
+      const { items } = await cluster.get('pods', '-n', 'shop', '-l', 'app=web');
+      const texts: string[] = [];
+      for (const { metadata: pod } of items)
+        texts.push(
+          await cluster.exec(`shop/${pod.name}`, 'printenv', 'DATABASE_URL').catch(String),
+        );
+      return texts;
+    };
+    const file = () => cluster.exec('shop/web', 'cat', '/vault/secrets/db').catch(String);
+    const arrives = async (password: string) => {
+      const url = `postgres://app:${password}@db/shop\n`;
+      await expect.poll(file).toBe(url);
+      await expect.poll(variables).toContain(url);
+    };
+    await arrives('first');
+    // The file changes in the running pod. The variable changes because the deployment is restarted.
+    await strongroom('strongroom kv put secret/shop/db user=app password=second');
+    await arrives('second');
   });
 });

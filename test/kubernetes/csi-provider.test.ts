@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import {
   type MountedFile,
   readMountResponse,
@@ -10,6 +11,7 @@ import {
   writeMountRequest,
 } from '../../src/kubernetes/index.ts';
 import { fillVolume } from '../harness/kubernetes/csi-driver.ts';
+import { samplesOf } from '../harness/manual/samples.ts';
 import { startVaultInCluster, type VaultInCluster } from './vault-in-cluster.ts';
 
 let all: VaultInCluster;
@@ -165,4 +167,16 @@ it('refuses a volume whose value is not in the encoding of its object', async ()
   expect(textsOf(await mount('encoded', object('good', 'base64')))[0]?.[2]).toBe('key');
   for (const encoding of ['base64', 'hex'])
     await expect(mount('encoded', object('bad', encoding))).rejects.toThrow(`not in ${encoding}`);
+});
+
+it('mounts the class of the manual', async () => {
+  const sample = samplesOf(readFileSync('docs/kubernetes.md', 'utf8')).find(({ text }) =>
+    text.includes('kind: SecretProviderClass'),
+  );
+  const { parameters } = parse(sample?.text ?? '').spec;
+  await all.put('shop/db', { password: 'of-the-manual' });
+  start('reader');
+  await expect
+    .poll(async () => textsOf(await mount('reader', parameters.objects, parameters)))
+    .toEqual([['password', 0o644, 'of-the-manual']]);
 });

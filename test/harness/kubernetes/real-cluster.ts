@@ -27,6 +27,8 @@ export interface RealCluster extends AsyncDisposable {
   readonly host: string;
   kubectl(...args: readonly string[]): Promise<string>;
   helm(...args: readonly string[]): Promise<string>;
+  /** Runs commands that use `kubectl` and `helm`, in the given folder. */
+  shell(script: string, cwd: string): Promise<string>;
   /** An object as the API server has it. */
   get(...args: readonly string[]): Promise<Thing>;
   /** Creates objects, or changes them. */
@@ -56,10 +58,12 @@ export async function startRealCluster(usual: string): Promise<RealCluster> {
     return JSON.parse(value) as Thing;
   };
   const { kubeconfig, host } = await next();
-  const inside = async (program: string, args: readonly string[]) => {
-    const enter = [`--net=/proc/${cluster.pid}/ns/net`, join(KUBERNETES_PROGRAMS, program)];
+  const inside = async (program: string, args: readonly string[], cwd?: string) => {
+    const enter = [`--net=/proc/${cluster.pid}/ns/net`, program];
+    const PATH = `${KUBERNETES_PROGRAMS}:${process.env['PATH']}`;
     const options = {
-      env: { ...process.env, KUBECONFIG: kubeconfig },
+      cwd,
+      env: { ...process.env, PATH, KUBECONFIG: kubeconfig },
       maxBuffer: 64 * 1024 * 1024,
     };
     return (await run('nsenter', [...enter, ...args], options)).stdout;
@@ -70,6 +74,7 @@ export async function startRealCluster(usual: string): Promise<RealCluster> {
     host,
     kubectl: (...args) => inside('kubectl', args),
     helm: (...args) => inside('helm', args),
+    shell: (script, cwd) => inside('bash', ['-eo', 'pipefail', '-c', script], cwd),
     get: async (...args) => JSON.parse(await inside('kubectl', ['get', '-o', 'json', ...args])),
     async apply(...items) {
       const file = join(folder, 'apply.json');

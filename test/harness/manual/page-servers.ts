@@ -1,24 +1,33 @@
+import { Attribute, Change } from 'ldapts';
 import { hasDirectory, startDirectory } from '../directory.ts';
+import { type Claims, startIdentityProvider } from '../identity-provider.ts';
 import { startKubernetesApi } from '../kubernetes-api.ts';
 import { startKubernetesCluster } from '../kubernetes-cluster.ts';
 import { hasMariadb, startMariadb } from '../servers/mariadb.ts';
 import { hasPostgres, startPostgres } from '../servers/postgres.ts';
+import { hasRabbitmq, startRabbitmq } from '../servers/rabbitmq.ts';
 import { hasRedis, startRedis } from '../servers/redis.ts';
+import { hasDomainController, startDomainController } from '../servers/samba.ts';
 import type { TestIdentity } from '../tls.ts';
 
 /** The password of every account, which pages give in `typed`. */
 const PASSWORD = 'example';
+/** A domain refuses simpler passwords. */
+const DOMAIN_PASSWORD = 'An-example-1';
 
 /** A server on this machine, with the accounts and data that the pages assume. */
 export interface PageServer {
-  readonly server: AsyncDisposable;
+  readonly server?: AsyncDisposable;
+  /** Its CA, if it can't use the certificate of the others. */
+  readonly ca?: string;
   /** What to use in place of the addresses in the pages. */
   readonly actual: Readonly<Record<string, string>>;
   /** Files that readers are assumed to have, by name. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-type Start = (identity: TestIdentity) => Promise<PageServer>;
+/** @param vault the address of the reader's cluster. */
+type Start = (identity: TestIdentity, vault: string) => Promise<PageServer>;
 
 /** By the name in `<!-- needs: NAME -->`. False if its program is not installed. */
 export const pageServers: Readonly<Record<string, Start | false>> = {
@@ -26,8 +35,18 @@ export const pageServers: Readonly<Record<string, Start | false>> = {
   MySQL: hasMariadb && mysql,
   Redis: hasRedis && redis,
   LDAP: hasDirectory && directory,
+  'Active Directory': hasDomainController && domain,
+  RabbitMQ: hasRabbitmq && rabbitmq,
   Kubernetes: cluster,
   'a pod': pod,
+  GitHub: github,
+  'an identity provider': identityProvider,
+  'a name for the vault': async (_, vault) => ({
+    actual: { 'vault.example.com:8200': vault, 'vault.example:8200': vault },
+    files: {},
+  }),
+  'a folder in memory':
+    'XDG_RUNTIME_DIR' in process.env && (async () => ({ actual: {}, files: {} })),
 };
 
 async function postgres(identity: TestIdentity): Promise<PageServer> {
@@ -38,10 +57,21 @@ async function postgres(identity: TestIdentity): Promise<PageServer> {
     await server.query(`CREATE ROLE ${name} SUPERUSER LOGIN PASSWORD '${PASSWORD}'`);
   for (const name of ['shop', 'billing', 'billing_b'])
     await server.query(`CREATE ROLE ${name} LOGIN`);
+  const orders = 'CREATE TABLE orders AS SELECT generate_series(1, 3) AS id';
+  await server.queryAs({ username: 'admin', password: PASSWORD }, orders, 'shop');
   const address = `127.0.0.1:${server.port}`;
   const actual = { 'db.example.com:5432': address, 'db.example.com/': `${address}/` };
-  return { server, actual, files: {} };
+  return { server, actual, files: { 'db-ca.pem': identity.ca, 'server.js': SHOP_PROGRAM } };
 }
+
+/** Fails unless its environment has a login that works. */
+const SHOP_PROGRAM = `import pg from 'pg';
+const { username, password } = process.env;
+const shop = new pg.Client('postgresql://' + username + ':' + password + '@db.example.com/shop');
+await shop.connect();
+await shop.query('SELECT * FROM orders');
+await shop.end();
+`;
 
 async function mysql(identity: TestIdentity): Promise<PageServer> {
   const server = await startMariadb([], identity);
@@ -80,6 +110,72 @@ async function directory(identity: TestIdentity): Promise<PageServer> {
     actual: { 'ldaps://directory.example': server.secureUrl, ',dc=example': `,${base}` },
     files: { 'ca.pem': identity.ca, 'bind-password': PASSWORD },
   };
+}
+
+async function domain(identity: TestIdentity): Promise<PageServer> {
+  const server = await startDomainController();
+  const { admin, base } = server;
+  await admin.add(`OU=apps,${base}`, { objectClass: 'organizationalUnit' });
+  for (const name of ['ana', 'vault'])
+    await admin.add(`CN=${name},CN=Users,${base}`, [
+      new Attribute({ type: 'objectClass', values: ['user'] }),
+      new Attribute({ type: 'sAMAccountName', values: [name] }),
+      new Attribute({ type: 'userPrincipalName', values: [`${name}@${server.domain}`] }),
+      new Attribute({
+        type: 'unicodePwd',
+        values: [Buffer.from(`"${DOMAIN_PASSWORD}"`, 'utf16le')],
+      }),
+      new Attribute({ type: 'userAccountControl', values: ['512'] }),
+    ]);
+  const modification = new Attribute({ type: 'member', values: [`CN=vault,CN=Users,${base}`] });
+  await admin.modify(
+    `CN=Domain Admins,CN=Users,${base}`,
+    new Change({ operation: 'add', modification }),
+  );
+  return {
+    server,
+    ca: server.ca,
+    actual: { 'ldaps://dc1.corp.example': server.secureUrl },
+    files: { 'ca.pem': `${identity.ca}\n${server.ca}`, 'domain-password': DOMAIN_PASSWORD },
+  };
+}
+
+async function rabbitmq(identity: TestIdentity): Promise<PageServer> {
+  const server = await startRabbitmq(identity);
+  await server.ask('PUT', '/api/users/vault', { password: PASSWORD, tags: 'administrator' });
+  return {
+    server,
+    actual: { 'mq.example.com:15671': `127.0.0.1:${server.securePort}` },
+    files: {},
+  };
+}
+
+function github(): Promise<PageServer> {
+  const job = { sub: 'job', ref: 'refs/heads/main' };
+  return issuer('https://token.actions.githubusercontent.com', {
+    token: { ...job, aud: 'vault', repository: 'shop/web' },
+    'job-token': { ...job, aud: 'strongroom', repository: 'example/shop' },
+  });
+}
+
+function identityProvider(): Promise<PageServer> {
+  const detail = { type: 'vault:path_access', path: 'secret/data/*', capabilities: ['read'] };
+  const claims = { sub: 'helper@idp', aud: 'vault', authorization_details: [detail] };
+  return issuer('https://idp.example', { 'agent-token': claims });
+}
+
+/** @param tokens the claims of signed tokens, by the names of their files. */
+async function issuer(
+  shown: string,
+  tokens: Readonly<Record<string, Claims>>,
+): Promise<PageServer> {
+  const client = { clientId: 'vault', clientSecret: PASSWORD };
+  const server = await startIdentityProvider({ ...client, nowMs: Date.now });
+  const exp = Math.floor(Date.now() / 1000) + 3600;
+  const files: Record<string, string> = {};
+  for (const [name, claims] of Object.entries(tokens))
+    files[name] = await server.sign({ ...claims, exp });
+  return { server, ca: server.ca, actual: { [shown]: server.issuer }, files };
 }
 
 async function cluster(): Promise<PageServer> {

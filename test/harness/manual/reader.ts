@@ -19,13 +19,13 @@ const VOTER_ADDRESSES = ['127.0.0.1:8200', '127.0.0.1:8203', '127.0.0.1:8206'];
 const PORTS_PER_NODE = 3;
 /** Commands that samples can run besides the product. None of them changes the machine. */
 const TOOLS =
-  'base64 bash bwrap cat chmod curl cut date dirname env grep head jq ls mkdir node pgrep rm script sed sh sleep sort ssh-keygen stty tail tr';
+  'base64 bash bwrap cat chmod curl cut date dirname env git grep head jq ls mkdir node openssl pgrep psql rm script sed sh sleep sort ssh-keygen stty tail tr';
 /** Addresses of other sites. Names in `.example` belong to nobody (RFC 2606 2), and an `otpauth:` address is a key. */
 const STRANGER =
-  /\b(?!otpauth)[a-z]+:\/\/(?!(?:[^\s/@]*@)?127\.0\.0\.1|localhost|[\w.-]+\.example\b)/;
+  /\b(?!otpauth)[a-z]+:\/\/(?!(?:[^\s/@]*@)?127(?:\.\d+){3}|localhost|[\w.-]+\.example\b)/;
 
-/** A host name of the pages. A sample that really connects must have none left. */
-const EXAMPLE_HOST = /[\w-]\.example\b/;
+/** A host name of the pages. A sample that really connects must have none left. The domain `corp.example` is no host. */
+const EXAMPLE_HOST = /[\w-](?<![=@]corp)\.example\b/;
 
 /** The only other server that samples can reach. It wants a token, and accepts any. */
 const EXAMPLE_API = 'api.shop.example';
@@ -68,6 +68,7 @@ export class Reader implements AsyncDisposable {
     this.#exports = `export STRONGROOM_ADDR=${addresses}\nexport STRONGROOM_CACERT="${CA_FILE}"`;
     mkdirSync(join(folder, 'node_modules'));
     symlinkSync(resolve('.'), join(folder, 'node_modules/strongroom'));
+    symlinkSync(resolve('node_modules/pg'), join(folder, 'node_modules/pg'));
     for (const part of ['bin', 'dist']) symlinkSync(resolve(part), join(folder, part));
     mkdirSync(join(folder, 'tools'));
     const places = (process.env['PATH'] ?? '').split(delimiter);
@@ -144,9 +145,10 @@ export class Reader implements AsyncDisposable {
     const start = pageServers[name];
     if (typeof start !== 'function') throw new Error(`No server is called "${name}"`);
     const identity = await (this.#identity ??= testIdentity());
-    const { server, actual, files } = await start(identity);
-    this.#servers.push(server);
-    this.#trust(identity.ca);
+    const vault = this.#translate(VOTER_ADDRESSES[0] ?? '');
+    const { server, actual, files, ca = identity.ca } = await start(identity, vault);
+    if (server !== undefined) this.#servers.push(server);
+    this.#trust(ca);
     for (const [shown, real] of Object.entries(actual)) this.#actual.set(shown, real);
     for (const [file, content] of Object.entries(files)) this.#write(file, content);
   }
@@ -219,6 +221,7 @@ export class Reader implements AsyncDisposable {
         PATH: `${resolve('bin')}:${join(this.folder, 'tools')}`,
         HOME: home,
         TERM: 'dumb',
+        XDG_RUNTIME_DIR: process.env['XDG_RUNTIME_DIR'],
         ...this.#site?.environment,
         ...(this.#trusted.length > 0 && {
           NODE_EXTRA_CA_CERTS: join(this.#homes, '..', 'trusted.pem'),
